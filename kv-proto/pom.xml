@@ -34,6 +34,13 @@
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty-shaded</artifactId>
     </dependency>
+    <!-- Reads PKCS #1, SEC 1 and encrypted keys. Optional, because its signed jar would break
+         applications that merge kv-client's dependencies into one jar. -->
+    <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcprov-jdk18on</artifactId>
+      <optional>true</optional>
+    </dependency>
   </dependencies>
 
   <build>

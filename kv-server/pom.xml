@@ -18,6 +18,12 @@
       <groupId>io.capstan</groupId>
       <artifactId>kv-proto</artifactId>
     </dependency>
+    <!-- Reads PKCS #1, SEC 1 and encrypted keys; optional in kv-proto. -->
+    <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcprov-jdk18on</artifactId>
+      <scope>runtime</scope>
+    </dependency>
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-services</artifactId>

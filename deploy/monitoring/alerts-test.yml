@@ -225,3 +225,29 @@ tests:
       - expr: sum by (alertname, cluster) (ALERTS{alertstate="firing"})
         eval_time: 90m
         exp_samples: [{ labels: '{alertname="CapstanMovesDoNotEnd", cluster="ill"}', value: 1 }]
+
+  - name: CapstanCertificateExpiresSoon and CapstanCertificateExpiryImminent
+    interval: 1m
+    input_series:
+      - { series: 'capstan_tls_certificate_remaining_seconds{instance="plaintext"}', values: "_x18 +Inf +Inf +Inf" }
+      - { series: 'capstan_tls_certificate_remaining_seconds{instance="30 days"}', values: "2592000-60x20" }
+      - { series: 'capstan_tls_certificate_remaining_seconds{instance="20 days"}', values: "1728000-60x20" }
+      - { series: 'capstan_tls_certificate_remaining_seconds{instance="expired"}', values: "600-60x20" }
+    promql_expr_test:
+      - expr: sum by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="CapstanCertificateExpiresSoon", instance="20 days"}', value: 1 }
+          - { labels: '{alertname="CapstanCertificateExpiresSoon", instance="expired"}', value: 1 }
+          - { labels: '{alertname="CapstanCertificateExpiryImminent", instance="expired"}', value: 1 }
+
+  # A healthy node can see a new certificate just before its new key.
+  - name: CapstanCertificateReloadRejected
+    interval: 1m
+    input_series:
+      - { series: 'capstan_tls_reload_rejected_boolean{instance="well"}', values: "0x9 1" }
+      - { series: 'capstan_tls_reload_rejected_boolean{instance="ill"}', values: "0 1x9" }
+    promql_expr_test:
+      - expr: sum by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: [{ labels: '{alertname="CapstanCertificateReloadRejected", instance="ill"}', value: 1 }]

@@ -154,3 +154,28 @@ groups:
         annotations:
           summary: "No replica move in {{ $labels.cluster }} has finished in the last hour"
           description: "Moves wait for every node that keeps its replicas. kv admin node list shows which node is not responding."
+
+      # cert-manager renews a 90-day certificate 30 days before it expires. Lower both thresholds
+      # for certificates with shorter lives.
+      - alert: CapstanCertificateExpiresSoon
+        expr: capstan_tls_certificate_remaining_seconds < 21 * 86400
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          description: "The node's log names the certificate, which may be a CA's. Replace its file; no restart is needed."
+
+      - alert: CapstanCertificateExpiryImminent
+        expr: capstan_tls_certificate_remaining_seconds < 3 * 86400
+        labels: { severity: critical }
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} expires within three days, or has expired"
+          description: "After it expires, clients and other nodes cannot connect. Renew it now."
+
+      - alert: CapstanCertificateReloadRejected
+        expr: capstan_tls_reload_rejected_boolean == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} rejected its new certificate files"
+          description: "The node uses the previous files until it restarts. Its log names the defect; fix that first."

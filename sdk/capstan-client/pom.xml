@@ -27,6 +27,10 @@
         </exclusion>
       </exclusions>
     </dependency>
+    <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcprov-jdk18on</artifactId>
+    </dependency>
     <!-- Each for who has it: Codec.json, and the listeners of io.capstan.observe. -->
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
@@ -96,6 +100,7 @@
                   <include>io.capstan:kv-proto</include>
                   <include>io.grpc:*</include>
                   <include>io.perfmark:*</include>
+                  <include>org.bouncycastle:*</include>
                   <include>com.google.protobuf:*</include>
                   <include>com.google.guava:*</include>
                   <include>com.google.code.gson:*</include>
@@ -131,6 +136,16 @@
                   <excludes>
                     <!-- The client's transport is java.nio. -->
                     <exclude>META-INF/native/**</exclude>
+                  </excludes>
+                </filter>
+                <filter>
+                  <artifact>org.bouncycastle:*</artifact>
+                  <excludes>
+                    <!-- The signature, the JCE provider and its resources. Only the key parsers are used. -->
+                    <exclude>META-INF/**</exclude>
+                    <exclude>org/bouncycastle/jce/**</exclude>
+                    <exclude>org/bouncycastle/pqc/**</exclude>
+                    <exclude>org/bouncycastle/x509/**</exclude>
                   </excludes>
                 </filter>
               </filters>
@@ -199,6 +214,10 @@
                 <relocation>
                   <pattern>com.google</pattern>
                   <shadedPattern>io.capstan.internal.google</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>org.bouncycastle</pattern>
+                  <shadedPattern>io.capstan.internal.bouncycastle</shadedPattern>
                 </relocation>
               </relocations>
               <transformers>

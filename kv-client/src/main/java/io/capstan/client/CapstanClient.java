@@ -12,6 +12,7 @@ import io.capstan.transport.ChannelFactory;
 import io.capstan.transport.PlaintextChannels;
 import io.capstan.transport.TlsChannels;
 import io.capstan.transport.TlsFiles;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -180,8 +181,6 @@ public final class CapstanClient implements AutoCloseable {
             "(\\[[0-9A-Fa-f:.%]+]|[^\\s:/\\[\\]]+):"
                 + "(6553[0-5]|655[0-2]\\d|65[0-4]\\d{2}|6[0-4]\\d{3}|[1-5]\\d{4}|[1-9]\\d{0,3})");
 
-    private static final Pattern TOKEN = Pattern.compile("[!-~]{1,512}");
-
     private List<String> seeds = List.of();
     private Duration deadline = DEADLINE;
     private Optional<SessionToken> session = Optional.empty();
@@ -280,17 +279,22 @@ public final class CapstanClient implements AutoCloseable {
 
     /**
      * Sets the token that authenticates the user, for a cluster with users. Requires TLS. Leading
-     * and trailing whitespace, such as a file's final newline, is ignored.
+     * and trailing whitespace, such as a file's final newline, and a byte-order mark are ignored.
      *
      * @throws IllegalArgumentException if the token is malformed
      */
     public Builder token(String secret) {
-      String stripped = secret.strip();
-      if (!TOKEN.matcher(stripped).matches()) {
-        throw new IllegalArgumentException("malformed token; create one with kv user token NAME");
-      }
-      this.token = Optional.of(stripped);
+      this.token = Optional.of(TokenText.parse(secret));
       return this;
+    }
+
+    /**
+     * Like {@link #token}, but reads the token from a UTF-8 or UTF-16 file, once.
+     *
+     * @throws IllegalArgumentException if the file cannot be read or the token is malformed
+     */
+    public Builder tokenFile(Path file) {
+      return token(TokenText.read(file));
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.capstan.error;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.capstan.util.TlsFailures;
 import io.capstan.v1.Error;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -48,7 +49,8 @@ public final class GrpcErrors {
       return CapstanException.from(error);
     }
     Status status = Status.fromThrowable(thrown);
-    return CapstanException.of(withoutTrailer(status, thrown), describe(status));
+    String description = TlsFailures.describe(status.getCause()).orElseGet(() -> describe(status));
+    return CapstanException.of(withoutTrailer(status, thrown), description);
   }
 
   /** Describes the status and its immediate cause in one line, without stack traces. */

@@ -1,21 +1,28 @@
 package io.capstan.server;
 
+import io.capstan.runtime.Clocks;
+import io.capstan.runtime.Ticker;
 import io.capstan.server.config.SecurityConfig;
 import io.capstan.server.config.ServerConfig;
+import io.capstan.server.metrics.Metric;
+import io.capstan.server.metrics.Metrics;
 import io.capstan.server.replication.ratis.transport.RaftTransport;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.AuditedTrust;
 import io.capstan.server.security.CallerInterceptor;
+import io.capstan.server.security.InboundHandshakes;
+import io.capstan.server.security.NodeCertificates;
+import io.capstan.server.security.OpenConnections;
 import io.capstan.server.transport.NettyServers;
 import io.capstan.server.transport.ServerFactory;
-import io.capstan.transport.CertificateFileException;
-import io.capstan.transport.Certificates;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.transport.NettyChannels;
 import io.capstan.transport.PlaintextChannels;
+import io.grpc.InsecureServerCredentials;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.TlsServerCredentials;
 import io.grpc.TlsServerCredentials.ClientAuth;
+import java.nio.file.Files;
 import java.security.GeneralSecurityException;
 import java.util.List;
 import java.util.Optional;
@@ -23,90 +30,132 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedKeyManager;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** A factory for a node's connections, of which all use TLS or none do. Thread-safe. */
 final class Connections {
-  private static final Logger LOG = LoggerFactory.getLogger(Connections.class);
-
   private final SecurityConfig config;
-  private final Optional<Certificates> certificates;
+  private final Optional<Tls> tls;
 
-  private Connections(SecurityConfig config, Optional<Certificates> certificates) {
+  private record Tls(NodeCertificates certificates, OpenConnections open) {
+    X509ExtendedKeyManager identity() {
+      return certificates.store().identity().orElseThrow();
+    }
+
+    AuditedTrust hosts() {
+      return new AuditedTrust(certificates.store().hosts(), open);
+    }
+
+    AuditedTrust nodes(SecurityConfig config) {
+      return new AuditedTrust(certificates.store().nodes(config.nodes()), open);
+    }
+  }
+
+  private Connections(SecurityConfig config, Optional<Tls> tls) {
     this.config = config;
-    this.certificates = certificates;
+    this.tls = tls;
   }
 
   /**
-   * Loads the certificates if TLS is configured.
+   * Loads and validates the certificates if TLS is configured. Writes no file and opens no port.
    *
-   * @throws CertificateFileException if a certificate file is unusable
+   * @throws io.capstan.transport.CertificateFileException if a certificate file is unusable
    */
   static Connections of(ServerConfig config) {
-    return new Connections(config.security(), config.security().tls().map(Certificates::load));
+    SecurityConfig security = config.security();
+    if (security.tls().isEmpty()) {
+      return new Connections(security, Optional.empty());
+    }
+    disableOutboundResumption();
+    boolean hasData = Files.exists(config.node().directory().resolve("IDENTITY"));
+    // TLS validates dates by the system clock, even if a test skews the node's clock.
+    var certificates = new NodeCertificates(config, hasData, Clocks.system());
+    return new Connections(
+        security, Optional.of(new Tls(certificates, new OpenConnections(certificates.store()))));
+  }
+
+  /** Keeps Netty from resuming a session, which would skip the revocation check of the peer. */
+  private static void disableOutboundResumption() {
+    for (String shaded : List.of("io.grpc.netty.shaded", "org.apache.ratis.thirdparty")) {
+      System.setProperty(shaded + ".io.netty.handler.ssl.openssl.sessionCacheClient", "false");
+    }
   }
 
   ChannelFactory channels() {
-    return certificates
-        .<ChannelFactory>map(
-            certs ->
-                new NettyChannels(
-                    1,
-                    TlsChannelCredentials.newBuilder()
-                        .keyManager(identity(certs))
-                        .trustManager(certs.nodes())
-                        .build()))
-        .orElseGet(() -> new PlaintextChannels(1));
+    if (tls.isEmpty()) {
+      return new PlaintextChannels(1);
+    }
+    return new NettyChannels(
+        1,
+        TlsChannelCredentials.newBuilder()
+            .keyManager(tls.get().identity())
+            .trustManager(tls.get().nodes(config))
+            .build());
   }
 
   ServerFactory servers(int threads, Access access) {
-    if (certificates.isEmpty()) {
-      return NettyServers.plaintext(threads, List.of());
+    var handshakes = new InboundHandshakes(tls.map(Tls::open), Ticker.system());
+    if (tls.isEmpty()) {
+      return new NettyServers(InsecureServerCredentials.create(), threads, List.of(), handshakes);
     }
-    Certificates certs = certificates.get();
     return new NettyServers(
         TlsServerCredentials.newBuilder()
-            .keyManager(identity(certs))
-            .trustManager(new AuditedTrust(certs.hosts()))
+            .keyManager(tls.get().identity())
+            .trustManager(tls.get().hosts())
             .clientAuth(ClientAuth.OPTIONAL)
             .build(),
         threads,
-        List.of(new CallerInterceptor(access, config.users())));
+        List.of(new CallerInterceptor(access, config)),
+        handshakes);
   }
 
   RaftTransport raft() {
-    return certificates
-        .map(certs -> RaftTransport.secured(identity(certs), new AuditedTrust(certs.nodes())))
-        .orElseGet(RaftTransport::plaintext);
+    if (tls.isEmpty()) {
+      return RaftTransport.plaintext();
+    }
+    return RaftTransport.secured(tls.get().identity(), tls.get().nodes(config))
+        .rejecting(tls.get().certificates().store()::revocation);
   }
 
   /** Returns the TLS context of the admin port, or empty for plain HTTP. */
   Optional<SSLContext> https() {
-    return certificates.map(
-        certs -> {
-          try {
-            SSLContext context = SSLContext.getInstance("TLS");
-            context.init(
-                new KeyManager[] {identity(certs)}, new TrustManager[] {certs.hosts()}, null);
-            return context;
-          } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("cannot initialize TLS in this JVM", e);
-          }
-        });
+    return tls.map(Connections::context);
   }
 
-  void refresh() {
+  private static SSLContext context(Tls tls) {
     try {
-      if (certificates.isPresent() && certificates.get().refresh()) {
-        LOG.info("Reloaded the TLS certificates");
-      }
-    } catch (CertificateFileException e) {
-      LOG.warn("Cannot reload the TLS certificates; keeping the previous ones: {}", e.getMessage());
+      SSLContext context = SSLContext.getInstance("TLS");
+      context.init(new KeyManager[] {tls.identity()}, new TrustManager[] {tls.hosts()}, null);
+      return context;
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("cannot initialize TLS in this JVM", e);
     }
   }
 
-  private static X509ExtendedKeyManager identity(Certificates certs) {
-    return certs.identity().orElseThrow();
+  Optional<NodeCertificates> certificates() {
+    return tls.map(Tls::certificates);
+  }
+
+  /** Returns the certificate problems that do not prevent startup. {@link #refresh} logs them. */
+  List<String> warnings() {
+    return certificates().map(NodeCertificates::warnings).orElse(List.of());
+  }
+
+  void watch(Metrics metrics) {
+    metrics.watch(
+        Metric.TLS_REMAINING,
+        () ->
+            certificates()
+                .map(own -> (double) own.remaining().toSeconds())
+                .orElse(Double.POSITIVE_INFINITY));
+    metrics.watch(
+        Metric.TLS_RELOAD_REJECTED,
+        () -> certificates().filter(NodeCertificates::reloadRejected).isPresent() ? 1 : 0);
+  }
+
+  /** Reloads the files that have changed, and disconnects revoked peers. */
+  synchronized void refresh() {
+    if (tls.isPresent() && tls.get().certificates().refresh()) {
+      tls.get().open().closeRevoked();
+    }
   }
 }

@@ -256,6 +256,7 @@ final class NodeComponents {
             strong.check()::differences,
             upgrade,
             readiness,
+            connections.certificates(),
             seams.ticker());
     checkpoints =
         new StoreCheckpoints(
@@ -284,6 +285,7 @@ final class NodeComponents {
     metrics.watch(Metric.DISK_FREE, disk::usableBytes);
     metrics.watch(Metric.DISK_TOTAL, disk::totalBytes);
     metrics.watch(Metric.DISK_REFUSING, () -> disk.writesAllowed() ? 0 : 1);
+    connections.watch(metrics);
     strong.watch(metrics);
     eventual.watch(metrics);
     metrics.watch(Metric.RAFT_LEADERLESS, status::leaderlessGroups);

@@ -159,6 +159,9 @@ public final class Capstan implements AutoCloseable {
     private Duration deadline = Duration.ofSeconds(5);
     private Executor callbacks = Runnable::run;
     private RequestListener listener = Caller.NO_LISTENER;
+    private Optional<TlsFiles> tls = Optional.empty();
+    private Optional<Path> password = Optional.empty();
+    private Optional<Path> revocations = Optional.empty();
 
     private Builder() {}
 
@@ -207,28 +210,53 @@ public final class Capstan implements AutoCloseable {
     /**
      * Enables TLS.
      *
-     * @param authority PEM file with the certificate of the CA that signs the nodes' certificates
+     * @param authority file with the certificate of the CA that signs the nodes' certificates
      */
     public Builder tls(Path authority) {
-      client.tls(new TlsFiles(authority, Optional.empty()));
+      tls = Optional.of(new TlsFiles(authority, Optional.empty()));
       return this;
     }
 
     /**
      * Enables mutual TLS, which authenticates the user with a client certificate.
      *
-     * @param authority PEM file with the certificate of the CA that signs the nodes' certificates
-     * @param certificate PEM file with the client certificate, whose common name is the user name
-     * @param key PEM file with the unencrypted PKCS #8 private key
+     * @param authority file with the certificate of the CA that signs the nodes' certificates
+     * @param certificate file with the client certificate, whose common name is the user name
+     * @param key file with the private key, in PEM, DER or PKCS #12 format; may be the certificate
+     *     file
      */
     public Builder tls(Path authority, Path certificate, Path key) {
-      client.tls(new TlsFiles(authority, Optional.of(new TlsFiles.Identity(certificate, key))));
+      tls =
+          Optional.of(
+              new TlsFiles(authority, Optional.of(new TlsFiles.Identity(certificate, key))));
+      return this;
+    }
+
+    /** Sets the file whose first line is the password of an encrypted key or a key store. */
+    public Builder tlsKeyPasswordFile(Path file) {
+      password = Optional.of(file);
+      return this;
+    }
+
+    /** Sets a file with certificate revocation lists that nodes are checked against. */
+    public Builder tlsCrl(Path file) {
+      revocations = Optional.of(file);
       return this;
     }
 
     /** Authenticates with a token instead of a client certificate. Requires {@link #tls}. */
     public Builder token(String secret) {
       client.token(secret);
+      return this;
+    }
+
+    /**
+     * Like {@link #token}, but reads the token from a UTF-8 or UTF-16 file, once.
+     *
+     * @throws IllegalArgumentException if the file cannot be read or the token is malformed
+     */
+    public Builder tokenFile(Path file) {
+      client.tokenFile(file);
       return this;
     }
 
@@ -257,9 +285,17 @@ public final class Capstan implements AutoCloseable {
      * Creates the client. No connection is opened until the first request or {@link
      * Capstan#connect()}.
      *
-     * @throws IllegalArgumentException if no seeds were set, or a token was set without TLS
+     * @throws IllegalArgumentException if no seeds were set, or a token, key password or revocation
+     *     list was set without TLS
      */
     public Capstan build() {
+      if (tls.isPresent()) {
+        client.tls(
+            new TlsFiles(tls.get().authorities(), tls.get().identity(), password, revocations));
+      } else if (password.isPresent() || revocations.isPresent()) {
+        throw new IllegalArgumentException(
+            "a key password or revocation list needs TLS; specify the cluster's CA certificate");
+      }
       return new Capstan(this);
     }
   }

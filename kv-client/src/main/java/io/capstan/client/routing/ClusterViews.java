@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
 import io.capstan.session.ClusterIncarnation;
+import io.capstan.util.TlsFailures;
 import io.capstan.v1.GetClusterResponse;
 import io.capstan.v1.Node;
 import java.util.ArrayList;
@@ -27,9 +28,6 @@ public final class ClusterViews {
 
   /** The gRPC error text when a node closes a connection that lacks the required TLS. */
   private static final String CLOSED = "Network closed for unknown reason";
-
-  /** The TLS engine's error text for a plaintext response. */
-  private static final String NO_TLS = "not an SSL/TLS record";
 
   private final List<String> seeds;
   private final Function<String, CompletableFuture<GetClusterResponse>> fetch;
@@ -116,7 +114,25 @@ public final class ClusterViews {
     }
     return failed + 1 < addresses.size()
         ? fetchFrom(addresses, failed + 1)
+            .exceptionallyCompose(
+                later ->
+                    CompletableFuture.failedFuture(
+                        withTlsCause(GrpcErrors.fromStatus(later), addresses.get(failed), failure)))
         : CompletableFuture.failedFuture(allFailed(addresses, failure));
+  }
+
+  /** Keeps a node that is merely down from hiding the failed handshake with an earlier one. */
+  private static CapstanException withTlsCause(
+      CapstanException last, String address, CapstanException earlier) {
+    String message = last.error().getMessage();
+    if (last.failure() != Failure.UNAVAILABLE || TlsFailures.within(message).isPresent()) {
+      return last;
+    }
+    return TlsFailures.within(earlier.error().getMessage())
+        .map(
+            cause ->
+                CapstanException.of(Failure.UNAVAILABLE, message + "; " + address + ": " + cause))
+        .orElse(last);
   }
 
   private ClusterView install(String address, ClusterView view) {
@@ -186,6 +202,6 @@ public final class ClusterViews {
     if (message.contains(CLOSED)) {
       return "the node may require TLS or a different certificate: ";
     }
-    return message.contains(NO_TLS) ? "the node does not use TLS: " : "";
+    return "";
   }
 }

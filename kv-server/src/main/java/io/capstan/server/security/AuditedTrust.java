@@ -4,19 +4,23 @@ import io.capstan.server.logging.Audit;
 import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.util.List;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
  * A trust manager that writes rejected client certificates to the audit log. The TLS handshake
- * fails in that case, so no other component sees the caller.
+ * fails in that case, so no other component sees the caller. It also registers outbound connections
+ * for revocation.
  *
  * <p>Thread safety: the same as the delegate's.
  */
 public final class AuditedTrust extends X509ExtendedTrustManager {
   private final X509ExtendedTrustManager trust;
+  private final OpenConnections open;
 
-  public AuditedTrust(X509ExtendedTrustManager trust) {
+  public AuditedTrust(X509ExtendedTrustManager trust, OpenConnections open) {
+    this.open = open;
     this.trust = trust;
   }
 
@@ -70,6 +74,8 @@ public final class AuditedTrust extends X509ExtendedTrustManager {
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
       throws CertificateException {
+    // Register first, so that a concurrent revocation cannot miss the connection.
+    open.connecting(engine, List.of(chain));
     trust.checkServerTrusted(chain, authType, engine);
   }
 

@@ -3,8 +3,19 @@ package io.capstan.server.security;
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
 
-/** The sender of a request. {@code tokenHash} is empty unless the proof is a token. */
-public record Caller(String name, Proof proof, ByteString tokenHash, String address) {
+/**
+ * The sender of a request.
+ *
+ * @param tokenHash empty unless the proof is a token
+ * @param certificate the names in an administrator's certificate if they say more than {@code
+ *     name}, or empty
+ */
+public record Caller(
+    String name, Proof proof, ByteString tokenHash, String address, String certificate) {
+  public Caller(String name, Proof proof, ByteString tokenHash, String address) {
+    this(name, proof, tokenHash, address, "");
+  }
+
   /** The method by which a caller was authenticated. */
   public enum Proof {
     /** Authentication is disabled, and every caller has full access. */
@@ -32,7 +43,8 @@ public record Caller(String name, Proof proof, ByteString tokenHash, String addr
       case NOT_NEEDED -> "an anonymous caller";
       case NONE -> "an unauthenticated caller";
       case NODE -> "a node";
-      case CERTIFICATE, TOKEN -> "user '" + name + "'";
+      case CERTIFICATE, TOKEN ->
+          "user '" + name + "'" + (certificate.isEmpty() ? "" : " (" + certificate + ")");
     };
   }
 }

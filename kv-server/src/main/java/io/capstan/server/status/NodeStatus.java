@@ -16,6 +16,7 @@ import io.capstan.server.metrics.StalenessMeters;
 import io.capstan.server.replication.ratis.GroupStatus;
 import io.capstan.server.replication.ratis.RaftGroup;
 import io.capstan.server.replication.ratis.host.RaftHost;
+import io.capstan.server.security.NodeCertificates;
 import io.capstan.server.strong.LocalShards;
 import io.capstan.server.strong.ShardCommands;
 import io.capstan.server.strong.ShardRestore;
@@ -66,6 +67,7 @@ public final class NodeStatus implements AdminService.LocalNode {
   private final LongSupplier differences;
   private final Upgrade upgrade;
   private final Readiness readiness;
+  private final Optional<NodeCertificates> certificates;
   private final Ticker ticker;
   private final long startedNanos;
 
@@ -88,6 +90,7 @@ public final class NodeStatus implements AdminService.LocalNode {
       LongSupplier differences,
       Upgrade upgrade,
       Readiness readiness,
+      Optional<NodeCertificates> certificates,
       Ticker ticker) {
     this.self = self;
     this.view = view;
@@ -107,6 +110,7 @@ public final class NodeStatus implements AdminService.LocalNode {
     this.differences = differences;
     this.upgrade = upgrade;
     this.readiness = readiness;
+    this.certificates = certificates;
     this.ticker = ticker;
     this.startedNanos = ticker.nanos();
   }
@@ -116,7 +120,9 @@ public final class NodeStatus implements AdminService.LocalNode {
     if (!view.get().formed()) {
       return Optional.of("the node has not formed or joined its cluster yet");
     }
-    return metadataFailure()
+    return certificates
+        .flatMap(NodeCertificates::unusable)
+        .or(this::metadataFailure)
         .or(() -> shards.notReady(view.get()))
         .or(() -> restore.notReady(view.get()))
         .or(this::rejoining)
@@ -186,6 +192,8 @@ public final class NodeStatus implements AdminService.LocalNode {
             .setNodeId(self.getId())
             .setIncarnation(self.getIncarnation())
             .setVersion(Version.NAME)
+            .setCertificateExpiresMillis(
+                certificates.map(own -> own.expiry().toEpochMilli()).orElse(0L))
             .setReady(notReady.isEmpty())
             .setNotReadyBecause(notReady.orElse(""))
             .setUptimeMillis((ticker.nanos() - startedNanos) / NANOS_PER_MILLI)

@@ -10,6 +10,9 @@ import io.grpc.Server;
 import io.grpc.ServerCredentials;
 import io.grpc.ServerInterceptor;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
@@ -20,6 +23,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /**
  * A factory for Netty-based gRPC servers, each with its own event loops. Immutable.
@@ -49,21 +53,27 @@ public final class NettyServers implements ServerFactory {
   private final ServerCredentials credentials;
   private final int threads;
   private final List<ServerInterceptor> interceptors;
+  private final Consumer<Channel> accepted;
 
   /**
    * Creates a factory with {@code threads} event loops per server. The first interceptor is the
-   * outermost.
+   * outermost. {@code accepted} sees each connection before gRPC does.
    */
   public NettyServers(
-      ServerCredentials credentials, int threads, List<ServerInterceptor> interceptors) {
+      ServerCredentials credentials,
+      int threads,
+      List<ServerInterceptor> interceptors,
+      Consumer<Channel> accepted) {
     this.credentials = credentials;
     this.threads = threads;
     this.interceptors = List.copyOf(interceptors);
+    this.accepted = accepted;
   }
 
   /** Returns a factory for servers without TLS, for trusted networks only. */
   public static NettyServers plaintext(int threads, List<ServerInterceptor> interceptors) {
-    return new NettyServers(InsecureServerCredentials.create(), threads, interceptors);
+    return new NettyServers(
+        InsecureServerCredentials.create(), threads, interceptors, connection -> {});
   }
 
   @Override
@@ -95,13 +105,28 @@ public final class NettyServers implements ServerFactory {
             new InetSocketAddress(address.host(), address.port()), credentials)
         .bossEventLoopGroup(eventLoops)
         .workerEventLoopGroup(eventLoops)
-        .channelType(NioServerSocketChannel.class)
+        .channelFactory(this::listeningChannel)
         .directExecutor()
         .maxInboundMessageSize(Limits.FRAME_BYTES_MAX + FRAME_SLACK_BYTES)
         .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
         .keepAliveTimeout(PING_TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .permitKeepAliveTime(PINGED_SECONDS_MIN, TimeUnit.SECONDS)
         .permitKeepAliveWithoutCalls(true);
+  }
+
+  private NioServerSocketChannel listeningChannel() {
+    var listening = new NioServerSocketChannel();
+    listening
+        .pipeline()
+        .addLast(
+            new ChannelInboundHandlerAdapter() {
+              @Override
+              public void channelRead(ChannelHandlerContext context, Object connection) {
+                accepted.accept((Channel) connection);
+                context.fireChannelRead(connection);
+              }
+            });
+    return listening;
   }
 
   private static Server start(

@@ -6,6 +6,7 @@ import io.capstan.error.GrpcErrors;
 import io.capstan.peer.v1.HelloResponse;
 import io.capstan.peer.v1.PeerGrpc;
 import io.capstan.runtime.Ticker;
+import io.capstan.util.TlsFailures;
 import io.grpc.CallOptions;
 import io.grpc.ConnectivityState;
 import io.grpc.Deadline;
@@ -71,6 +72,9 @@ final class PeerConnection implements AutoCloseable {
 
   private final AtomicBoolean lost = new AtomicBoolean();
   private final AtomicBoolean diskRefused = new AtomicBoolean();
+
+  /** The security failure that was logged last, or empty after a successful handshake. */
+  private final AtomicReference<String> securityFailure = new AtomicReference<>("");
 
   /**
    * Creates a connection that connects on the first call.
@@ -158,6 +162,7 @@ final class PeerConnection implements AutoCloseable {
       handshake.completeExceptionally(refusal.get());
     } else if (response != null) {
       reachable.set(true);
+      securityFailure.set("");
       if (lost.getAndSet(false) && logged) {
         LOG.info("The node at {} is reachable again", address);
       }
@@ -168,8 +173,24 @@ final class PeerConnection implements AutoCloseable {
         lost.set(true);
         LOG.warn("The node at {} is no longer reachable: {}", address, reason(thrown));
       }
+      logSecurityFailure(thrown);
       helloFailed.run();
       handshake.completeExceptionally(unreachable(thrown));
+    }
+  }
+
+  /** Logs a failure that waiting will not fix, even if the peer has never been reachable. */
+  private void logSecurityFailure(@Nullable Throwable thrown) {
+    boolean denied =
+        thrown instanceof CapstanException refusal
+            && (refusal.failure() == Failure.UNAUTHENTICATED
+                || refusal.failure() == Failure.PERMISSION_DENIED);
+    Optional<String> cause =
+        denied ? Optional.of(reason(thrown)) : TlsFailures.within(reason(thrown));
+    if (logged
+        && cause.isPresent()
+        && !cause.get().equals(securityFailure.getAndSet(cause.get()))) {
+      LOG.warn("Cannot connect to the node at {}: {}", address, cause.get());
     }
   }
 

@@ -5,11 +5,8 @@ import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.local.ClusterDirectory;
 import io.capstan.client.shell.output.Durations;
-import io.capstan.client.shell.output.FileErrors;
 import io.capstan.transport.CertificateFileException;
 import io.capstan.transport.TlsFiles;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -72,6 +69,18 @@ public final class ConnectionFlags {
   private @Nullable Path key;
 
   @Option(
+      names = "--tls-key-password-file",
+      paramLabel = "FILE",
+      description = "A file with the key's password: $$KV_TLS_KEY_PASSWORD_FILE.")
+  private @Nullable Path password;
+
+  @Option(
+      names = "--tls-crl",
+      paramLabel = "FILE",
+      description = "Rejects nodes on this certificate revocation list: $$KV_TLS_CRL.")
+  private @Nullable Path revocations;
+
+  @Option(
       names = "--token-file",
       paramLabel = "FILE",
       description =
@@ -106,7 +115,8 @@ public final class ConnectionFlags {
   /** Returns true if an option selects a cluster, a node or credentials. */
   boolean namesNode() {
     return namesCluster()
-        || Stream.of(node, authority, certificate, key, tokenFile).anyMatch(Objects::nonNull);
+        || Stream.of(node, authority, certificate, key, password, revocations, tokenFile)
+            .anyMatch(Objects::nonNull);
   }
 
   boolean namesCluster() {
@@ -133,6 +143,8 @@ public final class ConnectionFlags {
     merged.certificate = ownCredentials ? certificate : shell.certificate;
     merged.key = ownCredentials ? key : shell.key;
     merged.tokenFile = ownCredentials ? tokenFile : shell.tokenFile;
+    merged.password = ownCredentials || password != null ? password : shell.password;
+    merged.revocations = namesCluster() || revocations != null ? revocations : shell.revocations;
     return merged;
   }
 
@@ -143,8 +155,8 @@ public final class ConnectionFlags {
     } catch (IllegalArgumentException e) {
       throw CommandFailed.usage(String.valueOf(e.getMessage()), "give it as --server HOST:PORT");
     }
-    secure(terminal, builder);
     try {
+      secure(terminal, builder);
       return (node == null ? builder : builder.prefer(node)).build();
     } catch (CertificateFileException | IllegalArgumentException e) {
       throw CommandFailed.usage(
@@ -154,6 +166,25 @@ public final class ConnectionFlags {
 
   private void secure(Terminal terminal, CapstanClient.Builder builder) {
     Optional<Path> ca = flagOrEnvironment(authority, "KV_TLS_CA", terminal);
+    Optional<TlsFiles.Identity> own = identity(terminal);
+    boolean hasToken = setToken(terminal, builder);
+    Optional<TlsFiles> local =
+        server == null ? ClusterDirectory.choose(dir, terminal).administrator() : Optional.empty();
+    Optional<Path> trusted = ca.or(() -> local.map(TlsFiles::authorities));
+    if (trusted.isPresent()) {
+      boolean asAdministrator = own.isEmpty() && !hasToken && ca.isEmpty();
+      builder.tls(
+          new TlsFiles(
+              trusted.get(),
+              asAdministrator ? local.flatMap(TlsFiles::identity) : own,
+              flagOrEnvironment(password, "KV_TLS_KEY_PASSWORD_FILE", terminal),
+              flagOrEnvironment(revocations, "KV_TLS_CRL", terminal)));
+    } else if (certificate != null || revocations != null) {
+      terminal.warn("connecting without TLS, because --tls-ca is not given");
+    }
+  }
+
+  private Optional<TlsFiles.Identity> identity(Terminal terminal) {
     boolean byFlags = namesUser(); // flags override credentials in the environment
     Optional<Path> ownCertificate =
         byFlags
@@ -161,23 +192,12 @@ public final class ConnectionFlags {
             : flagOrEnvironment(null, "KV_TLS_CERT", terminal);
     Optional<Path> ownKey =
         byFlags ? Optional.ofNullable(key) : flagOrEnvironment(null, "KV_TLS_KEY", terminal);
-    Optional<String> token = byFlags && tokenFile == null ? Optional.empty() : token(terminal);
     if (ownCertificate.isPresent() != ownKey.isPresent()) {
       throw CommandFailed.usage(
           "a client certificate and its key must be given together",
-          "give both: --tls-cert FILE --tls-key FILE");
+          "give both: --tls-cert FILE --tls-key FILE; they may be the same file");
     }
-    Optional<TlsFiles> local =
-        server == null ? ClusterDirectory.choose(dir, terminal).administrator() : Optional.empty();
-    Optional<Path> trusted = ca.or(() -> local.map(TlsFiles::authorities));
-    if (trusted.isPresent()) {
-      Optional<TlsFiles.Identity> own =
-          ownCertificate.map(file -> new TlsFiles.Identity(file, ownKey.orElseThrow()));
-      boolean asAdministrator = own.isEmpty() && token.isEmpty() && ca.isEmpty();
-      builder.tls(
-          new TlsFiles(trusted.get(), asAdministrator ? local.flatMap(TlsFiles::identity) : own));
-    }
-    token.ifPresent(builder::token);
+    return ownCertificate.map(file -> new TlsFiles.Identity(file, ownKey.orElseThrow()));
   }
 
   private static Optional<Path> flagOrEnvironment(
@@ -186,18 +206,19 @@ public final class ConnectionFlags {
     return flag != null || set.isEmpty() ? Optional.ofNullable(flag) : Optional.of(Path.of(set));
   }
 
-  private Optional<String> token(Terminal terminal) {
+  /** Passes the token to the builder, and returns false if there is none. */
+  private boolean setToken(Terminal terminal, CapstanClient.Builder builder) {
+    if (namesUser() && tokenFile == null) {
+      return false;
+    }
     String set = terminal.environment().getOrDefault("KV_TOKEN", "");
     Optional<Path> file = flagOrEnvironment(tokenFile, "KV_TOKEN_FILE", terminal);
     if (tokenFile == null && !set.isEmpty()) {
-      return Optional.of(set);
+      builder.token(set);
+      return true;
     }
-    try {
-      return file.isEmpty() ? Optional.empty() : Optional.of(Files.readString(file.get()).strip());
-    } catch (IOException e) {
-      throw CommandFailed.usage(
-          "the token cannot be read: " + FileErrors.reason(e), "see --token-file");
-    }
+    file.ifPresent(builder::tokenFile);
+    return file.isPresent();
   }
 
   /** Matches an IPv6 address whose last group could be intended as a port. */

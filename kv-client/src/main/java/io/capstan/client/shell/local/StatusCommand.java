@@ -7,6 +7,7 @@ import io.capstan.client.shell.output.Durations;
 import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Recoveries;
 import io.capstan.client.shell.output.Table;
+import io.capstan.runtime.Clocks;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.ShardStatus;
 import java.io.IOException;
@@ -113,6 +114,9 @@ public final class StatusCommand implements Callable<Integer> {
     } else {
       printTable(lines);
     }
+    if (directory.administrator().isPresent()) {
+      printHandshakeFailures(directory, lines);
+    }
     lines.stream()
         .flatMap(line -> line.status().stream())
         .flatMap(status -> status.getRecoveriesList().stream())
@@ -178,7 +182,21 @@ public final class StatusCommand implements Callable<Integer> {
           line.state());
     }
     table.print(terminal.out());
+    var statuses = lines.stream().flatMap(line -> line.status().stream()).toList();
+    CertificateStatus.expiries(statuses, Clocks.system().instant())
+        .forEach(terminal.out()::println);
     lines.forEach(this::printFailures);
+  }
+
+  private void printHandshakeFailures(ClusterDirectory directory, List<NodeLine> lines) {
+    try (var channels = directory.channels()) {
+      for (NodeLine line : lines) {
+        if (line.process().isPresent() && line.status().isEmpty()) {
+          CertificateStatus.handshakeFailure(channels, line.node().address())
+              .ifPresent(cause -> terminal.warn(line.node().id() + ": " + cause));
+        }
+      }
+    }
   }
 
   private void printFailures(NodeLine line) {
@@ -238,6 +256,10 @@ public final class StatusCommand implements Callable<Integer> {
     if (line.status().isPresent()) {
       json.writeNumberField("disk_free_bytes", line.status().get().getDiskFreeBytes());
       json.writeNumberField("disk_total_bytes", line.status().get().getDiskTotalBytes());
+      long expires = line.status().get().getCertificateExpiresMillis();
+      if (expires != 0) {
+        json.writeNumberField("certificate_expires_millis", expires);
+      }
     }
     json.writeArrayFieldStart("shards");
     for (ShardStatus shard : line.shards()) {

@@ -135,7 +135,8 @@ class DevCertificatesTest {
     var failure = assertThrows(CertificateFileException.class, () -> Certificates.load(files));
 
     assertTrue(
-        String.valueOf(failure.getMessage()).startsWith(key + ": the key is encrypted or in an"),
+        String.valueOf(failure.getMessage())
+            .startsWith(key + ": the EC PRIVATE KEY block has no END"),
         failure::getMessage);
   }
 

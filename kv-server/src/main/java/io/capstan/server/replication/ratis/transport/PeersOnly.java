@@ -1,10 +1,10 @@
 package io.capstan.server.replication.ratis.transport;
 
 import io.capstan.server.logging.Audit;
+import io.capstan.transport.PeerCertificates;
+import java.net.InetSocketAddress;
 import java.util.EnumSet;
 import java.util.Optional;
-import javax.net.ssl.SSLPeerUnverifiedException;
-import javax.net.ssl.SSLSession;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.thirdparty.io.grpc.Grpc;
@@ -56,19 +56,22 @@ public final class PeersOnly implements GrpcServices.Customizer, ServerIntercept
     String reason = served ? "only nodes may call this port" : service + " is not served";
     Audit.refused(
         "an unauthenticated caller",
-        String.valueOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)),
+        address(call),
         call.getMethodDescriptor().getFullMethodName(),
         reason);
     call.close(Status.PERMISSION_DENIED.withDescription(reason), new Metadata());
     return new ServerCall.Listener<>() {};
   }
 
+  static String address(ServerCall<?, ?> call) {
+    return call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)
+            instanceof InetSocketAddress remote
+        ? remote.getAddress().getHostAddress()
+        : "";
+  }
+
   private static boolean hasCertificate(ServerCall<?, ?> call) {
-    SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
-    try {
-      return session != null && session.getPeerCertificates().length > 0;
-    } catch (SSLPeerUnverifiedException e) {
-      return false; // no client certificate
-    }
+    return !PeerCertificates.of(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION))
+        .isEmpty();
   }
 }

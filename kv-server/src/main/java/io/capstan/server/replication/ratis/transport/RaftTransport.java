@@ -1,5 +1,9 @@
 package io.capstan.server.replication.ratis.transport;
 
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -65,6 +69,26 @@ public interface RaftTransport {
       @Override
       public ServerInterceptor around(ServerInterceptor own) {
         return secured.around(own);
+      }
+    };
+  }
+
+  /**
+   * Returns a copy of this transport that rejects the messages of revoked peers.
+   *
+   * @param revocation describes the revocation of a chain, or returns empty if there is none
+   */
+  default RaftTransport rejecting(Function<List<X509Certificate>, Optional<String>> revocation) {
+    RaftTransport secured = this;
+    return new RaftTransport() {
+      @Override
+      public void customise(Parameters parameters) {
+        secured.customise(parameters);
+      }
+
+      @Override
+      public ServerInterceptor around(ServerInterceptor own) {
+        return new RevokedPeers(revocation, secured.around(own));
       }
     };
   }

@@ -3,10 +3,12 @@ package io.capstan.transport;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import com.google.protobuf.ByteString;
 import java.nio.file.Path;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-class PemFilesTest {
+class CredentialsTest {
   /** A self-signed certificate that becomes valid in the year 2200. */
   private static final String NOT_YET_VALID =
       """
@@ -26,8 +28,12 @@ class PemFilesTest {
     var failure =
         assertThrows(
             CertificateFileException.class,
-            () -> PemFiles.authorities(Path.of("ca.crt"), NOT_YET_VALID));
+            () ->
+                new Credentials(
+                    new TlsFiles(Path.of("ca.crt"), Optional.empty()),
+                    file -> ByteString.copyFromUtf8(NOT_YET_VALID)));
     assertEquals(
-        "ca.crt: its certificates have expired or are not yet valid", failure.getMessage());
+        "ca.crt: the certificate 'CN=future' is not valid until 2200-01-01T04:02:29Z; check the clock",
+        failure.getMessage());
   }
 }
