@@ -15,10 +15,10 @@ import picocli.CommandLine.Parameters;
       "",
       "Use it for a node that was started with --join, or that was drained."
     },
-    footer = {"%nExamples:", "  kv admin node add n4 --plan", "  kv admin node add n4"})
+    footer = {"%nExamples:", "  kv admin node add n4 --plan", "  kv admin node add n4 n5"})
 final class NodeAddCommand extends NodeChange {
-  @Parameters(index = "0", paramLabel = "NODE", description = "The id of the node.")
-  private String node = "";
+  @Parameters(arity = "1..*", paramLabel = "NODE", description = "The IDs of one or more nodes.")
+  private List<String> nodes = List.of();
 
   NodeAddCommand(Terminal terminal) {
     super(terminal);
@@ -26,6 +26,6 @@ final class NodeAddCommand extends NodeChange {
 
   @Override
   List<Change> changes() {
-    return List.of(Change.newBuilder().setId(node).setDuty(Duty.DUTY_HOLDS).build());
+    return withDuty(nodes, Duty.DUTY_HOLDS);
   }
 }

@@ -14,6 +14,7 @@ import io.capstan.runtime.Ticker;
 import io.capstan.v1.ChangeNodesRequest;
 import io.capstan.v1.ChangeNodesRequest.Change;
 import io.capstan.v1.ChangeNodesResponse;
+import io.capstan.v1.Duty;
 import io.capstan.v1.ReplicaMove;
 import java.time.Duration;
 import java.util.List;
@@ -45,6 +46,13 @@ abstract class NodeChange implements Callable<Integer> {
   }
 
   abstract List<Change> changes();
+
+  static List<Change> withDuty(List<String> nodes, Duty duty) {
+    return nodes.stream()
+        .distinct()
+        .map(node -> Change.newBuilder().setId(node).setDuty(duty).build())
+        .toList();
+  }
 
   /** Performs any final step after all moves have finished, and returns the message to print. */
   String finish() {

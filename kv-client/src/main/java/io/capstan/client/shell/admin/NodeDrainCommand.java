@@ -17,8 +17,8 @@ import picocli.CommandLine.Parameters;
     },
     footer = {"%nExamples:", "  kv admin node drain n1 --plan", "  kv admin node drain n1"})
 final class NodeDrainCommand extends NodeChange {
-  @Parameters(index = "0", paramLabel = "NODE", description = "The id of the node.")
-  private String node = "";
+  @Parameters(arity = "1..*", paramLabel = "NODE", description = "The IDs of one or more nodes.")
+  private List<String> nodes = List.of();
 
   NodeDrainCommand(Terminal terminal) {
     super(terminal);
@@ -26,6 +26,6 @@ final class NodeDrainCommand extends NodeChange {
 
   @Override
   List<Change> changes() {
-    return List.of(Change.newBuilder().setId(node).setDuty(Duty.DUTY_LEAVES).build());
+    return withDuty(nodes, Duty.DUTY_LEAVES);
   }
 }

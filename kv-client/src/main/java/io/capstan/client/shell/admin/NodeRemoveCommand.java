@@ -17,8 +17,8 @@ import picocli.CommandLine.Parameters;
     },
     footer = {"%nExamples:", "  kv admin node remove n1"})
 final class NodeRemoveCommand extends NodeChange {
-  @Parameters(index = "0", paramLabel = "NODE", description = "The id of the node.")
-  private String node = "";
+  @Parameters(arity = "1..*", paramLabel = "NODE", description = "The IDs of one or more nodes.")
+  private List<String> nodes = List.of();
 
   NodeRemoveCommand(Terminal terminal) {
     super(terminal);
@@ -26,12 +26,16 @@ final class NodeRemoveCommand extends NodeChange {
 
   @Override
   List<Change> changes() {
-    return List.of(Change.newBuilder().setId(node).setDuty(Duty.DUTY_LEAVES).build());
+    return withDuty(nodes, Duty.DUTY_LEAVES);
   }
 
   @Override
   String finish() {
-    flags().ask(terminal(), client -> client.admin().removeNode(node));
-    return node + " was removed from the cluster";
+    List<String> removed = nodes.stream().distinct().toList();
+    for (String node : removed) {
+      flags().ask(terminal(), client -> client.admin().removeNode(node));
+    }
+    return "%s %s removed from the cluster"
+        .formatted(String.join(", ", removed), removed.size() == 1 ? "was" : "were");
   }
 }
