@@ -5,8 +5,8 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.Bootstrap;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.server.config.ClusterConfig;
-import io.capstan.server.config.HostPort;
 import io.capstan.server.membership.ClusterState;
+import io.capstan.server.membership.ExistingClusterCheck;
 import io.capstan.server.membership.Formation;
 import io.capstan.server.membership.Joining;
 import io.capstan.server.membership.MembershipView;
@@ -29,7 +29,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -106,11 +106,12 @@ final class ClusterEntry {
     if (state.node(self.getId()).isPresent()) {
       return CompletableFuture.completedFuture(null);
     }
-    List<String> seeds = config.joinSeeds().stream().map(HostPort::toString).toList();
     if (state.formed()) {
-      return join(seeds.isEmpty() ? state.nodes().stream().map(Node::getAddress).toList() : seeds);
+      List<String> members = state.nodes().stream().map(Node::getAddress).toList();
+      return join(config.joinSeeds().isEmpty() ? () -> members : this::seeds);
     }
-    return (seeds.isEmpty() ? form() : join(seeds)).exceptionallyCompose(this::rejoin);
+    return (config.mayBootstrap(self.getId()) ? form() : join(this::seeds))
+        .exceptionallyComposeAsync(this::rejoin, background);
   }
 
   /**
@@ -166,7 +167,37 @@ final class ClusterEntry {
 
   private CompletionStage<Void> form() {
     Formation formation = new Formation(self, first(config), peers, scheduler);
-    return formation.run().thenAcceptAsync(first -> formed(first, formation.format()), background);
+    return formation
+        .run()
+        .thenCompose(first -> ruleOutExistingCluster().thenApply(none -> first))
+        .thenAcceptAsync(first -> formed(first, formation.format()), background)
+        .exceptionallyCompose(this::joinExistingCluster);
+  }
+
+  private CompletionStage<Void> ruleOutExistingCluster() {
+    return config
+        .discovery()
+        .map(
+            name ->
+                new ExistingClusterCheck(
+                        self, () -> Seeds.resolve(name), peers, scheduler, background)
+                    .run())
+        .orElseGet(() -> CompletableFuture.completedFuture(null));
+  }
+
+  private List<String> seeds() {
+    return Seeds.of(config, self.getId());
+  }
+
+  /**
+   * Joins a cluster that exists without this initial node. With a shared configuration, the
+   * operator cannot switch a single node to {@code join}.
+   */
+  private CompletionStage<Void> joinExistingCluster(Throwable thrown) {
+    boolean notAMember = CapstanException.from(thrown).failure() == Failure.INVALID_ARGUMENT;
+    return notAMember && config.discovery().isPresent()
+        ? join(this::seeds)
+        : CompletableFuture.failedFuture(thrown);
   }
 
   private void formed(List<Node> first, int format) {
@@ -227,25 +258,23 @@ final class ClusterEntry {
   }
 
   /** Joins as a spare once a seed responds. A removed node also comes back this way. */
-  private CompletionStage<Void> join(List<String> seeds) {
+  private CompletionStage<Void> join(Supplier<List<String>> seeds) {
     return new Joining(config.clusterId(), self, peers)
-        .runUntilReached(seeds, scheduler)
+        .runUntilReached(seeds, scheduler, background)
         .thenAcceptAsync(this::joined, background);
   }
 
   /** Rejoins if the cluster knows this node's ID with another disk. */
   private CompletionStage<Void> rejoin(Throwable thrown) {
     Failure failure = CapstanException.from(thrown).failure();
-    List<String> seeds =
-        Stream.concat(
-                config.joinSeeds().stream().map(HostPort::toString),
-                first(config).stream()
-                    .filter(node -> !node.getId().equals(self.getId()))
-                    .map(Node::getAddress))
-            .toList();
+    List<String> seeds = config.seedsFor(self.getId());
     Joining rejoining = new Joining(config.clusterId(), self, peers).asRejoin(config.rejoin());
     if (failure == Failure.DISK_REPLACED) {
-      return rejoining.runUntilReached(seeds, scheduler).thenAcceptAsync(this::joined, background);
+      LOG.warn(
+          "The cluster knows this node with another disk; rejoining requires a majority of the members");
+      return rejoining
+          .runUntilReached(this::seeds, scheduler, background)
+          .thenAcceptAsync(this::joined, background);
     }
     // A known ID at a different address is probably a configuration mistake, so try only once.
     return failure == Failure.NODE_ID_TAKEN && !seeds.isEmpty()

@@ -3,6 +3,7 @@ package io.capstan.server.config;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -12,13 +13,15 @@ import java.util.stream.Stream;
  * is non-empty.
  *
  * @param clusterId the cluster's name; nodes of different clusters reject each other
- * @param initialNodes the nodes that bootstrap the cluster, including this one
+ * @param initialNodes the nodes that bootstrap the cluster
  * @param joinSeeds nodes of a running cluster to join
  * @param strongShards the number of Raft groups into which the token space is divided
  * @param replication the number of replicas of each shard
  * @param replaceAfter how long a member must be unresponsive before a spare replaces it; zero
  *     disables replacement
  * @param rejoin whether the node rejoins automatically after losing its disk
+ * @param discovery a DNS name that resolves to all nodes, which lets them share one configuration
+ * @param bootstrap whether the initial nodes may form a new cluster
  */
 public record ClusterConfig(
     String clusterId,
@@ -27,7 +30,9 @@ public record ClusterConfig(
     int strongShards,
     int replication,
     Duration replaceAfter,
-    boolean rejoin) {
+    boolean rejoin,
+    Optional<HostPort> discovery,
+    boolean bootstrap) {
   static final Setting<String> CLUSTER_ID =
       Setting.required(
           "cluster-id",
@@ -86,13 +91,39 @@ public record ClusterConfig(
           "an empty directory may be a volume that failed to mount; otherwise kv admin node rejoin"
               + " allows it once");
 
+  static final Setting<Optional<HostPort>> DISCOVERY =
+      Setting.of(
+          "discovery",
+          ValueTypes.optionalHostPort(),
+          "",
+          "a DNS name with the addresses of all nodes; a node that is not in initial-nodes then"
+              + " joins, and no cluster is formed while any of these nodes belongs to one",
+          "needed only if all nodes share one configuration, as in a Kubernetes StatefulSet");
+
+  static final Setting<Boolean> BOOTSTRAP =
+      Setting.of(
+          "bootstrap",
+          ValueTypes.bool(),
+          "true",
+          "the initial nodes form a new cluster if all of their directories are empty; if false,"
+              + " they wait to join an existing one, which requires discovery",
+          "needed for the first start; afterward, false rules out a second cluster");
+
   private static final Duration REPLACE_AFTER_MIN = Duration.ofSeconds(10);
 
   static final Section SECTION =
       new Section(
           "Cluster",
           List.of(
-              CLUSTER_ID, INITIAL_NODES, JOIN, STRONG_SHARDS, REPLICATION, REPLACE_AFTER, REJOIN),
+              CLUSTER_ID,
+              INITIAL_NODES,
+              JOIN,
+              STRONG_SHARDS,
+              REPLICATION,
+              REPLACE_AFTER,
+              REJOIN,
+              DISCOVERY,
+              BOOTSTRAP),
           List.of());
 
   /** Requires exactly one list, distinct IDs and addresses, and a valid {@code replaceAfter}. */
@@ -101,6 +132,10 @@ public record ClusterConfig(
     joinSeeds = List.copyOf(joinSeeds);
     requireExactlyOne(initialNodes, joinSeeds);
     requireDistinct(initialNodes);
+    if (!bootstrap && joinSeeds.isEmpty() && discovery.isEmpty()) {
+      throw new ConfigException(
+          "bootstrap is false, but discovery is not set. Set it, or replace initial-nodes with join.");
+    }
     if (!replaceAfter.isZero() && replaceAfter.compareTo(REPLACE_AFTER_MIN) < 0) {
       throw new ConfigException(
           "%s is %d ms. Give at least %d s, or 0 for never."
@@ -117,13 +152,30 @@ public record ClusterConfig(
         values.get(STRONG_SHARDS),
         values.get(REPLICATION),
         values.get(REPLACE_AFTER),
-        values.get(REJOIN));
+        values.get(REJOIN),
+        values.get(DISCOVERY),
+        values.get(BOOTSTRAP));
+  }
+
+  /** Returns whether the node may form a new cluster if its directory is empty. */
+  public boolean mayBootstrap(String nodeId) {
+    return bootstrap && isInitial(nodeId);
+  }
+
+  private boolean isInitial(String nodeId) {
+    return initialNodes.stream().anyMatch(node -> node.id().equals(nodeId));
+  }
+
+  /** Returns the listed addresses through which the node can join or rejoin. */
+  public List<String> seedsFor(String nodeId) {
+    Stream<HostPort> others =
+        initialNodes.stream().filter(node -> !node.id().equals(nodeId)).map(InitialNode::address);
+    return Stream.concat(joinSeeds.stream(), others).map(HostPort::toString).toList();
   }
 
   /** Throws {@link ConfigException} if a node without seeds is not one of the initial nodes. */
   void requirePlanFor(String nodeId) {
-    boolean planned = initialNodes.stream().anyMatch(node -> node.id().equals(nodeId));
-    if (joinSeeds.isEmpty() && !planned) {
+    if (joinSeeds.isEmpty() && discovery.isEmpty() && !isInitial(nodeId)) {
       throw new ConfigException(
           "%s is %s, but %s names only %s. Add %s=host:port to it on every node, or use %s."
               .formatted(

@@ -120,21 +120,26 @@ public final class Formation {
           "initial-nodes says that '%s' is at %s, but the node there is '%s'"
               .formatted(node.getId(), node.getAddress(), answer.getId()));
     }
-    IdentityChecks.checkKnown(response.getMembersList(), self);
-    checkNotInOtherCluster(node, response.getMembersList());
-    if (Joining.hasRejoined(response.getMembersList(), self)) {
+    checkMayBootstrap(self, response);
+    format.accumulateAndGet(response.getMetadataFormat(), Math::min);
+    answered.put(answer.getId(), answer);
+  }
+
+  /** Throws unless the peer has no cluster, or one that was formed with this node's disk. */
+  static void checkMayBootstrap(Node self, HelloResponse peer) {
+    IdentityChecks.checkKnown(peer.getMembersList(), self);
+    checkNotInOtherCluster(self, peer.getNode(), peer.getMembersList());
+    if (Joining.hasRejoined(peer.getMembersList(), self)) {
       throw CapstanException.of(
           Failure.DISK_REPLACED, "this node was stopped while it was rejoining");
     }
-    format.accumulateAndGet(response.getMetadataFormat(), Math::min);
-    answered.put(answer.getId(), answer);
   }
 
   /**
    * Throws if the peer already belongs to a cluster without this node. Bootstrapping would take
    * over that cluster and lose its data.
    */
-  private void checkNotInOtherCluster(Node node, List<Node> members) {
+  private static void checkNotInOtherCluster(Node self, Node node, List<Node> members) {
     if (members.isEmpty()
         || members.stream().anyMatch(member -> member.getId().equals(self.getId()))) {
       return;

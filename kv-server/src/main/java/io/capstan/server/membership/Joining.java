@@ -9,9 +9,11 @@ import io.capstan.v1.Node;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -62,19 +64,28 @@ public final class Joining {
     return trySeed(seeds, 0);
   }
 
-  /** Retries transient failures indefinitely, because the whole cluster may be starting. */
+  /**
+   * Retries transient failures indefinitely, because the whole cluster may be starting. Each
+   * attempt calls {@code seeds} again, on {@code blocking}.
+   */
   public CompletionStage<List<Node>> runUntilReached(
-      List<String> seeds, ScheduledExecutorService scheduler) {
+      Supplier<List<String>> seeds, ScheduledExecutorService scheduler, Executor blocking) {
     CompletableFuture<List<Node>> joined = new CompletableFuture<>();
-    attempt(seeds, scheduler, joined, 0);
+    Executor later =
+        task -> {
+          var unused =
+              scheduler.schedule(() -> blocking.execute(task), PAUSE_SECONDS, TimeUnit.SECONDS);
+        };
+    blocking.execute(() -> attempt(seeds, later, joined, 0));
     return joined;
   }
 
   private void attempt(
-      List<String> seeds,
-      ScheduledExecutorService scheduler,
+      Supplier<List<String>> source,
+      Executor later,
       CompletableFuture<List<Node>> joined,
       int attempts) {
+    List<String> seeds = source.get();
     var unused =
         run(seeds)
             .whenComplete(
@@ -88,11 +99,7 @@ public final class Joining {
                           seeds,
                           CapstanException.from(failure).error().getMessage());
                     }
-                    var unusedTimer =
-                        scheduler.schedule(
-                            () -> attempt(seeds, scheduler, joined, attempts + 1),
-                            PAUSE_SECONDS,
-                            TimeUnit.SECONDS);
+                    later.execute(() -> attempt(source, later, joined, attempts + 1));
                   } else {
                     joined.completeExceptionally(failure);
                   }
@@ -127,7 +134,7 @@ public final class Joining {
   }
 
   /** Returns true if a retry may help. Joining is idempotent, so unknown outcomes qualify. */
-  private static boolean isTransient(Failure failure) {
+  static boolean isTransient(Failure failure) {
     return failure.retryable()
         || failure == Failure.OUTCOME_UNKNOWN
         || failure == Failure.DEADLINE_EXCEEDED;

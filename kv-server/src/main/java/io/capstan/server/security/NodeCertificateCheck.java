@@ -53,7 +53,9 @@ final class NodeCertificateCheck {
    */
   boolean preventsStartup(Defect defect, boolean hasData) {
     boolean hasPeers =
-        config.cluster().initialNodes().size() > 1 || !config.cluster().joinSeeds().isEmpty();
+        config.cluster().initialNodes().size() > 1
+            || !config.cluster().joinSeeds().isEmpty()
+            || config.cluster().discovery().isPresent();
     return switch (defect) {
       case REVOKED -> true;
       case SERVER_USAGE, CLIENT_USAGE, IDENTITY -> hasPeers;

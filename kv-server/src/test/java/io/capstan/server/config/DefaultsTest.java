@@ -28,7 +28,8 @@ class DefaultsTest {
   void ofTheCluster() {
     InitialNode self = new InitialNode("n1", new HostPort("127.0.0.1", 7400));
     assertEquals(
-        new ClusterConfig("demo", List.of(self), List.of(), 1, 3, Duration.ZERO, false),
+        new ClusterConfig(
+            "demo", List.of(self), List.of(), 1, 3, Duration.ZERO, false, Optional.empty(), true),
         config.cluster());
   }
 

@@ -76,7 +76,7 @@ class JoiningTest {
         Clusters.three(),
         Await.result(
             new Joining(Clusters.ID, Clusters.node(4), peers)
-                .runUntilReached(List.of("h1:7400", "h2:7400"), later)));
+                .runUntilReached(() -> List.of("h1:7400", "h2:7400"), later, Runnable::run)));
     assertEquals(List.of("h1:7400", "h2:7400", "h1:7400"), peers.called);
     later.shutdownNow();
   }
