@@ -2,6 +2,8 @@ package io.capstan.server;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.nio.file.NoSuchFileException;
+import io.capstan.server.config.ConfigException;
 import io.capstan.runtime.Threads;
 import io.capstan.server.config.Fault;
 import io.capstan.server.config.Help;
@@ -125,8 +127,8 @@ public final class Main {
   private int start(ServerConfig config, Seams seams) throws IOException {
     Path directory = config.node().directory();
     Path logs = directory.resolve("logs");
-    seams.files().createDirectories(directory);
-    seams.files().createDirectories(logs);
+    create(directory, seams);
+    create(logs, seams);
     Logging.configure(config.log(), logs);
     logging = true;
     Thread.setDefaultUncaughtExceptionHandler(
@@ -136,6 +138,16 @@ public final class Main {
     config.node().faults().forEach(Main::warnOf);
     RocksLibrary.keepIn(NodeDirectory.nativeLibraries(directory));
     return serve(new Node(config, seams));
+  }
+
+  private static void create(Path directory, Seams seams) throws IOException {
+    try {
+      seams.files().createDirectories(directory);
+    } catch (NoSuchFileException e) {
+      throw new ConfigException(
+          "Cannot create the directory %s: its file system does not allow that. Correct the setting directory."
+              .formatted(e.getFile()), e);
+    }
   }
 
   private static void warnOf(Fault fault) {

@@ -1,5 +1,6 @@
 package io.capstan.server;
 
+import java.nio.file.NoSuchFileException;
 import io.capstan.error.CapstanException;
 import io.capstan.server.config.ConfigException;
 import io.capstan.server.files.IdentityException;
@@ -68,6 +69,9 @@ record StartupFailure(int exitCode, String message, boolean expected) {
     }
     if (thrown instanceof FileAlreadyExistsException file) {
       return file.getFile() + " is not a directory. Move it away.";
+    }
+    if (thrown instanceof NoSuchFileException missing) {
+      return missing.getFile() + " does not exist.";
     }
     return Objects.requireNonNullElse(thrown.getMessage(), thrown.toString());
   }

@@ -58,6 +58,9 @@ record Interpreter(PathSettings paths, Consumer<String> warnings) {
     if (HOSTS.contains(key) && text.value().matches("([^:]*|\\[.*]):\\d+|.*[/,].*")) {
       return Optional.of("give one host name or IP address, without a scheme or port");
     }
+    if (ADDRESS_LISTS.contains(key) && text.value().contains("://")) {
+      return Optional.of("write each address as host:port, without a scheme such as http://");
+    }
     if (HOSTS.contains(key) || ADDRESS_LISTS.contains(key)) {
       return ValueType.syntaxMistake(text.value());
     }
