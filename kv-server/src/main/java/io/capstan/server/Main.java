@@ -2,9 +2,8 @@ package io.capstan.server;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.nio.file.NoSuchFileException;
-import io.capstan.server.config.ConfigException;
 import io.capstan.runtime.Threads;
+import io.capstan.server.config.ConfigException;
 import io.capstan.server.config.Fault;
 import io.capstan.server.config.Help;
 import io.capstan.server.config.LoadedConfig;
@@ -14,6 +13,7 @@ import io.capstan.server.logging.Logging;
 import io.capstan.server.storage.RocksLibrary;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -80,7 +81,7 @@ public final class Main {
     }
     try {
       ServerConfig config = load(flags).config();
-      return start(config, prepare(config));
+      return start(config, prepare(config, loggedByTheNode -> {}));
     } catch (IOException | RuntimeException e) {
       StartupFailure failure = classify(e);
       return fail(failure.exitCode(), failure.message());
@@ -91,9 +92,10 @@ public final class Main {
     return LoadedConfig.load(flags, environment, Path.of(""), warnings::add);
   }
 
-  private static Seams prepare(ServerConfig config) throws IOException {
+  private static Seams prepare(ServerConfig config, Consumer<String> certificateWarnings)
+      throws IOException {
     Seams system = Seams.system();
-    Preflight.check(config, system.files());
+    Preflight.check(config, system.files()).forEach(certificateWarnings);
     return Faults.inject(config.node().faults(), system, ServiceLoader.load(FaultProvider.class));
   }
 
@@ -102,7 +104,7 @@ public final class Main {
     try {
       LoadedConfig loaded = load(flags);
       settings = loaded.settings();
-      var unused = prepare(loaded.config());
+      var unused = prepare(loaded.config(), warnings::add);
       return new CheckReport(settings, warnings, Optional.empty());
     } catch (IOException | RuntimeException e) {
       return new CheckReport(settings, warnings, Optional.of(classify(e)));
@@ -146,7 +148,8 @@ public final class Main {
     } catch (NoSuchFileException e) {
       throw new ConfigException(
           "Cannot create the directory %s: its file system does not allow that. Correct the setting directory."
-              .formatted(e.getFile()), e);
+              .formatted(e.getFile()),
+          e);
     }
   }
 

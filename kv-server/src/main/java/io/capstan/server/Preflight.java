@@ -25,8 +25,12 @@ import java.util.List;
 final class Preflight {
   private Preflight() {}
 
-  /** Checks the directory, the address and the certificates. See {@link StartupFailure#of}. */
-  static void check(ServerConfig config, FileOps files) throws IOException {
+  /**
+   * Checks the directory, the address and the certificates. See {@link StartupFailure#of}.
+   *
+   * @return the certificate problems that do not prevent a start
+   */
+  static List<String> check(ServerConfig config, FileOps files) throws IOException {
     Path root = config.node().directory().toAbsolutePath();
     requireWritable(root);
     boolean hasData =
@@ -36,9 +40,7 @@ final class Preflight {
       requireWritable(root.resolve(child));
     }
     requireLocal(config.listen().host(), hasData);
-    if (config.security().tls().isPresent()) {
-      var unused = Connections.of(config);
-    }
+    return config.security().tls().isPresent() ? Connections.of(config).warnings() : List.of();
   }
 
   private static void requireWritable(Path directory) throws IOException {

@@ -1,6 +1,5 @@
 package io.capstan.server;
 
-import java.nio.file.NoSuchFileException;
 import io.capstan.error.CapstanException;
 import io.capstan.server.config.ConfigException;
 import io.capstan.server.files.IdentityException;
@@ -11,6 +10,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.NoSuchFileException;
 import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;

@@ -10,6 +10,7 @@ import io.capstan.server.config.Listener;
 import io.capstan.server.files.Identity;
 import io.capstan.server.files.IdentityException;
 import io.capstan.server.files.NodeDirectory;
+import io.capstan.server.security.CompanyCa;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -69,6 +70,18 @@ class OperatorMistakesTest {
     Result invalid = run("--check", "--json", "--port=x");
     assertEquals(2, invalid.code());
     assertTrue(invalid.out().startsWith("{\"valid\":false,\"error\":\"--port: "), invalid::out);
+  }
+
+  @Test
+  void aCheckReportsACertificateDefectAsTheNodeWouldTreatIt() {
+    CompanyCa.create(work).run("issue live /CN=node IP:127.0.0.1 serverAuth");
+    environment.put("CAPSTAN_TLS_CA", "'" + work.resolve("root.crt") + "' # the root");
+    environment.put("CAPSTAN_TLS_CERT", work.resolve("live.pem").toString());
+    environment.put("CAPSTAN_TLS_KEY", work.resolve("live.key").toString());
+    assertRefused("clientAuth");
+    Result alone = run("--check", "--initial-nodes=n1=127.0.0.1:7400");
+    assertEquals(0, alone.code(), alone::err);
+    assertTrue(alone.err().matches("(?s)capstan: warning: .*clientAuth.*"), alone::err);
   }
 
   @Test

@@ -142,7 +142,7 @@ class ConfigSyntaxTest {
         "port=7400#a|comment",
         "listen=localhost:7400|without a scheme or port",
         "join=http://localhost:7400|without a scheme",
-"zone=EU|uppercase",
+        "zone=EU|uppercase",
         "[server]|[sections]",
         "`raft:\n  port: 1`|YAML",
         "join: [a:1, b:2]|brackets",
