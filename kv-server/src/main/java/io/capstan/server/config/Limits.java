@@ -99,8 +99,9 @@ public record Limits(
           "limit-admin-requests",
           ValueTypes.integer(1, 64),
           "8",
-          "maximum number of concurrent HTTP requests for health, metrics and the console",
-          "neither a slow scrape nor the connections of a browser block a health check");
+          "maximum number of concurrent HTTP requests for metrics and the console; health probes"
+              + " are exempt",
+          "enough for several scrapers and browsers; a slow connection does not count");
 
   static final Setting<Integer> KEY_RATE =
       Setting.of(

@@ -9,7 +9,9 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.admin.playground.Playgrounds;
 import io.capstan.server.config.ConfigException;
 import io.capstan.server.config.HostPort;
+import io.capstan.server.http.RawClients;
 import io.capstan.server.membership.ClusterState;
+import io.capstan.server.replication.Await;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Node;
 import java.io.IOException;
@@ -19,13 +21,18 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
 class AdminHttpTest {
@@ -159,6 +166,57 @@ class AdminHttpTest {
       assertEquals(200, each.get().statusCode());
       assertTrue(each.get().body().startsWith("{\"cluster_id\":\"demo\""), each.get().body());
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void probesAreAnsweredWhileConnectionsAndPagesStall(boolean secure, @TempDir Path directory)
+      throws Exception {
+    Optional<SSLContext> tls =
+        secure ? Optional.of(RawClients.selfSigned(directory)) : Optional.empty();
+    CompletableFuture<String> metrics = new CompletableFuture<>();
+    AdminPages stuck =
+        new AdminPages(
+            metrics::join, Optional::empty, Optional::empty, console(), Playgrounds.on());
+    try (AdminHttp server = AdminHttp.start(ANY_PORT, 1, tls, stuck);
+        RawClients clients = new RawClients()) {
+      stall(clients, server.port(), tls);
+      Await.until("the page thread is stuck", () -> metrics.getNumberOfDependents() > 0);
+
+      for (String probe : List.of("/health", "/ready")) {
+        String response =
+            RawClients.rest(clients.send(server.port(), tls, "GET " + probe + " HTTP/1.0\r\n\r\n"));
+        assertTrue(response.startsWith("HTTP/1.1 200"), response);
+      }
+    } finally {
+      metrics.complete("");
+    }
+  }
+
+  private static void stall(RawClients clients, int port, Optional<SSLContext> tls)
+      throws IOException {
+    String halfHandshake = "\026\003\001\001\000\001";
+    for (int i = 0; i < 300; i++) {
+      clients.send(port, Optional.empty(), "");
+      clients.send(port, Optional.empty(), tls.isPresent() ? halfHandshake : "GE");
+    }
+    for (int i = 0; i < 4; i++) {
+      clients.send(port, tls, "GET /health HTTP/1.1\r\nHo");
+      clients.send(port, tls, "POST /api/playground HTTP/1.1\r\nContent-Length: 9\r\n\r\n{");
+      clients.send(port, tls, "GET /api/cluster HTTP/1.1\r\n\r\n");
+      clients.send(port, tls, "GET /metrics HTTP/1.1\r\n\r\n");
+    }
+  }
+
+  @Test
+  void anOversizedBodyIsRefusedWithTheLimit() throws Exception {
+    HttpRequest post =
+        request("/api/playground")
+            .header("Content-Type", "application/json")
+            .POST(BodyPublishers.ofString("x".repeat(1 << 20)))
+            .build();
+    String body = client.send(post, BodyHandlers.ofString()).body();
+    assertTrue(body.contains("more than 65536 bytes"), body);
   }
 
   private ConsoleApi console() {

@@ -1,0 +1,78 @@
+package io.capstan.server.http;
+
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The limits that a server's connections share. Confined to the event loop.
+ *
+ * <p>At a limit, an old connection is closed. Refusing the new one would let idle clients lock out
+ * everyone else.
+ */
+final class OpenConnections {
+  private final HttpLimits limits;
+  // Each set starts with its least recently used connection. No set is empty.
+  private final Map<String, Set<HttpConnection>> byAddress = new LinkedHashMap<>();
+  // The sizes of the responses that did not fit in their sockets' buffers, oldest first.
+  private final Map<HttpConnection, Integer> unsent = new LinkedHashMap<>();
+  private int count;
+  private long unsentBytes;
+
+  OpenConnections(HttpLimits limits) {
+    this.limits = limits;
+  }
+
+  /** Adds a connection, at the expense of the address with the most connections if necessary. */
+  void opened(HttpConnection connection) {
+    byAddress.computeIfAbsent(connection.address(), key -> new LinkedHashSet<>()).add(connection);
+    if (++count > limits.connections()) {
+      evictFirst(Collections.max(byAddress.values(), Comparator.comparingInt(Set::size)));
+    }
+  }
+
+  void used(HttpConnection connection) {
+    Set<HttpConnection> peers = byAddress.get(connection.address());
+    if (peers != null && peers.remove(connection)) {
+      peers.add(connection);
+    }
+  }
+
+  /**
+   * Accounts for a response that waits for its client, at the expense of the longest-waiting ones
+   * if necessary.
+   */
+  void sending(HttpConnection connection, int bytes) {
+    while (!unsent.isEmpty() && unsentBytes + bytes > limits.unsentBytes()) {
+      evictFirst(unsent.keySet());
+    }
+    unsent.put(connection, bytes);
+    unsentBytes += bytes;
+  }
+
+  void sent(HttpConnection connection) {
+    Integer bytes = unsent.remove(connection);
+    unsentBytes -= bytes == null ? 0 : bytes;
+  }
+
+  /** Removes a connection. Does nothing if it was already removed. */
+  void closed(HttpConnection connection) {
+    sent(connection);
+    Set<HttpConnection> peers = byAddress.get(connection.address());
+    if (peers != null && peers.remove(connection)) {
+      count--;
+      if (peers.isEmpty()) {
+        byAddress.remove(connection.address());
+      }
+    }
+  }
+
+  private void evictFirst(Set<HttpConnection> candidates) {
+    HttpConnection victim = candidates.iterator().next();
+    closed(victim);
+    victim.abort();
+  }
+}
