@@ -11,15 +11,23 @@ public final class EntryCodec {
   /** The format of releases 1 and 2. */
   public static final int FORMAT = 1;
 
-  /** The format that adds the leader's age. It stops release 2, which would misapply the entry. */
+  /**
+   * The format that adds the leader's age and evicts sessions per user. It stops release 2, which
+   * would misapply the entry.
+   */
   public static final int FORMAT_MAX = 2;
 
   private EntryCodec() {}
 
+  /** Returns true if the entry has format 2, which no release 2 replica applies. */
+  static boolean isFormat2(ShardEntry entry) {
+    return entry.hasLeaderAgeMillis();
+  }
+
   /** Encodes an entry in the lowest format that can represent it. */
   public static byte[] encode(ShardEntry entry) {
     byte[] bytes = new byte[1 + entry.getSerializedSize()];
-    bytes[0] = (byte) (entry.hasLeaderAgeMillis() ? FORMAT_MAX : FORMAT);
+    bytes[0] = (byte) (isFormat2(entry) ? FORMAT_MAX : FORMAT);
     try {
       entry.writeTo(CodedOutputStream.newInstance(bytes, 1, bytes.length - 1));
     } catch (IOException e) {

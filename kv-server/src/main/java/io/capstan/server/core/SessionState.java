@@ -97,6 +97,10 @@ public final class SessionState {
     lastUsedMillis = Math.max(lastUsedMillis, shardTimeMillis);
   }
 
+  String user() {
+    return user;
+  }
+
   long lastUsedMillis() {
     return lastUsedMillis;
   }

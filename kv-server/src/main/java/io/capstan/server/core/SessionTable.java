@@ -7,6 +7,7 @@ import io.capstan.version.LogVersion;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -18,14 +19,18 @@ import org.jspecify.annotations.Nullable;
  * R6). Confined to the apply thread.
  *
  * <p>A session expires when it has been idle too long, measured in shard time rather than by a
- * local clock. When the table is full, the least recently used session is evicted, with ties going
- * to the lower id. Both limits are constants because replicas with different limits would diverge.
+ * local clock. When the table is full, the least recently used session that the {@link Eviction}
+ * rule permits is evicted, with ties going to the lower id. Both limits are constants because
+ * replicas with different limits would diverge.
  *
- * <p>Invariant: {@code byLastUse} has exactly one element per session.
+ * <p>Invariant: {@code byLastUse} and {@code byUser} each have exactly one element per session, and
+ * {@code byUser} has no empty set. Both derive from the persisted sessions alone, so a restored
+ * table evicts as the original does.
  */
 public final class SessionTable {
   public static final long IDLE_MILLIS_MAX = 3_600_000;
 
+  /** The size at which the table is full; see {@link Eviction#SAME_USER} for the exception. */
   public static final int SESSIONS_MAX = 20_000;
 
   private static final int POSITION_BITS = LogVersion.POSITION_BITS;
@@ -35,8 +40,21 @@ public final class SessionTable {
 
   private final Map<Long, SessionState> sessions = new HashMap<>();
   private final NavigableSet<LastUse> byLastUse = new TreeSet<>();
+  private final Map<String, NavigableSet<LastUse>> byUser = new HashMap<>();
   // Pending changes: a present value is to be written, an empty one deleted.
   private final TreeMap<Long, Optional<SessionState>> changes = new TreeMap<>();
+
+  /** The rule that decides whose session a new session evicts from a full table. */
+  public enum Eviction {
+    /** The rule of releases 1 and 2, which entries of format 1 must keep. */
+    ANY_USER,
+    /**
+     * Only the opening user's sessions are evicted, and only if that user holds at least an equal
+     * share of the table. Otherwise the table grows. The k-th user can add at most SESSIONS_MAX / k
+     * sessions that way, so the size is logarithmic in the number of users.
+     */
+    SAME_USER
+  }
 
   private record LastUse(long millis, long session) implements Comparable<LastUse> {
     @Override
@@ -59,13 +77,22 @@ public final class SessionTable {
   }
 
   /** Registers a session under an id that was never used. An empty user allows any user. */
-  public void open(long session, String user, long shardTimeMillis) {
-    if (sessions.size() == SESSIONS_MAX) {
-      forget(byLastUse.first().session());
+  public void open(long session, String user, long shardTimeMillis, Eviction eviction) {
+    if (sessions.size() >= SESSIONS_MAX) {
+      evict(user, eviction);
     }
     SessionState state = SessionState.opened(user, shardTimeMillis);
     register(session, state);
     changes.put(session, Optional.of(state));
+  }
+
+  private void evict(String user, Eviction eviction) {
+    NavigableSet<LastUse> own = byUser.get(user);
+    if (eviction == Eviction.ANY_USER) {
+      forget(byLastUse.first().session());
+    } else if (own != null && own.size() >= SESSIONS_MAX / byUser.size()) {
+      forget(own.first().session());
+    }
   }
 
   /** Restores a persisted session when the replica starts. */
@@ -129,23 +156,37 @@ public final class SessionTable {
     if (sessions.putIfAbsent(session, state) != null) {
       throw new IllegalStateException("session " + session + " is already registered");
     }
-    byLastUse.add(new LastUse(state.lastUsedMillis(), session));
+    index(session, state);
   }
 
   private void touch(long session, SessionState state, long shardTimeMillis) {
     changes.put(session, Optional.of(state));
     if (state.lastUsedMillis() < shardTimeMillis) {
-      byLastUse.remove(new LastUse(state.lastUsedMillis(), session));
+      unindex(session, state);
       state.touch(shardTimeMillis);
-      byLastUse.add(new LastUse(shardTimeMillis, session));
+      index(session, state);
     }
   }
 
   private void forget(long session) {
-    SessionState state = sessions.remove(session);
-    if (state == null || !byLastUse.remove(new LastUse(state.lastUsedMillis(), session))) {
+    unindex(session, Objects.requireNonNull(sessions.remove(session)));
+    changes.put(session, Optional.empty());
+  }
+
+  private void index(long session, SessionState state) {
+    LastUse use = new LastUse(state.lastUsedMillis(), session);
+    byLastUse.add(use);
+    byUser.computeIfAbsent(state.user(), user -> new TreeSet<>()).add(use);
+  }
+
+  private void unindex(long session, SessionState state) {
+    LastUse use = new LastUse(state.lastUsedMillis(), session);
+    NavigableSet<LastUse> own = byUser.get(state.user());
+    if (own == null || !own.remove(use) || !byLastUse.remove(use)) {
       throw new IllegalStateException("session " + session + " and its last use do not agree");
     }
-    changes.put(session, Optional.empty());
+    if (own.isEmpty()) {
+      byUser.remove(state.user());
+    }
   }
 }

@@ -10,6 +10,7 @@ import io.capstan.log.v1.SessionRecord;
 import io.capstan.log.v1.ShardEntry;
 import io.capstan.log.v1.Write;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.server.core.SessionTable.Eviction;
 import io.capstan.server.core.history.History;
 import io.capstan.version.LogVersion;
 import java.util.ArrayList;
@@ -156,7 +157,7 @@ public final class ShardState {
     List<WriteOutcome> outcomes = new ArrayList<>(entry.getCommandsCount());
     for (int position = 0; position < entry.getCommandsCount(); position++) {
       LogVersion at = new LogVersion(index + versionOffset, position);
-      outcomes.add(apply(entry.getCommands(position), at, entry.getTimeMillis(), rows));
+      outcomes.add(apply(entry.getCommands(position), at, entry, rows));
     }
     added = histories.finish();
     return outcomes;
@@ -178,16 +179,16 @@ public final class ShardState {
     return (int) Math.max(1, RANGE_ROWS_MAX / Math.max(1, ranges));
   }
 
-  private WriteOutcome apply(Command command, LogVersion at, long wallMillis, Rows rows) {
+  private WriteOutcome apply(Command command, LogVersion at, ShardEntry entry, Rows rows) {
     return switch (command.getKindCase()) {
       case WRITE, BATCH, DELETE_RANGE, HISTORY ->
           command.getSession() == 0
               ? write(command, at, rows)
               : once(command, () -> write(command, at, rows));
-      case OPEN_SESSION -> openSession(command.getUser(), at);
+      case OPEN_SESSION -> openSession(command.getUser(), at, entry);
       case DROP_KEYSPACE -> dropKeyspace(command.getKeyspaceIncarnation(), rows);
       case RESET_TIME -> {
-        time = time.reset(wallMillis);
+        time = time.reset(entry.getTimeMillis());
         yield Outcomes.DONE;
       }
       case RAISE_VERSIONS -> raiseVersions(command.getRaiseVersions(), at, rows);
@@ -197,9 +198,10 @@ public final class ShardState {
     };
   }
 
-  private WriteOutcome openSession(String user, LogVersion at) {
+  private WriteOutcome openSession(String user, LogVersion at, ShardEntry entry) {
     long session = SessionTable.idOf(at.index(), at.position());
-    sessions.open(session, user, time.millis());
+    Eviction eviction = EntryCodec.isFormat2(entry) ? Eviction.SAME_USER : Eviction.ANY_USER;
+    sessions.open(session, user, time.millis(), eviction);
     return WriteOutcome.newBuilder().setApplied(true).setNumber(session).build();
   }
 

@@ -1,5 +1,6 @@
 package io.capstan.server.core;
 
+import static io.capstan.server.core.SessionTable.Eviction.SAME_USER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -22,7 +23,7 @@ class SessionTableTest {
 
   @Test
   void aSessionIsForWhoeverOpenedItAndForTheAdministrator() {
-    table.open(8, "ann", 1_000);
+    table.open(8, "ann", 1_000, SAME_USER);
 
     assertEquals(Admission.FRESH, table.admit(8, "ann", 1, 1, 1_000));
     assertEquals(Admission.FRESH, table.admit(8, "admin", 1, 1, 1_000));
@@ -40,7 +41,7 @@ class SessionTableTest {
 
   @Test
   void aSessionIdleForExactlyTheLimitLives() {
-    table.open(7, "", 1_000);
+    table.open(7, "", 1_000, SAME_USER);
 
     table.expire(1_000 + HOUR);
     assertNotNull(table.find(7));
@@ -50,8 +51,8 @@ class SessionTableTest {
 
   @Test
   void useKeepsASessionAlive() {
-    table.open(7, "", 0);
-    table.open(8, "", 0);
+    table.open(7, "", 0, SAME_USER);
+    table.open(8, "", 0, SAME_USER);
     table.admit(7, "", 1, 1, HOUR);
 
     table.expire(HOUR + 1);
@@ -63,11 +64,11 @@ class SessionTableTest {
   @Test
   void oneSessionTooManyEvictsTheOneUsedLongestAgo() {
     for (long session = 1; session <= SessionTable.SESSIONS_MAX; session++) {
-      table.open(session, "", 100);
+      table.open(session, "", 100, SAME_USER);
     }
     table.admit(1, "", 1, 1, 200);
 
-    table.open(Long.MAX_VALUE, "", 200);
+    table.open(Long.MAX_VALUE, "", 200, SAME_USER);
 
     assertEquals(SessionTable.SESSIONS_MAX, table.size());
     assertNotNull(table.find(1));
@@ -76,8 +77,8 @@ class SessionTableTest {
 
   @Test
   void changesTellEachSessionOnceAsItIsNow() {
-    table.open(7, "", 10);
-    table.open(8, "", 20);
+    table.open(7, "", 10, SAME_USER);
+    table.open(8, "", 20, SAME_USER);
     table.takeChanges();
 
     table.admit(8, "", 1, 1, 30);
@@ -94,8 +95,8 @@ class SessionTableTest {
 
   @Test
   void aRestoredTableEvictsAsTheOldOneWould() {
-    table.open(1, "", 10);
-    table.open(2, "", 5);
+    table.open(1, "", 10, SAME_USER);
+    table.open(2, "", 5, SAME_USER);
     table.admit(2, "", 1, 1, 20);
     SessionTable restored = new SessionTable();
     table.takeChanges().forEach((session, row) -> restored.restore(session, row.orElseThrow()));
