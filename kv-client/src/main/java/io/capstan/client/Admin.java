@@ -29,6 +29,7 @@ import io.capstan.v1.RaiseVersionsRequest;
 import io.capstan.v1.ReplaceKeyspaceRequest;
 import io.capstan.v1.ResetShardTimeRequest;
 import io.capstan.v1.Retention;
+import io.capstan.v1.RotateTokenRequest;
 import io.capstan.v1.SetUserRequest;
 import io.capstan.v1.SetUserResponse;
 import io.capstan.v1.Shard;
@@ -373,6 +374,57 @@ public final class Admin {
    */
   public CompletionStage<SetUserResponse> setUser(SetUserRequest request) {
     return change((address, limit) -> calls.setUser(address, request, limit), (view, set) -> true);
+  }
+
+  /**
+   * Gives an existing user a new token, which appears only in the response.
+   *
+   * <p>After an unknown outcome, repeat the call: all earlier tokens share the overlap. An overlap
+   * fails with VERSION_UNSUPPORTED, and changes nothing, until the upgrade from release 2 is
+   * finished.
+   *
+   * @param ttl the lifetime of the new token, or zero for no expiry
+   * @param overlap how much longer earlier tokens remain valid, unless they expire sooner; zero
+   *     revokes them
+   * @throws IllegalArgumentException if a duration is neither zero nor at least one millisecond
+   */
+  public CompletionStage<SetUserResponse> rotateToken(String name, Duration ttl, Duration overlap) {
+    long ttlMillis = millis("ttl", ttl);
+    if (overlap.isZero()) { // Release 2 supports this call.
+      return setUser(
+          SetUserRequest.newBuilder()
+              .setName(name)
+              .setNewToken(true)
+              .setTokenTtlMillis(ttlMillis)
+              .build());
+    }
+    RotateTokenRequest request =
+        RotateTokenRequest.newBuilder()
+            .setName(name)
+            .setTokenTtlMillis(ttlMillis)
+            .setOverlapMillis(millis("overlap", overlap))
+            .build();
+    return change(
+            (address, limit) -> calls.rotateToken(address, request, limit), (view, set) -> true)
+        .exceptionallyCompose(failure -> CompletableFuture.failedFuture(explainOverlap(failure)));
+  }
+
+  private static long millis(String name, Duration period) {
+    if (!period.isZero() && period.toMillis() < 1) {
+      throw new IllegalArgumentException(
+          name + " is " + period + "; it must be zero or at least 1 ms");
+    }
+    return period.toMillis();
+  }
+
+  /** Replaces the "method not found" of a release 2 node with the remedy. */
+  private static Throwable explainOverlap(Throwable failure) {
+    return CapstanException.from(failure).failure() == Failure.VERSION_UNSUPPORTED
+        ? CapstanException.of(
+            Failure.VERSION_UNSUPPORTED,
+            "this cluster does not support a token overlap yet, so the token is unchanged; upgrade all"
+                + " nodes, then run kv admin upgrade --finish")
+        : failure;
   }
 
   /** Removes a user, whose requests are rejected from then on. */

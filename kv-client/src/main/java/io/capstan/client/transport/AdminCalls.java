@@ -39,6 +39,7 @@ import io.capstan.v1.RemoveUserRequest;
 import io.capstan.v1.ReplaceKeyspaceRequest;
 import io.capstan.v1.ReplaceKeyspaceResponse;
 import io.capstan.v1.ResetShardTimeRequest;
+import io.capstan.v1.RotateTokenRequest;
 import io.capstan.v1.SetUserRequest;
 import io.capstan.v1.SetUserResponse;
 import io.capstan.v1.User;
@@ -161,6 +162,11 @@ public final class AdminCalls {
   public CompletableFuture<SetUserResponse> setUser(
       String address, SetUserRequest request, Duration limit) {
     return call(stub(address, limit), AdminStub::setUser, request);
+  }
+
+  public CompletableFuture<SetUserResponse> rotateToken(
+      String address, RotateTokenRequest request, Duration limit) {
+    return call(stub(address, limit), AdminStub::rotateToken, request);
   }
 
   public CompletableFuture<Void> removeUser(String address, String name, Duration limit) {

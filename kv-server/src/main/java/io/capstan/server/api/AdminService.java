@@ -59,6 +59,7 @@ import io.capstan.v1.ReplaceKeyspaceRequest;
 import io.capstan.v1.ReplaceKeyspaceResponse;
 import io.capstan.v1.ResetShardTimeRequest;
 import io.capstan.v1.Role;
+import io.capstan.v1.RotateTokenRequest;
 import io.capstan.v1.SetUserRequest;
 import io.capstan.v1.SetUserResponse;
 import io.capstan.v1.Shard;
@@ -185,7 +186,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   public void createKeyspace(
       CreateKeyspaceRequest request, StreamObserver<CreateKeyspaceResponse> answer) {
     onWorker(
-        Need.admin("create keyspace " + request.getName()),
+        Need.admin("create keyspace " + request.getName())
+            .withDetails(AuditDetails.fields(request)),
         () -> {
           Proposals.checkCreate(request);
           if (request.getMode() == Mode.MODE_UNSPECIFIED
@@ -209,7 +211,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   public void alterKeyspace(
       AlterKeyspaceRequest request, StreamObserver<AlterKeyspaceResponse> answer) {
     onWorker(
-        new Need(Role.ROLE_ADMIN, request.getName(), "alter keyspace " + request.getName()),
+        new Need(Role.ROLE_ADMIN, request.getName(), "alter keyspace " + request.getName())
+            .withDetails(AuditDetails.fields(request)),
         () -> {
           if (request.equals(
               AlterKeyspaceRequest.newBuilder().setName(request.getName()).build())) {
@@ -233,7 +236,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   public void dropKeyspace(
       DropKeyspaceRequest request, StreamObserver<DropKeyspaceResponse> answer) {
     onWorker(
-        new Need(Role.ROLE_ADMIN, request.getName(), "drop keyspace " + request.getName()),
+        new Need(Role.ROLE_ADMIN, request.getName(), "drop keyspace " + request.getName())
+            .withDetails(AuditDetails.dropKeyspace(request.getName(), cluster.get())),
         () ->
             users
                 .dropKeyspace(request)
@@ -245,7 +249,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   public void replaceKeyspace(
       ReplaceKeyspaceRequest request, StreamObserver<ReplaceKeyspaceResponse> answer) {
     onWorker(
-        Need.admin("replace keyspace " + request.getName()),
+        Need.admin("replace keyspace " + request.getName())
+            .withDetails(AuditDetails.fields(request)),
         () -> {
           Limits.checkKeyspaceName(request.getName());
           MetadataCommand replace =
@@ -262,11 +267,13 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void raiseVersions(RaiseVersionsRequest request, StreamObserver<AdjustedShards> answer) {
     String action = "raise the versions of keyspace " + request.getKeyspace();
-    onWorker(
-        // All keyspaces of a shard share its versions, which can never be lowered again.
+    // All keyspaces of a shard share its versions, which can never be lowered again.
+    Need need =
         local.isAheadOfClock(request.getAbove())
             ? Need.admin(action + " ahead of the clock")
-            : new Need(Role.ROLE_ADMIN, request.getKeyspace(), action),
+            : new Need(Role.ROLE_ADMIN, request.getKeyspace(), action);
+    onWorker(
+        need.withDetails("above=" + request.getAbove()),
         () ->
             latestWith("raising versions")
                 .thenCompose(
@@ -282,7 +289,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void resetShardTime(ResetShardTimeRequest request, StreamObserver<AdjustedShards> answer) {
     onWorker(
-        Need.admin("reset shard time"),
+        Need.admin("reset shard time").withDetails(AuditDetails.fields(request)),
         () ->
             latestWith("resetting shard time")
                 .thenCompose(state -> local.resetTime(request.getShardsList()))
@@ -397,7 +404,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   public void finishUpgrade(
       FinishUpgradeRequest request, StreamObserver<FinishUpgradeResponse> answer) {
     onWorker(
-        Need.admin("finish the upgrade"),
+        Need.admin("finish the upgrade").withDetails(AuditDetails.fields(request)),
         () ->
             local
                 .finishUpgrade(request.getWithoutList())
@@ -409,8 +416,9 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   public void changeNodes(ChangeNodesRequest request, StreamObserver<ChangeNodesResponse> answer) {
     onWorker(
         Need.admin(
-            "change members: "
-                + TextFormat.printer().emittingSingleLine(true).printToString(request)),
+                "change members: "
+                    + TextFormat.printer().emittingSingleLine(true).printToString(request))
+            .withDetails(AuditDetails.fields(request)),
         () -> {
           request.getChangesList().forEach(Proposals::checkChange);
           return members.change(request);
@@ -433,12 +441,29 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
   @Override
   public void setUser(SetUserRequest request, StreamObserver<SetUserResponse> answer) {
-    onWorker(Need.admin("set user " + request.getName()), () -> users.set(request), answer);
+    onWorker(
+        Need.admin("set user " + request.getName())
+            .withDetails(AuditDetails.setUser(request, cluster.get())),
+        () -> users.set(request),
+        answer);
+  }
+
+  @Override
+  public void rotateToken(RotateTokenRequest request, StreamObserver<SetUserResponse> answer) {
+    onWorker(
+        Need.admin("set user " + request.getName())
+            .withDetails(AuditDetails.rotateToken(request, cluster.get())),
+        () -> users.rotateToken(request),
+        answer);
   }
 
   @Override
   public void removeUser(RemoveUserRequest request, StreamObserver<RemoveUserResponse> answer) {
-    onWorker(Need.admin("remove user " + request.getName()), () -> users.remove(request), answer);
+    onWorker(
+        Need.admin("remove user " + request.getName())
+            .withDetails(AuditDetails.existingGrants(request.getName(), cluster.get())),
+        () -> users.remove(request),
+        answer);
   }
 
   @Override
@@ -529,13 +554,6 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   private <R> void onWorker(
       Need need, Supplier<CompletionStage<R>> work, StreamObserver<R> answer) {
     Caller caller = Caller.current();
-    workers.execute(
-        () ->
-            Responses.send(
-                () -> {
-                  access.check(caller, need);
-                  return work.get();
-                },
-                answer));
+    workers.execute(() -> Responses.send(() -> access.perform(caller, need, work), answer));
   }
 }

@@ -50,7 +50,10 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
   @Override
   public void beginCheckpoint(
       BeginCheckpointRequest request, StreamObserver<BeginCheckpointResponse> answer) {
-    run(new Need(Role.ROLE_BACKUP, "", "back up"), () -> checkpoints.begin(request), answer);
+    run(
+        new Need(Role.ROLE_BACKUP, "", "back up", "store=" + request.getStore()),
+        () -> checkpoints.begin(request),
+        answer);
   }
 
   @Override
@@ -74,23 +77,15 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
   @Override
   public void exportUsers(ExportUsersRequest request, StreamObserver<ExportUsersResponse> answer) {
     Caller caller = Caller.current();
+    Need need = new Need(Role.ROLE_BACKUP, "", "back up users");
     blocking.execute(
-        () ->
-            Responses.send(
-                () -> {
-                  access.check(caller, new Need(Role.ROLE_BACKUP, "", "back up users"));
-                  return users.export();
-                },
-                answer));
+        () -> Responses.send(() -> access.perform(caller, need, users::export), answer));
   }
 
   private <R> void run(Need need, Supplier<R> work, StreamObserver<R> answer) {
     Caller caller = Caller.current();
     Supplier<CompletionStage<R>> done =
-        () -> {
-          access.check(caller, need);
-          return CompletableFuture.completedFuture(work.get());
-        };
+        () -> access.perform(caller, need, () -> CompletableFuture.completedFuture(work.get()));
     blocking.execute(() -> Responses.send(done, answer));
   }
 }

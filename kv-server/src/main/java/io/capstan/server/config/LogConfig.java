@@ -12,9 +12,15 @@ import java.util.List;
  * @param filesKept the number of rotated files to keep
  * @param slowRequests the latency from which requests are logged; zero disables the slow request
  *     log
+ * @param audit the destination of the audit log
  */
 public record LogConfig(
-    Level level, Format format, long fileBytesMax, int filesKept, Duration slowRequests) {
+    Level level,
+    Format format,
+    long fileBytesMax,
+    int filesKept,
+    Duration slowRequests,
+    AuditOutput audit) {
   /** Severities, most severe first. */
   public enum Level {
     ERROR,
@@ -31,6 +37,13 @@ public record LogConfig(
     TEXT
   }
 
+  /** Destinations of the audit log. */
+  public enum AuditOutput {
+    FILE,
+    STDOUT,
+    BOTH
+  }
+
   static final Setting<Level> LEVEL =
       Setting.of(
           "log-level",
@@ -44,7 +57,7 @@ public record LogConfig(
           "log-format",
           ValueTypes.oneOf(Format.class),
           "json",
-          "format of the log files; the console always shows text",
+          "format of the log files; standard error always shows text",
           "log collectors need no parsing rules for JSON");
 
   static final Setting<Long> FILE_BYTES_MAX =
@@ -71,10 +84,18 @@ public record LogConfig(
           "requests that take at least this long are logged in slow.log; 0: none",
           "far above what a healthy cluster needs, so that the log stays short");
 
+  static final Setting<AuditOutput> AUDIT =
+      Setting.of(
+          "audit-log",
+          ValueTypes.oneOf(AuditOutput.class),
+          "file",
+          "destination of the audit log; standard output also uses log-format",
+          "files need no log collector; in a container, choose stdout or both");
+
   static final Section SECTION =
       new Section(
           "Log files",
-          List.of(LEVEL, FORMAT, FILE_BYTES_MAX, FILES_KEPT, SLOW_REQUESTS),
+          List.of(LEVEL, FORMAT, FILE_BYTES_MAX, FILES_KEPT, SLOW_REQUESTS, AUDIT),
           List.of());
 
   static LogConfig of(Values values) {
@@ -83,6 +104,7 @@ public record LogConfig(
         values.get(FORMAT),
         values.get(FILE_BYTES_MAX),
         values.get(FILES_KEPT),
-        values.get(SLOW_REQUESTS));
+        values.get(SLOW_REQUESTS),
+        values.get(AUDIT));
   }
 }

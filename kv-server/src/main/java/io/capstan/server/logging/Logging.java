@@ -2,9 +2,12 @@ package io.capstan.server.logging;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.filter.LevelFilter;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.encoder.Encoder;
+import ch.qos.logback.core.spi.FilterReply;
 import io.capstan.server.config.LogConfig;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,8 +18,8 @@ import org.slf4j.LoggerFactory;
  * The logging setup of the server process.
  *
  * <p>Capstan's events at or above the configured level, and library events at or above WARN, go to
- * rotating files and to standard error; standard output is not used. Libraries that use
- * java.util.logging (gRPC) write WARNING and above directly to standard error.
+ * rotating files and to standard error; only the audit log can use standard output. Libraries that
+ * use java.util.logging (gRPC) write WARNING and above directly to standard error.
  */
 public final class Logging {
   /** The interval between checks of the active log file's size. */
@@ -34,6 +37,10 @@ public final class Logging {
   private static final java.util.logging.Logger TELEMETRY =
       java.util.logging.Logger.getLogger("io.opentelemetry");
 
+  /** The gRPC logger that warns of every failed name lookup. The server logs a lost peer once. */
+  private static final java.util.logging.Logger CHANNELS =
+      java.util.logging.Logger.getLogger("io.grpc.internal.ManagedChannelImpl");
+
   private Logging() {}
 
   /**
@@ -46,12 +53,16 @@ public final class Logging {
     SkipDefaultConfiguration.enable();
     LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
     configure(context, config, directory, SIZE_CHECK_INTERVAL);
-    context.getLogger(Logger.ROOT_LOGGER_NAME).addAppender(console(context));
+    context
+        .getLogger(Logger.ROOT_LOGGER_NAME)
+        .addAppender(console(context, "System.err", Encoders.consoleText(context)));
     java.util.logging.Logger.getLogger("").setLevel(java.util.logging.Level.WARNING);
     TELEMETRY.setLevel(java.util.logging.Level.OFF);
+    CHANNELS.setLevel(java.util.logging.Level.SEVERE);
+    Audit.startReportingCounts();
   }
 
-  /** Configures the files and levels, but not the console. */
+  /** Configures the files, the levels and the audit log, but not standard error. */
   static void configure(
       LoggerContext context, LogConfig config, Path directory, Duration sizeCheckInterval) {
     context.reset();
@@ -64,14 +75,36 @@ public final class Logging {
     context.getLogger(HANDOVER).setLevel(Level.ERROR);
     context.getLogger(OWN_LOGGERS).setLevel(Level.toLevel(config.level().name()));
     root.addAppender(files(context, config, directory, sizeCheckInterval, "capstan"));
+    configureAudit(context, config, directory, sizeCheckInterval);
+    var slow = context.getLogger(SLOW_REQUESTS);
+    slow.setAdditive(false);
+    slow.addAppender(files(context, config, directory, sizeCheckInterval, "slow"));
+  }
+
+  private static void configureAudit(
+      LoggerContext context, LogConfig config, Path directory, Duration sizeCheckInterval) {
     var audit = context.getLogger(Audit.LOGGER);
     audit.setLevel(Level.INFO);
     // Keep entries that unauthenticated callers can trigger out of the main log.
     audit.setAdditive(false);
-    audit.addAppender(files(context, config, directory, sizeCheckInterval, "audit"));
-    var slow = context.getLogger(SLOW_REQUESTS);
-    slow.setAdditive(false);
-    slow.addAppender(files(context, config, directory, sizeCheckInterval, "slow"));
+    if (config.audit() != LogConfig.AuditOutput.STDOUT) {
+      audit.addAppender(files(context, config, directory, sizeCheckInterval, "audit"));
+      // A copy that rotates separately, so that no number of refusals can displace an action.
+      var actions = files(context, config, directory, sizeCheckInterval, "audit-actions");
+      actions.addFilter(withoutRefusals());
+      audit.addAppender(actions);
+    }
+    if (config.audit() != LogConfig.AuditOutput.FILE) {
+      audit.addAppender(console(context, "System.out", Encoders.of(config.format(), context)));
+    }
+  }
+
+  private static LevelFilter withoutRefusals() {
+    LevelFilter filter = new LevelFilter();
+    filter.setLevel(Level.WARN);
+    filter.setOnMatch(FilterReply.DENY);
+    filter.start();
+    return filter;
   }
 
   private static Appender<ILoggingEvent> files(
@@ -83,12 +116,13 @@ public final class Logging {
     return new LogFiles(context, config, directory, sizeCheckInterval, name).appender();
   }
 
-  private static Appender<ILoggingEvent> console(LoggerContext context) {
+  private static Appender<ILoggingEvent> console(
+      LoggerContext context, String target, Encoder<ILoggingEvent> encoder) {
     ConsoleAppender<ILoggingEvent> appender = new ConsoleAppender<>();
     appender.setContext(context);
-    appender.setName("console");
-    appender.setTarget("System.err");
-    appender.setEncoder(Encoders.consoleText(context));
+    appender.setName(target);
+    appender.setTarget(target);
+    appender.setEncoder(encoder);
     appender.start();
     return appender;
   }

@@ -6,6 +6,7 @@ import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataRecord;
 import io.capstan.log.v1.MetadataResult;
+import io.capstan.log.v1.UserChange;
 import io.capstan.server.replication.LogApplier;
 import io.capstan.server.replication.LogPosition;
 import io.capstan.server.storage.RecordCodec;
@@ -234,7 +235,8 @@ public final class MetadataApplier implements LogApplier {
     return switch (command.getKindCase()) {
       case PLAN_REPLICAS, REPORT_VOTERS, REMOVE_NODE, ADVANCE_SLICES -> FORMAT_OF_MOVES;
       case MOVE_NODE -> FORMAT_OF_ADDRESSES;
-      case CHANGE_USER, REMOVE_USER -> FORMAT_OF_USERS;
+      case CHANGE_USER -> formatOf(command.getChangeUser());
+      case REMOVE_USER -> FORMAT_OF_USERS;
       case PURGE_DELETED ->
           command.getPurgeDeleted().getPartialCount() == 0 ? FORMAT_OF_PURGES : FORMAT_OF_RECOVERY;
       case CREATE_KEYSPACE -> formatOf(command.getCreateKeyspace());
@@ -244,6 +246,11 @@ public final class MetadataApplier implements LogApplier {
       case BOOTSTRAP -> command.getBootstrap().getFormat() == 0 ? FORMAT : FORMAT_OF_RECOVERY;
       case ADD_NODE, DROP_KEYSPACE, KIND_NOT_SET -> FORMAT;
     };
+  }
+
+  private static byte formatOf(UserChange change) {
+    boolean overlaps = change.hasOverlap() || change.getRestoredPreviousTokensCount() > 0;
+    return overlaps ? FORMAT_OF_RECOVERY : FORMAT_OF_USERS;
   }
 
   private static byte formatOf(CreateKeyspaceRequest request) {

@@ -8,8 +8,11 @@ import io.capstan.server.logging.Audit;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.security.Caller.Proof;
 import io.capstan.v1.Role;
+import io.capstan.v1.TokenHash;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
@@ -31,28 +34,41 @@ public final class Access {
   Caller holder(String token, String address) {
     Optional<UserRecord> user = Tokens.name(token).flatMap(cluster.get()::user);
     ByteString hash =
-        user.map(found -> Tokens.hash(found.getSalt(), token)).orElse(ByteString.EMPTY);
+        user.flatMap(found -> Tokens.matchingHash(found, token)).orElse(ByteString.EMPTY);
     Caller caller = new Caller(Tokens.name(token).orElse(""), Proof.TOKEN, hash, address);
     checkToken(user, caller);
     return caller;
   }
 
   private void checkToken(Optional<UserRecord> user, Caller caller) {
-    boolean valid =
-        user.filter(found -> found.getUser().getHasToken())
-            .filter(found -> Tokens.areEqual(found.getTokenHash(), caller.tokenHash()))
-            .isPresent();
-    if (!valid) {
-      throw CapstanException.of(
-          Failure.UNAUTHENTICATED, "unknown token; it may have been replaced");
+    UserRecord record = user.orElse(UserRecord.getDefaultInstance());
+    if (record.getUser().getHasToken()
+        && Tokens.areEqual(record.getTokenHash(), caller.tokenHash())) {
+      long expires = record.getUser().getTokenExpiresMillis();
+      if (expires != 0 && clock.millis() >= expires) {
+        throw CapstanException.of(
+            Failure.UNAUTHENTICATED,
+            "the token of user '%s' has expired; an administrator can make a new one"
+                .formatted(caller.name()));
+      }
+    } else {
+      checkPreviousToken(record, caller);
     }
-    long expires = user.get().getUser().getTokenExpiresMillis();
-    if (expires != 0 && clock.millis() >= expires) {
-      throw CapstanException.of(
-          Failure.UNAUTHENTICATED,
-          "the token of user '%s' has expired; an administrator can make a new one"
-              .formatted(caller.name()));
+  }
+
+  private void checkPreviousToken(UserRecord user, Caller caller) {
+    for (TokenHash previous : user.getPreviousTokensList()) {
+      if (Tokens.areEqual(previous.getSha256(), caller.tokenHash())) {
+        if (clock.millis() < previous.getExpiresMillis()) {
+          return;
+        }
+        throw CapstanException.of(
+            Failure.UNAUTHENTICATED,
+            "this token of user '%s' was replaced and expired at %s; use the new token"
+                .formatted(caller.name(), Instant.ofEpochMilli(previous.getExpiresMillis())));
+      }
     }
+    throw CapstanException.of(Failure.UNAUTHENTICATED, "unknown token; it may have been replaced");
   }
 
   /** Throws UNAUTHENTICATED or PERMISSION_DENIED unless the caller currently has the permission. */
@@ -61,18 +77,49 @@ public final class Access {
       checkNow(caller, need);
     } catch (CapstanException refusal) {
       String action = need.action().isEmpty() ? need.describe() : need.action();
-      noteRefusal(caller, action, refusal);
+      String details = need.details().isEmpty() ? "" : " (" + need.details() + ")";
+      noteRefusal(caller, action, refusal.getMessage() + details);
       throw refusal;
     }
-    if (!need.action().isEmpty()) {
-      Audit.allowed(caller.describe(), caller.address(), need.action());
+  }
+
+  /**
+   * Runs the work if {@link #check} permits it. If the requirement names an action, the audit log
+   * records the action before the work starts, and its outcome before the returned stage completes.
+   */
+  public <R> CompletionStage<R> perform(
+      Caller caller, Need need, Supplier<CompletionStage<R>> work) {
+    if (need.action().isEmpty()) {
+      check(caller, need);
+      return work.get();
     }
+    Audit.Action action = begin(caller, need);
+    try {
+      return work.get().whenComplete((result, failure) -> action.ended(failure));
+    } catch (RuntimeException failure) {
+      action.ended(failure);
+      throw failure;
+    }
+  }
+
+  /** Authorizes and audits an action. The calling code must record the outcome. */
+  public Audit.Action begin(Caller caller, Need need) {
+    check(caller, need);
+    return Audit.allowed(caller.describe(), caller.address(), need.action(), need.details());
   }
 
   /** Counts a denied call and writes it to the audit log. */
   void noteRefusal(Caller caller, String action, CapstanException why) {
+    noteRefusal(caller, action, String.valueOf(why.getMessage()));
+  }
+
+  private void noteRefusal(Caller caller, String action, String reason) {
     refusals.increment();
-    Audit.refused(caller.describe(), caller.address(), action, String.valueOf(why.getMessage()));
+    if (caller.proof() == Proof.NONE) {
+      Audit.refused(caller.describe(), caller.address(), action, reason);
+    } else {
+      Audit.refusedUser(caller.describe(), caller.address(), action, reason);
+    }
   }
 
   public long refusals() {

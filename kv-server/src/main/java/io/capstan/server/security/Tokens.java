@@ -1,8 +1,10 @@
 package io.capstan.server.security;
 
 import com.google.protobuf.ByteString;
+import io.capstan.log.v1.UserRecord;
 import io.capstan.runtime.Randoms;
 import io.capstan.util.Sha256;
+import io.capstan.v1.TokenHash;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.Base64;
@@ -52,6 +54,17 @@ final class Tokens {
     MessageDigest digest = Sha256.begin();
     digest.update(salt.toByteArray());
     return ByteString.copyFrom(digest.digest(token.getBytes(StandardCharsets.UTF_8)));
+  }
+
+  /** Returns the stored hash, current or previous, that matches a token. Ignores expiry. */
+  static Optional<ByteString> matchingHash(UserRecord user, String token) {
+    if (areEqual(user.getTokenHash(), hash(user.getSalt(), token))) {
+      return Optional.of(user.getTokenHash());
+    }
+    return user.getPreviousTokensList().stream()
+        .filter(previous -> areEqual(previous.getSha256(), hash(previous.getSalt(), token)))
+        .map(TokenHash::getSha256)
+        .findFirst();
   }
 
   static boolean areEqual(ByteString one, ByteString other) {

@@ -16,15 +16,14 @@ import io.capstan.server.transport.PeerClient;
 import io.capstan.transport.Certificates;
 import io.capstan.v1.DropKeyspaceRequest;
 import io.capstan.v1.ExportUsersResponse;
-import io.capstan.v1.ExportedUser;
 import io.capstan.v1.Grant;
 import io.capstan.v1.ListUsersResponse;
 import io.capstan.v1.RemoveUserRequest;
 import io.capstan.v1.RemoveUserResponse;
 import io.capstan.v1.Role;
+import io.capstan.v1.RotateTokenRequest;
 import io.capstan.v1.SetUserRequest;
 import io.capstan.v1.SetUserResponse;
-import io.capstan.v1.TokenHash;
 import io.capstan.v1.User;
 import java.time.InstantSource;
 import java.util.List;
@@ -48,7 +47,7 @@ public final class UserAccounts {
   private final MembershipView view;
   private final MetadataGroup metadata;
   private final PeerClient peers;
-  private final InstantSource clock;
+  private final TokenLifecycle tokens;
   private final ChangeQueue changes = new ChangeQueue();
 
   public UserAccounts(
@@ -56,7 +55,7 @@ public final class UserAccounts {
     this.view = view;
     this.metadata = metadata;
     this.peers = peers;
-    this.clock = clock;
+    this.tokens = new TokenLifecycle(clock);
   }
 
   public CompletionStage<SetUserResponse> set(SetUserRequest request) {
@@ -73,31 +72,42 @@ public final class UserAccounts {
       // Release 2 would treat this role as higher than ADMIN.
       state.requireFormat9("the backup role");
     }
-    if (request.hasRestoredToken()) {
-      TokenHash restored = request.getRestoredToken();
-      change
-          .setSalt(restored.getSalt())
-          .setTokenHash(restored.getSha256())
-          .setTokenExpiresMillis(restored.getExpiresMillis());
-    }
     if (request.hasGrants()) {
       change.setGrants(request.getGrants());
     }
-    String token = request.getNewToken() ? Tokens.create(name) : "";
     if (request.getNewToken()) {
-      long ttlMillis = request.getTokenTtlMillis();
-      change.setSalt(Tokens.salt());
-      change.setTokenHash(Tokens.hash(change.getSalt(), token));
-      change.setTokenExpiresMillis(ttlMillis == 0 ? 0 : Math.addExact(clock.millis(), ttlMillis));
+      return commit(state, change, tokens.issue(change, request.getTokenTtlMillis(), 0));
+    }
+    if (request.hasRestoredToken()) {
+      tokens.restore(change, request.getRestoredToken());
+    }
+    return commit(state, change, "");
+  }
+
+  /** Issues a new token, and keeps the user's earlier tokens valid during the overlap. */
+  public CompletionStage<SetUserResponse> rotateToken(RotateTokenRequest request) {
+    checkName(request.getName());
+    TokenLifecycle.check(request);
+    return serialized(() -> metadata.latest().thenCompose(state -> rotate(state, request)));
+  }
+
+  private CompletionStage<SetUserResponse> rotate(ClusterState state, RotateTokenRequest request) {
+    UserChange.Builder change = UserChange.newBuilder().setName(request.getName());
+    String token = tokens.issue(change, request.getTokenTtlMillis(), request.getOverlapMillis());
+    return commit(state, change, token);
+  }
+
+  private CompletionStage<SetUserResponse> commit(
+      ClusterState state, UserChange.Builder change, String token) {
+    if (change.hasOverlap() || change.getRestoredPreviousTokensCount() > 0) {
+      state.requireFormat9("a token overlap");
     }
     return propose(state, MetadataCommand.newBuilder().setChangeUser(change).build())
         .thenApply(
-            done ->
-                SetUserResponse.newBuilder()
-                    .setUser(
-                        new ClusterState(done.getMetadata()).user(name).orElseThrow().getUser())
-                    .setToken(token)
-                    .build());
+            done -> new ClusterState(done.getMetadata()).user(change.getName()).orElseThrow())
+        .thenApply(
+            user ->
+                SetUserResponse.newBuilder().setUser(tokens.listed(user)).setToken(token).build());
   }
 
   /** Removes a user, whose later requests are then rejected. */
@@ -115,7 +125,7 @@ public final class UserAccounts {
             state ->
                 ListUsersResponse.newBuilder()
                     .addAllUsers(
-                        state.metadata().getUsersList().stream().map(UserRecord::getUser).toList())
+                        state.metadata().getUsersList().stream().map(tokens::listed).toList())
                     .build());
   }
 
@@ -127,24 +137,8 @@ public final class UserAccounts {
             state ->
                 ExportUsersResponse.newBuilder()
                     .addAllUsers(
-                        state.metadata().getUsersList().stream()
-                            .map(UserAccounts::exported)
-                            .toList())
+                        state.metadata().getUsersList().stream().map(tokens::exported).toList())
                     .build());
-  }
-
-  private static ExportedUser exported(UserRecord record) {
-    User user = record.getUser();
-    ExportedUser.Builder exported =
-        ExportedUser.newBuilder().setName(user.getName()).addAllGrants(user.getGrantsList());
-    if (user.getHasToken()) {
-      exported
-          .getTokenBuilder()
-          .setSalt(record.getSalt())
-          .setSha256(record.getTokenHash())
-          .setExpiresMillis(user.getTokenExpiresMillis());
-    }
-    return exported.build();
   }
 
   /**

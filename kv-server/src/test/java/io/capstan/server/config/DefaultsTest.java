@@ -103,7 +103,12 @@ class DefaultsTest {
   void ofTheLogFiles() {
     assertEquals(
         new LogConfig(
-            LogConfig.Level.INFO, LogConfig.Format.JSON, 64L * MIB, 5, Duration.ofSeconds(1)),
+            LogConfig.Level.INFO,
+            LogConfig.Format.JSON,
+            64L * MIB,
+            5,
+            Duration.ofSeconds(1),
+            LogConfig.AuditOutput.FILE),
         config.log());
   }
 

@@ -1,5 +1,6 @@
 package io.capstan.server.logging;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -12,9 +13,12 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.capstan.server.config.ConfigException;
 import io.capstan.server.config.LogConfig;
+import io.capstan.server.config.LogConfig.AuditOutput;
 import io.capstan.server.config.LogConfig.Format;
 import io.capstan.server.config.LogConfig.Level;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,6 +33,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.Logger;
 
 class LoggingTest {
@@ -99,7 +105,14 @@ class LoggingTest {
       own().info("event {} {}", i, "x".repeat(100));
     }
     assertEquals(
-        Set.of("capstan.log", "slow.log", "audit.log", "capstan.1.log", "capstan.2.log"), names());
+        Set.of(
+            "capstan.log",
+            "slow.log",
+            "audit.log",
+            "audit-actions.log",
+            "capstan.1.log",
+            "capstan.2.log"),
+        names());
     try (Stream<Path> files = Files.list(directory)) {
       assertTrue(files.allMatch(file -> size(file) < 2 * SMALL));
     }
@@ -114,8 +127,52 @@ class LoggingTest {
     assertTrue(String.valueOf(refusal.getMessage()).contains(directory.toString()));
   }
 
+  @Test
+  void refusalsDoNotRotateActionsOut() throws IOException {
+    configure(Level.ERROR, Format.TEXT);
+    Logger audit = context.getLogger(Audit.LOGGER);
+    audit.info("allowed: a grant");
+    audit.warn("refused: a read");
+    assertEquals(2, lines("audit.log").size());
+    String action = lines("audit.log").get(0);
+
+    for (int i = 0; i < 200; i++) {
+      audit.warn("refused: {}", "x".repeat(100));
+    }
+
+    assertFalse(lines("audit.2.log").contains(action));
+    assertEquals(List.of(action), lines("audit-actions.log"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"FILE,true,0", "STDOUT,false,2", "BOTH,true,2"})
+  void theAuditLogGoesWhereItIsConfiguredTo(AuditOutput output, boolean file, int printed)
+      throws IOException {
+    PrintStream original = System.out;
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    System.setOut(new PrintStream(out, true, UTF_8));
+    try {
+      configure(Level.INFO, Format.JSON, output);
+      context.getLogger(Audit.LOGGER).info("allowed");
+      context.getLogger(Audit.LOGGER).warn("refused");
+      own().warn("not audited");
+    } finally {
+      System.setOut(original);
+    }
+    List<String> lines = out.toString(UTF_8).lines().toList();
+    assertEquals(printed, lines.size());
+    for (String line : lines) {
+      assertEquals(Audit.LOGGER, strings(line).get("loggerName"));
+    }
+    assertEquals(file, names().contains("audit.log"));
+  }
+
   private void configure(Level level, Format format) {
-    LogConfig config = new LogConfig(level, format, SMALL, 2, Duration.ZERO);
+    configure(level, format, AuditOutput.FILE);
+  }
+
+  private void configure(Level level, Format format, AuditOutput audit) {
+    LogConfig config = new LogConfig(level, format, SMALL, 2, Duration.ZERO, audit);
     context.setMDCAdapter(new LogbackMDCAdapter());
     Logging.configure(context, config, directory, Duration.ZERO);
   }

@@ -70,6 +70,20 @@ class MetadataApplierTest {
   }
 
   @Test
+  void onlyOverlappingTokensNeedAFormatThatRelease2Lacks() {
+    var plain = MetadataCommand.newBuilder();
+    plain.getChangeUserBuilder().setName("a").setTokenHash(ByteString.copyFromUtf8("h"));
+    var rotated = plain.clone();
+    rotated.getChangeUserBuilder().getOverlapBuilder().setEndMillis(1);
+    var restored = plain.clone();
+    restored.getChangeUserBuilder().addRestoredPreviousTokensBuilder().setExpiresMillis(1);
+
+    assertEquals(5, MetadataApplier.entry(plain.build())[0]);
+    assertEquals(9, MetadataApplier.entry(rotated.build())[0]);
+    assertEquals(9, MetadataApplier.entry(restored.build())[0]);
+  }
+
+  @Test
   void replicasOfTheFirstReleaseStopAtAKeyspaceWithHashTagsAndItsLeadersMakeNone() {
     MetadataCommand tagged = tagged("t");
     byte[] entry = MetadataApplier.entry(tagged);

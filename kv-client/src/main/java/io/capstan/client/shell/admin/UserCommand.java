@@ -1,5 +1,6 @@
 package io.capstan.client.shell.admin;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.CommandGroup;
 import io.capstan.client.shell.Exit;
@@ -12,6 +13,7 @@ import io.capstan.v1.Role;
 import io.capstan.v1.SetUserRequest;
 import io.capstan.v1.SetUserResponse;
 import io.capstan.v1.User;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -19,7 +21,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -154,9 +155,13 @@ public final class UserCommand extends CommandGroup {
       name = "token",
       description = {
         "Creates and prints a new token for a user. It cannot be shown again.",
-        "The previous token is revoked immediately."
+        "Earlier tokens are revoked immediately, unless you give --overlap."
       },
-      footer = {"%nExamples:", "  kv user token shop --expires 90d > shop.token"})
+      footer = {
+        "%nExamples:",
+        "  kv user token shop --expires 90d > shop.token",
+        "  kv user token shop --overlap 1h > new.token"
+      })
   private static final class Token extends Subcommand {
     @Parameters(paramLabel = "NAME", description = "The user.")
     private String name = "";
@@ -166,7 +171,14 @@ public final class UserCommand extends CommandGroup {
         paramLabel = "TIME",
         converter = TtlFlag.Ttl.class,
         description = "How long the token is valid; default: forever.")
-    private @Nullable Duration expires;
+    private Duration expires = Duration.ZERO;
+
+    @Option(
+        names = "--overlap",
+        paramLabel = "TIME",
+        converter = TtlFlag.Ttl.class,
+        description = "How long earlier tokens remain valid, such as 10m or 7d.")
+    private Duration overlap = Duration.ZERO;
 
     Token(Terminal terminal) {
       super(terminal);
@@ -180,19 +192,15 @@ public final class UserCommand extends CommandGroup {
             "there is no user '" + name + "'",
             "create it first: kv user set " + name + " --read …");
       }
-      SetUserRequest request =
-          SetUserRequest.newBuilder()
-              .setName(name)
-              .setNewToken(true)
-              .setTokenTtlMillis(expires == null ? 0 : expires.toMillis())
-              .build();
-      SetUserResponse response = flags.ask(terminal, client -> client.admin().setUser(request));
+      SetUserResponse response =
+          flags.ask(terminal, client -> client.admin().rotateToken(name, expires, overlap));
       if (flags.json()) {
         Json.print(
             terminal.out(),
             json -> {
               json.writeStringField("user", name);
               json.writeStringField("token", response.getToken());
+              writeOverlap(json, response.getUser());
             });
       } else {
         terminal.out().println(response.getToken());
@@ -261,7 +269,15 @@ public final class UserCommand extends CommandGroup {
       return "none";
     }
     long expires = user.getTokenExpiresMillis();
-    return expires == 0 ? "for ever" : "until " + Instant.ofEpochMilli(expires);
+    long previous = user.getPreviousTokenExpiresMillis();
+    return (expires == 0 ? "for ever" : "until " + Instant.ofEpochMilli(expires))
+        + (previous == 0 ? "" : ", previous until " + Instant.ofEpochMilli(previous));
+  }
+
+  private static void writeOverlap(JsonGenerator json, User user) throws IOException {
+    if (user.getPreviousTokenExpiresMillis() != 0) {
+      json.writeNumberField("previous_token_expires_millis", user.getPreviousTokenExpiresMillis());
+    }
   }
 
   private static void printJson(Terminal terminal, User user) {
@@ -281,6 +297,7 @@ public final class UserCommand extends CommandGroup {
           json.writeEndArray();
           json.writeBooleanField("has_token", user.getHasToken());
           json.writeNumberField("token_expires_millis", user.getTokenExpiresMillis());
+          writeOverlap(json, user);
         });
   }
 }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.config.HostPort;
+import io.capstan.server.logging.Audit;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.Caller;
@@ -13,6 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Fault injection for a demo cluster, delegated to an external controller that cuts links and
@@ -56,8 +58,18 @@ record Links(
         action != Action.PAUSE || !node.equals(self),
         "a paused node cannot resume itself; pause it from another node's console");
     String path = action.name().toLowerCase(Locale.ROOT) + (node.isEmpty() ? "" : "/" + node);
-    access.check(caller, Need.admin("links: " + path.replace('/', ' ')));
-    return neighbours.change(address, "/" + path);
+    Need need = Need.admin("links: " + path.replace('/', ' '));
+    Audit.Action audited = access.begin(caller, need);
+    return neighbours
+        .change(address, "/" + path)
+        .whenComplete((reply, failure) -> audited.ended(failure == null ? error(reply) : failure));
+  }
+
+  private static @Nullable CapstanException error(Reply reply) {
+    return reply.status() == 200
+        ? null
+        : CapstanException.of(
+            Failure.OUTCOME_UNKNOWN, "the link controller returned status " + reply.status());
   }
 
   private HostPort require() {
