@@ -26,6 +26,7 @@
     <module>testing/kv-server-faults</module>
     <module>testing/kv-sim</module>
     <module>extensions/kv-backup</module>
+    <module>extensions/kv-backup-s3</module>
     <module>extensions/kv-etcd</module>
     <module>sdk/capstan-ycsb</module>
     <module>jepsen-lite</module>
@@ -40,6 +41,7 @@
 
     <!-- The only place where a version of a library or plugin is written. -->
     <archunit.version>1.4.1</archunit.version>
+    <awssdk.version>2.59.7</awssdk.version>
     <bouncycastle.version>1.84</bouncycastle.version>
     <caffeine.version>3.2.2</caffeine.version>
     <errorprone.version>2.42.0</errorprone.version>
@@ -170,6 +172,11 @@
       <dependency>
         <groupId>io.capstan</groupId>
         <artifactId>kv-backup</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.capstan</groupId>
+        <artifactId>kv-backup-s3</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

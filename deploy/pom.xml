@@ -39,6 +39,12 @@
       <groupId>io.capstan</groupId>
       <artifactId>jepsen-lite</artifactId>
     </dependency>
+    <!-- This scope keeps the S3 client off the class path. kv backup loads it from lib/s3. -->
+    <dependency>
+      <groupId>io.capstan</groupId>
+      <artifactId>kv-backup-s3</artifactId>
+      <scope>provided</scope>
+    </dependency>
     <!-- Optional in kv-client and jepsen-lite, but required by the kv command. -->
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
@@ -80,6 +86,21 @@
             <configuration>
               <includeScope>runtime</includeScope>
               <outputDirectory>${project.build.directory}/dist/lib</outputDirectory>
+            </configuration>
+          </execution>
+          <execution>
+            <id>lib-s3</id>
+            <phase>package</phase>
+            <goals>
+              <goal>copy-dependencies</goal>
+            </goals>
+            <configuration>
+              <includeScope>provided</includeScope>
+              <outputDirectory>${project.build.directory}/dist/lib/s3</outputDirectory>
+              <!-- Every jar there is loaded, so a new version must replace the old file. -->
+              <stripVersion>true</stripVersion>
+              <overWriteReleases>true</overWriteReleases>
+              <overWriteSnapshots>true</overWriteSnapshots>
             </configuration>
           </execution>
         </executions>

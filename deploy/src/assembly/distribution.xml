@@ -28,6 +28,7 @@
       <outputDirectory>lib</outputDirectory>
       <includes>
         <include>*.jar</include>
+        <include>s3/*.jar</include>
       </includes>
     </fileSet>
   </fileSets>

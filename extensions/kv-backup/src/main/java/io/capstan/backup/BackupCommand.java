@@ -11,14 +11,15 @@ import picocli.CommandLine.Command;
     description = {
       "Backs up a running cluster, and restores a backup to any cluster.",
       "",
-      "All backups of a cluster go to one directory. Each backup is complete, but uses space only"
-          + " for",
-      "what has changed since the previous one. The directory can be copied with any tool."
+      "All backups of a cluster go to one location: a directory, or s3://BUCKET/PREFIX. Each backup is",
+      "complete, but uses space only for what has changed since the previous one. A location can be",
+      "copied with any tool. S3 credentials come from the standard AWS variables, profiles and roles."
     },
     synopsisSubcommandLabel = "COMMAND",
     footer = {
       "%nExamples:",
       "  kv backup create /mnt/backups --keep 7    back up, and keep the latest 7",
+      "  kv backup create s3://backups/prod        back up to object storage",
       "  kv backup list /mnt/backups",
       "  kv backup verify /mnt/backups             check for corrupt files",
       "  kv backup restore /mnt/backups            the latest one, to an empty cluster",

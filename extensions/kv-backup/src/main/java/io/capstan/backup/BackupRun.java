@@ -12,7 +12,6 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Poll;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.storage.CheckpointFiles;
 import io.capstan.server.storage.StoreException;
 import io.capstan.v1.CheckpointFile;
 import io.capstan.v1.ExportedUser;
@@ -41,17 +40,19 @@ import java.util.function.IntPredicate;
 
 /**
  * The creation of one backup. It checkpoints one node at a time and copies the files that the
- * backup directory lacks. The manifest is written as the copy progresses, so that the next backup
- * can reuse the files of an interrupted one. Not thread-safe.
+ * repository lacks. The manifest is written as the copy progresses, so that the next backup can
+ * reuse the files of an interrupted one. Not thread-safe.
  */
 final class BackupRun {
   private static final int ATTEMPTS = 10;
   private static final Duration PAUSE = Duration.ofSeconds(3);
   private static final int PASSES = 10;
-  private static final long SAVE_INTERVAL_BYTES = 1L << 30;
+
+  /** Progress is saved after copying this many bytes per byte of the manifest. */
+  private static final long SAVE_RATIO = 100;
 
   private final CapstanClient client;
-  private final BackupDirectory directory;
+  private final BackupRepository repository;
   private final Set<String> without;
   private final InstantSource clock;
   private final StopSignal stop;
@@ -63,6 +64,7 @@ final class BackupRun {
 
   private long newBytes;
   private long savedBytes;
+  private long manifestBytes;
 
   interface Watcher {
     /** Called when the copy of one store of a node starts. */
@@ -84,13 +86,13 @@ final class BackupRun {
   /** Creates a run that skips the {@code without} nodes, and any EVENTUAL rows only they have. */
   BackupRun(
       CapstanClient client,
-      BackupDirectory directory,
+      BackupRepository repository,
       Set<String> without,
       InstantSource clock,
       StopSignal stop,
       Watcher watcher) {
     this.client = client;
-    this.directory = directory;
+    this.repository = repository;
     this.without = without;
     this.clock = clock;
     this.stop = stop;
@@ -103,28 +105,28 @@ final class BackupRun {
     var unusedView = await(client.cluster());
     ClusterView cluster = await(client.admin().latestCluster());
     requireMembers(cluster);
-    Set<String> unfinished = indexEarlierBackups(directory.readable(), cluster);
+    Set<String> unfinished = indexEarlierBackups(repository.readable(), cluster);
     manifest
         .setFormat(Manifests.FORMAT)
         .setId(BackupIds.of(start))
         .setBegun(start.toString())
         .setCluster(cluster.toProto())
         .addAllWithout(new TreeSet<>(without));
-    if (directory.ids().contains(manifest.getId())) {
+    if (repository.ids().contains(manifest.getId())) {
       throw CommandFailed.unavailable(
           "a backup was already started in this second", "run the same command again");
     }
     manifest.addAllUsers(users());
     BackupManifest done;
     try {
-      directory.removeTemporaryFiles();
+      repository.storage().removePartialFiles();
       done = copyAll(cluster);
     } catch (IOException e) {
       discard(e);
       throw e;
     }
     // unreadable manifests are reported by list, verify and --keep
-    var unused = directory.remove(List.copyOf(unfinished));
+    var unused = repository.remove(List.copyOf(unfinished));
     return done;
   }
 
@@ -137,14 +139,19 @@ final class BackupRun {
     }
     BackupManifest done =
         manifest.setEnded(clock.instant().toString()).setNewBytes(newBytes).build();
-    directory.write(done);
+    if (!repository.inventory().hasAllFiles(done)) {
+      throw CommandFailed.unavailable(
+          "files were deleted from " + repository + " during the backup",
+          "check for a lifecycle rule or a cleanup job, then run the same command again");
+    }
+    repository.write(done);
     return done;
   }
 
   /** Removes everything that this run has written, so that a full volume does not stay full. */
   private void discard(IOException cause) {
     try {
-      var unused = directory.remove(List.of(manifest.getId()));
+      var unused = repository.remove(List.of(manifest.getId()));
     } catch (IOException e) {
       cause.addSuppressed(e);
     }
@@ -176,14 +183,16 @@ final class BackupRun {
   }
 
   /** Indexes earlier files for reuse, and returns the IDs of this cluster's interrupted backups. */
-  private Set<String> indexEarlierBackups(List<BackupManifest> earlier, ClusterView cluster) {
+  private Set<String> indexEarlierBackups(List<BackupManifest> earlier, ClusterView cluster)
+      throws IOException {
+    BackupRepository.Inventory inventory = repository.inventory();
     Set<String> unfinished = new HashSet<>();
     for (BackupManifest backup : earlier) {
       if (!backup.getCluster().getClusterId().equals(cluster.clusterId())) {
         throw CommandFailed.usage(
             "%s has backups of cluster %s, and this is cluster %s"
-                .formatted(directory, backup.getCluster().getClusterId(), cluster.clusterId()),
-            "use a separate directory for each cluster");
+                .formatted(repository, backup.getCluster().getClusterId(), cluster.clusterId()),
+            "use a separate directory or prefix for each cluster");
       }
       if (backup.getEnded().isEmpty()
           && Manifests.cluster(backup).equals(Manifests.cluster(cluster))) {
@@ -191,7 +200,7 @@ final class BackupRun {
       }
       for (StoredCheckpoint checkpoint : backup.getCheckpointsList()) {
         for (StoredFile file : checkpoint.getFilesList()) {
-          if (!file.getFingerprint().isEmpty() && directory.has(file)) {
+          if (!file.getFingerprint().isEmpty() && inventory.has(file)) {
             storedFiles.put(
                 new FileId(
                     checkpoint.getIncarnation(),
@@ -342,7 +351,7 @@ final class BackupRun {
   private void copyFiles(NodeCheckpoint from, StoredCheckpoint.Builder to) throws IOException {
     long bytes = from.files().stream().mapToLong(CheckpointFile::getSize).sum();
     watcher.copies(to.getNode(), to.getStore(), from.files().size(), bytes);
-    try {
+    try (Copy copy = new Copy(from, repository.storage(), watcher::copied)) {
       for (CheckpointFile file : from.files()) {
         if (stop.asked()) {
           throw CommandFailed.unavailable(
@@ -357,7 +366,7 @@ final class BackupRun {
                 HexFormat.of().formatHex(file.getFingerprint().toByteArray()));
         StoredFile stored = storedFiles.get(id);
         if (stored == null) {
-          stored = copyFile(from, file, to.getNode());
+          stored = copyFile(copy, file, to.getNode());
           if (!id.print().isEmpty()) {
             storedFiles.put(id, stored);
           }
@@ -365,30 +374,27 @@ final class BackupRun {
           watcher.copied(file.getSize());
         }
         to.addFiles(stored);
-        if (newBytes - savedBytes > SAVE_INTERVAL_BYTES) {
+        if (newBytes - savedBytes > SAVE_RATIO * manifestBytes) {
           saveProgress(to);
         }
       }
     } finally {
-      var unused = from.end();
       saveProgress(to);
     }
   }
 
   /** Writes the partial manifest, so that the next backup can reuse an interrupted one's files. */
   private void saveProgress(StoredCheckpoint.Builder inFlight) throws IOException {
-    directory.write(manifest.clone().addCheckpoints(inFlight).build());
+    BackupManifest partial = manifest.clone().addCheckpoints(inFlight).build();
+    repository.write(partial);
+    manifestBytes = partial.getSerializedSize();
     savedBytes = newBytes;
   }
 
-  private StoredFile copyFile(NodeCheckpoint from, CheckpointFile file, String node)
-      throws IOException {
+  private StoredFile copyFile(Copy copy, CheckpointFile file, String node) throws IOException {
     try {
-      StoredFile stored = Copy.file(from, file, directory, watcher::copied);
+      StoredFile stored = copy.file(file);
       newBytes += file.getSize();
-      if (!file.getFingerprint().isEmpty()) {
-        CheckpointFiles.verifyChecksums(directory.file(stored.getSha256()));
-      }
       return stored;
     } catch (StoreException e) {
       throw CapstanException.of(

@@ -1,9 +1,13 @@
 package io.capstan.backup;
 
 import com.google.protobuf.ByteString;
+import io.capstan.backup.storage.BackupStorage;
 import io.capstan.backup.v1.StoredFile;
 import io.capstan.client.NodeCheckpoint;
+import io.capstan.runtime.Threads;
 import io.capstan.server.files.PrivateFiles;
+import io.capstan.server.storage.CheckpointFiles;
+import io.capstan.server.storage.StoreException;
 import io.capstan.util.Sha256;
 import io.capstan.v1.CheckpointFile;
 import java.io.IOException;
@@ -12,42 +16,72 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
 import java.util.HexFormat;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 
-/** The durable copying of files from a node to a backup directory. */
-final class Copy {
-  static final Set<OpenOption> NEW_FILE =
+/** The copying of a checkpoint's files from a node to backup storage. Not thread-safe. */
+final class Copy implements AutoCloseable {
+  private static final Set<OpenOption> NEW_FILE =
       Set.of(
           StandardOpenOption.CREATE,
           StandardOpenOption.TRUNCATE_EXISTING,
           StandardOpenOption.WRITE);
 
-  private Copy() {}
+  /** A node releases a checkpoint after a minute without reads, and an upload can take longer. */
+  private static final long KEEPALIVE_SECONDS = 15;
 
-  /** Copies one file, prefetching the next chunk. Reports each chunk's size to {@code copied}. */
-  static StoredFile file(
-      NodeCheckpoint from, CheckpointFile file, BackupDirectory to, LongConsumer copied)
-      throws IOException {
+  private final NodeCheckpoint from;
+  private final BackupStorage to;
+  private final LongConsumer copied;
+  private final ScheduledExecutorService keepalive = Threads.scheduler("backup-keepalive");
+
+  /** Creates a copy that reports each chunk's size to {@code copied}. */
+  Copy(NodeCheckpoint from, BackupStorage to, LongConsumer copied) {
+    this.from = from;
+    this.to = to;
+    this.copied = copied;
+    var unused =
+        keepalive.scheduleWithFixedDelay(
+            this::keepAlive, KEEPALIVE_SECONDS, KEEPALIVE_SECONDS, TimeUnit.SECONDS);
+  }
+
+  private void keepAlive() {
+    CheckpointFile any = from.files().get(0);
+    var unused = from.read(any.getName(), any.getSize());
+  }
+
+  /** Copies one file, or throws {@link StoreException} if it is corrupt on the node. */
+  StoredFile file(CheckpointFile file) throws IOException {
+    Path incoming = to.incoming();
     try {
-      return copy(from, file, to, copied);
+      StoredFile stored =
+          StoredFile.newBuilder()
+              .setName(file.getName())
+              .setSize(file.getSize())
+              .setFingerprint(HexFormat.of().formatHex(file.getFingerprint().toByteArray()))
+              .setSha256(receive(file, incoming))
+              .build();
+      if (!file.getFingerprint().isEmpty()) {
+        CheckpointFiles.verifyChecksums(incoming);
+      }
+      to.storeIncoming(BackupRepository.nameOf(stored));
+      return stored;
     } finally {
-      Files.deleteIfExists(to.incoming());
+      Files.deleteIfExists(incoming);
     }
   }
 
-  private static StoredFile copy(
-      NodeCheckpoint from, CheckpointFile file, BackupDirectory to, LongConsumer copied)
-      throws IOException {
-    Path temporary = to.incoming();
+  /** Writes a file durably, prefetching the next chunk, and returns its SHA-256 hash. */
+  private String receive(CheckpointFile file, Path target) throws IOException {
     MessageDigest hash = Sha256.begin();
     long offset = 0;
-    try (FileChannel out = PrivateFiles.open(temporary, NEW_FILE)) {
+    try (FileChannel out = PrivateFiles.open(target, NEW_FILE)) {
       CompletableFuture<ByteString> next = from.read(file.getName(), 0).toCompletableFuture();
       while (offset < file.getSize()) {
         ByteString part = next.join();
@@ -64,23 +98,19 @@ final class Copy {
       }
       out.force(true);
     }
-    String sha256 = HexFormat.of().formatHex(hash.digest());
-    Files.move(temporary, to.file(sha256), StandardCopyOption.ATOMIC_MOVE);
-    return StoredFile.newBuilder()
-        .setName(file.getName())
-        .setSize(file.getSize())
-        .setFingerprint(HexFormat.of().formatHex(file.getFingerprint().toByteArray()))
-        .setSha256(sha256)
-        .build();
-  }
-
-  static void writeFully(FileChannel file, byte[] bytes) throws IOException {
-    writeFully(file, ByteBuffer.wrap(bytes));
+    return HexFormat.of().formatHex(hash.digest());
   }
 
   private static void writeFully(FileChannel file, ByteBuffer bytes) throws IOException {
     while (bytes.hasRemaining()) {
       int unused = file.write(bytes);
     }
+  }
+
+  /** Releases the checkpoint. */
+  @Override
+  public void close() {
+    keepalive.shutdownNow();
+    var unused = from.end();
   }
 }

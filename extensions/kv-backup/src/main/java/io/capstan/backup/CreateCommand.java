@@ -1,5 +1,6 @@
 package io.capstan.backup;
 
+import io.capstan.backup.storage.BackupStorage;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.shell.CommandFailed;
@@ -13,7 +14,6 @@ import io.capstan.error.CapstanException;
 import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Ticker;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -23,7 +23,6 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** The {@code kv backup create} command. */
 @Command(
@@ -40,15 +39,13 @@ import picocli.CommandLine.Parameters;
       "%nExamples:",
       "  kv backup create /mnt/backups",
       "  kv backup create /mnt/backups --keep 7      from cron, each night",
-      "  kv backup create /mnt/backups --without n3  n3 is permanently lost"
+      "  kv backup create /mnt/backups --without n3  n3 is permanently lost",
+      "  kv backup create s3://backups/prod --s3-endpoint https://s3.example.com"
     })
 final class CreateCommand implements Callable<Integer> {
   @Mixin private ConnectionFlags connection = new ConnectionFlags();
 
-  @Parameters(
-      paramLabel = "DIR",
-      description = "The backup directory; created if it does not exist.")
-  private Path directory = Path.of("");
+  @Mixin private Location location = new Location();
 
   @Option(
       names = "--keep",
@@ -76,12 +73,22 @@ final class CreateCommand implements Callable<Integer> {
     if (keep != null) {
       CommandFailed.requireRange("--keep", keep, 1, Integer.MAX_VALUE, "give at least 1");
     }
-    BackupDirectory backups = BackupDirectory.openOrMake(directory);
+    BackupStorage storage = location.open(terminal);
+    // The stop signal is closed last, so that an interrupted command still releases its lock.
+    try (StopSignal stop = new StopSignal();
+        storage) {
+      BackupRepository backups = BackupRepository.openOrMake(storage);
+      storage.lock();
+      return create(backups, stop);
+    } catch (IOException e) {
+      throw storage.failure(e);
+    }
+  }
+
+  private int create(BackupRepository backups, StopSignal stop) throws IOException {
     Ticker ticker = Ticker.system();
     long start = ticker.nanos();
-    try (AutoCloseable lock = backups.lock();
-        CapstanClient client = connection.open(terminal);
-        StopSignal stop = new StopSignal();
+    try (CapstanClient client = connection.open(terminal);
         Progress progress = new Progress(terminal)) {
       BackupManifest done;
       try {
@@ -98,8 +105,6 @@ final class CreateCommand implements Callable<Integer> {
       progress.close();
       print(done, (ticker.nanos() - start) / 1e9);
       removeOldest(backups, done);
-    } catch (IOException e) {
-      throw BackupDirectory.failure(e);
     }
     return Exit.OK.code();
   }
@@ -127,20 +132,21 @@ final class CreateCommand implements Callable<Integer> {
    * Backups of an earlier cluster with the same name are kept, because they may be the only copy of
    * its data.
    */
-  private void removeOldest(BackupDirectory backups, BackupManifest created) throws IOException {
+  private void removeOldest(BackupRepository backups, BackupManifest created) throws IOException {
     String cluster = Manifests.cluster(created);
     List<BackupManifest> all = backups.readable();
+    BackupRepository.Inventory inventory = backups.inventory();
     List<String> complete =
         all.stream()
             .filter(backup -> Manifests.cluster(backup).equals(cluster))
-            .filter(backup -> !backup.getEnded().isEmpty() && backups.hasAllFiles(backup))
+            .filter(backup -> !backup.getEnded().isEmpty() && inventory.hasAllFiles(backup))
             .map(BackupManifest::getId)
             .toList();
     long others = all.stream().filter(backup -> !Manifests.cluster(backup).equals(cluster)).count();
     if (others > 0) {
       terminal.warn(
           "backups of another cluster with the same name stay until you remove them (%d); see: kv backup list %s"
-              .formatted(others, directory));
+              .formatted(others, location));
     }
     warnOfFutureDates(BackupIds.after(complete, created.getId()));
     List<String> expired =
@@ -154,7 +160,7 @@ final class CreateCommand implements Callable<Integer> {
     if (!ids.isEmpty()) {
       terminal.warn(
           "some backups are dated in the future: %s. --keep neither counts nor removes them. Check this machine's clock; if it is correct, remove them: kv backup remove %s BACKUP"
-              .formatted(String.join(", ", ids), directory));
+              .formatted(String.join(", ", ids), location));
     }
   }
 }

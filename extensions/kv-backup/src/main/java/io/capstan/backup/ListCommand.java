@@ -1,6 +1,7 @@
 package io.capstan.backup;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.capstan.backup.storage.BackupStorage;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Exit;
@@ -11,21 +12,19 @@ import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
 import io.capstan.v1.Keyspace;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** The {@code kv backup list} command. */
 @Command(
     name = "list",
-    description = "Lists the backups in a directory, the oldest first.",
+    description = "Lists the backups in a directory or bucket, the oldest first.",
     footer = {"%nExamples:", "  kv backup list /mnt/backups"})
 final class ListCommand implements Callable<Integer> {
-  @Parameters(paramLabel = "DIR", description = "The backup directory.")
-  private Path directory = Path.of("");
+  @Mixin private Location location = new Location();
 
   @Option(names = "--json", description = "Prints JSON, one object per line.")
   private boolean json;
@@ -37,8 +36,14 @@ final class ListCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() {
-    BackupDirectory backups = BackupDirectory.open(directory);
+  public Integer call() throws IOException {
+    try (BackupStorage storage = location.open(terminal)) {
+      print(BackupRepository.open(storage));
+    }
+    return Exit.OK.code();
+  }
+
+  private void print(BackupRepository backups) {
     var table = new Table("BACKUP", "BEGUN", "SIZE", "NEW", "STATE", "CLUSTER", "KEYSPACES");
     for (String id : backups.ids()) {
       try {
@@ -62,7 +67,6 @@ final class ListCommand implements Callable<Integer> {
     if (!json) {
       table.print(terminal.out());
     }
-    return Exit.OK.code();
   }
 
   private static String state(BackupManifest backup) {

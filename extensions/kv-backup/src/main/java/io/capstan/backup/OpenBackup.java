@@ -1,5 +1,6 @@
 package io.capstan.backup;
 
+import io.capstan.backup.storage.BackupStorage;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.backup.v1.StoredCheckpoint;
 import io.capstan.backup.v1.StoredFile;
@@ -31,12 +32,12 @@ final class OpenBackup implements AutoCloseable {
   private record OpenStore(StoredCheckpoint checkpoint, RowStore store, RowStore.View view) {}
 
   /** Opens a backup whose files are intact. */
-  OpenBackup(BackupDirectory directory, BackupManifest manifest) throws IOException {
+  OpenBackup(BackupStorage storage, BackupManifest manifest) throws IOException {
     this.temporary = Files.createTempDirectory("capstan-restore");
     try {
       for (StoredCheckpoint checkpoint : manifest.getCheckpointsList()) {
         Path storeDirectory = temporary.resolve(String.valueOf(stores.size()));
-        link(directory, checkpoint, storeDirectory);
+        link(storage, checkpoint, storeDirectory);
         RowStore store = RocksRowStore.openCheckpoint(storeDirectory);
         stores.add(new OpenStore(checkpoint, store, store.uncachedSnapshot()));
       }
@@ -46,11 +47,11 @@ final class OpenBackup implements AutoCloseable {
     }
   }
 
-  private static void link(BackupDirectory directory, StoredCheckpoint checkpoint, Path to)
+  private static void link(BackupStorage storage, StoredCheckpoint checkpoint, Path to)
       throws IOException {
     Files.createDirectory(to);
     for (StoredFile file : checkpoint.getFilesList()) {
-      Path stored = directory.file(file.getSha256()).toAbsolutePath();
+      Path stored = storage.fetch(BackupRepository.nameOf(file));
       Path name = to.resolve(file.getName());
       if (file.getFingerprint().isEmpty()) {
         Files.copy(stored, name); // RocksDB modifies these files on open

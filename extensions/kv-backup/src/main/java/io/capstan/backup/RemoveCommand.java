@@ -1,13 +1,14 @@
 package io.capstan.backup;
 
+import io.capstan.backup.storage.BackupStorage;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** The {@code kv backup remove} command. */
@@ -16,8 +17,7 @@ import picocli.CommandLine.Parameters;
     description = "Removes backups, and the files that no other backup uses.",
     footer = {"%nExamples:", "  kv backup remove /mnt/backups 20261224T010000Z"})
 final class RemoveCommand implements Callable<Integer> {
-  @Parameters(index = "0", paramLabel = "DIR", description = "The backup directory.")
-  private Path directory = Path.of("");
+  @Mixin private Location location = new Location();
 
   @Parameters(
       index = "1..*",
@@ -34,18 +34,20 @@ final class RemoveCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
-    BackupDirectory backups = BackupDirectory.open(directory);
-    chosen.forEach(backups::requireId);
-    try (AutoCloseable lock = backups.lock()) {
+    BackupStorage storage = location.open(terminal);
+    try (storage) {
+      BackupRepository backups = BackupRepository.open(storage);
+      chosen.forEach(backups::requireId);
+      storage.lock();
       remove(terminal, backups, chosen);
     } catch (IOException e) {
-      throw BackupDirectory.failure(e);
+      throw storage.failure(e);
     }
     return Exit.OK.code();
   }
 
   /** Removes backups and reports the result on the terminal. */
-  static void remove(Terminal terminal, BackupDirectory backups, List<String> ids)
+  static void remove(Terminal terminal, BackupRepository backups, List<String> ids)
       throws IOException {
     List<String> unreadable = backups.remove(ids);
     if (!ids.isEmpty()) {

@@ -2,6 +2,7 @@ package io.capstan.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.capstan.backup.storage.BackupStorage;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.routing.ClusterView;
@@ -22,7 +23,6 @@ import io.capstan.util.Sha256;
 import io.capstan.v1.ExportedUser;
 import io.capstan.v1.Keyspace;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -67,8 +67,7 @@ import picocli.CommandLine.Parameters;
 final class RestoreCommand implements Callable<Integer> {
   @Mixin private ConnectionFlags connection = new ConnectionFlags();
 
-  @Parameters(index = "0", paramLabel = "DIR", description = "The backup directory.")
-  private Path directory = Path.of("");
+  @Mixin private Location location = new Location();
 
   @Parameters(
       index = "1",
@@ -133,10 +132,20 @@ final class RestoreCommand implements Callable<Integer> {
   @Override
   public Integer call() throws Exception {
     checkFlags();
-    BackupDirectory backups = BackupDirectory.open(directory);
-    try (AutoCloseable lock = backups.lockToRead();
-        CapstanClient client = connection.open(terminal);
-        StopSignal stop = new StopSignal()) {
+    BackupStorage storage = location.open(terminal);
+    // The stop signal is closed last, so that an interrupted command still releases its lock.
+    try (StopSignal stop = new StopSignal();
+        storage) {
+      BackupRepository backups = BackupRepository.open(storage);
+      storage.lockToRead();
+      return restore(backups);
+    } catch (IOException e) {
+      throw storage.failure(e);
+    }
+  }
+
+  private int restore(BackupRepository backups) throws IOException, InterruptedException {
+    try (CapstanClient client = connection.open(terminal)) {
       BackupManifest backup = choose(backups);
       Map<Keyspace, String> names = names(backup);
       requireComplete(backup);
@@ -148,7 +157,7 @@ final class RestoreCommand implements Callable<Integer> {
       }
       requireIntact(backups, backup);
       boolean sameCluster = Manifests.cluster(backup).equals(Manifests.cluster(cluster));
-      try (OpenBackup open = new OpenBackup(backups, backup)) {
+      try (OpenBackup open = new OpenBackup(backups.storage(), backup)) {
         if (!(replace ? replace(client, open, names) : merge(client, open, names, sameCluster))) {
           return Exit.UNAVAILABLE.code();
         }
@@ -156,8 +165,6 @@ final class RestoreCommand implements Callable<Integer> {
       restoreUsers(client, backup, sameCluster);
       restoreGrants(client, backup, names);
       return Exit.OK.code();
-    } catch (IOException e) {
-      throw BackupDirectory.failure(e);
     } catch (StoreException e) {
       throw CommandFailed.usage(
           "the backup cannot be opened in %s: %s"
@@ -178,7 +185,7 @@ final class RestoreCommand implements Callable<Integer> {
     }
   }
 
-  private BackupManifest choose(BackupDirectory backups) {
+  private BackupManifest choose(BackupRepository backups) {
     Instant now = Clocks.system().instant();
     BackupManifest backup = backups.choose(id == null ? "" : id, now);
     terminal.say(
@@ -234,7 +241,7 @@ final class RestoreCommand implements Callable<Integer> {
     if (backup.getEnded().isEmpty()) {
       throw CommandFailed.usage(
           "backup " + backup.getId() + " was interrupted and is incomplete",
-          "restore another one; see: kv backup list " + directory);
+          "restore another one; see: kv backup list " + location);
     }
     if (backup.getWithoutCount() > 0) {
       terminal.warn(
@@ -264,15 +271,16 @@ final class RestoreCommand implements Callable<Integer> {
     }
   }
 
-  private void requireIntact(BackupDirectory backups, BackupManifest backup) {
+  private void requireIntact(BackupRepository backups, BackupManifest backup) {
+    backups.storage().requireSpaceToFetch(Sizes.of(backup));
     try (Progress progress = new Progress(terminal)) {
-      List<String> problems = new Verification(backups, progress).problems(backup);
+      List<String> problems = Verification.fetching(backups.storage(), progress).problems(backup);
       if (!problems.isEmpty()) {
         progress.close();
         problems.forEach(terminal::say);
         throw CommandFailed.usage(
             "backup %s is corrupt; nothing was restored".formatted(backup.getId()),
-            "restore another one; see: kv backup verify " + directory);
+            "restore another one; see: kv backup verify " + location);
       }
     }
   }

@@ -1,13 +1,13 @@
 package io.capstan.backup;
 
+import io.capstan.backup.storage.BackupStorage;
+import io.capstan.backup.storage.ContentReader;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.backup.v1.StoredCheckpoint;
 import io.capstan.backup.v1.StoredFile;
 import io.capstan.util.Sha256;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
+import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -20,15 +20,27 @@ import java.util.Map;
  * That repairs every backup that references the file.
  */
 final class Verification {
-  private final BackupDirectory directory;
+  private final BackupStorage storage;
+  private final boolean fetch;
   private final Progress progress;
 
   /** The problem with each file checked so far, by hash; an empty string if the file is intact. */
   private final Map<String, String> problemsByHash = new HashMap<>();
 
-  Verification(BackupDirectory directory, Progress progress) {
-    this.directory = directory;
+  private Verification(BackupStorage storage, boolean fetch, Progress progress) {
+    this.storage = storage;
+    this.fetch = fetch;
     this.progress = progress;
+  }
+
+  /** Returns a checker that needs no local disk space. */
+  static Verification streaming(BackupStorage storage, Progress progress) {
+    return new Verification(storage, false, progress);
+  }
+
+  /** Returns a checker of the local copies that a restore will read. */
+  static Verification fetching(BackupStorage storage, Progress progress) {
+    return new Verification(storage, true, progress);
   }
 
   /** Returns the problems with a backup, or an empty list if it can be restored. */
@@ -43,7 +55,7 @@ final class Verification {
           problems.add(
               "%s (%s of node %s) %s"
                   .formatted(
-                      directory.file(file.getSha256()),
+                      storage.describe(BackupRepository.nameOf(file)),
                       file.getName(),
                       checkpoint.getNode(),
                       problem));
@@ -54,23 +66,19 @@ final class Verification {
   }
 
   private String problem(StoredFile file) {
-    Path path = directory.file(file.getSha256());
-    if (!Files.exists(path)) {
-      return "is missing";
-    }
+    String name = BackupRepository.nameOf(file);
     try {
-      if (Sha256.hex(path).equals(file.getSha256())) {
+      String hash =
+          fetch ? Sha256.hex(storage.fetch(name)) : storage.read(name, ContentReader.sha256());
+      if (hash.equals(file.getSha256())) {
         return "";
       }
+    } catch (NoSuchFileException e) {
+      return "is missing";
     } catch (IOException e) {
       return "cannot be read: " + e;
     }
-    try {
-      Path aside = path.resolveSibling(file.getSha256() + ".damaged");
-      Files.move(path, aside, StandardCopyOption.REPLACE_EXISTING);
-    } catch (IOException readOnly) {
-      // The file stays in place and is reported again next time.
-    }
+    storage.quarantine(name, file.getSha256());
     return "is corrupt";
   }
 }

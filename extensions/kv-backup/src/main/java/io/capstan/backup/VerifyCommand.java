@@ -1,16 +1,17 @@
 package io.capstan.backup;
 
+import io.capstan.backup.storage.BackupStorage;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.FileErrors;
 import io.capstan.client.shell.output.Json;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -30,8 +31,7 @@ import picocli.CommandLine.Parameters;
       "  kv backup verify /mnt/backups 20261224T010000Z"
     })
 final class VerifyCommand implements Callable<Integer> {
-  @Parameters(index = "0", paramLabel = "DIR", description = "The backup directory.")
-  private Path directory = Path.of("");
+  @Mixin private Location location = new Location();
 
   @Parameters(
       index = "1..*",
@@ -51,13 +51,22 @@ final class VerifyCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
-    BackupDirectory backups = BackupDirectory.open(directory);
-    chosen.forEach(backups::requireId);
+    BackupStorage storage = location.open(terminal);
+    try (storage) {
+      BackupRepository backups = BackupRepository.open(storage);
+      chosen.forEach(backups::requireId);
+      storage.lockToRead();
+      return verify(backups);
+    } catch (IOException e) {
+      throw storage.failure(e);
+    }
+  }
+
+  private int verify(BackupRepository backups) {
     boolean corrupt = false;
     int intact = 0;
-    try (AutoCloseable lock = backups.lockToRead();
-        Progress progress = new Progress(terminal)) {
-      Verification verification = new Verification(backups, progress);
+    try (Progress progress = new Progress(terminal)) {
+      Verification verification = Verification.streaming(backups.storage(), progress);
       for (String id : chosen.isEmpty() ? backups.ids() : chosen) {
         Findings findings = inspect(backups, id, verification);
         progress.close();
@@ -68,7 +77,7 @@ final class VerifyCommand implements Callable<Integer> {
       }
     }
     if (intact == 0 && chosen.isEmpty()) {
-      terminal.warn("there is no backup in " + directory + " that can be restored");
+      terminal.warn("there is no backup in " + location + " that can be restored");
     }
     return (corrupt || intact == 0 ? Exit.REFUSED : Exit.OK).code();
   }
@@ -76,7 +85,7 @@ final class VerifyCommand implements Callable<Integer> {
   /** The problems found in one backup. An interrupted backup is one that never completed. */
   private record Findings(boolean interrupted, List<String> problems) {}
 
-  private static Findings inspect(BackupDirectory backups, String id, Verification verification) {
+  private static Findings inspect(BackupRepository backups, String id, Verification verification) {
     BackupManifest backup;
     try {
       backup = backups.read(id);

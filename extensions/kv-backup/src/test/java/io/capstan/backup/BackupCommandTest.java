@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.capstan.backup.storage.DirectoryStorage;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.shell.Output;
@@ -101,7 +102,7 @@ class BackupCommandTest {
   @Test
   void retentionKeepsTheNewBackupDespiteFutureDatedOnes() throws IOException {
     run("create");
-    BackupDirectory backups = BackupDirectory.open(root.resolve("backups"));
+    BackupRepository backups = BackupRepository.open(new DirectoryStorage(root.resolve("backups")));
     BackupManifest first = backups.readable().get(0);
     backups.write(first.toBuilder().setId(PAST).build());
     backups.write(first.toBuilder().setId(FUTURE).build());

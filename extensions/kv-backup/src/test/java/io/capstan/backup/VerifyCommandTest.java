@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.backup.storage.DirectoryStorage;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.client.shell.Output;
 import io.capstan.client.shell.Terminal;
@@ -50,7 +51,7 @@ class VerifyCommandTest {
   }
 
   private void write(String id, String ended) throws IOException {
-    BackupDirectory.openOrMake(root)
+    BackupRepository.openOrMake(new DirectoryStorage(root))
         .write(
             BackupManifest.newBuilder()
                 .setFormat(Manifests.FORMAT)

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.backup.storage.DirectoryStorage;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.backup.v1.StoredCheckpoint;
 import io.capstan.backup.v1.StoredFile;
@@ -19,45 +20,48 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class BackupDirectoryTest {
+class BackupRepositoryTest {
   @TempDir Path temporary;
 
   @Test
   void aFileGoesWithTheLastBackupThatHasIt() throws IOException {
-    BackupDirectory directory = BackupDirectory.openOrMake(temporary.resolve("backups"));
-    String shared = keep(directory, "shared");
-    String own = keep(directory, "own");
+    BackupRepository directory =
+        BackupRepository.openOrMake(new DirectoryStorage(temporary.resolve("backups")));
+    String shared = keep("shared");
+    String own = keep("own");
     directory.write(backup("1", shared, own));
     directory.write(backup("2", shared));
 
     assertEquals(List.of(), directory.remove(List.of("1")));
 
     assertEquals(List.of("2"), directory.ids());
-    assertTrue(Files.exists(directory.file(shared)));
-    assertFalse(Files.exists(directory.file(own)));
+    assertTrue(Files.exists(file(shared)));
+    assertFalse(Files.exists(file(own)));
   }
 
   @Test
   void aBackupWithoutOneOfItsFilesIsNotWhole() throws IOException {
-    BackupDirectory directory = BackupDirectory.openOrMake(temporary.resolve("backups"));
-    String there = keep(directory, "there");
-    String lost = keep(directory, "lost");
-    Files.delete(directory.file(lost));
+    BackupRepository directory =
+        BackupRepository.openOrMake(new DirectoryStorage(temporary.resolve("backups")));
+    String there = keep("there");
+    String lost = keep("lost");
+    Files.delete(file(lost));
 
-    assertTrue(directory.hasAllFiles(backup("1", there)));
-    assertFalse(directory.hasAllFiles(backup("2", there, lost)));
+    assertTrue(directory.inventory().hasAllFiles(backup("1", there)));
+    assertFalse(directory.inventory().hasAllFiles(backup("2", there, lost)));
   }
 
   @Test
   void nothingIsRemovedWhileAManifestCannotBeRead() throws IOException {
-    BackupDirectory directory = BackupDirectory.openOrMake(temporary.resolve("backups"));
-    String kept = keep(directory, "kept");
+    BackupRepository directory =
+        BackupRepository.openOrMake(new DirectoryStorage(temporary.resolve("backups")));
+    String kept = keep("kept");
     directory.write(backup("1", kept));
     Files.writeString(temporary.resolve("backups/2.backup"), "damaged");
 
     assertEquals(List.of("2"), directory.remove(List.of("1")));
 
-    assertTrue(Files.exists(directory.file(kept)));
+    assertTrue(Files.exists(file(kept)));
   }
 
   @Test
@@ -65,14 +69,17 @@ class BackupDirectoryTest {
     Files.writeString(temporary.resolve("letter.txt"), "Dear");
 
     CommandFailed failure =
-        assertThrows(CommandFailed.class, () -> BackupDirectory.openOrMake(temporary));
+        assertThrows(
+            CommandFailed.class,
+            () -> BackupRepository.openOrMake(new DirectoryStorage(temporary)));
 
     assertEquals(temporary + " is not empty and is not a backup directory", failure.getMessage());
   }
 
   @Test
   void aFutureDatedBackupIsTheDefaultOnlyIfAllAreFutureDated() throws IOException {
-    BackupDirectory directory = BackupDirectory.openOrMake(temporary.resolve("backups"));
+    BackupRepository directory =
+        BackupRepository.openOrMake(new DirectoryStorage(temporary.resolve("backups")));
     Instant now = Instant.parse("2026-12-24T00:59:00Z");
     String future = "20271201T010000Z";
     String slightlyAhead = "20261224T010000Z";
@@ -86,9 +93,24 @@ class BackupDirectoryTest {
     assertEquals(future, directory.choose(future, now).getId());
   }
 
-  private static String keep(BackupDirectory directory, String content) throws IOException {
+  @Test
+  void filesOfOtherProgramsAreNeverRemoved() throws IOException {
+    BackupRepository directory =
+        BackupRepository.openOrMake(new DirectoryStorage(temporary.resolve("backups")));
+    Files.writeString(file("letter.txt"), "Dear");
+
+    directory.remove(List.of());
+
+    assertTrue(Files.exists(file("letter.txt")));
+  }
+
+  private Path file(String name) {
+    return temporary.resolve("backups/files").resolve(name);
+  }
+
+  private String keep(String content) throws IOException {
     String hash = Sha256.hex(content.getBytes(UTF_8));
-    Files.writeString(directory.file(hash), content);
+    Files.writeString(file(hash), content);
     return hash;
   }
 

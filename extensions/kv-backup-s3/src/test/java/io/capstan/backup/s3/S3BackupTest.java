@@ -1,0 +1,174 @@
+package io.capstan.backup.s3;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.client.CapstanClient;
+import io.capstan.client.shell.Kv;
+import io.capstan.client.shell.Output;
+import io.capstan.client.shell.Terminal;
+import io.capstan.runtime.Poll;
+import io.capstan.server.Node;
+import io.capstan.server.Seams;
+import io.capstan.server.config.ServerConfig;
+import io.capstan.transport.UnusedPorts;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests of {@code kv backup} on a bucket, against a single node in this process. */
+@Timeout(300)
+class S3BackupTest {
+  private static final String PREFIX = "é 100%+/";
+  private static final String BUCKET = "s3://backups/" + PREFIX;
+  private static final String DENIED = LoopbackS3.error("AccessDenied");
+
+  @TempDir private Path root;
+  private LoopbackS3 server;
+  private Node node;
+  private CapstanClient client;
+  private String address;
+
+  @BeforeEach
+  void start() throws IOException {
+    server = new LoopbackS3();
+    int port = UnusedPorts.one();
+    address = "127.0.0.1:" + port;
+    List<String> flags =
+        List.of(
+            "--node-id=n1",
+            "--cluster-id=demo",
+            "--initial-nodes=n1=" + address,
+            "--directory=" + root.resolve("n1"),
+            "--port=" + port,
+            "--raft-port=" + UnusedPorts.one(),
+            "--admin-port=" + UnusedPorts.one(),
+            "--strong-shards=1",
+            "--raft-first-election-timeout-min=50ms",
+            "--raft-first-election-timeout-max=100ms");
+    node = new Node(ServerConfig.ofFlags(flags), Seams.system());
+    node.start();
+    client = CapstanClient.builder().seeds(address).deadline(Duration.ofMinutes(1)).build();
+    while (client.admin().latestCluster().toCompletableFuture().join().keyspaces().isEmpty()) {
+      assertTrue(Poll.system().pause());
+    }
+    client
+        .keyspaceAsync("strong")
+        .put("key".getBytes(UTF_8), "value".getBytes(UTF_8))
+        .toCompletableFuture()
+        .join();
+  }
+
+  @AfterEach
+  void stop() {
+    client.close();
+    node.close();
+    server.close();
+  }
+
+  @Test
+  void aFailedBackupResumesAndRestoresFromTheBucketAndFromACopy() throws IOException {
+    server.fail(request -> request.startsWith("PUT") && !manifests().isEmpty(), 403, DENIED);
+    backup(2, "create", BUCKET);
+    assertTrue(backup(0, "list", BUCKET).contains("interrupted"));
+    String uploaded = firstFile();
+    server.heal();
+    server.requests.clear();
+
+    createAnother();
+
+    assertEquals(1, manifests().size());
+    assertEquals(uploaded, firstFile());
+    assertFalse(server.requests.contains("PUT " + uploaded));
+    server.fail(request -> !request.startsWith("GET"), 403, DENIED); // read-only credentials
+    backup(0, "verify", BUCKET);
+    server.fail(request -> !request.startsWith("GET"), 507, ""); // a full bucket
+    assertTrue(backup(0, "restore", BUCKET, "-k", "strong", "--as", "a").contains("a: 1 rows"));
+    assertTrue(
+        backup(0, "restore", copyToDirectory(), "-k", "strong", "--as", "b").contains("b: 1 rows"));
+  }
+
+  @Test
+  void corruptionIsRepairedAndAnOutageIsNotMistakenForIt() {
+    backup(0, "create", BUCKET);
+    String file = firstFile();
+    server.fail(("GET " + file)::equals, 507, "");
+    backup(5, "verify", BUCKET);
+    server.heal();
+    Objects.requireNonNull(server.objects.get(file))[0]++;
+
+    assertTrue(backup(2, "restore", BUCKET, "--replace").contains("is corrupt"));
+    assertTrue(server.objects.containsKey(file + ".damaged"));
+    assertTrue(backup(3, "verify", BUCKET).contains("is missing"));
+    createAnother();
+    backup(0, "verify", BUCKET);
+
+    server.fail(("GET " + manifests().get(1))::equals, 507, "");
+    backup(5, "remove", BUCKET, manifests().get(0).replace(PREFIX, "").replace(".backup", ""));
+    server.heal();
+    backup(0, "verify", BUCKET);
+  }
+
+  /** Creates a backup in a later second than all earlier ones, so that its ID is new. */
+  private void createAnother() {
+    long second = Instant.now().getEpochSecond();
+    assertTrue(
+        Poll.system().until(Duration.ofMinutes(1), () -> Instant.now().getEpochSecond() > second));
+    backup(0, "create", BUCKET);
+  }
+
+  private List<String> manifests() {
+    return server.objects.keySet().stream().filter(key -> key.endsWith(".backup")).toList();
+  }
+
+  /** Returns the key of the first SST file of the oldest backup. */
+  private String firstFile() {
+    String manifest = new String(server.objects.get(manifests().get(0)), UTF_8);
+    return PREFIX + "files/" + manifest.replaceFirst("(?s).*?\\.sst.*?sha256: \"(\\w+).*", "$1");
+  }
+
+  private String copyToDirectory() throws IOException {
+    Path copy = root.resolve("copy");
+    Files.createDirectories(copy.resolve("files"));
+    for (Map.Entry<String, byte[]> object : server.objects.entrySet()) {
+      Files.write(copy.resolve(object.getKey().substring(PREFIX.length())), object.getValue());
+    }
+    return copy.toString();
+  }
+
+  /** Runs a subcommand that must exit with {@code code}, and returns all its output. */
+  private String backup(int code, String command, String... arguments) {
+    var output = new ByteArrayOutputStream();
+    var terminal =
+        new Terminal(
+            InputStream.nullInputStream(),
+            new Output(output),
+            new PrintStream(output, true, UTF_8),
+            Terminal.Interactive.NONE,
+            Map.of("AWS_ENDPOINT_URL", server.endpoint(), "AWS_REGION", "us-east-1"));
+    List<String> words = new ArrayList<>(List.of("backup", command));
+    words.addAll(List.of(arguments));
+    if (command.equals("create") || command.equals("restore")) {
+      words.addAll(List.of("--server", address, "--timeout", "1m"));
+    }
+    assertEquals(
+        code, Kv.run(terminal, words.toArray(String[]::new)), () -> output.toString(UTF_8));
+    return output.toString(UTF_8);
+  }
+}

@@ -1,0 +1,253 @@
+package io.capstan.backup;
+
+import io.capstan.backup.storage.BackupStorage;
+import io.capstan.backup.v1.BackupManifest;
+import io.capstan.backup.v1.StoredFile;
+import io.capstan.client.shell.CommandFailed;
+import io.capstan.client.shell.output.FileErrors;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * The backups of a cluster, in a directory or under a prefix of a bucket. The layout is:
+ *
+ * <pre>
+ *   ID.backup         the manifest of the backup ID ({@link Manifests})
+ *   files/SHA256      a content-addressed file, shared by all backups
+ *   lock, locks/      the lock of a directory, and the locks of a bucket
+ * </pre>
+ *
+ * <p>Not thread-safe.
+ */
+final class BackupRepository {
+  private static final String SUFFIX = ".backup";
+  private static final Pattern MANIFEST = Pattern.compile("\\d{8}T\\d{6}Z\\.backup");
+
+  /** The names in {@code files/} that may be deleted. Any others belong to someone else. */
+  private static final Pattern DATA_FILE =
+      Pattern.compile("\\p{XDigit}{64}(\\.damaged)?|incoming\\.tmp");
+
+  private final BackupStorage storage;
+
+  private BackupRepository(BackupStorage storage) {
+    this.storage = storage;
+  }
+
+  /** Opens a location that must exist. */
+  static BackupRepository open(BackupStorage storage) {
+    storage.requireExists();
+    return new BackupRepository(storage);
+  }
+
+  /** Opens or creates a location. Rejects one with unrelated contents. */
+  static BackupRepository openOrMake(BackupStorage storage) throws IOException {
+    storage.createFolder(BackupStorage.ROOT);
+    Set<String> names = storage.list(BackupStorage.ROOT).keySet();
+    if (!names.isEmpty()
+        && !names.contains(BackupStorage.FILES)
+        && names.stream().noneMatch(MANIFEST.asMatchPredicate())) {
+      throw CommandFailed.usage(
+          storage + " is not empty and is not a backup directory",
+          "name a new directory or prefix, or an empty one");
+    }
+    storage.createFolder(BackupStorage.FILES);
+    return new BackupRepository(storage);
+  }
+
+  /** Returns the name of a data file in the storage. */
+  static String nameOf(StoredFile file) {
+    return BackupStorage.FILES + file.getSha256();
+  }
+
+  BackupStorage storage() {
+    return storage;
+  }
+
+  /** Returns the ids of all backups, including interrupted ones, oldest first. */
+  List<String> ids() {
+    try {
+      return storage.list(BackupStorage.ROOT).keySet().stream()
+          .filter(name -> name.endsWith(SUFFIX))
+          .map(name -> name.substring(0, name.length() - SUFFIX.length()))
+          .sorted()
+          .toList();
+    } catch (IOException e) {
+      throw storage.failure(e);
+    }
+  }
+
+  /** Reads the manifest of a backup, and throws if it is corrupt or missing. */
+  BackupManifest read(String id) throws IOException {
+    return Manifests.parse(storage.read(id + SUFFIX, InputStream::readAllBytes));
+  }
+
+  /** A listing of the data files, with their sizes by hash. */
+  record Inventory(Map<String, Long> sizes) {
+    /** Returns true if the file exists and has the expected size. */
+    boolean has(StoredFile file) {
+      return sizes.getOrDefault(file.getSha256(), -1L) == file.getSize();
+    }
+
+    /**
+     * Returns true if all files of a backup exist. Corrupt files count as missing once {@code kv
+     * backup verify} has renamed them.
+     */
+    boolean hasAllFiles(BackupManifest backup) {
+      return backup.getCheckpointsList().stream()
+          .flatMap(checkpoint -> checkpoint.getFilesList().stream())
+          .allMatch(file -> sizes.containsKey(file.getSha256()));
+    }
+  }
+
+  Inventory inventory() throws IOException {
+    return new Inventory(storage.list(BackupStorage.FILES));
+  }
+
+  /** Returns the readable manifests, oldest first. */
+  List<BackupManifest> readable() {
+    List<BackupManifest> found = new ArrayList<>();
+    for (String id : ids()) {
+      try {
+        found.add(read(id));
+      } catch (IOException corrupt) {
+        // kv backup list and kv backup verify report this manifest.
+      }
+    }
+    return found;
+  }
+
+  /**
+   * Returns the backup with the given id. If the id is empty, returns the latest complete backup,
+   * provided that all backups are of one cluster and that their dates identify the latest.
+   */
+  BackupManifest choose(String id, Instant now) {
+    if (!id.isEmpty()) {
+      return require(id);
+    }
+    List<String> ids = ids();
+    for (int i = ids.size() - 1; i >= 0; i--) {
+      BackupManifest latest = require(ids.get(i)); // never fall back silently
+      if (!latest.getEnded().isEmpty()) {
+        requireOneCluster();
+        requirePlausibleDate(latest.getId(), now);
+        return latest;
+      }
+    }
+    throw CommandFailed.usage(
+        storage + " has no complete backup", "see: kv backup list " + storage);
+  }
+
+  /**
+   * Rejects backups of several clusters, because the latest may be of the empty cluster that is
+   * waiting for the restore.
+   */
+  private void requireOneCluster() {
+    Map<String, String> latest = new LinkedHashMap<>();
+    readable().stream()
+        .filter(backup -> !backup.getEnded().isEmpty())
+        .forEach(backup -> latest.put(Manifests.cluster(backup), backup.getId()));
+    if (latest.size() > 1) {
+      throw CommandFailed.usage(
+          "%s has backups of %d clusters; the latest of each: %s"
+              .formatted(
+                  storage,
+                  latest.size(),
+                  latest.entrySet().stream()
+                      .map(each -> each.getValue() + " of " + each.getKey())
+                      .collect(Collectors.joining(", "))),
+          "name the one to restore: kv backup restore %s BACKUP".formatted(storage));
+    }
+  }
+
+  /** Rejects a future-dated backup as the default if a backup dated in the past may be newer. */
+  private void requirePlausibleDate(String latest, Instant now) {
+    if (!BackupIds.isInFuture(latest, now)) {
+      return;
+    }
+    Optional<String> past =
+        readable().stream()
+            .filter(backup -> !backup.getEnded().isEmpty())
+            .map(BackupManifest::getId)
+            .filter(id -> !BackupIds.isInFuture(id, now))
+            .max(String::compareTo);
+    if (past.isPresent()) {
+      throw CommandFailed.usage(
+          "backup %s is dated in the future, so %s may be the latest; this machine's clock reads %s"
+              .formatted(latest, past.get(), now),
+          "name the one to restore: kv backup restore %s BACKUP".formatted(storage));
+    }
+  }
+
+  private BackupManifest require(String id) {
+    requireId(id);
+    try {
+      return read(id);
+    } catch (IOException e) {
+      throw CommandFailed.usage(
+          storage.describe(id + SUFFIX) + " cannot be read: " + FileErrors.reason(e),
+          "name another one to restore; see: kv backup list " + storage);
+    }
+  }
+
+  /** Fails with a usage error if the backup does not exist. */
+  void requireId(String id) {
+    if (!ids().contains(id)) {
+      throw CommandFailed.usage(
+          storage + " has no backup \"" + id + "\"", "see: kv backup list " + storage);
+    }
+  }
+
+  void write(BackupManifest manifest) throws IOException {
+    storage.write(manifest.getId() + SUFFIX, Manifests.toBytes(manifest));
+  }
+
+  /**
+   * Removes backups and all files that no other backup references.
+   *
+   * @return the backups whose manifests are unreadable; if there are any, no files are removed,
+   *     because those backups may reference them
+   */
+  List<String> remove(List<String> ids) throws IOException {
+    for (String id : ids) {
+      storage.delete(id + SUFFIX);
+    }
+    Set<String> used = new HashSet<>();
+    List<String> unreadable = new ArrayList<>();
+    for (String id : ids()) {
+      try {
+        read(id).getCheckpointsList().stream()
+            .flatMap(checkpoint -> checkpoint.getFilesList().stream())
+            .forEach(file -> used.add(file.getSha256()));
+      } catch (IOException e) {
+        unreadable.add(id);
+      }
+    }
+    if (unreadable.isEmpty()) {
+      removeAllBut(used);
+    }
+    return unreadable;
+  }
+
+  private void removeAllBut(Set<String> used) throws IOException {
+    for (String name : storage.list(BackupStorage.FILES).keySet()) {
+      if (!used.contains(name) && DATA_FILE.matcher(name).matches()) {
+        storage.delete(BackupStorage.FILES + name);
+      }
+    }
+  }
+
+  @Override
+  public String toString() {
+    return storage.toString();
+  }
+}

@@ -1,0 +1,62 @@
+package io.capstan.backup;
+
+import io.capstan.backup.storage.BackupStorage;
+import io.capstan.backup.storage.Bucket;
+import io.capstan.backup.storage.BucketStorage;
+import io.capstan.backup.storage.BucketUrl;
+import io.capstan.backup.storage.DirectoryStorage;
+import io.capstan.backup.storage.S3Plugin;
+import io.capstan.client.shell.CommandFailed;
+import io.capstan.client.shell.Terminal;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The arguments of every {@code kv backup} command that say where the backups are stored. */
+final class Location {
+  @Parameters(
+      index = "0",
+      paramLabel = "LOCATION",
+      description = "The backup directory, or s3://BUCKET/PREFIX.")
+  private String text = "";
+
+  @Option(
+      names = "--s3-endpoint",
+      paramLabel = "URL",
+      description = "The S3-compatible service; default: AWS_ENDPOINT_URL, or Amazon S3.")
+  private @Nullable String endpoint;
+
+  @Option(
+      names = "--s3-region",
+      paramLabel = "REGION",
+      description = "The bucket's region; default: AWS_REGION, or that of the AWS profile.")
+  private @Nullable String region;
+
+  @Option(
+      names = "--temp-dir",
+      paramLabel = "DIR",
+      description = "Holds files on their way to or from S3; default: Java's temporary directory.")
+  private Path temporary = Path.of(System.getProperty("java.io.tmpdir"));
+
+  /** Returns the storage, which the caller closes. */
+  BackupStorage open(Terminal terminal) {
+    Optional<BucketUrl> url = BucketUrl.parse(text);
+    if (url.isPresent()) {
+      Bucket bucket = S3Plugin.provider().open(url.get(), endpoint, region, terminal.environment());
+      return new BucketStorage(bucket, temporary, terminal::say);
+    }
+    if (endpoint != null || region != null) {
+      throw CommandFailed.usage(
+          "--s3-endpoint and --s3-region do not apply to the directory \"" + text + "\"",
+          "write the location as s3://BUCKET/PREFIX");
+    }
+    return new DirectoryStorage(Path.of(text));
+  }
+
+  @Override
+  public String toString() {
+    return text;
+  }
+}

@@ -1,0 +1,79 @@
+package io.capstan.backup.storage;
+
+import io.capstan.client.shell.CommandFailed;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Map;
+
+/**
+ * The files of a backup location. Names are relative, use slashes, and are the same in every kind
+ * of storage, so a location can be copied from one kind to another.
+ *
+ * <p>A missing file causes a {@link NoSuchFileException}, and a file system failure another {@link
+ * IOException}. A failure of a remote service causes a {@link CommandFailed}, so that callers
+ * cannot mistake an outage for a corrupt backup. Not thread-safe.
+ */
+public interface BackupStorage extends AutoCloseable {
+  /** The folder of the manifests. */
+  String ROOT = "";
+
+  /** The folder of the data files. */
+  String FILES = "files/";
+
+  /** The suffix of a file that was found to be corrupt. */
+  String DAMAGED = ".damaged";
+
+  /** Fails with a usage error unless the location exists. */
+  void requireExists();
+
+  /** Creates a folder and its parents, if this kind of storage needs that. */
+  void createFolder(String folder) throws IOException;
+
+  /**
+   * Returns the sizes of a folder's direct entries by name, without locks. The names of subfolders
+   * end with a slash. A missing folder is empty.
+   */
+  Map<String, Long> list(String folder) throws IOException;
+
+  <T> T read(String name, ContentReader<T> reader) throws IOException;
+
+  /** Fails unless there is space to {@link #fetch} files of this total size. */
+  void requireSpaceToFetch(long bytes);
+
+  /** Returns a local path of a file, for reading until this storage is closed. */
+  Path fetch(String name) throws IOException;
+
+  /** Replaces a manifest atomically and durably, after all files that were stored before. */
+  void write(String name, byte[] content) throws IOException;
+
+  /** Returns the local path at which the caller prepares a file for {@link #storeIncoming}. */
+  Path incoming() throws IOException;
+
+  /** Stores the incoming file atomically under a name. */
+  void storeIncoming(String name) throws IOException;
+
+  /** Deletes a file if it exists. */
+  void delete(String name) throws IOException;
+
+  /** Renames a corrupt file with the suffix {@link #DAMAGED}, unless the storage is read-only. */
+  void quarantine(String name, String expectedSha256);
+
+  /** Deletes the partial files of a killed process. The caller holds the exclusive lock. */
+  void removePartialFiles() throws IOException;
+
+  /** Acquires the exclusive lock, which is held until this storage is closed. */
+  void lock() throws IOException;
+
+  /** Acquires a shared lock until this storage is closed, unless the storage is read-only. */
+  void lockToRead() throws IOException;
+
+  /** Returns the full path or URL of a file, for messages. */
+  String describe(String name);
+
+  /** Converts a file system failure to an error for the user. */
+  CommandFailed failure(IOException e);
+
+  @Override
+  void close() throws IOException;
+}

@@ -1,0 +1,202 @@
+package io.capstan.backup.storage;
+
+import io.capstan.client.shell.CommandFailed;
+import io.capstan.runtime.Clocks;
+import io.capstan.runtime.Poll;
+import io.capstan.runtime.Randoms;
+import io.capstan.runtime.Threads;
+import io.capstan.runtime.Ticker;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A read-write lock on a bucket prefix, held as a lease so that a killed process cannot keep it.
+ *
+ * <p>A process writes its own object to {@code locks/} and then lists that folder. It has the lock
+ * if it sees no conflicting object; of two contenders, at least one sees the other. The holder
+ * rewrites its object periodically. Ages are differences between the service's timestamps, so the
+ * clocks of the clients need not agree. Thread-safe once acquired.
+ */
+final class BucketLock implements AutoCloseable {
+  static final String FOLDER = "locks/";
+
+  /** The age at which other processes ignore a lock object. */
+  static final Duration EXPIRY = Duration.ofSeconds(45);
+
+  /**
+   * The age at which the holder stops making changes. The time until {@link #EXPIRY} covers a
+   * deletion in flight ({@link Bucket#SHORT_TIMEOUT}) and the rounding of timestamps.
+   */
+  static final Duration VALIDITY = Duration.ofSeconds(30);
+
+  private static final long RENEWAL_SECONDS = 5;
+  private static final int PAUSE_MILLIS = 1_000;
+  private static final int ATTEMPTS = 60;
+  private static final Pattern NAME = Pattern.compile("(shared|exclusive)-\\p{XDigit}{16}");
+
+  private final Bucket bucket;
+  private final Time time;
+  private final RandomGenerator random = Randoms.system();
+  private final ScheduledExecutorService renewer = Threads.scheduler("backup-lock");
+  private String name = "";
+
+  /** The start of the last successful write of the lock object; null unless the lock is held. */
+  private volatile @Nullable Moment renewed;
+
+  /** The local clocks, and a way to sleep. */
+  record Time(Ticker ticker, InstantSource clock, Consumer<Duration> sleep) {
+    static Time system() {
+      return new Time(
+          Ticker.system(), Clocks.system(), pause -> new Poll(Ticker.system(), pause).pause());
+    }
+  }
+
+  /** A reading of both clocks, because the monotonic one stops while the machine is suspended. */
+  private record Moment(long nanos, Instant wall) {}
+
+  BucketLock(Bucket bucket, Time time) {
+    this.bucket = bucket;
+    this.time = time;
+  }
+
+  /**
+   * Acquires the lock, waiting for abandoned locks to expire. Returns false as soon as a
+   * conflicting lock is renewed, because its holder is alive.
+   */
+  boolean acquire(boolean shared, Consumer<String> notices) {
+    Map<String, Instant> firstSeen = new HashMap<>();
+    for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
+      List<Bucket.Entry> conflicts = tryAcquire(shared);
+      if (conflicts.isEmpty()) {
+        var unused =
+            renewer.scheduleWithFixedDelay(
+                this::renew, RENEWAL_SECONDS, RENEWAL_SECONDS, TimeUnit.SECONDS);
+        return true;
+      }
+      conflicts.forEach(other -> firstSeen.putIfAbsent(other.name(), other.modified()));
+      if (conflicts.stream()
+          .anyMatch(other -> !other.modified().equals(firstSeen.get(other.name())))) {
+        break;
+      }
+      if (attempt == 1) {
+        notices.accept(
+            "%s is locked; waiting up to %d s in case the holder was killed"
+                .formatted(bucket, EXPIRY.toSeconds()));
+      }
+      time.sleep().accept(Duration.ofMillis(random.nextInt(PAUSE_MILLIS, 2 * PAUSE_MILLIS)));
+    }
+    return false;
+  }
+
+  /** Returns the locks that conflict, or an empty list if this lock is now held. */
+  private List<Bucket.Entry> tryAcquire(boolean shared) {
+    // Each attempt has a new name, so that other contenders do not take it for a renewal.
+    String candidate = "%s-%016x".formatted(shared ? "shared" : "exclusive", random.nextLong());
+    Moment start = now();
+    bucket.touch(FOLDER + candidate);
+    name = candidate;
+    List<Bucket.Entry> conflicts =
+        otherLiveLocks().stream()
+            .filter(other -> !shared || other.name().startsWith("exclusive"))
+            .toList();
+    if (conflicts.isEmpty()) {
+      renewed = start;
+    } else {
+      remove(name);
+    }
+    return conflicts;
+  }
+
+  /** Lists the unexpired locks of other processes, and removes the expired ones. */
+  private List<Bucket.Entry> otherLiveLocks() {
+    List<Bucket.Entry> all = bucket.list(FOLDER);
+    Bucket.Entry own =
+        all.stream()
+            .filter(entry -> entry.name().equals(name))
+            .findFirst()
+            .orElseThrow(this::notListed);
+    List<Bucket.Entry> live = new ArrayList<>();
+    for (Bucket.Entry other : all) {
+      if (other.equals(own) || !NAME.matcher(other.name()).matches()) {
+        continue;
+      }
+      if (other.modified().plus(EXPIRY).isAfter(own.modified())) {
+        live.add(other);
+      } else {
+        remove(other.name());
+      }
+    }
+    return live;
+  }
+
+  private CommandFailed notListed() {
+    return CommandFailed.unavailable(
+        bucket + " does not list the lock that was just written",
+        "backups need a service whose listings are strongly consistent");
+  }
+
+  /**
+   * Extends the lease. A lapsed lease stays lost, because another process may have had the lock.
+   */
+  synchronized void renew() {
+    Moment start = now();
+    try {
+      if (isHeld()) {
+        bucket.touch(FOLDER + name);
+      }
+      renewed = isHeld() ? start : null;
+    } catch (CommandFailed e) {
+      // The next renewal tries again, and requireHeld reports a lapse.
+    }
+  }
+
+  private boolean isHeld() {
+    Moment last = renewed;
+    Moment now = now();
+    return last != null
+        && now.nanos() - last.nanos() < VALIDITY.toNanos()
+        && now.wall().isBefore(last.wall().plus(VALIDITY));
+  }
+
+  /** Fails unless the lease will outlast a short request that starts now. */
+  void requireHeld() {
+    if (!isHeld()) {
+      throw CommandFailed.unavailable(
+          "the lock on %s was lost: it could not be renewed for %d s"
+              .formatted(bucket, VALIDITY.toSeconds()),
+          "check the connection to the service, then run the same command again");
+    }
+  }
+
+  private Moment now() {
+    return new Moment(time.ticker().nanos(), time.clock().instant());
+  }
+
+  private void remove(String lock) {
+    try {
+      bucket.delete(FOLDER + lock);
+    } catch (CommandFailed e) {
+      // The lock expires instead.
+    }
+  }
+
+  @Override
+  public synchronized void close() {
+    renewed = null;
+    renewer.shutdownNow();
+    if (!name.isEmpty()) {
+      remove(name);
+    }
+  }
+}

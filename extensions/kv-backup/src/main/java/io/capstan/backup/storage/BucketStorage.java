@@ -1,0 +1,208 @@
+package io.capstan.backup.storage;
+
+import io.capstan.client.shell.CommandFailed;
+import io.capstan.client.shell.output.ByteSizes;
+import io.capstan.client.shell.output.FileErrors;
+import io.capstan.util.Sha256;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Backup storage under a prefix of a bucket. Data files pass through a local temporary directory,
+ * because their names depend on their content, and because RocksDB reads only local files. Every
+ * change first checks that the lock is still held.
+ */
+public final class BucketStorage implements BackupStorage {
+  private static final String CHOOSE_DIRECTORY =
+      "name a writable directory with enough free space: --temp-dir DIR";
+
+  private final Bucket bucket;
+  private final Path temporary;
+  private final Consumer<String> notices;
+  private final BucketLock lock;
+  private final Map<String, Path> fetched = new HashMap<>();
+  private @Nullable ScratchDirectory scratch;
+
+  /** Creates a storage that owns {@code bucket}, and reports waits to {@code notices}. */
+  public BucketStorage(Bucket bucket, Path temporary, Consumer<String> notices) {
+    this(bucket, temporary, notices, BucketLock.Time.system());
+  }
+
+  BucketStorage(Bucket bucket, Path temporary, Consumer<String> notices, BucketLock.Time time) {
+    this.bucket = bucket;
+    this.temporary = temporary;
+    this.notices = notices;
+    this.lock = new BucketLock(bucket, time);
+  }
+
+  @Override
+  public void requireExists() {
+    if (bucket.list(ROOT).isEmpty()) {
+      throw CommandFailed.usage(
+          bucket + " has no backups", "name the URL that was given to kv backup create");
+    }
+  }
+
+  @Override
+  public void createFolder(String folder) {
+    // A folder is only a common prefix of names.
+  }
+
+  @Override
+  public Map<String, Long> list(String folder) {
+    Map<String, Long> sizes = new HashMap<>();
+    bucket.list(folder).forEach(entry -> sizes.put(entry.name(), entry.size()));
+    sizes.keySet().removeAll(DirectoryStorage.HOUSEKEEPING);
+    return sizes;
+  }
+
+  @Override
+  public <T> T read(String name, ContentReader<T> reader) throws IOException {
+    return bucket.read(name, reader);
+  }
+
+  @Override
+  public void requireSpaceToFetch(long bytes) {
+    long free = scratch().toFile().getUsableSpace();
+    if (free < bytes) {
+      throw CommandFailed.usage(
+          "the download needs %s, but %s has %s free"
+              .formatted(ByteSizes.text(bytes), temporary, ByteSizes.text(free)),
+          CHOOSE_DIRECTORY);
+    }
+  }
+
+  @Override
+  public Path fetch(String name) throws IOException {
+    Path local = fetched.get(name);
+    if (local == null) {
+      local = download(name, scratch().resolve(String.valueOf(fetched.size())));
+      fetched.put(name, local);
+    }
+    return local;
+  }
+
+  private Path download(String name, Path to) throws NoSuchFileException {
+    try {
+      bucket.read(name, content -> Files.copy(content, to, StandardCopyOption.REPLACE_EXISTING));
+      return to;
+    } catch (NoSuchFileException e) {
+      throw e;
+    } catch (IOException e) {
+      throw failure(e); // a local problem, which says nothing about the backup
+    }
+  }
+
+  @Override
+  public void write(String name, byte[] content) {
+    lock.requireHeld();
+    bucket.write(name, content);
+    lock.requireHeld(); // otherwise, another command may have deleted the manifest's files
+  }
+
+  @Override
+  public Path incoming() {
+    return scratch().resolve("incoming");
+  }
+
+  @Override
+  public void storeIncoming(String name) throws IOException {
+    lock.requireHeld();
+    bucket.upload(name, incoming());
+  }
+
+  @Override
+  public void delete(String name) {
+    lock.requireHeld();
+    bucket.delete(name);
+  }
+
+  /** Moves an object only if a second download is corrupt too, which rules out the network. */
+  @Override
+  public void quarantine(String name, String expectedSha256) {
+    try {
+      lock.requireHeld();
+      if (!Sha256.hex(download(name, incoming())).equals(expectedSha256)) {
+        storeIncoming(name + DAMAGED);
+        delete(name);
+      }
+    } catch (IOException | CommandFailed readOnly) {
+      // The object stays in place and is reported again next time.
+    }
+  }
+
+  @Override
+  public void removePartialFiles() {
+    lock.requireHeld();
+    bucket.abortUploads(FILES);
+  }
+
+  @Override
+  public void lock() {
+    if (!lock.acquire(false, notices)) {
+      throw DirectoryStorage.inUse(toString());
+    }
+  }
+
+  @Override
+  public void lockToRead() {
+    try {
+      if (lock.acquire(true, notices)) {
+        return;
+      }
+    } catch (CommandFailed cannotWrite) {
+      // Read-only credentials or a full bucket must not prevent a restore. Hashes protect all
+      // reads.
+      return;
+    }
+    throw DirectoryStorage.inUse(toString());
+  }
+
+  private Path scratch() {
+    if (scratch == null) {
+      try {
+        scratch = new ScratchDirectory(temporary);
+      } catch (IOException e) {
+        throw CommandFailed.usage(cannotUse(e), CHOOSE_DIRECTORY);
+      }
+    }
+    return scratch.path();
+  }
+
+  @Override
+  public String describe(String name) {
+    return bucket + "/" + name;
+  }
+
+  @Override
+  public CommandFailed failure(IOException e) {
+    return CommandFailed.unavailable(cannotUse(e), CHOOSE_DIRECTORY);
+  }
+
+  private String cannotUse(IOException e) {
+    return "the temporary directory %s cannot be used: %s"
+        .formatted(temporary, FileErrors.reason(e));
+  }
+
+  @Override
+  public void close() throws IOException {
+    try (bucket;
+        lock) {
+      if (scratch != null) {
+        scratch.close();
+      }
+    }
+  }
+
+  @Override
+  public String toString() {
+    return bucket.toString();
+  }
+}

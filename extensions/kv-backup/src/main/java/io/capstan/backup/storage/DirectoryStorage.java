@@ -1,0 +1,220 @@
+package io.capstan.backup.storage;
+
+import io.capstan.client.shell.CommandFailed;
+import io.capstan.client.shell.output.FileErrors;
+import io.capstan.server.files.PrivateFiles;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.OpenOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Backup storage in a directory, with an operating system lock on the file {@code lock}. */
+public final class DirectoryStorage implements BackupStorage {
+  /** The entries of a location that are not content, whichever kind of storage created them. */
+  static final Set<String> HOUSEKEEPING = Set.of("lock", BucketLock.FOLDER, "lost+found/");
+
+  private static final String TEMPORARY = ".tmp";
+  private static final Set<OpenOption> NEW_FILE =
+      Set.of(
+          StandardOpenOption.CREATE,
+          StandardOpenOption.TRUNCATE_EXISTING,
+          StandardOpenOption.WRITE);
+
+  private final Path root;
+  private @Nullable FileChannel lockFile;
+
+  public DirectoryStorage(Path root) {
+    this.root = root;
+  }
+
+  @Override
+  public void requireExists() {
+    if (!Files.isDirectory(root)) {
+      throw CommandFailed.usage(
+          root + (Files.exists(root) ? " is not a directory" : " does not exist"),
+          "name the directory that was given to kv backup create");
+    }
+  }
+
+  @Override
+  public void createFolder(String folder) throws IOException {
+    Path directory = root.resolve(folder);
+    Path parent = directory.toAbsolutePath().getParent();
+    if (parent != null && !Files.isDirectory(parent)) {
+      Files.createDirectories(parent);
+    }
+    if (!Files.isDirectory(directory)) {
+      Files.createDirectories(directory, PrivateFiles.directory(root));
+    }
+  }
+
+  @Override
+  public Map<String, Long> list(String folder) throws IOException {
+    Map<String, Long> sizes = new HashMap<>();
+    try (DirectoryStream<Path> entries = Files.newDirectoryStream(root.resolve(folder))) {
+      for (Path entry : entries) {
+        // File.length does not fail if another command has just removed the entry.
+        sizes.put(
+            entry.getFileName() + (Files.isDirectory(entry) ? "/" : ""), entry.toFile().length());
+      }
+    } catch (NoSuchFileException e) {
+      return Map.of();
+    }
+    sizes.keySet().removeAll(HOUSEKEEPING);
+    return sizes;
+  }
+
+  @Override
+  public <T> T read(String name, ContentReader<T> reader) throws IOException {
+    try (InputStream content = Files.newInputStream(root.resolve(name))) {
+      return reader.read(content);
+    }
+  }
+
+  @Override
+  public void requireSpaceToFetch(long bytes) {
+    // Files are read in place.
+  }
+
+  @Override
+  public Path fetch(String name) {
+    return root.resolve(name).toAbsolutePath();
+  }
+
+  @Override
+  public void write(String name, byte[] content) throws IOException {
+    Path temporary = root.resolve(name.replaceFirst("\\.\\w+$", "") + TEMPORARY);
+    try {
+      try (FileChannel file = PrivateFiles.open(temporary, NEW_FILE)) {
+        Channels.newOutputStream(file).write(content);
+        file.force(true);
+      }
+      force(root.resolve(FILES)); // the files must be durable before the manifest
+      Files.move(temporary, root.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+      force(root); // before retention removes an older backup
+    } finally {
+      Files.deleteIfExists(temporary);
+    }
+  }
+
+  private static void force(Path directory) {
+    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+      channel.force(true);
+    } catch (IOException unsupported) {
+      // Some network file systems cannot sync a directory.
+    }
+  }
+
+  @Override
+  public Path incoming() {
+    return root.resolve(FILES + "incoming" + TEMPORARY);
+  }
+
+  @Override
+  public void storeIncoming(String name) throws IOException {
+    Files.move(incoming(), root.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  @Override
+  public void delete(String name) throws IOException {
+    Files.deleteIfExists(root.resolve(name));
+  }
+
+  @Override
+  public void quarantine(String name, String expectedSha256) {
+    try {
+      Files.move(
+          root.resolve(name), root.resolve(name + DAMAGED), StandardCopyOption.REPLACE_EXISTING);
+    } catch (IOException readOnly) {
+      // The file stays in place and is reported again next time.
+    }
+  }
+
+  @Override
+  public void removePartialFiles() throws IOException {
+    Files.deleteIfExists(incoming());
+    try (DirectoryStream<Path> manifests =
+        Files.newDirectoryStream(root, "[0-9]*T[0-9]*Z" + TEMPORARY)) {
+      for (Path file : manifests) {
+        Files.delete(file);
+      }
+    }
+  }
+
+  @Override
+  public void lock() throws IOException {
+    acquire(false);
+  }
+
+  @Override
+  public void lockToRead() throws IOException {
+    if (Files.isWritable(root)) {
+      acquire(true);
+    }
+  }
+
+  private void acquire(boolean shared) throws IOException {
+    lockFile =
+        PrivateFiles.open(
+            root.resolve("lock"),
+            Set.of(StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE));
+    try {
+      if (lockFile.tryLock(0, Long.MAX_VALUE, shared) == null) {
+        throw inUse(toString());
+      }
+    } catch (OverlappingFileLockException e) {
+      throw inUse(toString());
+    }
+  }
+
+  static CommandFailed inUse(String location) {
+    return CommandFailed.unavailable(
+        "another kv backup command is using " + location, "retry when that command has finished");
+  }
+
+  @Override
+  public String describe(String name) {
+    return root.resolve(name).toString();
+  }
+
+  /** Converts an I/O failure. A bad path or permission is a usage error; a full disk is not. */
+  @Override
+  public CommandFailed failure(IOException e) {
+    String message = "the backup directory cannot be used: " + FileErrors.reason(e);
+    String hint = "check that it is writable and has free space, then run the same command again";
+    boolean wrongPath =
+        e instanceof AccessDeniedException
+            || e instanceof NoSuchFileException
+            || e instanceof FileAlreadyExistsException
+            || message.contains("Not a directory");
+    return wrongPath
+        ? CommandFailed.usage(message, hint)
+        : CommandFailed.unavailable(message, hint);
+  }
+
+  @Override
+  public void close() throws IOException {
+    if (lockFile != null) {
+      lockFile.close();
+    }
+  }
+
+  @Override
+  public String toString() {
+    return root.toString();
+  }
+}

@@ -1,0 +1,119 @@
+package io.capstan.backup.storage;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.client.shell.CommandFailed;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class BucketLockTest {
+  private final MemoryBucket bucket = new MemoryBucket();
+  private final List<String> notices = new CopyOnWriteArrayList<>();
+  private Runnable whileWaiting = () -> {};
+
+  /** Simulated time, in which the clients' clocks are an hour ahead of the service's. */
+  private final BucketLock.Time time =
+      new BucketLock.Time(
+          () -> TimeUnit.MILLISECONDS.toNanos(bucket.now.toEpochMilli()),
+          () -> bucket.now.plus(Duration.ofHours(1)),
+          this::pass);
+
+  @TempDir private Path temporary;
+
+  @ParameterizedTest
+  @CsvSource({"false,false", "false,true", "true,false"})
+  void aLiveHolderExcludesOthers(boolean holderShares, boolean contenderShares) {
+    try (var holder = new BucketLock(bucket, time);
+        var contender = new BucketLock(bucket, time)) {
+      assertTrue(holder.acquire(holderShares, notices::add));
+      whileWaiting = holder::renew;
+      IntStream.range(0, 100).forEach(i -> pass(Duration.ofSeconds(5)));
+
+      assertFalse(contender.acquire(contenderShares, notices::add));
+      assertThrows(CommandFailed.class, contender::requireHeld);
+      holder.requireHeld();
+    }
+    assertEquals(Map.of(), bucket.objects);
+  }
+
+  @Test
+  void readersDoNotWaitForEachOther() {
+    try (var first = new BucketLock(bucket, time);
+        var second = new BucketLock(bucket, time)) {
+      assertTrue(first.acquire(true, notices::add));
+      assertTrue(second.acquire(true, notices::add));
+      assertEquals(List.of(), notices);
+    }
+  }
+
+  @Test
+  void theLockOfAKilledProcessIsTakenOnlyAfterItExpires() {
+    bucket.touch("locks/exclusive-0123456789abcdef");
+    bucket.touch("locks/unrelated");
+    Instant expiry = bucket.now.plus(BucketLock.EXPIRY);
+    try (var lock = new BucketLock(bucket, time)) {
+      assertTrue(lock.acquire(false, notices::add));
+      assertFalse(bucket.now.isBefore(expiry));
+    }
+    assertEquals(Set.of("locks/unrelated"), bucket.objects.keySet());
+  }
+
+  @Test
+  void aLapsedLeaseIsNotRenewedEvenIfTheMonotonicClockStoodStill() {
+    try (var lock =
+        new BucketLock(bucket, new BucketLock.Time(() -> 0, time.clock(), this::pass))) {
+      assertTrue(lock.acquire(false, notices::add));
+      pass(BucketLock.VALIDITY);
+      lock.renew();
+      assertThrows(CommandFailed.class, lock::requireHeld);
+    }
+  }
+
+  @Test
+  void aProcessThatWasPausedChangesNothing() throws IOException {
+    bucket.touch("files/needed");
+    try (var storage = new BucketStorage(bucket, temporary, notices::add, time)) {
+      storage.lock();
+      pass(BucketLock.VALIDITY);
+
+      assertThrows(CommandFailed.class, () -> storage.delete("files/needed"));
+      assertThrows(CommandFailed.class, () -> storage.write("1.backup", new byte[1]));
+      assertThrows(CommandFailed.class, () -> storage.storeIncoming("files/new"));
+    }
+    assertEquals(Set.of("files/needed"), bucket.objects.keySet());
+  }
+
+  @Test
+  void ofSimultaneousContendersAtMostOneWins() {
+    var frozen = new BucketLock.Time(time.ticker(), time.clock(), pause -> {});
+    for (int round = 0; round < 50; round++) {
+      List<BucketLock> locks =
+          Stream.generate(() -> new BucketLock(bucket, frozen)).limit(4).toList();
+      assertTrue(
+          locks.parallelStream().filter(lock -> lock.acquire(false, notices::add)).count() <= 1);
+      locks.forEach(BucketLock::close);
+    }
+  }
+
+  private synchronized void pass(Duration duration) {
+    Instant later = bucket.now.plus(duration);
+    bucket.now = later;
+    whileWaiting.run();
+  }
+}

@@ -1,0 +1,56 @@
+package io.capstan.backup.storage;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
+
+/** A bucket in memory that stores only names and modification times. */
+final class MemoryBucket implements Bucket {
+  final Map<String, Instant> objects = new ConcurrentSkipListMap<>();
+  volatile Instant now = Instant.parse("2026-12-24T01:00:00Z");
+
+  @Override
+  public List<Bucket.Entry> list(String folder) {
+    return objects.entrySet().stream()
+        .filter(object -> object.getKey().startsWith(folder))
+        .map(
+            object ->
+                new Bucket.Entry(object.getKey().substring(folder.length()), 0, object.getValue()))
+        .toList();
+  }
+
+  @Override
+  public <T> T read(String name, ContentReader<T> reader) throws IOException {
+    return reader.read(InputStream.nullInputStream());
+  }
+
+  @Override
+  public void touch(String name) {
+    objects.put(name, now);
+  }
+
+  @Override
+  public void write(String name, byte[] content) {
+    touch(name);
+  }
+
+  @Override
+  public void upload(String name, Path file) {
+    touch(name);
+  }
+
+  @Override
+  public void abortUploads(String folder) {}
+
+  @Override
+  public void delete(String name) {
+    objects.remove(name);
+  }
+
+  @Override
+  public void close() {}
+}
