@@ -7,6 +7,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
 
 /**
@@ -31,6 +32,18 @@ final class Credentials implements AwsCredentialsProvider, AutoCloseable {
 
   @Override
   public AwsCredentials resolveCredentials() {
+    AwsCredentials found = find();
+    String token = found instanceof AwsSessionCredentials session ? session.sessionToken() : "";
+    // The HTTP client would reject such a header with a message that contains its value.
+    if ((found.accessKeyId() + token).chars().anyMatch(Character::isISOControl)) {
+      throw CommandFailed.usage(
+          "the AWS access key ID or session token contains a line break or control character",
+          "write each value on one line");
+    }
+    return found;
+  }
+
+  private AwsCredentials find() {
     try {
       return chain.resolveCredentials();
     } catch (RuntimeException e) {

@@ -2,6 +2,7 @@ package io.capstan.backup.s3;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -57,6 +58,16 @@ class S3BucketTest {
     assertEquals(
         List.of("a", "b", "c/", "d", "e"),
         bucket.list("").stream().map(Bucket.Entry::name).sorted().toList());
+  }
+
+  @Test
+  void aCredentialWithALineBreakIsRefusedAndNotPrinted() {
+    System.setProperty("aws.accessKeyId", "SECRET\nwrapped"); // cleared with the server
+
+    CommandFailed failure = assertThrows(CommandFailed.class, () -> bucket.list(""));
+
+    assertEquals(Exit.USAGE, failure.exit());
+    assertFalse(failure.toString().contains("SECRET"));
   }
 
   @Test
