@@ -142,9 +142,8 @@ public final class CertificateChains {
 
   /** Returns a phrase for messages, such as "the certificate 'CN=node'". */
   public static String name(X509Certificate certificate) {
-    String subject = certificate.getSubjectX500Principal().toString();
-    return "the certificate '"
-        + (subject.isEmpty() ? CertificateNames.of(certificate).toString() : subject)
-        + "'";
+    CertificateNames names = CertificateNames.of(certificate);
+boolean hasOnlyAlternativeNames = names.common().isEmpty() && !(names.dns().isEmpty() && names.uris().isEmpty());
+return "the certificate '%s'".formatted(hasOnlyAlternativeNames ? names : certificate.getSubjectX500Principal());
   }
 }
