@@ -140,13 +140,21 @@
                 </filter>
                 <filter>
                   <artifact>org.bouncycastle:*</artifact>
-                  <excludes>
-                    <!-- The signature, the JCE provider and its resources. Only the key parsers are used. -->
-                    <exclude>META-INF/**</exclude>
-                    <exclude>org/bouncycastle/jce/**</exclude>
-                    <exclude>org/bouncycastle/pqc/**</exclude>
-                    <exclude>org/bouncycastle/x509/**</exclude>
-                  </excludes>
+                  <!-- What KeyFormats uses. minimizeJar cannot analyze this jar, so .ci/certificates tests the list. -->
+                  <includes>
+                    <include>org/bouncycastle/LICENSE.class</include>
+                    <include>org/bouncycastle/asn1/*</include>
+                    <include>org/bouncycastle/asn1/pkcs/*</include>
+                    <include>org/bouncycastle/asn1/sec/*</include>
+                    <include>org/bouncycastle/asn1/x509/AlgorithmIdentifier.class</include>
+                    <include>org/bouncycastle/asn1/x9/*</include>
+                    <include>org/bouncycastle/crypto/*</include>
+                    <include>org/bouncycastle/crypto/digests/*</include>
+                    <include>org/bouncycastle/crypto/generators/OpenSSL*</include>
+                    <include>org/bouncycastle/crypto/params/*</include>
+                    <include>org/bouncycastle/crypto/util/DigestFactory*</include>
+                    <include>org/bouncycastle/util/**</include>
+                  </includes>
                 </filter>
               </filters>
               <relocations>

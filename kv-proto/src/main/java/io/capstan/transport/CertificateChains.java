@@ -143,7 +143,9 @@ public final class CertificateChains {
   /** Returns a phrase for messages, such as "the certificate 'CN=node'". */
   public static String name(X509Certificate certificate) {
     CertificateNames names = CertificateNames.of(certificate);
-boolean hasOnlyAlternativeNames = names.common().isEmpty() && !(names.dns().isEmpty() && names.uris().isEmpty());
-return "the certificate '%s'".formatted(hasOnlyAlternativeNames ? names : certificate.getSubjectX500Principal());
+    boolean hasOnlyAlternativeNames =
+        names.common().isEmpty() && !(names.dns().isEmpty() && names.uris().isEmpty());
+    return "the certificate '%s'"
+        .formatted(hasOnlyAlternativeNames ? names : certificate.getSubjectX500Principal());
   }
 }
