@@ -10,8 +10,12 @@ resources:
   - service.yaml
   - nodes.yaml
   - disruption.yaml
+  - network-policy.yaml
+# Drain nodes before you lower this number: see docs/kubernetes.md.
+replicas:
+  - { name: capstan, count: 3 }
 # Set this to the location where you pushed the image built by deploy/docker/build.
 images:
   - name: capstan
     newName: capstan
-    newTag: latest
+    newTag: 0.1.0-SNAPSHOT

@@ -1,4 +1,5 @@
-# Gives each node a name: capstan-0.capstan, capstan-1.capstan, … Clients use capstan:7400 as a seed.
+# Gives each node a name, such as capstan-0.capstan.NAMESPACE.svc. Clients use
+# capstan.NAMESPACE.svc:7400 as their seed.
 apiVersion: v1
 kind: Service
 metadata:

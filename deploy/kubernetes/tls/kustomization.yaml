@@ -1,7 +1,7 @@
 # The base deployment with TLS and users: kubectl apply -k deploy/kubernetes/tls
 #
-# The Secret capstan-tls has ca.crt, tls.crt and tls.key, as cert-manager creates them from a Certificate with
-# commonName: node and privateKey.encoding: PKCS8.
+# The Secrets capstan-tls (common name node) and capstan-admin-tls (common name admin) each have
+# ca.crt, tls.crt and tls.key. ../production has cert-manager create them.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
