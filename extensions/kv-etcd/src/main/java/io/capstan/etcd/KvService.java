@@ -82,7 +82,7 @@ final class KvService extends KVGrpc.KVImplBase {
           }
           return store
               .history()
-              .compact(request.getRevision())
+              .compact(Store.clamp(request.getRevision()))
               .thenApply(
                   done ->
                       CompactionResponse.newBuilder()

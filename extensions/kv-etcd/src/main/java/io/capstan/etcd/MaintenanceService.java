@@ -131,7 +131,7 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
 
   @Override
   public void hashKV(HashKVRequest request, StreamObserver<HashKVResponse> answer) {
-    stores.answer(answer, store -> hash(store, request.getRevision()));
+    stores.answer(answer, store -> hash(store, Store.clamp(request.getRevision())));
   }
 
   /**

@@ -53,7 +53,7 @@ final class RangeCall {
             .setCountOnly(request.getCountOnly())
             .setKeysOnly(request.getKeysOnly() && request.getSortTarget() != SortTarget.VALUE);
     if (request.getRevision() > 0) {
-      range.setRevision(request.getRevision());
+      range.setRevision(Store.clamp(request.getRevision()));
     }
     if (endsEarly(request) && !request.getCountOnly()) {
       range.setLimit((int) Math.min(request.getLimit(), Limits.SCAN_ROWS_MAX - 1) + 1);

@@ -28,6 +28,11 @@ record Store(ShardHistory history, ShardHistory local, Keys keys, long clusterId
         .build();
   }
 
+  /** Limits a requested revision to the highest that nodes accept, which is also in the future. */
+  static long clamp(long revision) {
+    return Math.min(revision, Long.MAX_VALUE - 1);
+  }
+
   /** Returns a response header with the locally known revision. */
   CompletionStage<ResponseHeader> localHeader() {
     return local.revisions().thenApply(now -> header(now.getRevision()));

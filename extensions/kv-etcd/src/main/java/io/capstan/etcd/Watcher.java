@@ -47,7 +47,8 @@ final class Watcher implements Flow.Subscriber<ChangesResult> {
     this.store = store;
     this.id = id;
     this.request = request;
-    this.revision = request.getStartRevision() > 0 ? request.getStartRevision() - 1 : now;
+    this.revision =
+        request.getStartRevision() > 0 ? Store.clamp(request.getStartRevision()) - 1 : now;
   }
 
   /** Returns the reason to reject the request, or an empty string if it is valid. */

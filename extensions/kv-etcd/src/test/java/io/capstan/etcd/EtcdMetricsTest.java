@@ -82,7 +82,8 @@ class EtcdMetricsTest {
   void callsAreCountedByMethodAndCode() throws IOException {
     RangeRequest.Builder range = RangeRequest.newBuilder().setKey(copyFromUtf8("absent"));
     kv.range(range.build());
-    assertThrows(StatusRuntimeException.class, () -> kv.range(range.setRevision(1L << 40).build()));
+    assertThrows(
+        StatusRuntimeException.class, () -> kv.range(range.setRevision(Long.MAX_VALUE).build()));
 
     assertEquals(1, metric("etcd_calls_total{code=\"OK\",method=\"Range\"}"));
     assertEquals(1, metric("etcd_calls_total{code=\"OUT_OF_RANGE\",method=\"Range\"}"));

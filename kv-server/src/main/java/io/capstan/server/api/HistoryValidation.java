@@ -170,7 +170,9 @@ final class HistoryValidation {
   }
 
   private static void revision(long revision) {
-    require(revision >= 1 && revision <= REVISION_MAX, "revisions start at 1, got " + revision);
+    require(
+        revision >= 1 && revision <= REVISION_MAX,
+        "revisions start at 1 and end at 2^63 - 2, got " + revision);
   }
 
   private static void rejectUnknownFields(Message message) {
