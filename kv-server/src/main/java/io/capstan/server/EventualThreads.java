@@ -41,13 +41,13 @@ record EventualThreads(
     return new EventualThreads(
         ReplicaWriter.thread(),
         ReplicaWriter.readers(),
-        Threads.fixed("capstan-compare", 1),
+        NodeThreads.fixed("capstan-compare", 1),
         Threads.fixed("capstan-reader", 2),
         Threads.fixed("capstan-sums", 1),
         Threads.fixed("capstan-rebuild", Rebuild.THREADS),
-        Threads.fixed("capstan-slices", 1),
+        NodeThreads.fixed("capstan-slices", 1),
         Threads.fixed("capstan-merge", SliceTransfers.AT_ONCE),
-        Threads.fixed("capstan-eventual-purge", 1),
+        NodeThreads.fixed("capstan-eventual-purge", 1),
         PeerTimeout.BLOCKING);
   }
 

@@ -149,6 +149,9 @@ public final class Node implements AutoCloseable {
   }
 
   private void runHousekeeping() {
+    if (closing.get()) {
+      return;
+    }
     // Retry failed replicas: the cause of the failure may have cleared.
     parts.strong.raft().reopen(parts.rows::reopen);
     parts.upgrade.follow();

@@ -51,7 +51,8 @@ record NodeThreads(
         fixed("capstan-worker", Math.max(2, Runtime.getRuntime().availableProcessors())));
   }
 
-  private static ExecutorService fixed(String name, int threads) {
+  /** Creates a pool that discards the tasks that are submitted after its shutdown. */
+  static ExecutorService fixed(String name, int threads) {
     return new ThreadPoolExecutor(
         threads,
         threads,

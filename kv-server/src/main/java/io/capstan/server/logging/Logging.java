@@ -11,6 +11,7 @@ import ch.qos.logback.core.spi.FilterReply;
 import io.capstan.server.config.LogConfig;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,9 +38,12 @@ public final class Logging {
   private static final java.util.logging.Logger TELEMETRY =
       java.util.logging.Logger.getLogger("io.opentelemetry");
 
-  /** The gRPC logger that warns of every failed name lookup. The server logs a lost peer once. */
-  private static final java.util.logging.Logger CHANNELS =
-      java.util.logging.Logger.getLogger("io.grpc.internal.ManagedChannelImpl");
+  /** The gRPC loggers that warn of every failed name lookup. The server logs a lost peer once. */
+  private static final List<java.util.logging.Logger> CHANNELS =
+      List.of(
+          java.util.logging.Logger.getLogger("io.grpc.internal.ManagedChannelImpl"),
+          java.util.logging.Logger.getLogger(
+              "org.apache.ratis.thirdparty.io.grpc.internal.ManagedChannelImpl"));
 
   private Logging() {}
 
@@ -58,7 +62,7 @@ public final class Logging {
         .addAppender(console(context, "System.err", Encoders.consoleText(context)));
     java.util.logging.Logger.getLogger("").setLevel(java.util.logging.Level.WARNING);
     TELEMETRY.setLevel(java.util.logging.Level.OFF);
-    CHANNELS.setLevel(java.util.logging.Level.SEVERE);
+    CHANNELS.forEach(logger -> logger.setLevel(java.util.logging.Level.SEVERE));
     Audit.startReportingCounts();
   }
 
