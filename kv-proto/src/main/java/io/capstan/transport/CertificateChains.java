@@ -59,6 +59,20 @@ public final class CertificateChains {
     return List.copyOf(path);
   }
 
+  /** Returns the leaf and its issuers on every path, since a validator may choose any of them. */
+  static List<X509Certificate> withAllIssuers(
+      X509Certificate leaf, List<X509Certificate> candidates) {
+    List<X509Certificate> found = new ArrayList<>(List.of(leaf));
+    for (int i = 0; i < found.size(); i++) {
+      for (X509Certificate candidate : candidates) {
+        if (!found.contains(candidate) && issued(candidate, found.get(i))) {
+          found.add(candidate);
+        }
+      }
+    }
+    return found;
+  }
+
   private static Optional<X509Certificate> issuer(
       X509Certificate certificate, List<X509Certificate> candidates) {
     return candidates.stream().filter(each -> issued(each, certificate)).max(BY_VALIDITY);

@@ -44,7 +44,7 @@ public final class CertificateStore {
    */
   public synchronized boolean reloadCredentials(Consumer<Credentials> check) {
     Map<Path, ByteString> latest = read(files);
-    if (latest.equals(contents)) {
+    if (latest.equals(contents) && !credentials.isOutdated()) {
       return false;
     }
     Credentials renewed = parse(files, latest);
@@ -52,7 +52,7 @@ public final class CertificateStore {
     renewed.own().ifPresent(this::present);
     credentials = renewed;
     contents = latest;
-    // Verify the lists again, because their signers may be gone and a restart would then fail.
+    // Verify the lists again, because the known signers may have changed.
     revocationContents = Optional.empty();
     return true;
   }

@@ -17,6 +17,7 @@ import javax.net.ssl.X509ExtendedTrustManager;
 
 /** One version of a process's trusted CAs, certificate chain and private key. Immutable. */
 public final class Credentials {
+  private final List<X509Certificate> configuredAuthorities;
   private final List<X509Certificate> authorities;
   private final X509ExtendedTrustManager validator;
   private final Optional<Own> own;
@@ -44,7 +45,8 @@ public final class Credentials {
             .orElse(KeyPassword.NONE);
     Function<Path, CredentialFile> open =
         file -> new CredentialFile(file, contents.apply(file), password);
-    authorities = current(files.authorities(), open.apply(files.authorities()).certificates());
+    configuredAuthorities = open.apply(files.authorities()).certificates();
+    authorities = current(files.authorities(), configuredAuthorities);
     validator = createValidator(files.authorities(), authorities);
     own = files.identity().map(identity -> findOwn(identity, open));
   }
@@ -116,6 +118,14 @@ public final class Credentials {
   /** Returns the trusted CAs that were valid when the files were read. */
   public List<X509Certificate> authorities() {
     return authorities;
+  }
+
+  /** Returns true if a CA has become valid or has expired since the files were read. */
+  boolean isOutdated() {
+    return !configuredAuthorities.stream()
+        .filter(CertificateChains::isCurrent)
+        .toList()
+        .equals(authorities);
   }
 
   /** Returns the process's certificate followed by its issuers, or an empty list if it has none. */

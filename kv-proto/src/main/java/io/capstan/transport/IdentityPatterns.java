@@ -30,6 +30,9 @@ public record IdentityPatterns(List<Name> names) {
       if (parts.length < 2 || parts[1].isEmpty()) {
         throw new IllegalArgumentException(text + " is not FIELD=name");
       }
+      if (parts[1].matches("(?is).*[;\\s](CN|DNS|URI)\\s*[=:].*")) {
+        throw new IllegalArgumentException("separate the names in " + text + " with commas");
+      }
       return new Name(Field.valueOf(parts[0].toUpperCase(Locale.ROOT)), parts[1]);
     }
 

@@ -10,39 +10,40 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import javax.security.auth.x500.X500Principal;
 
 /**
  * The revocation lists (CRLs) in one file. A list stays in force after its next update is due, and
  * a CA needs no list, so an outage of the CA never locks out valid certificates. Immutable.
  */
 public final class Revocations {
-  static final Revocations NONE = new Revocations(List.of());
+  static final Revocations NONE = new Revocations(List.of(), List.of());
 
   private final List<X509CRL> lists;
+  private final List<X500Principal> unknownSigners;
 
-  private Revocations(List<X509CRL> lists) {
+  private Revocations(List<X509CRL> lists, List<X500Principal> unknownSigners) {
     this.lists = lists;
+    this.unknownSigners = unknownSigners;
   }
 
-  /** Parses the lists and verifies their signatures, or throws {@link CertificateFileException}. */
+  /**
+   * Parses the lists, or throws {@link CertificateFileException}. A list of an unknown CA is kept,
+   * because that CA may be an intermediate that only peers send.
+   */
   static Revocations parse(Path path, ByteString contents, Credentials credentials) {
     var file = new CredentialFile(path, contents, KeyPassword.NONE);
     List<X509CRL> lists = file.revocationLists();
     List<X509Certificate> issuers =
-        Stream.of(credentials.authorities(), credentials.path(), file.anyCertificates())
+        Stream.of(credentials.authorities(), credentials.presented(), file.anyCertificates())
             .flatMap(List::stream)
             .toList();
-    for (X509CRL list : lists) {
-      if (issuers.stream().noneMatch(issuer -> signed(issuer, list))) {
-        throw new CertificateFileException(
-            path,
-            "the revocation list of '"
-                + list.getIssuerX500Principal()
-                + "' is not signed by a known CA; check the list, or add the missing intermediate"
-                + " certificate to tls-cert or to this file");
-      }
-    }
-    return new Revocations(lists);
+    return new Revocations(
+        lists,
+        lists.stream()
+            .filter(list -> issuers.stream().noneMatch(issuer -> signed(issuer, list)))
+            .map(X509CRL::getIssuerX500Principal)
+            .toList());
   }
 
   private static boolean signed(X509Certificate issuer, X509CRL list) {
@@ -54,23 +55,16 @@ public final class Revocations {
     }
   }
 
-  /** Describes the first revoked certificate in the chain or among the CAs that issued it. */
+  /** Describes the first revoked certificate among the chain's leaf and the CAs that issued it. */
   Optional<String> problem(List<X509Certificate> chain, List<X509Certificate> authorities) {
     if (lists.isEmpty() || chain.isEmpty()) {
       return Optional.empty();
     }
-    // A peer can omit an intermediate that is itself a trusted CA.
-    Stream<X509Certificate> omitted =
-        authorities.stream()
-            .filter(this::isRevoked)
-            .filter(
-                authority ->
-                    chain.stream()
-                        .anyMatch(
-                            each ->
-                                CertificateChains.path(each, List.of(), authorities)
-                                    .contains(authority)));
-    return Stream.concat(chain.stream().filter(this::isRevoked), omitted)
+    // A peer can omit an intermediate that is itself a trusted CA, or send unrelated ones.
+    List<X509Certificate> known = Stream.concat(chain.stream(), authorities.stream()).toList();
+    return known.stream()
+        .filter(each -> isListed(each, lists) && isListed(each, listsFor(each, known)))
+        .filter(each -> CertificateChains.withAllIssuers(chain.get(0), known).contains(each))
         .findFirst()
         .map(
             revoked ->
@@ -78,8 +72,29 @@ public final class Revocations {
                     .formatted(CertificateChains.name(revoked), revoked.getSerialNumber()));
   }
 
-  private boolean isRevoked(X509Certificate certificate) {
+  /**
+   * Returns the lists that the certificate's own issuer signed, because two CAs of the same name
+   * may use the same serial numbers. If there are none, all lists apply: a CA that has changed its
+   * key may revoke its earlier certificates with the new key.
+   */
+  private List<X509CRL> listsFor(X509Certificate certificate, List<X509Certificate> known) {
+    List<X509CRL> own =
+        known.stream()
+            .filter(issuer -> CertificateChains.issued(issuer, certificate))
+            .flatMap(issuer -> lists.stream().filter(list -> signed(issuer, list)))
+            .filter(
+                list -> list.getIssuerX500Principal().equals(certificate.getIssuerX500Principal()))
+            .toList();
+    return own.isEmpty() ? lists : own;
+  }
+
+  private static boolean isListed(X509Certificate certificate, List<X509CRL> lists) {
     return lists.stream().anyMatch(list -> list.isRevoked(certificate));
+  }
+
+  /** Returns the issuers of the lists whose signature no known certificate verifies. */
+  public List<X500Principal> unknownSigners() {
+    return unknownSigners;
   }
 
   /** Returns the earliest time by which a CA promised a newer list. */

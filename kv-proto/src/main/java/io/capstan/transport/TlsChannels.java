@@ -22,6 +22,7 @@ public final class TlsChannels implements ChannelFactory {
   private final ScheduledExecutorService refreshing =
       Threads.scheduler("capstan-client-certificates");
   private final ChannelFactory channels;
+  private String rejection = ""; // confined to the refreshing thread
 
   /**
    * Creates a factory and loads the certificate files.
@@ -48,11 +49,17 @@ public final class TlsChannels implements ChannelFactory {
     return MetadataUtils.newAttachHeadersInterceptor(headers);
   }
 
-  private static void refresh(Certificates certificates) {
+  private void refresh(Certificates certificates) {
     try {
       var unused = certificates.refresh();
+      rejection = "";
     } catch (CertificateFileException e) {
-      // Files are replaced one at a time. Keep the old certificates until all are consistent.
+      String cause = String.valueOf(e.getMessage());
+      if (!cause.equals(rejection)) {
+        System.getLogger(TlsChannels.class.getName())
+            .log(System.Logger.Level.WARNING, "Keeping the previous TLS files: " + cause);
+      }
+      rejection = cause;
     }
   }
 

@@ -49,7 +49,16 @@ class IdentityPatternsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"node", "", "CN=", "CN=node,O=Example", "spiffe://example"})
+  @ValueSource(
+      strings = {
+        "node",
+        "",
+        "CN=",
+        "CN=a;CN=b",
+        "CN=a dns=b",
+        "CN=node,O=Example",
+        "spiffe://example"
+      })
   void aMalformedListIsRefused(String patterns) {
     assertThrows(IllegalArgumentException.class, () -> IdentityPatterns.parse(patterns));
   }

@@ -109,7 +109,7 @@ final class ErrorReport implements IExecutionExceptionHandler, IParameterExcepti
     if (thrown instanceof CapstanException refused) {
       Failure failure = refused.failure();
       Optional<String> requestId = UnknownWrite.of(refused).map(UnknownWrite::requestId);
-      String hint = requestId.isPresent() ? Hints.ASK_FOR_THE_OUTCOME : Hints.of(failure);
+      String hint = requestId.isPresent() ? Hints.ASK_FOR_THE_OUTCOME : Hints.of(refused);
       return new Report(failure.exitCode(), failure, message(refused), hint, requestId);
     }
     return fileFailure(thrown).map(ErrorReport::report).orElseGet(() -> bug(thrown));

@@ -1,6 +1,8 @@
 package io.capstan.client.shell;
 
+import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.util.TlsFailures;
 
 /** One-line suggestions for resolving each kind of failure. */
 final class Hints {
@@ -10,7 +12,14 @@ final class Hints {
 
   private Hints() {}
 
-  static String of(Failure failure) {
+  static String of(CapstanException error) {
+    return error.failure() == Failure.UNAVAILABLE
+            && TlsFailures.within(String.valueOf(error.getMessage())).isPresent()
+        ? "check --tls-ca, --tls-cert and the host name; the node's log may have the details"
+        : of(error.failure());
+  }
+
+  private static String of(Failure failure) {
     return switch (failure) {
       case KEYSPACE_UNKNOWN, KEYSPACE_GONE -> "see: kv keyspace list";
       case KEYSPACE_EXISTS -> "choose another name, or see: kv keyspace describe NAME";

@@ -40,6 +40,12 @@ class ErrorReportTest {
   }
 
   @Test
+  void aFailedHandshakeSuggestsTheTlsOptions() {
+    fail(CapstanException.of(Failure.UNAVAILABLE, "the TLS handshake failed: unknown CA"));
+    assertTrue(terminal.err().contains("check --tls-ca"), terminal.err());
+  }
+
+  @Test
   void onlyTheFirstLineOfAMessageIsShown() {
     fail(CapstanException.of(Failure.UNAVAILABLE, "refused\n\tat some.where(Some.java:1)"));
     assertEquals(2, terminal.err().lines().count());

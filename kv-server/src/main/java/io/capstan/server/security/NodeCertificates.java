@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -133,6 +134,13 @@ public final class NodeCertificates {
         .filter(clock.instant()::isAfter)
         .map(due -> "An update of tls-crl was due at " + due + "; the old list stays in force")
         .ifPresent(warnings::add);
+    for (X500Principal signer : store.revocations().unknownSigners()) {
+      warnings.add(
+          "The revocation list of '"
+              + signer
+              + "' is not signed by a known CA; check tls-crl, or put that CA's certificate"
+              + " into the same PEM file");
+    }
     return warnings;
   }
 

@@ -13,12 +13,15 @@ import io.capstan.transport.Credentials;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -80,8 +83,7 @@ class NodeCertificatesTest {
         "issue_node live -startdate 200101000000Z -enddate 210101000000Z => expired at 2021-01-01",
         "issue_node live -startdate 22000101000000Z -enddate 22010101000000Z => not valid until 2200",
         "cat root.key live.crt >live.pem => does not match",
-        ": >crl.pem => an empty file",
-        "mkdir other; (cd other; create_ca Example; revoke issuing); cp other/crl.pem . => not signed by a known CA"
+        ": >crl.pem => an empty file"
       })
   void anUnusableFileIsNeverAccepted(String commands, String message) {
     NodeCertificates running = start(ALONE, true);
@@ -161,11 +163,56 @@ class NodeCertificatesTest {
   }
 
   @Test
-  void aRenewalThatWouldSendARevokedCaIsRejected() {
-    ca.run("sign root retired /CN=retired basicConstraints=CA:true; revoke root retired");
+  void aRevokedCaInTheBundleMattersOnlyIfItIssuedTheCertificate() {
+    ca.run("sign root retired /CN=retired basicConstraints=CA:true; cat retired.crt >>live.pem");
     NodeCertificates node = start(WITH_PEER, false);
-    ca.run("cat retired.crt >>live.pem");
-    assertRejectedOnce(node, "'CN=retired' with serial number");
+    ca.run("revoke root retired");
+    assertTrue(node.refresh());
+    assertEquals(Optional.empty(), node.unusable());
+    ca.run("revoke root issuing");
+    assertTrue(node.refresh());
+    assertTrue(node.unusable().orElseThrow().contains("Example issuing"));
+  }
+
+  @Test
+  void theListOfAFormerIssuerStillRevokesAndDoesNotPreventARestart() {
+    NodeCertificates node = start(WITH_PEER, false);
+    List<X509Certificate> former = node.store().credentials().presented();
+    ca.run("mkdir other; (cd other; create_ca Other; issue_node live)");
+    ca.run("cat other/root.crt >>root.crt; cp other/live.pem .");
+    assertTrue(node.refresh());
+    ca.run("revoke issuing live");
+    assertTrue(node.refresh());
+    assertTrue(node.store().revocation(former).isPresent());
+    assertTrue(start(WITH_PEER, true).warnings().toString().contains("not signed by a known CA"));
+  }
+
+  @Test
+  void aListOfAnotherCaOfTheSameNameAppliesOnlyIfTheIssuerHasNone() {
+    NodeCertificates node = start(WITH_PEER, false);
+    ca.run("mkdir other; cd other; create_ca Example; revoke issuing ../live");
+    ca.run("cat other/crl.pem >>crl.pem");
+    assertTrue(node.refresh());
+    assertEquals(Optional.empty(), node.unusable());
+    ca.run("cp other/crl.pem .");
+    assertTrue(node.refresh());
+    assertTrue(node.unusable().isPresent());
+  }
+
+  @Test
+  @Timeout(30)
+  void aCaIsTrustedOnceItBecomesValid() {
+    String soon =
+        DateTimeFormatter.ofPattern("yyMMddHHmmssX")
+            .withZone(ZoneOffset.UTC)
+            .format(Clocks.system().instant().plusSeconds(2));
+    ca.run("sign root next /CN=next basicConstraints=CA:true -startdate " + soon);
+    ca.run("cat next.crt >>root.crt");
+    NodeCertificates node = start(WITH_PEER, false);
+    while (node.store().credentials().authorities().size() < 2) {
+      assertFalse(Thread.currentThread().isInterrupted(), "the new CA is still not trusted");
+      node.refresh();
+    }
   }
 
   private void assertRejectedOnce(NodeCertificates node, String message) {
