@@ -22,7 +22,8 @@ record ValueScanner(String text, Syntax syntax) {
   private static final String SINGLE_QUOTES = "'‘’‚";
 
   private static final Pattern ESCAPE = Pattern.compile("\\\\(u\\p{XDigit}{4}|\\P{Alnum})");
-  private static final Pattern JOINED_SETTING = Pattern.compile("[^,\\s]\\s*\\\\\n[\\w-]+\\h*=");
+  private static final Pattern JOINED_SETTING =
+      Pattern.compile("[^,\\s]\\s*\\\\\n\\h*[\\w-]+\\h*(=|:\\h)");
 
   SettingText scan() {
     int start = 0;

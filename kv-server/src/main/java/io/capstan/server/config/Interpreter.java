@@ -9,6 +9,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * The step that chooses between the intended and the literal reading of each value.
@@ -20,6 +22,8 @@ import java.util.function.Consumer;
 record Interpreter(PathSettings paths, Consumer<String> warnings) {
   private static final Set<String> HOSTS = Set.of("listen", "advertise");
   private static final Set<String> ADDRESS_LISTS = Set.of("initial-nodes", "join");
+  private static final Pattern ITEM_AFTER_SEMICOLON =
+      Pattern.compile(";\\s*([^\\s;,=:]*[=:][^\\s;,]+)");
 
   Map<String, Given> interpret(Map<String, Written> values) {
     Map<String, Given> given = new HashMap<>();
@@ -52,10 +56,21 @@ record Interpreter(PathSettings paths, Consumer<String> warnings) {
     return written.literal();
   }
 
+  /** Returns true if a comment that starts with a semicolon reads as the next item of a list. */
+  private static boolean continuesAfterSemicolon(Setting<?> setting, SettingText text) {
+    Matcher item = ITEM_AFTER_SEMICOLON.matcher(text.comment());
+    return !text.quoted()
+        && item.lookingAt()
+        && setting.type().accepts(text.value() + "," + item.group(1));
+  }
+
   /** Finds mistakes in the settings whose types accept almost any text. */
   private static Optional<String> problem(Setting<?> setting, SettingText text) {
     String key = setting.key();
-    if (HOSTS.contains(key) && text.value().matches("([^:]*|\\[.*]):\\d+|.*[/,].*")) {
+    if (continuesAfterSemicolon(setting, text)) {
+      return Optional.of("separate the items with commas; a semicolon starts a comment");
+    }
+    if (HOSTS.contains(key) && text.value().matches("([^:]*|\\[.*]):\\d*|.*[/,<>].*|%.*")) {
       return Optional.of("give one host name or IP address, without a scheme or port");
     }
     if (ADDRESS_LISTS.contains(key) && text.value().contains("://")) {

@@ -30,7 +30,7 @@ record PathSettings(
       List.of(
           new Mistake("^~", "only ~/ is expanded, and only if HOME is set; write the full path"),
           new Mistake(
-              "\\$[{(]|\\$[A-Z_]{2}|(^|/)\\$\\w|%[A-Za-z_]+%|\\{\\{|`",
+              "\\$[{(]|\\$[A-Za-z_]|(^|/)\\$\\w|%[A-Za-z_]+%|\\{\\{|`",
               "variables are not expanded; write the full path"),
           new Mistake(
               "\\\\|^[A-Za-z]:/", "it has a backslash or a drive letter; write a Unix path"),
@@ -93,12 +93,12 @@ record PathSettings(
     if (resolve(intended).isEmpty()) {
       return;
     }
-    for (Path earlier : LiteralNames.of(workingDirectory, intended)) {
-      if (Files.exists(earlier.resolve("IDENTITY"))) {
-        throw written.refusal(
-            "[%s] has no data, but [%s] has, and its name differs only by quotes or a comment. Rename that directory to the intended path, or move it away to start empty"
-                .formatted(absolute(intended), earlier));
-      }
+    Optional<Path> earlier =
+        LiteralNames.findData(workingDirectory, intended, environment.getOrDefault("HOME", ""));
+    if (earlier.isPresent()) {
+      throw written.refusal(
+          "[%s] has no data, but [%s] has, and its name differs only by quotes, a comment or ~. Rename that directory to the intended path, or move it away to start empty"
+              .formatted(absolute(intended), earlier.get()));
     }
   }
 

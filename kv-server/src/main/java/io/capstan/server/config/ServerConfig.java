@@ -1,5 +1,6 @@
 package io.capstan.server.config;
 
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +31,12 @@ public record ServerConfig(
     Map<String, Values.Given> given = new HashMap<>();
     Flags.parse(arguments).forEach((key, written) -> given.put(key, written.literal()));
     return of(Values.of(given));
+  }
+
+  /** Loads the configuration like {@link LoadedConfig#load}, but discards the warnings. */
+  public static ServerConfig load(
+      List<String> arguments, Map<String, String> environment, Path workingDirectory) {
+    return LoadedConfig.load(arguments, environment, workingDirectory, warning -> {}).config();
   }
 
   static ServerConfig of(Values values) {

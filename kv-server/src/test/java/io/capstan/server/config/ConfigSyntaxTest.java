@@ -142,6 +142,12 @@ class ConfigSyntaxTest {
         "port=7400#a|comment",
         "listen=localhost:7400|without a scheme or port",
         "join=http://localhost:7400|without a scheme",
+        "join=a:7400 ; b:7400 ; c:7400|with commas",
+        "limit-keyspace-rates=a=5 ; b=6|with commas",
+        "advertise=<ip>|one host name",
+        "advertise=localhost:|one host name",
+        "directory=data-$node|not expanded",
+        "`directory=data\\\n  zone: a`|joins the next line",
         "zone=EU|uppercase",
         "[server]|[sections]",
         "`raft:\n  port: 1`|YAML",
@@ -189,7 +195,14 @@ class ConfigSyntaxTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"srv/data # large", "\"srv/data\"", "'srv/data' ; large"})
+  @ValueSource(
+      strings = {
+        "srv/data # large",
+        "\"srv/data\"",
+        "'srv/data' ; large",
+        "srv/data # on /dev/sdb1",
+        "srv/data // large"
+      })
   void correctingTheLineBeforeMovingTheDataIsRefused(String earlier) throws IOException {
     Path old = work.resolve(withData(earlier));
     assertTrue(refusal("directory=srv/data").contains("but [" + old + "] has"));
@@ -197,6 +210,15 @@ class ConfigSyntaxTest {
     assertEquals(Path.of("srv/dat"), load("directory=srv/dat").node().directory());
     Files.move(old, Files.createDirectories(work.resolve("srv")).resolve("data"));
     assertEquals(Path.of("srv/data"), load("directory=" + earlier).node().directory());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"data/ # large,data/", "~/data,~/data # edited"})
+  void dataBelowATrailingSlashOrATildeIsNotLeftBehind(String earlier, String edited)
+      throws IOException {
+    environment.put("HOME", work.toString());
+    Path old = work.resolve(withData(earlier));
+    assertTrue(refusal("directory=" + edited).contains("but [" + old + "] has"));
   }
 
   @Test

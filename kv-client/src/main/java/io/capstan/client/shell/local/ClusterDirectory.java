@@ -55,7 +55,7 @@ public record ClusterDirectory(Path root) {
     Path path =
         given != null
             ? given
-            : UserPaths.parse(home.isEmpty() ? DEFAULT : home, terminal.environment());
+            : UserPaths.parseVariable(home.isEmpty() ? DEFAULT : home, terminal.environment());
     return new ClusterDirectory(path);
   }
 
@@ -94,7 +94,7 @@ public record ClusterDirectory(Path root) {
     Map<String, String> home = Map.of("HOME", System.getProperty("user.home"));
     return read()
         .flatMap(cluster -> Optional.ofNullable(cluster.settings().get(TLS_CA)))
-        .map(authority -> UserPaths.parse(authority, home))
+        .map(authority -> UserPaths.parseVariable(authority, home))
         .map(
             authority ->
                 certificates()

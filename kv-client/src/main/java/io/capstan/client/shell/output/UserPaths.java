@@ -11,9 +11,19 @@ public final class UserPaths {
 
   /** Removes enclosing quotes and expands {@code ~/}, unless the path exists as written. */
   public static Path parse(String written, Map<String, String> environment) {
-    SettingText text = SettingText.ofArgument(written);
+    return choose(written, SettingText.ofArgument(written), environment);
+  }
+
+  /** Like {@link #parse}, but also removes a trailing comment, as in a variable or a setting. */
+  public static Path parseVariable(String written, Map<String, String> environment) {
+    return choose(written, SettingText.ofVariable(written), environment);
+  }
+
+  private static Path choose(String written, SettingText text, Map<String, String> environment) {
     Path literal = Path.of(written);
-    boolean unexpanded = text.quoted() || written.startsWith("~/");
+    // "disk #2" is a name, as is a path that starts with the marker.
+    boolean commented = !text.value().isEmpty() && text.comment().matches("(#|;|//)\\s[^/]*");
+    boolean unexpanded = text.quoted() || commented || written.startsWith("~/");
     return unexpanded && !Files.exists(literal) ? Path.of(text.withHome(environment)) : literal;
   }
 }
