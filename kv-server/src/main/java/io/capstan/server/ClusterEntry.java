@@ -5,6 +5,7 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.Bootstrap;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.server.config.ClusterConfig;
+import io.capstan.server.config.HostPort;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.ExistingClusterCheck;
 import io.capstan.server.membership.Formation;
@@ -167,22 +168,25 @@ final class ClusterEntry {
 
   private CompletionStage<Void> form() {
     Formation formation = new Formation(self, first(config), peers, scheduler);
-    return formation
-        .run()
-        .thenCompose(first -> ruleOutExistingCluster().thenApply(none -> first))
+    return config
+        .discovery()
+        .map(this::ruleOutExistingCluster)
+        .orElseGet(() -> CompletableFuture.completedFuture(null))
+        .thenCompose(none -> formation.run())
         .thenAcceptAsync(first -> formed(first, formation.format()), background)
         .exceptionallyCompose(this::joinExistingCluster);
   }
 
-  private CompletionStage<Void> ruleOutExistingCluster() {
-    return config
-        .discovery()
-        .map(
-            name ->
-                new ExistingClusterCheck(
-                        self, () -> Seeds.resolve(name), peers, scheduler, background)
-                    .run())
-        .orElseGet(() -> CompletableFuture.completedFuture(null));
+  /**
+   * Asks the initial nodes, and then all discovered ones. The initial nodes' answers are discarded,
+   * because a disk may be replaced during the wait for the others.
+   */
+  private CompletionStage<Void> ruleOutExistingCluster(HostPort name) {
+    var discovered =
+        new ExistingClusterCheck(self, () -> Seeds.resolve(name), peers, scheduler, background);
+    return new Formation(self, first(config), peers, scheduler)
+        .run()
+        .thenCompose(first -> discovered.run());
   }
 
   private List<String> seeds() {

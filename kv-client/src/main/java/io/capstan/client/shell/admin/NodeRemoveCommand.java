@@ -34,6 +34,9 @@ final class NodeRemoveCommand extends NodeChange {
     List<String> removed = nodes.stream().distinct().toList();
     for (String node : removed) {
       flags().ask(terminal(), client -> client.admin().removeNode(node));
+      if (!node.equals(removed.get(removed.size() - 1))) {
+        terminal().say(node + " was removed; leave it out if you have to repeat this command");
+      }
     }
     return "%s %s removed from the cluster"
         .formatted(String.join(", ", removed), removed.size() == 1 ? "was" : "were");
