@@ -211,6 +211,11 @@ final class BackupRepository {
     storage.write(manifest.getId() + SUFFIX, Manifests.toBytes(manifest));
   }
 
+  /** Writes the manifest of a backup that is still running. */
+  void writeProgress(BackupManifest manifest) throws IOException {
+    storage.writeProgress(manifest.getId() + SUFFIX, Manifests.toBytes(manifest));
+  }
+
   /**
    * Removes backups and all files that no other backup references.
    *

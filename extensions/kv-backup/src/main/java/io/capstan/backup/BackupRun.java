@@ -1,5 +1,6 @@
 package io.capstan.backup;
 
+import io.capstan.backup.storage.DirectoryStorage;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.backup.v1.StoredCheckpoint;
 import io.capstan.backup.v1.StoredFile;
@@ -122,7 +123,10 @@ final class BackupRun {
       repository.storage().removePartialFiles();
       done = copyAll(cluster);
     } catch (IOException e) {
-      discard(e);
+      // With a bucket, only the temporary directory has failed, and the uploads can be reused.
+      if (repository.storage() instanceof DirectoryStorage) {
+        discard(e);
+      }
       throw e;
     }
     // unreadable manifests are reported by list, verify and --keep
@@ -386,7 +390,7 @@ final class BackupRun {
   /** Writes the partial manifest, so that the next backup can reuse an interrupted one's files. */
   private void saveProgress(StoredCheckpoint.Builder inFlight) throws IOException {
     BackupManifest partial = manifest.clone().addCheckpoints(inFlight).build();
-    repository.write(partial);
+    repository.writeProgress(partial);
     manifestBytes = partial.getSerializedSize();
     savedBytes = newBytes;
   }

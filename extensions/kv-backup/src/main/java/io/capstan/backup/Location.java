@@ -8,6 +8,8 @@ import io.capstan.backup.storage.DirectoryStorage;
 import io.capstan.backup.storage.S3Plugin;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Terminal;
+import io.capstan.client.shell.output.UserPaths;
+import java.io.File;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -42,7 +44,15 @@ final class Location {
 
   /** Returns the storage, which the caller closes. */
   BackupStorage open(Terminal terminal) {
-    Optional<BucketUrl> url = BucketUrl.parse(text);
+    // Release 2 accepted any name. An s3:// URL always selects the bucket; ./ selects the
+    // directory.
+    boolean isDirectory =
+        !text.regionMatches(true, 0, "s3://", 0, 5)
+            && new File(text, BackupStorage.FILES).isDirectory();
+    if (isDirectory && text.contains(":/")) {
+      terminal.say("warning: the location is a local directory, not a URL");
+    }
+    Optional<BucketUrl> url = isDirectory ? Optional.empty() : BucketUrl.parse(text);
     if (url.isPresent()) {
       Bucket bucket = S3Plugin.provider().open(url.get(), endpoint, region, terminal.environment());
       return new BucketStorage(bucket, temporary, terminal::say);
@@ -52,7 +62,7 @@ final class Location {
           "--s3-endpoint and --s3-region do not apply to the directory \"" + text + "\"",
           "write the location as s3://BUCKET/PREFIX");
     }
-    return new DirectoryStorage(Path.of(text));
+    return new DirectoryStorage(UserPaths.parse(text, terminal.environment()));
   }
 
   @Override

@@ -138,13 +138,14 @@ final class RestoreCommand implements Callable<Integer> {
         storage) {
       BackupRepository backups = BackupRepository.open(storage);
       storage.lockToRead();
-      return restore(backups);
+      return restore(backups, stop);
     } catch (IOException e) {
       throw storage.failure(e);
     }
   }
 
-  private int restore(BackupRepository backups) throws IOException, InterruptedException {
+  private int restore(BackupRepository backups, StopSignal stop)
+      throws IOException, InterruptedException {
     try (CapstanClient client = connection.open(terminal)) {
       BackupManifest backup = choose(backups);
       Map<Keyspace, String> names = names(backup);
@@ -155,7 +156,7 @@ final class RestoreCommand implements Callable<Integer> {
       } else {
         names.forEach((keyspace, name) -> requireUsableTarget(client, keyspace, name));
       }
-      requireIntact(backups, backup);
+      requireIntact(backups, backup, stop);
       boolean sameCluster = Manifests.cluster(backup).equals(Manifests.cluster(cluster));
       try (OpenBackup open = new OpenBackup(backups.storage(), backup)) {
         if (!(replace ? replace(client, open, names) : merge(client, open, names, sameCluster))) {
@@ -271,10 +272,11 @@ final class RestoreCommand implements Callable<Integer> {
     }
   }
 
-  private void requireIntact(BackupRepository backups, BackupManifest backup) {
+  private void requireIntact(BackupRepository backups, BackupManifest backup, StopSignal stop) {
     backups.storage().requireSpaceToFetch(Sizes.of(backup));
     try (Progress progress = new Progress(terminal)) {
-      List<String> problems = Verification.fetching(backups.storage(), progress).problems(backup);
+      List<String> problems =
+          Verification.fetching(backups.storage(), progress, stop::asked).problems(backup);
       if (!problems.isEmpty()) {
         progress.close();
         problems.forEach(terminal::say);

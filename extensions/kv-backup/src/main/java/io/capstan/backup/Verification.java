@@ -5,6 +5,7 @@ import io.capstan.backup.storage.ContentReader;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.backup.v1.StoredCheckpoint;
 import io.capstan.backup.v1.StoredFile;
+import io.capstan.client.shell.CommandFailed;
 import io.capstan.util.Sha256;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 
 /**
  * A checker of backup files against their hashes. Each file is read only once. Not thread-safe.
@@ -23,24 +25,27 @@ final class Verification {
   private final BackupStorage storage;
   private final boolean fetch;
   private final Progress progress;
+  private final BooleanSupplier stopped;
 
   /** The problem with each file checked so far, by hash; an empty string if the file is intact. */
   private final Map<String, String> problemsByHash = new HashMap<>();
 
-  private Verification(BackupStorage storage, boolean fetch, Progress progress) {
+  private Verification(
+      BackupStorage storage, boolean fetch, Progress progress, BooleanSupplier stopped) {
     this.storage = storage;
     this.fetch = fetch;
     this.progress = progress;
+    this.stopped = stopped;
   }
 
   /** Returns a checker that needs no local disk space. */
   static Verification streaming(BackupStorage storage, Progress progress) {
-    return new Verification(storage, false, progress);
+    return new Verification(storage, false, progress, () -> false);
   }
 
   /** Returns a checker of the local copies that a restore will read. */
-  static Verification fetching(BackupStorage storage, Progress progress) {
-    return new Verification(storage, true, progress);
+  static Verification fetching(BackupStorage storage, Progress progress, BooleanSupplier stopped) {
+    return new Verification(storage, true, progress, stopped);
   }
 
   /** Returns the problems with a backup, or an empty list if it can be restored. */
@@ -66,6 +71,10 @@ final class Verification {
   }
 
   private String problem(StoredFile file) {
+    if (stopped.getAsBoolean()) {
+      throw CommandFailed.unavailable(
+          "interrupted; nothing was restored", "run the same command again");
+    }
     String name = BackupRepository.nameOf(file);
     try {
       String hash =

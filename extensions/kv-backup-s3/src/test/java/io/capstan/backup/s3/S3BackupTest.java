@@ -105,6 +105,19 @@ class S3BackupTest {
   }
 
   @Test
+  void aDelayedProgressUpdateDoesNotReplaceTheFinalManifest() {
+    backup(0, "create", BUCKET);
+    String manifest = manifests().get(0);
+    assertEquals(1, server.requests.stream().filter(("PUT " + manifest)::equals).count());
+    assertTrue(server.requests.contains("PUT " + manifest + ".partial"));
+    server.objects.put(manifest + ".partial", "outdated".getBytes(UTF_8));
+
+    backup(0, "verify", BUCKET);
+    backup(0, "remove", BUCKET, manifest.replace(PREFIX, "").replace(".backup", ""));
+    assertEquals(List.of(), manifests());
+  }
+
+  @Test
   void corruptionIsRepairedAndAnOutageIsNotMistakenForIt() {
     backup(0, "create", BUCKET);
     String file = firstFile();
@@ -134,7 +147,7 @@ class S3BackupTest {
   }
 
   private List<String> manifests() {
-    return server.objects.keySet().stream().filter(key -> key.endsWith(".backup")).toList();
+    return server.objects.keySet().stream().filter(key -> key.contains(".backup")).toList();
   }
 
   /** Returns the key of the first SST file of the oldest backup. */

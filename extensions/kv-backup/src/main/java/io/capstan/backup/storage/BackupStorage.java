@@ -47,6 +47,11 @@ public interface BackupStorage extends AutoCloseable {
   /** Replaces a manifest atomically and durably, after all files that were stored before. */
   void write(String name, byte[] content) throws IOException;
 
+  /** Writes a preliminary version of a manifest, which a later {@link #write} supersedes. */
+  default void writeProgress(String name, byte[] content) throws IOException {
+    write(name, content);
+  }
+
   /** Returns the local path at which the caller prepares a file for {@link #storeIncoming}. */
   Path incoming() throws IOException;
 

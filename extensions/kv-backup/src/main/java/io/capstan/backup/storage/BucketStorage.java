@@ -23,6 +23,12 @@ public final class BucketStorage implements BackupStorage {
   private static final String CHOOSE_DIRECTORY =
       "name a writable directory with enough free space: --temp-dir DIR";
 
+  /**
+   * The suffix of a preliminary manifest. It has its own key, because a request that timed out can
+   * still take effect later, and would then overwrite the final manifest.
+   */
+  private static final String PARTIAL = ".partial";
+
   private final Bucket bucket;
   private final Path temporary;
   private final Consumer<String> notices;
@@ -58,14 +64,28 @@ public final class BucketStorage implements BackupStorage {
   @Override
   public Map<String, Long> list(String folder) {
     Map<String, Long> sizes = new HashMap<>();
-    bucket.list(folder).forEach(entry -> sizes.put(entry.name(), entry.size()));
+    for (var entry : bucket.list(folder)) {
+      String name = entry.name();
+      if (folder.equals(ROOT) && name.endsWith(PARTIAL)) {
+        sizes.putIfAbsent(name.substring(0, name.length() - PARTIAL.length()), entry.size());
+      } else {
+        sizes.put(name, entry.size());
+      }
+    }
     sizes.keySet().removeAll(DirectoryStorage.HOUSEKEEPING);
     return sizes;
   }
 
   @Override
   public <T> T read(String name, ContentReader<T> reader) throws IOException {
-    return bucket.read(name, reader);
+    try {
+      return bucket.read(name, reader);
+    } catch (NoSuchFileException missing) {
+      if (name.startsWith(FILES)) {
+        throw missing;
+      }
+      return bucket.read(name + PARTIAL, reader);
+    }
   }
 
   @Override
@@ -102,6 +122,16 @@ public final class BucketStorage implements BackupStorage {
 
   @Override
   public void write(String name, byte[] content) {
+    writeLocked(name, content);
+    bucket.delete(name + PARTIAL);
+  }
+
+  @Override
+  public void writeProgress(String name, byte[] content) {
+    writeLocked(name + PARTIAL, content);
+  }
+
+  private void writeLocked(String name, byte[] content) {
     lock.requireHeld();
     bucket.write(name, content);
     lock.requireHeld(); // otherwise, another command may have deleted the manifest's files
@@ -122,6 +152,9 @@ public final class BucketStorage implements BackupStorage {
   public void delete(String name) {
     lock.requireHeld();
     bucket.delete(name);
+    if (!name.startsWith(FILES)) {
+      bucket.delete(name + PARTIAL);
+    }
   }
 
   /** Moves an object only if a second download is corrupt too, which rules out the network. */
