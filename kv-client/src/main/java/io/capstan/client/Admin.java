@@ -377,7 +377,7 @@ public final class Admin {
   }
 
   /**
-   * Gives an existing user a new token, which appears only in the response.
+   * Issues a new token for an existing user, which appears only in the response.
    *
    * <p>After an unknown outcome, repeat the call: all earlier tokens share the overlap. An overlap
    * fails with VERSION_UNSUPPORTED, and changes nothing, until the upgrade from release 2 is

@@ -10,6 +10,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -18,9 +19,13 @@ import java.util.concurrent.atomic.AtomicInteger;
  * methods, so clients cannot create new label values. Thread-safe.
  */
 final class EtcdCallMetrics implements ServerInterceptor {
+  /** The unary methods that wait for other clients, without a time limit. */
+  private static final Set<String> WAITING = Set.of("Lock", "Campaign");
+
   private final EtcdMeters meters;
   private final Ticker ticker;
   private final AtomicInteger open = new AtomicInteger();
+  private final AtomicInteger openShort = new AtomicInteger();
 
   EtcdCallMetrics(EtcdMeters meters, Ticker ticker) {
     this.meters = meters;
@@ -32,23 +37,37 @@ final class EtcdCallMetrics implements ServerInterceptor {
     return open.get();
   }
 
+  /** Returns true if a call is in progress that ends by itself, unlike a stream or a lock wait. */
+  boolean hasShortCalls() {
+    return openShort.get() > 0;
+  }
+
+  private void count(ServerCall<?, ?> call, int change) {
+    var method = call.getMethodDescriptor();
+    open.addAndGet(change);
+    if (method.getType() == MethodType.UNARY
+        && !WAITING.contains(String.valueOf(method.getBareMethodName()))) {
+      openShort.addAndGet(change);
+    }
+  }
+
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
     var timed = new TimedCall<>(call);
     ServerCall.Listener<Q> listener = next.startCall(timed, headers);
-    open.incrementAndGet();
+    count(call, 1);
     return new SimpleForwardingServerCallListener<>(listener) {
       @Override
       public void onCancel() {
-        open.decrementAndGet();
+        count(call, -1);
         timed.recordOnce(Status.CANCELLED);
         super.onCancel();
       }
 
       @Override
       public void onComplete() {
-        open.decrementAndGet();
+        count(call, -1);
         timed.recordOnce(Status.UNKNOWN); // gRPC closes a call itself if the handler throws
         super.onComplete();
       }

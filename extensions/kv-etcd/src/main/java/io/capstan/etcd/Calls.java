@@ -72,13 +72,16 @@ final class Calls {
 
   private static <Q, A> void refuse(
       ServerServiceDefinition.Builder service, MethodDescriptor<Q, A> method) {
+    // After this error of Authenticate, a Go client that has a user name continues without it.
+    Status status =
+        method.equals(AuthGrpc.getAuthenticateMethod())
+            ? EtcdError.AUTH_NOT_ENABLED.exception().getStatus()
+            : refusal(
+                "users and roles (" + method.getBareMethodName() + ")", "connect without a user");
     service.addMethod(
         method,
         (call, headers) -> {
-          call.close(
-              refusal(
-                  "users and roles (" + method.getBareMethodName() + ")", "connect without a user"),
-              new Metadata());
+          call.close(status, new Metadata());
           return new ServerCall.Listener<>() {};
         });
   }

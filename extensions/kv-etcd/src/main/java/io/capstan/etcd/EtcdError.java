@@ -21,6 +21,7 @@ enum EtcdError {
   LEASE_EXISTS(Status.FAILED_PRECONDITION, "etcdserver: lease already exists"),
   LEASE_TTL_TOO_LARGE(Status.OUT_OF_RANGE, "etcdserver: too large lease TTL"),
   TOO_MANY_REQUESTS(Status.RESOURCE_EXHAUSTED, "etcdserver: too many requests"),
+  AUTH_NOT_ENABLED(Status.FAILED_PRECONDITION, "etcdserver: authentication is not enabled"),
   NO_LEADER(Status.UNAVAILABLE, "etcdserver: no leader"),
   TIMED_OUT(Status.UNAVAILABLE, "etcdserver: request timed out"),
   NOT_ELECTED(Status.UNKNOWN, "election: not leader"),

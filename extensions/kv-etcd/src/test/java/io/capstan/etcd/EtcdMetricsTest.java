@@ -5,11 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.capstan.client.CapstanClient;
-import io.capstan.server.Node;
-import io.capstan.server.Seams;
-import io.capstan.server.config.ServerConfig;
-import io.capstan.transport.UnusedPorts;
 import io.etcd.jetcd.api.CompactionRequest;
 import io.etcd.jetcd.api.KVGrpc;
 import io.etcd.jetcd.api.LeaseGrantRequest;
@@ -20,8 +15,6 @@ import io.etcd.jetcd.api.PutRequest;
 import io.etcd.jetcd.api.RangeRequest;
 import io.etcd.jetcd.api.WatchGrpc;
 import io.etcd.jetcd.api.WatchRequest;
-import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
@@ -29,8 +22,6 @@ import java.io.InputStream;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -42,40 +33,20 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class EtcdMetricsTest {
-  private final int adminPort = UnusedPorts.one();
-  private Node node;
+  private EtcdNode server;
   private ManagedChannel channel;
   private KVGrpc.KVBlockingStub kv;
 
   @BeforeAll
   void start(@TempDir Path directory) throws IOException {
-    int port = UnusedPorts.one();
-    int etcdPort = UnusedPorts.one();
-    List<String> flags =
-        List.of(
-            "--node-id=n1",
-            "--cluster-id=tests",
-            "--initial-nodes=n1=127.0.0.1:" + port,
-            "--directory=" + directory,
-            "--port=" + port,
-            "--raft-port=" + UnusedPorts.one(),
-            "--admin-port=" + adminPort,
-            "--etcd-port=" + etcdPort);
-    node = new Node(ServerConfig.ofFlags(flags), Seams.system());
-    node.start();
-    try (CapstanClient client = CapstanClient.builder().seeds("127.0.0.1:" + port).build()) {
-      client.connect(Duration.ofSeconds(30));
-    }
-    channel =
-        Grpc.newChannelBuilder("127.0.0.1:" + etcdPort, InsecureChannelCredentials.create())
-            .build();
+    server = new EtcdNode(directory);
+    channel = server.channel;
     kv = KVGrpc.newBlockingStub(channel);
   }
 
   @AfterAll
   void stop() {
-    channel.shutdownNow();
-    node.close();
+    server.close();
   }
 
   @Test
@@ -143,7 +114,7 @@ class EtcdMetricsTest {
   private double metric(String series) throws IOException {
     String prefix = "capstan_" + series + " ";
     try (InputStream page =
-        URI.create("http://127.0.0.1:" + adminPort + "/metrics").toURL().openStream()) {
+        URI.create("http://127.0.0.1:" + server.adminPort + "/metrics").toURL().openStream()) {
       return new String(page.readAllBytes(), StandardCharsets.UTF_8)
           .lines()
           .filter(line -> line.startsWith(prefix))

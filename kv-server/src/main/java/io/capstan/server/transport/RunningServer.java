@@ -34,8 +34,10 @@ public final class RunningServer implements AutoCloseable {
 
   /** Stops accepting calls, and returns true if those in flight finish within the timeout. */
   public boolean drain(Duration timeout) throws InterruptedException {
-    health.enterTerminalState();
-    server.shutdown();
+    if (!server.isShutdown()) {
+      health.enterTerminalState();
+      server.shutdown();
+    }
     return server.awaitTermination(timeout.toNanos(), TimeUnit.NANOSECONDS);
   }
 
