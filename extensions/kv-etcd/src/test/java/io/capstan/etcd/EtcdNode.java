@@ -1,6 +1,5 @@
 package io.capstan.etcd;
 
-
 import io.capstan.client.CapstanClient;
 import io.capstan.server.Node;
 import io.capstan.server.Seams;
