@@ -295,6 +295,13 @@ public enum Failure {
       FINAL,
       Exit.REFUSED,
       "The write was fenced by a lookup of its outcome; it was not applied and never will be."),
+  IDEMPOTENCY_KEY_REUSED(
+      ErrorCode.ERROR_CODE_IDEMPOTENCY_KEY_REUSED,
+      Status.Code.FAILED_PRECONDITION,
+      NEVER_HAPPENS,
+      FINAL,
+      Exit.REFUSED,
+      "The idempotency key was already used for a different request; use a new key."),
   NODE_ID_TAKEN(
       ErrorCode.ERROR_CODE_NODE_ID_TAKEN,
       Status.Code.ALREADY_EXISTS,
