@@ -9,6 +9,7 @@ import io.capstan.server.metrics.Metrics;
 import io.capstan.server.replication.ratis.transport.RaftTransport;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.AuditedTrust;
+import io.capstan.server.security.Authenticator;
 import io.capstan.server.security.CallerInterceptor;
 import io.capstan.server.security.InboundHandshakes;
 import io.capstan.server.security.NodeCertificates;
@@ -22,10 +23,13 @@ import io.grpc.InsecureServerCredentials;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.TlsServerCredentials;
 import io.grpc.TlsServerCredentials.ClientAuth;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
 import java.nio.file.Files;
 import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
@@ -104,7 +108,7 @@ final class Connections {
             .clientAuth(ClientAuth.OPTIONAL)
             .build(),
         threads,
-        List.of(new CallerInterceptor(access, config)),
+        List.of(new CallerInterceptor(new Authenticator(access, config))),
         handshakes);
   }
 
@@ -119,6 +123,14 @@ final class Connections {
   /** Returns the TLS context of the admin port, or empty for plain HTTP. */
   Optional<SSLContext> https() {
     return tls.map(Connections::context);
+  }
+
+  /**
+   * Returns the callback for a connection that has completed its handshake. The connection is
+   * closed as soon as a certificate in the client's chain is revoked.
+   */
+  BiConsumer<Channel, List<X509Certificate>> revocation() {
+    return (channel, chain) -> tls.ifPresent(own -> own.open().accepted(channel, chain));
   }
 
   private static SSLContext context(Tls tls) {

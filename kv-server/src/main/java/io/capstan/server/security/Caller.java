@@ -38,6 +38,11 @@ public record Caller(
     return caller == null ? ANYBODY : caller;
   }
 
+  /** Returns a child of the current gRPC context in which {@link #current} is this caller. */
+  public Context asCurrent() {
+    return Context.current().withValue(KEY, this);
+  }
+
   String describe() {
     return switch (proof) {
       case NOT_NEEDED -> "an anonymous caller";

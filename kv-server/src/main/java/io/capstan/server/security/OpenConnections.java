@@ -15,7 +15,7 @@ import javax.net.ssl.SSLEngine;
 
 /**
  * A registry of open TLS connections that ends those whose peer's certificate is revoked. It holds
- * inbound connections of the gRPC port and all outbound connections; the Raft port checks each
+ * inbound connections of the client ports and all outbound connections; the Raft port checks each
  * inbound message instead. Thread-safe.
  */
 public final class OpenConnections {
@@ -30,7 +30,7 @@ public final class OpenConnections {
   }
 
   /** Registers and checks a connection. A resumed session has bypassed the trust manager. */
-  void accepted(Channel channel, List<X509Certificate> peer) {
+  public void accepted(Channel channel, List<X509Certificate> peer) {
     inbound.put(channel, peer);
     var unused = channel.closeFuture().addListener(closed -> inbound.remove(channel));
     closeIfRevoked(channel, peer);
