@@ -4,6 +4,7 @@ import io.capstan.server.config.ConfigException;
 import io.capstan.server.config.HostPort;
 import io.capstan.server.config.Listener;
 import io.capstan.server.config.ServerConfig;
+import io.capstan.server.gateway.Gateway;
 import io.capstan.server.transport.NettyServers;
 import io.capstan.server.transport.RunningServer;
 import io.capstan.v1.Node;
@@ -26,7 +27,9 @@ record EtcdListener(
    *
    * @throws ConfigException if the port cannot be bound or kv-etcd is not on the class path
    */
-  static EtcdListener start(ServerConfig config, Node self, EtcdCallMetrics calls) {
+  static EtcdListener start(NodeComponents parts, Gateway gateway, EtcdCallMetrics calls) {
+    ServerConfig config = parts.config;
+    Node self = parts.self;
     int port = config.etcd().port();
     EtcdProvider.Services services =
         ServiceLoader.load(EtcdProvider.class)

@@ -1,16 +1,10 @@
 package io.capstan.server;
 
-import io.capstan.server.admin.AdminHttp;
-import io.capstan.server.admin.AdminPages;
-import io.capstan.server.admin.ConsoleApi;
-import io.capstan.server.admin.playground.Playground;
 import io.capstan.server.api.AdminService;
 import io.capstan.server.api.BackupService;
 import io.capstan.server.api.KeyValueService;
 import io.capstan.server.api.PeerService;
 import io.capstan.server.config.HostPort;
-import io.capstan.server.coordinator.Coordinator;
-import io.capstan.server.coordinator.SlowRequests;
 import io.capstan.server.membership.Greeter;
 import io.capstan.server.membership.MetadataApplier;
 import io.capstan.server.metrics.Metric;
@@ -40,49 +34,21 @@ final class Listeners {
   private static final int EVENT_LOOPS = 2;
 
   private final NodeComponents parts;
+  private final RequestPath requests;
   private volatile @Nullable KeyValueService data;
   private volatile @Nullable PeerService peerService;
   private volatile @Nullable RunningServer server;
-  private volatile @Nullable AdminHttp admin;
+  private volatile @Nullable AdminListener admin;
   private volatile @Nullable EtcdListener etcd;
 
   Listeners(NodeComponents parts) {
     this.parts = parts;
+    this.requests = RequestPath.of(parts, () -> data != null);
   }
 
-  /** Binds the admin port. The playground is available once {@link #startGrpc} has been called. */
+  /** Binds the admin port. It serves rows once {@link #startGrpc} has been called. */
   void startAdmin() throws IOException {
-    String host = parts.config.listen().host();
-    ConsoleApi console =
-        new ConsoleApi(
-            parts.self.getId(),
-            parts.view,
-            parts.status::status,
-            parts.peers::nodeStatus,
-            parts.threads.workers(),
-            parts.runtime.ticker());
-    Playground playground =
-        new Playground(
-            parts.config,
-            parts.view,
-            parts.access,
-            () -> Optional.ofNullable(data).map(KeyValueService::operations),
-            parts.connections.https(),
-            parts.threads.workers(),
-            parts.runtime.ticker());
-    AdminPages pages =
-        new AdminPages(
-            parts.metrics::scrape,
-            parts.liveness::notLive,
-            parts.status::notReady,
-            console,
-            playground);
-    admin =
-        AdminHttp.start(
-            new HostPort(host, parts.config.listen().adminPort()),
-            parts.config.limits().adminRequests(),
-            parts.connections.https(),
-            pages);
+    admin = AdminListener.start(parts, requests);
   }
 
   /**
@@ -105,7 +71,7 @@ final class Listeners {
     EtcdListener listener =
         parts.config.etcd().port() == 0
             ? null
-            : EtcdListener.start(parts.config, parts.self, calls);
+            : EtcdListener.start(parts, requests.gateway(), calls);
     etcd = listener;
     parts.metrics.watch(Metric.ETCD_OPEN_CALLS, calls::open);
     parts.metrics.watch(
@@ -114,22 +80,6 @@ final class Listeners {
   }
 
   private List<BindableService> services(BooleanSupplier recovering) {
-    Coordinator coordinator =
-        new Coordinator(
-            parts.self.getId(),
-            parts.view,
-            parts.eventual.placements(),
-            parts.shards::replica,
-            parts.disk,
-            parts.inFlight,
-            parts.rates,
-            parts.reads,
-            parts.eventual.operations(),
-            parts.metrics,
-            new SlowRequests(
-                parts.config.log().slowRequests(), parts.eventual.replicaTimes()::longest),
-            parts.tracing,
-            parts.runtime.ticker());
     Greeter greeter =
         new Greeter(
             parts.greeting,
@@ -160,7 +110,7 @@ final class Listeners {
     UserAccounts users =
         new UserAccounts(parts.view, parts.metadata, parts.peers, parts.runtime.clock());
     return List.of(
-        data(coordinator),
+        data(),
         new AdminService(
             parts.self.getId(),
             parts.view,
@@ -174,11 +124,12 @@ final class Listeners {
         peerService);
   }
 
-  private KeyValueService data(Coordinator coordinator) {
+  private KeyValueService data() {
     KeyValueService service =
         new KeyValueService(
-            coordinator,
-            parts.access,
+            requests.coordinator(),
+            requests.operations(),
+            requests.gateway(),
             parts.threads.workers(),
             parts.runtime.ticker(),
             parts.config.timeouts(),
@@ -207,7 +158,7 @@ final class Listeners {
       }
       listening.close();
     }
-    AdminHttp pages = admin;
+    AdminListener pages = admin;
     if (pages != null) {
       pages.close();
     }

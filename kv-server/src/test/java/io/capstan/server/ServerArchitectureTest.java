@@ -118,6 +118,7 @@ class ServerArchitectureTest {
         SERVER + ".api",
         SERVER + ".config",
         SERVER + ".coordinator",
+        SERVER + ".gateway",
         SERVER + ".membership",
         SERVER + ".security");
   }

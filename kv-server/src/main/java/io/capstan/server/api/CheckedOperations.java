@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.server.coordinator.Coordinator;
 import io.capstan.server.coordinator.Request;
 import io.capstan.server.coordinator.Response;
+import io.capstan.server.gateway.LocalOperations;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.Caller;
 import io.capstan.server.security.Need;
@@ -17,11 +18,11 @@ import java.util.concurrent.CompletionStage;
  * The entry point that validates, authorizes and executes operations from any front end.
  * Thread-safe; {@link #execute} may read from disk.
  */
-public final class CheckedOperations {
+public final class CheckedOperations implements LocalOperations {
   private final Coordinator coordinator;
   private final Access access;
 
-  CheckedOperations(Coordinator coordinator, Access access) {
+  public CheckedOperations(Coordinator coordinator, Access access) {
     this.coordinator = coordinator;
     this.access = access;
   }
@@ -37,13 +38,13 @@ public final class CheckedOperations {
     return coordinator.execute(request);
   }
 
-  /** Executes an operation that has been queued since {@code arrivedNanos}. */
-  CompletionStage<Response> execute(Caller caller, Request request, long arrivedNanos) {
-    check(caller, request);
+  @Override
+  public CompletionStage<Response> execute(Request request, long arrivedNanos) {
     return coordinator.execute(request, arrivedNanos);
   }
 
-  private void check(Caller caller, Request request) {
+  @Override
+  public void check(Caller caller, Request request) {
     Validation.check(request.header(), request.operation());
     check(caller, request.context(), request.header(), request.operation());
   }

@@ -6,8 +6,9 @@ import io.capstan.server.config.Timeouts;
 import io.capstan.server.coordinator.Coordinator;
 import io.capstan.server.coordinator.Request;
 import io.capstan.server.coordinator.Response;
-import io.capstan.server.security.Access;
+import io.capstan.server.gateway.Gateway;
 import io.capstan.server.security.Caller;
+import io.capstan.server.security.ForwardedCallers;
 import io.capstan.v1.BatchGetRequest;
 import io.capstan.v1.BatchGetResponse;
 import io.capstan.v1.BatchWriteRequest;
@@ -33,9 +34,9 @@ import io.capstan.v1.PutResponse;
 import io.capstan.v1.RequestContext;
 import io.capstan.v1.RequestFrame;
 import io.capstan.v1.ResponseFrame;
+import io.capstan.v1.ScanKeyspaceRequest;
 import io.capstan.v1.ScanRequest;
 import io.capstan.v1.ScanResponse;
-import io.capstan.v1.ScanResult;
 import io.capstan.v1.TouchRequest;
 import io.capstan.v1.TouchResponse;
 import io.grpc.Context;
@@ -43,6 +44,7 @@ import io.grpc.Deadline;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -52,15 +54,14 @@ import java.util.function.LongPredicate;
 import java.util.function.UnaryOperator;
 
 /**
- * The gRPC data service, which passes unary calls and pipelined operations to a {@link
- * Coordinator}. Thread-safe.
- *
- * <p>Calls arrive on the gRPC event loop, which must not block, so each unary call and each
- * pipeline frame is handed to a worker once.
+ * The gRPC data service, which passes unary calls to the {@link Gateway} and pipelined operations
+ * to the {@link Coordinator}. Thread-safe. Calls arrive on the gRPC event loop, which must not
+ * block.
  */
 public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
   private final Coordinator coordinator;
   private final CheckedOperations operations;
+  private final Gateway gateway;
   private final Executor workers;
   private final Ticker ticker;
   private final Timeouts timeouts;
@@ -79,7 +80,8 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
    */
   public KeyValueService(
       Coordinator coordinator,
-      Access access,
+      CheckedOperations operations,
+      Gateway gateway,
       Executor workers,
       Ticker ticker,
       Timeouts timeouts,
@@ -87,16 +89,12 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
       UnaryOperator<LongPredicate> newFrames) {
     this.coordinator = coordinator;
     this.newFrames = newFrames;
-    this.operations = new CheckedOperations(coordinator, access);
+    this.operations = operations;
+    this.gateway = gateway;
     this.workers = workers;
     this.ticker = ticker;
     this.timeouts = timeouts;
     this.streamOperations = streamOperations;
-  }
-
-  /** Returns the entry point for operations that do not arrive through this service. */
-  public CheckedOperations operations() {
-    return operations;
   }
 
   /** Returns the number of frames that the replay windows of all pipelines have rejected. */
@@ -247,33 +245,31 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
 
   @Override
   public void scan(ScanRequest request, StreamObserver<ScanResponse> answer) {
-    scan(request, Operation.newBuilder().setScan(request.getScan()), Outcome::getScan, answer);
+    Operation scan = Operation.newBuilder().setScan(request.getScan()).build();
+    serve(request.getContext(), request.getHeader(), scan, answer, KeyValueService::page);
   }
 
   @Override
   public void reverseScan(ScanRequest request, StreamObserver<ScanResponse> answer) {
-    scan(
-        request,
-        Operation.newBuilder().setReverseScan(request.getScan()),
-        Outcome::getReverseScan,
-        answer);
+    Operation scan = Operation.newBuilder().setReverseScan(request.getScan()).build();
+    serve(request.getContext(), request.getHeader(), scan, answer, KeyValueService::page);
   }
 
-  private void scan(
-      ScanRequest request,
-      Operation.Builder operation,
-      Function<Outcome, ScanResult> result,
-      StreamObserver<ScanResponse> answer) {
-    serve(
-        request.getContext(),
-        request.getHeader(),
-        operation.build(),
-        answer,
-        done ->
-            ScanResponse.newBuilder()
-                .setHeader(done.header())
-                .setResult(result.apply(done.outcome()))
-                .build());
+  @Override
+  public void scanKeyspace(ScanKeyspaceRequest request, StreamObserver<ScanResponse> answer) {
+    Caller caller = Caller.current();
+    Operation scan = Operation.newBuilder().setScan(request.getScan()).build();
+    Request whole =
+        new Request(request.getContext(), request.getHeader(), scan, caller.name(), deadline());
+    respond(gateway.scan(caller, whole, request.getReverse()), answer, KeyValueService::page);
+  }
+
+  private static ScanResponse page(Response done) {
+    Outcome outcome = done.outcome();
+    return ScanResponse.newBuilder()
+        .setHeader(done.header())
+        .setResult(outcome.hasScan() ? outcome.getScan() : outcome.getReverseScan())
+        .build();
   }
 
   @Override
@@ -282,9 +278,13 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
     PipelineStream stream =
         new PipelineStream(
             coordinator,
-            caller.name(),
+            caller,
             (context, item) ->
-                operations.check(caller, context, item.getHeader(), item.getOperation()),
+                operations.check(
+                    ForwardedCallers.of(caller, item),
+                    context,
+                    item.getHeader(),
+                    item.getOperation()),
             newFrames.apply(new SeenFrames(droppedFrames)::add),
             workers,
             ticker,
@@ -313,15 +313,12 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
       Function<Response, R> encode) {
     Caller caller = Caller.current();
     Request request = new Request(context, header, operation, caller.name(), deadline());
-    long arrivedNanos = ticker.nanos();
-    workers.execute(
-        () ->
-            Responses.send(
-                () ->
-                    operations
-                        .execute(caller, request, arrivedNanos)
-                        .thenApply(done -> encoded(done, encode)),
-                answer));
+    respond(gateway.execute(caller, request), answer, encode);
+  }
+
+  private static <R> void respond(
+      CompletionStage<Response> result, StreamObserver<R> answer, Function<Response, R> encode) {
+    Responses.send(() -> result.thenApply(done -> encoded(done, encode)), answer);
   }
 
   private static <R> R encoded(Response done, Function<Response, R> encode) {

@@ -8,6 +8,7 @@ import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.config.Timeouts;
 import io.capstan.server.coordinator.Coordinator;
+import io.capstan.server.coordinator.InboundQueue;
 import io.capstan.server.coordinator.PackedPutsResponse;
 import io.capstan.server.coordinator.PackedPutsResponse.Answered;
 import io.capstan.server.coordinator.PackedPutsResponse.Deferred;
@@ -15,6 +16,8 @@ import io.capstan.server.coordinator.PackedResponse;
 import io.capstan.server.coordinator.Request;
 import io.capstan.server.coordinator.Response;
 import io.capstan.server.coordinator.Scans;
+import io.capstan.server.security.Caller;
+import io.capstan.server.security.ForwardedCallers;
 import io.capstan.v1.Error;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
@@ -50,11 +53,11 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
   static final int ANSWER_BYTES_MAX = 16 << 20;
 
   private final Coordinator coordinator;
-  private final String user;
+  private final Caller sender;
   private final BiConsumer<RequestContext, RequestFrame.Item> authorizer;
   private final LongPredicate isNew;
   private final Executor workers;
-  private final InboundFrameQueue inbound;
+  private final InboundQueue inbound;
   private final Ticker ticker;
   private final long deadlineMaxNanos;
   private final int operationsMax;
@@ -73,14 +76,14 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
   /**
    * Takes ownership of the stream and requests its first frame.
    *
-   * @param user the client's user name
+   * @param sender the client, or a node that forwards the operations of its clients
    * @param authorizer throws if the client is not authorized to perform an operation
    * @param isNew the duplicate check, called once per frame with its number; see {@link SeenFrames}
    * @param onClose called when the stream closes
    */
   PipelineStream(
       Coordinator coordinator,
-      String user,
+      Caller sender,
       BiConsumer<RequestContext, RequestFrame.Item> authorizer,
       LongPredicate isNew,
       Executor workers,
@@ -90,11 +93,11 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
       ServerCallStreamObserver<ResponseFrame> answers,
       Consumer<PipelineStream> onClose) {
     this.coordinator = coordinator;
-    this.user = user;
+    this.sender = sender;
     this.authorizer = authorizer;
     this.isNew = isNew;
     this.workers = workers;
-    this.inbound = new InboundFrameQueue(workers);
+    this.inbound = new InboundQueue(workers);
     this.ticker = ticker;
     this.deadlineMaxNanos = timeouts.requestDeadlineMax().toNanos();
     this.operationsMax = operationsMax;
@@ -292,6 +295,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
   private Request request(RequestContext context, RequestFrame.Item item, long arrivedNanos) {
     long requestedNanos = item.getHeader().getDeadlineMillis() * 1_000_000L;
     long left = requestedNanos == 0 ? deadlineMaxNanos : Math.min(requestedNanos, deadlineMaxNanos);
+    String user = ForwardedCallers.of(sender, item).name();
     return new Request(context, item.getHeader(), item.getOperation(), user, arrivedNanos + left);
   }
 

@@ -9,6 +9,7 @@ import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaAnswers;
 import io.capstan.peer.v1.ReplicaFrame;
 import io.capstan.peer.v1.ReplicaRequest;
+import io.capstan.server.coordinator.InboundQueue;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
@@ -38,7 +39,7 @@ final class ReplicaAnswerStream
 
   private final String clusterId;
   private final Function<ReplicaRequest, CompletionStage<ReplicaAnswer>> replicas;
-  private final InboundFrameQueue inbound;
+  private final InboundQueue inbound;
   private final ServerCallStreamObserver<ReplicaAnswers> out;
   private final Consumer<ReplicaAnswerStream> onClose;
   private final ResponseFramer<ReplicaAnswer, ReplicaAnswers> frames;
@@ -58,7 +59,7 @@ final class ReplicaAnswerStream
       Consumer<ReplicaAnswerStream> onClose) {
     this.clusterId = clusterId;
     this.replicas = replicas;
-    this.inbound = new InboundFrameQueue(workers);
+    this.inbound = new InboundQueue(workers);
     this.out = out;
     this.onClose = onClose;
     this.frames = new ResponseFramer<>(out, this);

@@ -32,6 +32,11 @@ public enum Metric {
       Kind.COUNTER,
       Labels.NONE,
       "unpacked STRONG gets that were answered by the lookup of another get of the same key"),
+  REQUEST_FORWARDED(
+      "capstan_request_forwarded_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "attempts of unary gRPC, HTTP and etcd requests that this node forwarded to another"),
   REQUEST_HOTTEST_KEY(
       "capstan_request_hottest_key_rate",
       Kind.GAUGE,

@@ -12,8 +12,10 @@ import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
 import io.capstan.ring.Shards;
 import io.capstan.runtime.Threads;
+import io.capstan.runtime.Ticker;
 import io.capstan.server.config.ServerConfig;
 import io.capstan.server.coordinator.OneNode;
+import io.capstan.server.gateway.Gateways;
 import io.capstan.server.membership.MembershipView;
 import io.capstan.server.replication.Await;
 import io.capstan.server.security.Access;
@@ -87,11 +89,16 @@ class DataServiceTest {
     ServerConfig config =
         ServerConfig.ofFlags(
             List.of("--node-id=n1", "--cluster-id=demo", "--initial-nodes=n1=h:1"));
+    var operations =
+        new CheckedOperations(
+            node.coordinator, new Access(new MembershipView(), InstantSource.system()));
+    Ticker ticker = () -> System.nanoTime() - waitedNanos;
     return new KeyValueService(
         node.coordinator,
-        new Access(new MembershipView(), InstantSource.system()),
+        operations,
+        Gateways.isolated(node::state, operations, workers, ticker),
         workers,
-        () -> System.nanoTime() - waitedNanos,
+        ticker,
         config.timeouts(),
         UNANSWERED_MAX,
         own -> own);

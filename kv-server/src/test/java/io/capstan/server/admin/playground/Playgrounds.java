@@ -3,7 +3,7 @@ package io.capstan.server.admin.playground;
 import com.google.protobuf.ByteString;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.api.KeyValueService;
+import io.capstan.server.api.CheckedOperations;
 import io.capstan.server.config.ServerConfig;
 import io.capstan.server.coordinator.OneNode;
 import io.capstan.server.membership.ClusterState;
@@ -58,20 +58,11 @@ public final class Playgrounds {
     all.addAll(flags);
     ServerConfig config = ServerConfig.ofFlags(all);
     Access access = new Access(this::state, InstantSource.system());
-    KeyValueService service =
-        new KeyValueService(
-            node.coordinator,
-            access,
-            Runnable::run,
-            Ticker.system(),
-            config.timeouts(),
-            1,
-            own -> own);
     return new Playground(
         config,
         this::state,
         access,
-        () -> Optional.of(service.operations()),
+        () -> Optional.of(new CheckedOperations(node.coordinator, access)),
         Optional.empty(),
         Runnable::run,
         Ticker.system());

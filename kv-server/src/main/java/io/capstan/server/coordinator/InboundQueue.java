@@ -1,4 +1,4 @@
-package io.capstan.server.api;
+package io.capstan.server.coordinator;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -10,12 +10,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The inbound queue of one stream, which hands frames to worker threads. Frames that queue up while
- * waiting for a worker are processed by one task, so that many small frames produce a few large
- * batches downstream. Thread-safe.
+ * A queue that hands frames of operations to worker threads. Frames that queue up while waiting for
+ * a worker are processed by one task, so that many small frames produce a few large batches
+ * downstream. Thread-safe.
  */
-final class InboundFrameQueue {
-  private static final Logger LOG = LoggerFactory.getLogger(InboundFrameQueue.class);
+public final class InboundQueue {
+  private static final Logger LOG = LoggerFactory.getLogger(InboundQueue.class);
 
   /** The operation count at which a task leaves further frames to a new, parallel task. */
   static final int OPERATIONS_PER_TASK = 256;
@@ -26,11 +26,11 @@ final class InboundFrameQueue {
 
   private record Frame(int operations, Runnable serve) {}
 
-  InboundFrameQueue(Executor workers) {
+  public InboundQueue(Executor workers) {
     this.workers = workers;
   }
 
-  void add(int operations, Runnable serve) {
+  public void add(int operations, Runnable serve) {
     waiting.add(new Frame(operations, serve));
     scheduleTask();
   }

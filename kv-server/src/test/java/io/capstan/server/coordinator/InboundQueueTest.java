@@ -1,4 +1,4 @@
-package io.capstan.server.api;
+package io.capstan.server.coordinator;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,16 +9,16 @@ import java.util.List;
 import java.util.Queue;
 import org.junit.jupiter.api.Test;
 
-final class InboundFrameQueueTest {
+final class InboundQueueTest {
   private final Queue<Runnable> tasks = new ArrayDeque<>();
-  private final InboundFrameQueue frames = new InboundFrameQueue(tasks::add);
+  private final InboundQueue frames = new InboundQueue(tasks::add);
   private final List<Integer> served = new ArrayList<>();
 
   @Test
   void framesThatWaitShareATaskUntilItIsFull() {
     for (int i = 0; i < 3; i++) {
       int number = i;
-      frames.add(InboundFrameQueue.OPERATIONS_PER_TASK / 2, () -> served.add(number));
+      frames.add(InboundQueue.OPERATIONS_PER_TASK / 2, () -> served.add(number));
     }
     assertEquals(1, tasks.size());
     tasks.remove().run();

@@ -1,0 +1,85 @@
+package io.capstan.server;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.server.api.CheckedOperations;
+import io.capstan.server.coordinator.Coordinator;
+import io.capstan.server.coordinator.SlowRequests;
+import io.capstan.server.gateway.Dispatcher;
+import io.capstan.server.gateway.Gateway;
+import io.capstan.server.membership.ClusterState;
+import io.capstan.server.metrics.Metric;
+import io.capstan.server.transport.Forwarder;
+import io.capstan.server.transport.ForwardingLinks;
+import io.capstan.v1.RequestContext;
+import java.util.function.BooleanSupplier;
+
+/** The components between a node's ports and its replicas, which all front ends share. */
+record RequestPath(Coordinator coordinator, CheckedOperations operations, Gateway gateway) {
+  /** Wires the components. The gateway rejects requests until {@code started} returns true. */
+  static RequestPath of(NodeComponents parts, BooleanSupplier started) {
+    Coordinator coordinator = coordinator(parts);
+    CheckedOperations operations = new CheckedOperations(coordinator, parts.access);
+    Dispatcher nodes =
+        new Dispatcher(
+            parts.self.getId(),
+            operations,
+            parts.threads.workers(),
+            forwarder(parts),
+            shard -> parts.shards.log(shard).map(log -> log.group().leaderNodeId()).orElse(""));
+    parts.metrics.count(Metric.REQUEST_FORWARDED, nodes::forwarded);
+    Gateway gateway =
+        new Gateway(
+            () -> stateIfStarted(parts, started),
+            nodes,
+            parts.config.timeouts(),
+            parts.config.limits().inFlightBytes(),
+            parts.runtime.ticker(),
+            parts.threads.timer());
+    return new RequestPath(coordinator, operations, gateway);
+  }
+
+  /** The admin port opens before the stale-disk check, until which no row may be served. */
+  private static ClusterState stateIfStarted(NodeComponents parts, BooleanSupplier started) {
+    if (!started.getAsBoolean()) {
+      throw CapstanException.of(Failure.UNAVAILABLE, "this node is starting; try again");
+    }
+    return parts.view.get();
+  }
+
+  private static Forwarder forwarder(NodeComponents parts) {
+    return new ForwardingLinks(
+        parts.channels,
+        parts.view::addresses,
+        () -> context(parts.view.get()),
+        parts.greeting,
+        parts.config.timeouts().peerHello(),
+        parts.runtime.ticker(),
+        parts.threads.timer());
+  }
+
+  private static RequestContext context(ClusterState state) {
+    return RequestContext.newBuilder()
+        .setClusterId(state.clusterId())
+        .setClusterIncarnation(state.incarnation())
+        .setEpoch(state.epoch())
+        .build();
+  }
+
+  private static Coordinator coordinator(NodeComponents parts) {
+    return new Coordinator(
+        parts.self.getId(),
+        parts.view,
+        parts.eventual.placements(),
+        parts.shards::replica,
+        parts.disk,
+        parts.inFlight,
+        parts.rates,
+        parts.reads,
+        parts.eventual.operations(),
+        parts.metrics,
+        new SlowRequests(parts.config.log().slowRequests(), parts.eventual.replicaTimes()::longest),
+        parts.tracing,
+        parts.runtime.ticker());
+  }
+}
