@@ -33,7 +33,11 @@ class DamagedFileTest {
   private static final Duration REPAIRED_WITHIN = Duration.ofMinutes(2);
 
   private static final OperationHeader EVENTUAL =
-      OperationHeader.newBuilder().setKeyspace("eventual").setLevel(Level.LEVEL_EVENTUAL).build();
+      OperationHeader.newBuilder()
+          .setNoForwarding(true)
+          .setKeyspace("eventual")
+          .setLevel(Level.LEVEL_EVENTUAL)
+          .build();
 
   @TempDir Path directory;
 

@@ -41,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 class LostRowsTest {
   private static final OperationHeader MAJORITY =
       OperationHeader.newBuilder()
+          .setNoForwarding(true)
           .setKeyspace("eventual")
           .setLevel(Level.LEVEL_EVENTUAL)
           .setQuorum(Quorum.QUORUM_MAJORITY)

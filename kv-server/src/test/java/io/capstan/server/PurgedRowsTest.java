@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class PurgedRowsTest {
   private static final OperationHeader HEADER =
-      OperationHeader.newBuilder().setKeyspace("eventual").build();
+      OperationHeader.newBuilder().setNoForwarding(true).setKeyspace("eventual").build();
 
   @TempDir private Path directory;
 

@@ -27,7 +27,7 @@ import java.util.List;
 public final class TestNode implements AutoCloseable {
   static final String CLUSTER = "demo";
   public static final OperationHeader HEADER =
-      OperationHeader.newBuilder().setKeyspace("strong").build();
+      OperationHeader.newBuilder().setNoForwarding(true).setKeyspace("strong").build();
 
   public final Path directory;
   public final int port;

@@ -54,14 +54,18 @@ record NodeCalls(ManagedChannel channel) implements AutoCloseable {
 
   static GetRequest get(String keyspace, String key, Level level) {
     return GetRequest.newBuilder()
-        .setHeader(OperationHeader.newBuilder().setKeyspace(keyspace).setLevel(level))
+        .setHeader(
+            OperationHeader.newBuilder()
+                .setNoForwarding(true)
+                .setKeyspace(keyspace)
+                .setLevel(level))
         .setGet(Get.newBuilder().setKey(ByteString.copyFromUtf8(key)))
         .build();
   }
 
   static PutRequest put(String keyspace, String key, String value) {
     return PutRequest.newBuilder()
-        .setHeader(OperationHeader.newBuilder().setKeyspace(keyspace))
+        .setHeader(OperationHeader.newBuilder().setNoForwarding(true).setKeyspace(keyspace))
         .setPut(
             Put.newBuilder()
                 .setKey(ByteString.copyFromUtf8(key))

@@ -48,7 +48,8 @@ final class Places {
       public boolean delete(String key) {
         DeleteRequest delete =
             DeleteRequest.newBuilder()
-                .setHeader(OperationHeader.newBuilder().setKeyspace("eventual"))
+                .setHeader(
+                    OperationHeader.newBuilder().setNoForwarding(true).setKeyspace("eventual"))
                 .setDelete(Delete.newBuilder().setKey(ByteString.copyFromUtf8(key)))
                 .build();
         return call(() -> node.data().delete(delete).getResult().getSuperseded());

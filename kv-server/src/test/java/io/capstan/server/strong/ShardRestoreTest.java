@@ -48,7 +48,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class ShardRestoreTest {
   private static final OperationHeader LOCAL =
-      OperationHeader.newBuilder().setKeyspace("strong").setLevel(Level.LEVEL_EVENTUAL).build();
+      OperationHeader.newBuilder()
+          .setNoForwarding(true)
+          .setKeyspace("strong")
+          .setLevel(Level.LEVEL_EVENTUAL)
+          .build();
 
   @TempDir Path directory;
   private ThreeNodes nodes;

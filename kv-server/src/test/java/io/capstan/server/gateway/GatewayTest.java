@@ -1,0 +1,200 @@
+package io.capstan.server.gateway;
+
+import static io.capstan.error.Failure.NOT_LEADER;
+import static io.capstan.error.Failure.OUTCOME_UNKNOWN;
+import static io.capstan.error.Failure.OVERLOADED;
+import static io.capstan.error.Failure.UNAVAILABLE;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.server.coordinator.OneNode;
+import io.capstan.server.coordinator.Request;
+import io.capstan.server.coordinator.Response;
+import io.capstan.server.membership.ClusterState;
+import io.capstan.server.replication.Await;
+import io.capstan.server.security.Caller;
+import io.capstan.server.transport.Forwarder;
+import io.capstan.v1.Get;
+import io.capstan.v1.Increment;
+import io.capstan.v1.Operation;
+import io.capstan.v1.OperationHeader;
+import io.capstan.v1.Outcome;
+import io.capstan.v1.OutcomeHeader;
+import io.capstan.v1.RequestFrame;
+import io.capstan.v1.ResponseFrame;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** Routing and retries at node n1, with scripted answers from both nodes. n2 is the leader. */
+class GatewayTest {
+  private static final ClusterState CLUSTER = new OneNode().state();
+  private static final ByteString KEY = ByteString.copyFromUtf8("k");
+  private static final Operation GET =
+      Operation.newBuilder().setGet(Get.newBuilder().setKey(KEY)).build();
+  private static final Operation INCREMENT =
+      Operation.newBuilder().setIncrement(Increment.newBuilder().setKey(KEY)).build();
+
+  private final OperationHeader.Builder header = OperationHeader.newBuilder().setKeyspace("strong");
+  private final ScriptedNodes nodes = new ScriptedNodes();
+  private final AtomicLong nanos = new AtomicLong();
+  private volatile ClusterState state = withFormat(9);
+
+  @Test
+  void aWriteGoesStraightToTheLeaderAndASessionReadStaysLocal() {
+    assertNull(failureOf(INCREMENT));
+    assertNull(failureOf(GET));
+    assertEquals(List.of("n2", "n1"), nodes.visited);
+  }
+
+  @Test
+  void aLaggingReplicaPassesAReadOn() {
+    assertNull(failureOf(GET, Failure.NOT_CAUGHT_UP));
+    assertEquals(List.of("n1", "n2"), nodes.visited);
+  }
+
+  @Test
+  void aRefusedWriteIsRetriedUntilTheElectionEnds() {
+    assertNull(failureOf(INCREMENT, UNAVAILABLE, NOT_LEADER, NOT_LEADER));
+    assertEquals(List.of("n2", "n1", "n2", "n1"), nodes.visited);
+  }
+
+  @Test
+  void withoutALeaderAWriteIsRefusedBeforeItsDeadline() {
+    nodes.failures.addAll(Collections.nCopies(100, NOT_LEADER));
+    assertEquals(UNAVAILABLE, failureOf(INCREMENT));
+    assertEquals(Duration.ofSeconds(3), Duration.ofNanos(nanos.get()));
+  }
+
+  @Test
+  void aWriteWithAnUnknownOutcomeIsNotRepeated() {
+    assertEquals(OUTCOME_UNKNOWN, failureOf(INCREMENT, OUTCOME_UNKNOWN));
+    assertEquals(List.of("n2"), nodes.visited);
+  }
+
+  @Test
+  void aWriteWithAKeyIsRepeatedAndNeverRefusedAfterward() {
+    header.setIdempotencyKey("a");
+    assertNull(failureOf(INCREMENT, OUTCOME_UNKNOWN));
+    assertEquals(OUTCOME_UNKNOWN, failureOf(INCREMENT, OUTCOME_UNKNOWN, OVERLOADED));
+    nodes.failures.add(OUTCOME_UNKNOWN);
+    nodes.failures.addAll(Collections.nCopies(100, NOT_LEADER));
+    assertEquals(OUTCOME_UNKNOWN, failureOf(INCREMENT));
+  }
+
+  @Test
+  void aKeyIsNotForwardedToANodeThatMightIgnoreIt() {
+    state = withFormat(8);
+    assertNull(failureOf(INCREMENT));
+    header.setIdempotencyKey("a");
+    assertNull(failureOf(INCREMENT));
+    assertEquals(List.of("n2", "n1"), nodes.visited);
+  }
+
+  @Test
+  void aLostReadIsUnavailableRatherThanUnknown() {
+    nodes.failures.addAll(Collections.nCopies(100, OUTCOME_UNKNOWN));
+    assertEquals(UNAVAILABLE, failureOf(GET));
+  }
+
+  @Test
+  void forwardingCanBeTurnedOff() {
+    header.setNoForwarding(true);
+    assertEquals(NOT_LEADER, failureOf(INCREMENT, NOT_LEADER));
+    assertEquals(List.of("n1"), nodes.visited);
+  }
+
+  @Test
+  void aMalformedTokenIsRejectedBeforeTheWrite() {
+    header.setSession(KEY);
+    assertEquals(Failure.TOKEN_MALFORMED, failureOf(INCREMENT));
+    assertEquals(List.of(), nodes.visited);
+  }
+
+  @Test
+  void requestsThatArriveTogetherShareATaskAndAreBounded() {
+    Queue<Runnable> tasks = new ArrayDeque<>();
+    Gateway gateway = gateway(tasks::add);
+    var responses = Stream.generate(() -> execute(gateway, GET)).limit(100).toList();
+    assertEquals(1, tasks.size());
+    tasks.remove().run();
+    assertNull(failureIn(responses.get(0)));
+    assertEquals(OVERLOADED, failureIn(responses.get(99)));
+
+    var later = execute(gateway, GET);
+    tasks.remove().run();
+    assertNull(failureIn(later));
+  }
+
+  private static ClusterState withFormat(int format) {
+    return new ClusterState(CLUSTER.metadata().toBuilder().setFormat(format).build());
+  }
+
+  private Gateway gateway(Executor workers) {
+    Dispatcher dispatcher = new Dispatcher("n1", nodes, workers, nodes, shard -> "n2");
+    return new Gateway(
+        () -> state, dispatcher, Gateways.TIMEOUTS, 50 << 10, nanos::get, Gateways.TIMER);
+  }
+
+  private CompletionStage<Response> execute(Gateway gateway, Operation operation) {
+    return gateway.execute(Caller.current(), header.build(), operation, Duration.ofSeconds(4));
+  }
+
+  private @Nullable Failure failureOf(Operation operation, Failure... attempts) {
+    nodes.failures.addAll(List.of(attempts));
+    return failureIn(execute(gateway(Runnable::run), operation));
+  }
+
+  private static @Nullable Failure failureIn(CompletionStage<Response> response) {
+    Outcome outcome = Await.result(response).outcome();
+    return outcome.hasError() ? Failure.of(outcome.getError().getCode()) : null;
+  }
+
+  /** Nodes that fail as scripted and then succeed. Each attempt takes half a second. */
+  private final class ScriptedNodes implements LocalOperations, Forwarder {
+    final Queue<Failure> failures = new ConcurrentLinkedQueue<>();
+    final List<String> visited = new CopyOnWriteArrayList<>();
+
+    @Override
+    public void check(Caller caller, Request request) {}
+
+    @Override
+    public CompletionStage<Response> execute(Request request, long arrivedNanos) {
+      return completedFuture(new Response(OutcomeHeader.getDefaultInstance(), visit("n1")));
+    }
+
+    @Override
+    public CompletionStage<ResponseFrame.Item> forward(
+        String nodeId, RequestFrame.Item.Builder item, long deadlineNanos) {
+      return completedFuture(ResponseFrame.Item.newBuilder().setOutcome(visit(nodeId)).build());
+    }
+
+    @Override
+    public boolean isSuspected(String nodeId) {
+      return false;
+    }
+
+    private Outcome visit(String node) {
+      visited.add(node);
+      nanos.addAndGet(500_000_000);
+      Failure failure = failures.poll();
+      return failure == null
+          ? Outcome.getDefaultInstance()
+          : Outcome.newBuilder().setError(CapstanException.of(failure, "scripted").error()).build();
+    }
+  }
+}
