@@ -20,11 +20,16 @@ import java.util.Set;
 
 /** Validation of client requests. A limit error names the limit and the offending value. */
 final class Validation {
+  private static final int IDEMPOTENCY_KEY_BYTES_MAX = 255;
+
   private Validation() {}
 
   /** Validates an operation and its header, or throws INVALID_ARGUMENT or LIMIT_EXCEEDED. */
   static void check(OperationHeader header, Operation operation) {
     checkHeader(header);
+    if (!header.getIdempotencyKey().isEmpty()) {
+      idempotencyKey(header, operation);
+    }
     switch (operation.getKindCase()) {
       case GET -> key(operation.getGet().getKey());
       case PUT -> {
@@ -72,6 +77,22 @@ final class Validation {
     }
     if (!bounded && header.getMaxStalenessMillis() != 0) {
       throw invalid("max_staleness_millis requires level BOUNDED");
+    }
+  }
+
+  private static void idempotencyKey(OperationHeader header, Operation operation) {
+    int bytes = header.getIdempotencyKeyBytes().size();
+    if (bytes > IDEMPOTENCY_KEY_BYTES_MAX) {
+      throw CapstanException.of(
+          Failure.LIMIT_EXCEEDED,
+          "idempotency key bytes: %d, limit IDEMPOTENCY_KEY_BYTES_MAX = %d; use a UUID"
+              .formatted(bytes, IDEMPOTENCY_KEY_BYTES_MAX));
+    }
+    if (header.hasRequestId() || !header.getStamp().isEmpty()) {
+      throw invalid("an idempotency key replaces the request id and the stamp; send only one");
+    }
+    if (operation.hasOpenSession()) {
+      throw invalid("opening a session is safe to repeat; omit the idempotency key");
     }
   }
 

@@ -295,12 +295,16 @@ public final class Coordinator {
               : operation.getFindOutcome().getShard();
       return write(state, replica(state.shard(shard)), Keyspace.getDefaultInstance(), request);
     }
+    boolean isWrite = StrongWrites.isWrite(operation);
+    if (isWrite && IdempotencyKeys.isKeyed(request)) {
+      // Precedes every redirect, because a node of release 2 would ignore the key.
+      state.requireFormat9("an idempotency key");
+    }
     OperationHeader header = request.header();
     Keyspace keyspace = state.keyspace(header.getKeyspace(), header.getKeyspaceIncarnation());
     rates.admit(keyspace.getName(), operation);
     HistoryWrites.requireHistory(keyspace, operation);
     SiblingsOperations.checkCrdtKey(keyspace, operation);
-    boolean isWrite = StrongWrites.isWrite(operation);
     if (isWrite) {
       Routing.checkMode(header, keyspace);
       checkWrite(keyspace, operation);
@@ -322,12 +326,7 @@ public final class Coordinator {
       ClusterState state, ShardReplica replica, Keyspace keyspace, Request request) {
     Operation operation = request.operation();
     int keyspaceIncarnation = keyspace.getIncarnation();
-    Command plain =
-        StrongWrites.command(operation, request.header().getRequestId(), keyspaceIncarnation)
-            .toBuilder()
-            .setUser(request.user())
-            .build();
-    Command command = keyspace.hasHistory() ? HistoryWrites.withHistory(plain, keyspace) : plain;
+    Command command = command(keyspace, request);
     Receipts receipts = new Receipts(state, self, request, replica);
     Span commit = request.span().begin(Span.Kind.INTERNAL, "commit", "");
     return commit
@@ -344,6 +343,20 @@ public final class Coordinator {
                           response)
                   : reads.withPresent(replica, keyspaceIncarnation, operation, receipts, response);
             });
+  }
+
+  private static Command command(Keyspace keyspace, Request write) {
+    Command.Builder plain =
+        StrongWrites.command(
+                write.operation(), write.header().getRequestId(), keyspace.getIncarnation())
+            .toBuilder()
+            .setUser(write.user());
+    if (IdempotencyKeys.isKeyed(write)) {
+      plain.setIdempotency(IdempotencyKeys.identity(keyspace, write));
+    }
+    return keyspace.hasHistory()
+        ? HistoryWrites.withHistory(plain.build(), keyspace)
+        : plain.build();
   }
 
   private ShardReplica replica(Shard shard) {

@@ -16,6 +16,7 @@ import java.util.concurrent.Executor;
 /** The coordinator of EVENTUAL operations on slices that this node replicates. Thread-safe. */
 public final class EventualOperations {
   private final String self;
+  private final WriteStamps stamps;
   private final PlacementRetries retries;
   private final EventualReads reads;
   private final PackedEventualGets packedGets;
@@ -35,6 +36,7 @@ public final class EventualOperations {
       Ticker ticker,
       Executor workers) {
     this.self = self;
+    this.stamps = stamps;
     this.retries = new PlacementRetries(placements, ticker, workers);
     this.reads = new EventualReads(quorum, skew, checks, workers);
     this.packedGets = new PackedEventualGets(quorum, placements, skew, checks);
@@ -46,10 +48,10 @@ public final class EventualOperations {
 
   /** Executes one operation. The stage fails if it is rejected or its outcome is unknown. */
   public CompletionStage<Response> execute(ClusterState state, Keyspace keyspace, Request request) {
-    return Registers.lacksStamp(keyspace, request)
-        ? run(state, keyspace, Registers.firstPhase(request))
-            .thenCompose(latest -> run(state, keyspace, writes.stampedAfter(latest, request)))
-        : run(state, keyspace, writes.stamped(request));
+    return UnstampedWrite.matches(request)
+        ? new UnstampedWrite(state, keyspace, request, stamps, step -> run(state, keyspace, step))
+            .execute()
+        : run(state, keyspace, request);
   }
 
   /** Executes packed gets. See {@link Coordinator#getAll}. */

@@ -43,27 +43,6 @@ final class EventualWrites {
     this.stamps = stamps;
   }
 
-  /** Assigns a stamp to a write that has none, so that all attempts use the same stamp. */
-  Request stamped(Request request) {
-    boolean writes = request.operation().hasPut() || request.operation().hasDelete();
-    if (!writes || !request.header().getStamp().isEmpty()) {
-      return request;
-    }
-    ByteString stamp = EventualContext.bytes(stamps.of(ByteString.EMPTY));
-    return request.with(request.header().toBuilder().setStamp(stamp).build());
-  }
-
-  /** Assigns a register write a stamp later than the one that its first phase returned. */
-  Request stampedAfter(Response latest, Request request) {
-    ByteString seen = latest.header().getSession();
-    Stamp stamp =
-        seen.isEmpty()
-            ? stamps.of(ByteString.EMPTY)
-            : stamps.after(SessionToken.parse(seen.toByteArray()).latestStamp().orElseThrow());
-    var header = request.header().toBuilder().setStamp(EventualContext.bytes(stamp));
-    return request.with(header.setStampIsLater(true).build());
-  }
-
   CompletionStage<Response> write(EventualContext context) {
     if (context.keyspace().getLinearizableRegister()) {
       Registers.checkWrite(context);

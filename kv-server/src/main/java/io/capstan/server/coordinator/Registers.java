@@ -10,12 +10,7 @@ import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.replication.quorum.ReadResult;
 import io.capstan.server.replication.quorum.ReplicaKey;
 import io.capstan.server.replication.quorum.SliceQuorums;
-import io.capstan.v1.Get;
 import io.capstan.v1.GetResult;
-import io.capstan.v1.Keyspace;
-import io.capstan.v1.Level;
-import io.capstan.v1.Operation;
-import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.OutcomeHeader;
 import io.capstan.v1.Quorum;
@@ -40,29 +35,6 @@ final class Registers {
   Registers(SliceQuorums quorum, ClockSkew skew) {
     this.quorum = quorum;
     this.skew = skew;
-  }
-
-  /** Returns true for a register write without a stamp, whose first phase this node must run. */
-  static boolean lacksStamp(Keyspace keyspace, Request request) {
-    Operation operation = request.operation();
-    return keyspace.getLinearizableRegister()
-        && (operation.hasPut() || operation.hasDelete())
-        && request.header().getStamp().isEmpty();
-  }
-
-  /** Returns the stamp-only read that forms the first phase of a write. */
-  static Request firstPhase(Request write) {
-    Get get =
-        Get.newBuilder().setKey(EventualWrites.key(write.operation())).setStampOnly(true).build();
-    OperationHeader header =
-        write.header().toBuilder().setLevel(Level.LEVEL_STRONG).clearQuorum().build();
-    return new Request(
-        write.context(),
-        header,
-        Operation.newBuilder().setGet(get).build(),
-        write.user(),
-        write.deadlineNanos(),
-        write.span());
   }
 
   /**

@@ -33,6 +33,10 @@ public record Request(
     return new Request(context, other, operation, user, deadlineNanos, span);
   }
 
+  Request with(Operation other) {
+    return new Request(context, header, other, user, deadlineNanos, span);
+  }
+
   Request with(Span other) {
     return new Request(context, header, operation, user, deadlineNanos, other);
   }

@@ -23,6 +23,11 @@ final class Outcomes {
     return WriteOutcome.newBuilder().setError(failure.proto()).setMessage(message).build();
   }
 
+  /** Returns false if the command exceeded its entry's budget, so that a retry must run again. */
+  static boolean isFinal(WriteOutcome outcome) {
+    return outcome.getError() != Failure.OVERLOADED.proto();
+  }
+
   static boolean isRefusal(WriteOutcome outcome) {
     return outcome.getErrorValue() != 0;
   }

@@ -28,6 +28,9 @@ public interface Rows {
   /** Returns the history records of a keyspace, which are updated together with the rows. */
   Records.Writable history(int keyspaceIncarnation);
 
-  /** Removes all rows and the history of a keyspace incarnation. */
+  /** Returns the records of a keyspace's idempotency keys, also updated with the rows. */
+  Records.Writable idempotency(int keyspaceIncarnation);
+
+  /** Removes all rows and records of a keyspace incarnation. */
   void drop(int keyspaceIncarnation);
 }

@@ -12,6 +12,7 @@ import io.capstan.log.v1.Write;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.server.core.SessionTable.Eviction;
 import io.capstan.server.core.history.History;
+import io.capstan.server.core.history.Records;
 import io.capstan.version.LogVersion;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -29,7 +30,7 @@ import java.util.function.Supplier;
  * rows. Confined to the apply thread.
  *
  * <p>Commands are applied sequentially, as if each were a separate entry. Writes, batches and range
- * deletes are deduplicated. Deduplication precedes the keyspace check, so a retry of a write
+ * deletes are deduplicated. The session lookup precedes the keyspace check, so a retry of a write
  * applied before a drop gets its original outcome (protocols.md R6, R8). Looking up the outcome of
  * an unapplied write fences its request id. All other commands are safe to repeat.
  *
@@ -51,6 +52,7 @@ public final class ShardState {
   private int rangeRowsMax;
   private final SessionTable sessions = new SessionTable();
   private final Histories histories = new Histories();
+  private final IdempotencyTable idempotency = new IdempotencyTable();
   private Map<Integer, History.Added> added = Map.of();
   private final TreeSet<Integer> droppedKeyspaces = new TreeSet<>(Integer::compareUnsigned);
 
@@ -73,14 +75,22 @@ public final class ShardState {
     histories.restore(keyspaceIncarnation, head);
   }
 
+  public void restoreIdempotency(int keyspaceIncarnation, Records records) {
+    idempotency.restore(keyspaceIncarnation, records);
+  }
+
   /** Returns the revisions that the last entry added, by keyspace. */
   public Map<Integer, History.Added> added() {
     return added;
   }
 
-  /** Returns the wall time at which histories next need an entry, or {@link Long#MAX_VALUE}. */
-  public long historyDueMillis() {
-    long due = time.leaseToWall(histories.dueMillis());
+  /**
+   * Returns the wall time at which histories or idempotency keys next need an entry, or {@link
+   * Long#MAX_VALUE}.
+   */
+  public long dueMillis() {
+    long due =
+        Math.min(time.leaseToWall(histories.dueMillis()), time.toWall(idempotency.dueMillis()));
     return histories.hasLeases()
         ? Math.min(due, time.toWall(time.millis()) + LEASE_TICK_MILLIS)
         : due;
@@ -151,7 +161,9 @@ public final class ShardState {
     }
     time = time.advance(entry, histories.hasLeases());
     sessions.expire(time.millis());
-    rows.expire(time.millis(), expiredRowsMax(entry));
+    int expiredMax = expiredRowsMax(entry);
+    rows.expire(time.millis(), expiredMax);
+    idempotency.expire(time.millis(), expiredMax, rows);
     histories.begin(time.leaseMillis(), index + versionOffset, rows);
     rangeRowsMax = rangeRowsMax(entry);
     List<WriteOutcome> outcomes = new ArrayList<>(entry.getCommandsCount());
@@ -181,10 +193,7 @@ public final class ShardState {
 
   private WriteOutcome apply(Command command, LogVersion at, ShardEntry entry, Rows rows) {
     return switch (command.getKindCase()) {
-      case WRITE, BATCH, DELETE_RANGE, HISTORY ->
-          command.getSession() == 0
-              ? write(command, at, rows)
-              : once(command, () -> write(command, at, rows));
+      case WRITE, BATCH, DELETE_RANGE, HISTORY -> deduplicatedWrite(command, at, rows);
       case OPEN_SESSION -> openSession(command.getUser(), at, entry);
       case DROP_KEYSPACE -> dropKeyspace(command.getKeyspaceIncarnation(), rows);
       case RESET_TIME -> {
@@ -220,8 +229,19 @@ public final class ShardState {
     if (existed) {
       rows.drop(incarnation);
       histories.drop(incarnation);
+      idempotency.drop(incarnation);
     }
     return WriteOutcome.newBuilder().setApplied(true).setExisted(existed).build();
+  }
+
+  private WriteOutcome deduplicatedWrite(Command command, LogVersion at, Rows rows) {
+    if (command.getSession() != 0) {
+      return once(command, () -> write(command, at, rows));
+    }
+    // Unlike sessions, idempotency keys are deleted with their keyspace.
+    return command.hasIdempotency() && !droppedKeyspaces.contains(command.getKeyspaceIncarnation())
+        ? idempotency.once(command, time.millis(), rows, () -> write(command, at, rows))
+        : write(command, at, rows);
   }
 
   /** Applies a command at most once per request id, and returns the recorded outcome. */
@@ -240,8 +260,7 @@ public final class ShardState {
       return Outcomes.refused(refused.failure(), refused.message());
     }
     WriteOutcome outcome = effect.get();
-    // A command that exceeded this entry's budget will be retried with the same id.
-    if (outcome.getError() != Failure.OVERLOADED.proto()) {
+    if (Outcomes.isFinal(outcome)) {
       sessions.remember(command.getSession(), command.getSequence(), outcome);
     }
     return outcome;

@@ -11,9 +11,9 @@ import java.util.stream.Stream;
 final class KeyspaceRanges {
   private KeyspaceRanges() {}
 
-  /** Returns the ranges of the keyspace's rows, expiry index, history and conflict journal. */
+  /** Returns the ranges of the keyspace's rows and of all records that accompany them. */
   static List<KeyRange> of(int incarnation) {
-    return Stream.of(Kind.ROW, Kind.EXPIRY, Kind.HISTORY, Kind.VERSION)
+    return Stream.of(Kind.ROW, Kind.EXPIRY, Kind.HISTORY, Kind.IDEMPOTENCY, Kind.VERSION)
         .map(
             kind ->
                 new KeyRange(

@@ -15,7 +15,7 @@ import java.util.Arrays;
  * range.
  *
  * @param keyspaceIncarnation an unsigned number; 0 for all kinds except {@link Kind#ROW}, {@link
- *     Kind#EXPIRY}, {@link Kind#HISTORY} and {@link Kind#VERSION}
+ *     Kind#EXPIRY}, {@link Kind#HISTORY}, {@link Kind#IDEMPOTENCY} and {@link Kind#VERSION}
  * @param shard from 0 to {@value #SHARD_MAX}
  * @param rest the kind-specific suffix
  */
@@ -51,6 +51,8 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
     HINT_TOTAL(7),
     /** A history record of a STRONG keyspace. The suffix is defined by {@code HistoryKeys}. */
     HISTORY(8),
+    /** A record of an idempotency key. The suffix is defined by {@code IdempotencyTable}. */
+    IDEMPOTENCY(9),
     /**
      * One of several versions of an EVENTUAL row. The suffix is a {@link VersionKey}; with nothing
      * appended, it identifies a write that lost a conflict.
@@ -82,7 +84,11 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
     }
 
     private boolean belongsToKeyspace() {
-      return this == ROW || this == EXPIRY || this == HISTORY || this == VERSION;
+      return this == ROW
+          || this == EXPIRY
+          || this == HISTORY
+          || this == IDEMPOTENCY
+          || this == VERSION;
     }
   }
 

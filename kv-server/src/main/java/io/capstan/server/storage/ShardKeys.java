@@ -49,6 +49,11 @@ public final class ShardKeys {
     return new RowKey(Kind.HISTORY, keyspaceIncarnation, shard, key);
   }
 
+  /** Returns the prefix of the records of the keyspace's idempotency keys. */
+  public RowKey idempotency(int keyspaceIncarnation) {
+    return new RowKey(Kind.IDEMPOTENCY, keyspaceIncarnation, shard, ByteString.EMPTY);
+  }
+
   /** Returns the key of a session's deduplication state. */
   public RowKey session(long session) {
     byte[] id = ByteBuffer.allocate(Long.BYTES).putLong(session).array();

@@ -34,6 +34,20 @@ class ValidationTest {
   private static final ByteString KEY = bytes(1);
 
   @Test
+  void anIdempotencyKeyIsLimitedInBytesAndExcludesOtherIdentities() {
+    Operation put = Operation.newBuilder().setPut(put(KEY, KEY)).build();
+    OperationHeader keyed = OperationHeader.newBuilder().setIdempotencyKey("k".repeat(255)).build();
+    assertDoesNotThrow(() -> Validation.check(keyed, put));
+    refuses("send only one", keyed.toBuilder().setStamp(KEY), put);
+    refuses(
+        "send only one", keyed.toBuilder().setRequestId(RequestId.newBuilder().setSession(1)), put);
+
+    OperationHeader tooLong = keyed.toBuilder().setIdempotencyKey("é".repeat(128)).build();
+    var refusal = assertThrows(CapstanException.class, () -> Validation.check(tooLong, put));
+    assertEquals(Failure.LIMIT_EXCEEDED, refusal.failure());
+  }
+
+  @Test
   void theLongestKeyAndValueAreAccepted() {
     accepts(Operation.newBuilder().setPut(put(LONGEST_KEY, LONGEST_VALUE)));
   }

@@ -10,9 +10,9 @@ import java.util.function.LongPredicate;
 
 /**
  * The fault {@code no-dedupe}, which disables deduplication. Writes in STRONG keyspaces are logged
- * without their request ids, so replicas cannot recognize retries, and duplicate frames are served
- * twice. Writes in EVENTUAL keyspaces are unaffected, because a retry is the same row with the same
- * stamp.
+ * without their request ids and idempotency keys, so replicas cannot recognize retries, and
+ * duplicate frames are served twice. Writes in EVENTUAL keyspaces are unaffected, because a retry
+ * is the same row with the same stamp.
  *
  * <p>Violates the guarantee that a write is applied once per request id (protocols.md R6). An
  * increment whose response was lost counts twice, a successful compare-and-set fails on retry, and
@@ -42,7 +42,12 @@ public final class NoDedupe implements BrokenMode {
     @Override
     public CompletionStage<Written> write(Command command, long deadlineNanos) {
       Command nameless =
-          command.toBuilder().clearSession().clearSequence().clearFirstIncomplete().build();
+          command.toBuilder()
+              .clearSession()
+              .clearSequence()
+              .clearFirstIncomplete()
+              .clearIdempotency()
+              .build();
       return super.write(nameless, deadlineNanos);
     }
   }

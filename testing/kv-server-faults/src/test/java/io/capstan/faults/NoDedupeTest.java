@@ -54,6 +54,11 @@ class NoDedupeTest {
       throw new AssertionError("no command of this test has history");
     }
 
+    @Override
+    public Records.Writable idempotency(int keyspaceIncarnation) {
+      throw new AssertionError("no idempotency key reaches the log in this test");
+    }
+
     private final Map<ByteString, Row> rows = new HashMap<>();
 
     @Override
@@ -84,6 +89,16 @@ class NoDedupeTest {
   @Test
   void anIncrementThatIsSentAgainCountsTwice() {
     assertEquals(10, sumAfterARetry(replica.broken));
+  }
+
+  @Test
+  void anIncrementWithAnIdempotencyKeyCountsTwice() {
+    Command.Builder keyed =
+        OneReplica.command(Write.newBuilder().setKey(KEY).setIncrement(5)).toBuilder();
+    keyed.getIdempotencyBuilder().setId(KEY);
+    var unused = OneReplica.write(replica.broken, keyed.build());
+    var unusedToo = OneReplica.write(replica.broken, keyed.build());
+    assertEquals(10, applied(replica.log.commands));
   }
 
   @Test

@@ -15,14 +15,22 @@ sealed interface Pending {
   /** Fails the request unless it has already completed. */
   void fail(CapstanException failure);
 
-  /** Returns true if the other request is a duplicate of this write (same session and sequence). */
+  /** Returns true if the other request is a duplicate of this write (same request id or key). */
   default boolean isDuplicateOf(Pending other) {
     return this instanceof Write one
         && other instanceof Write another
         && one.promise() != another.promise()
-        && one.command().getSession() != 0
-        && one.command().getSession() == another.command().getSession()
-        && one.command().getSequence() == another.command().getSequence();
+        && haveSameId(one.command(), another.command());
+  }
+
+  private static boolean haveSameId(Command one, Command another) {
+    if (one.hasIdempotency()) {
+      return one.getKeyspaceIncarnation() == another.getKeyspaceIncarnation()
+          && one.getIdempotency().equals(another.getIdempotency());
+    }
+    return one.getSession() != 0
+        && one.getSession() == another.getSession()
+        && one.getSequence() == another.getSequence();
   }
 
   record Write(Command command, int bytes, long deadlineNanos, CompletableFuture<Written> promise)

@@ -15,8 +15,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A keyspace's history while an entry is being applied: the stored records overlaid with the
- * entry's changes so far. Confined to the apply thread.
+ * A keyspace's records of one kind while an entry is being applied: the stored records overlaid
+ * with the entry's changes so far. Confined to the apply thread.
  */
 final class PendingRecords implements Records.Writable {
   private final StoredRecords stored;
@@ -59,7 +59,7 @@ final class PendingRecords implements Records.Writable {
   void addTo(RowStore.Batch batch) {
     changes.forEach(
         (key, value) -> {
-          byte[] diskKey = stored.keys().history(stored.keyspace(), key).toBytes();
+          byte[] diskKey = stored.diskKey(key);
           if (value.isPresent()) {
             batch.put(diskKey, RecordCodec.encode(diskKey, value.get()));
           } else {

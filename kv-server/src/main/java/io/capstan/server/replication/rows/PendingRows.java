@@ -42,7 +42,8 @@ final class PendingRows implements Rows, AutoCloseable {
   // The stored expiry of each row read so far; 0 if the row is absent or never expires.
   private final Map<RowKey, Long> storedExpiries = new HashMap<>();
   private final List<RowKey> droppedPrefixes = new ArrayList<>();
-  private final Map<Integer, PendingRecords> histories = new HashMap<>();
+  // Histories and idempotency keys, by key prefix.
+  private final Map<RowKey, PendingRecords> records = new HashMap<>();
   private RowStore.@Nullable View before;
 
   PendingRows(RowStore store, ShardKeys keys, ExpiryIndex index) {
@@ -146,9 +147,17 @@ final class PendingRows implements Rows, AutoCloseable {
 
   @Override
   public Records.Writable history(int keyspaceIncarnation) {
-    return histories.computeIfAbsent(
-        keyspaceIncarnation,
-        keyspace -> new PendingRecords(new StoredRecords(before(), keys, keyspace)));
+    return records(keys.history(keyspaceIncarnation, ByteString.EMPTY));
+  }
+
+  @Override
+  public Records.Writable idempotency(int keyspaceIncarnation) {
+    return records(keys.idempotency(keyspaceIncarnation));
+  }
+
+  private PendingRecords records(RowKey prefix) {
+    return records.computeIfAbsent(
+        prefix, unused -> new PendingRecords(new StoredRecords(before(), prefix)));
   }
 
   /** Returns a snapshot of the store from before the entry. */
@@ -171,14 +180,18 @@ final class PendingRows implements Rows, AutoCloseable {
   public void drop(int keyspaceIncarnation) {
     effects.keySet().removeIf(rowKey -> rowKey.keyspaceIncarnation() == keyspaceIncarnation);
     droppedPrefixes.add(keys.row(keyspaceIncarnation, ByteString.EMPTY));
-    histories.remove(keyspaceIncarnation);
-    RowKey history = keys.history(keyspaceIncarnation, ByteString.EMPTY);
-    if (before().entries(history, PageLimit.FIRST).iterator().hasNext()) {
-      droppedPrefixes.add(history);
-    }
+    dropRecords(keys.history(keyspaceIncarnation, ByteString.EMPTY));
+    dropRecords(keys.idempotency(keyspaceIncarnation));
     if (index.has(keyspaceIncarnation)) {
       droppedPrefixes.add(keys.expiries(keyspaceIncarnation));
       index.drop(keyspaceIncarnation);
+    }
+  }
+
+  private void dropRecords(RowKey prefix) {
+    records.remove(prefix);
+    if (before().entries(prefix, PageLimit.FIRST).iterator().hasNext()) {
+      droppedPrefixes.add(prefix);
     }
   }
 
@@ -187,7 +200,7 @@ final class PendingRows implements Rows, AutoCloseable {
       batch.deleteRange(prefix.toBytes(), prefix.toPrefixEndBytes());
     }
     effects.forEach((rowKey, effect) -> add(rowKey, effect, batch));
-    histories.values().forEach(history -> history.addTo(batch));
+    records.values().forEach(pending -> pending.addTo(batch));
   }
 
   private void add(RowKey rowKey, Effect effect, RowStore.Batch batch) {

@@ -91,7 +91,7 @@ public final class ShardApplier implements LogApplier {
       Optional<AppliedRecord> row = AppliedRecords.read(view, keys);
       state = row.map(ShardState::fromRecord).orElseGet(ShardState::new);
       restoreSessions(view);
-      restoreHistories(view);
+      restoreKeyspaces(view);
       expiries = ExpiryIndex.of(view, keys);
       recorded = row.map(AppliedRecords::position).orElse(LogPosition.NOTHING);
       complete = row.map(AppliedRecord::getComplete).orElse(false);
@@ -201,8 +201,8 @@ public final class ShardApplier implements LogApplier {
   }
 
   /**
-   * Returns true if a row, lease or history record may have expired by the given clock or by shard
-   * time. Only applying another entry removes it.
+   * Returns true if a row, lease or record may have expired by the given clock or by shard time.
+   * Only applying another entry removes it.
    */
   public boolean expiryDue(long clockMillis) {
     return expiryMillis <= Math.max(clockMillis, timeMillis);
@@ -235,7 +235,7 @@ public final class ShardApplier implements LogApplier {
   private void publishTimes() {
     ShardTime time = state.time();
     timeMillis = time.toWall(time.millis());
-    expiryMillis = Math.min(time.toWall(expiries.earliestMillis()), state.historyDueMillis());
+    expiryMillis = Math.min(time.toWall(expiries.earliestMillis()), state.dueMillis());
   }
 
   private void requireRunning(LogPosition next) {
@@ -285,10 +285,13 @@ public final class ShardApplier implements LogApplier {
     }
   }
 
-  private void restoreHistories(RowStore.View view) {
+  private void restoreKeyspaces(RowStore.View view) {
     for (int keyspace : StoredKeyspaces.of(view, RowKey.Kind.HISTORY)) {
       state.restoreHistory(
           keyspace, HistoryView.of(new StoredRecords(view, keys, keyspace)).head());
+    }
+    for (int keyspace : StoredKeyspaces.of(view, RowKey.Kind.IDEMPOTENCY)) {
+      state.restoreIdempotency(keyspace, new StoredRecords(view, keys.idempotency(keyspace)));
     }
   }
 

@@ -14,7 +14,7 @@ public final class ShardContents {
 
   /**
    * Returns the prefixes of all of a shard's keys, in key order: rows, client sessions, the applied
-   * record, the expiry index and histories.
+   * record, the expiry index, histories and idempotency keys.
    */
   public static List<RowKey> prefixes(RowStore.View view, ShardKeys keys) {
     List<RowKey> prefixes = new ArrayList<>();
@@ -28,6 +28,9 @@ public final class ShardContents {
     }
     for (int keyspace : StoredKeyspaces.of(view, Kind.HISTORY)) {
       prefixes.add(keys.history(keyspace, ByteString.EMPTY));
+    }
+    for (int keyspace : StoredKeyspaces.of(view, Kind.IDEMPOTENCY)) {
+      prefixes.add(keys.idempotency(keyspace));
     }
     return prefixes;
   }

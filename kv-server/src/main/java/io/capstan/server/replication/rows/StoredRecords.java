@@ -15,13 +15,22 @@ import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The history records of a keyspace in one shard, read from a store snapshot. */
-public record StoredRecords(RowStore.View view, ShardKeys keys, int keyspace) implements Records {
+/** The records of one kind, keyspace and shard, read from a store snapshot. */
+public record StoredRecords(RowStore.View view, RowKey prefix) implements Records {
   private static final long STEP_BYTES = 1 << 20;
+
+  /** Creates a view of a keyspace's history records. */
+  public StoredRecords(RowStore.View view, ShardKeys keys, int keyspace) {
+    this(view, keys.history(keyspace, ByteString.EMPTY));
+  }
+
+  byte[] diskKey(ByteString key) {
+    return new RowKey(prefix.kind(), prefix.keyspaceIncarnation(), prefix.shard(), key).toBytes();
+  }
 
   @Override
   public <M extends MessageLite> @Nullable M get(ByteString key, Parser<M> parser) {
-    byte[] diskKey = keys.history(keyspace, key).toBytes();
+    byte[] diskKey = diskKey(key);
     byte[] value = view.get(diskKey);
     return value == null ? null : RecordCodec.decode(diskKey, value, parser);
   }
@@ -29,8 +38,8 @@ public record StoredRecords(RowStore.View view, ShardKeys keys, int keyspace) im
   @Override
   public <M extends MessageLite> Iterable<Keyed<M>> scan(
       ByteString from, ByteString to, int step, Parser<M> parser) {
-    byte[] first = keys.history(keyspace, from).toBytes();
-    byte[] end = keys.history(keyspace, to).toBytes();
+    byte[] first = diskKey(from);
+    byte[] end = diskKey(to);
     if (Arrays.compareUnsigned(first, end) >= 0) {
       return List.of();
     }

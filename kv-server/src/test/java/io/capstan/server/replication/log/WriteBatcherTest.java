@@ -133,6 +133,17 @@ class WriteBatcherTest {
   }
 
   @Test
+  void aKeyedWriteIsNotRefusedWhileItsDuplicateIsInFlight() {
+    Command.Builder keyed = ShardEntries.put("k").toBuilder();
+    keyed.getIdempotencyBuilder().setId(keyed.getWrite().getKey());
+    batcher.write(keyed.build(), fake.in(LONG));
+    log.next();
+    CompletionStage<Written> retry = batcher.write(keyed.build(), fake.in(Duration.ofMillis(100)));
+    fake.advance(Duration.ofMillis(101));
+    assertEquals(Failure.OUTCOME_UNKNOWN, Await.code(retry));
+  }
+
+  @Test
   void aCommandWhoseDeadlinePassesInTheQueueCertainlyNeverHappens() {
     write("first");
     Handed one = log.next();

@@ -1,0 +1,133 @@
+package io.capstan.server.core;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.Failure;
+import io.capstan.log.v1.Command;
+import io.capstan.log.v1.EmptyRecord;
+import io.capstan.log.v1.Idempotency;
+import io.capstan.log.v1.IdempotencyRecord;
+import io.capstan.log.v1.WriteOutcome;
+import io.capstan.server.core.history.Records;
+import io.capstan.server.core.history.Records.Keyed;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+
+/**
+ * The deduplication table for writes with an idempotency key (protocols.md R19). Only each
+ * keyspace's earliest expiry is held in memory. Confined to the apply thread.
+ *
+ * <p>The on-disk key layout must never change:
+ *
+ * <ul>
+ *   <li>{@code 0 id}: an IdempotencyRecord
+ *   <li>{@code 1 expiry id}: an EmptyRecord, which indexes ids by expiry (8 bytes, big-endian)
+ * </ul>
+ */
+final class IdempotencyTable {
+  private static final ByteString OUTCOMES = ByteString.copyFrom(new byte[] {0});
+  private static final ByteString INDEX = ByteString.copyFrom(new byte[] {1});
+  private static final ByteString INDEX_END = ByteString.copyFrom(new byte[] {2});
+  private static final int SCAN_STEP = 32;
+
+  private static final WriteOutcome REUSED =
+      Outcomes.refused(
+          Failure.IDEMPOTENCY_KEY_REUSED,
+          "the idempotency key was already used for a different request; repeat that request"
+              + " unchanged, or use a new key for a new write");
+
+  private final Map<Integer, Long> earliestExpiries = new TreeMap<>(Integer::compareUnsigned);
+
+  void restore(int keyspace, Records records) {
+    Keyed<EmptyRecord> first = records.first(INDEX, INDEX_END, EmptyRecord.parser());
+    if (first != null) {
+      earliestExpiries.put(keyspace, expiryOf(first.key()));
+    }
+  }
+
+  void drop(int keyspace) {
+    earliestExpiries.remove(keyspace);
+  }
+
+  /** Returns the shard time at which the next record expires, or {@link Long#MAX_VALUE}. */
+  long dueMillis() {
+    long due = Long.MAX_VALUE;
+    for (long expiry : earliestExpiries.values()) {
+      due = Math.min(due, expiry);
+    }
+    return due;
+  }
+
+  /** Returns the outcome recorded for the command's key, or applies the write and records it. */
+  WriteOutcome once(Command command, long nowMillis, Rows rows, Supplier<WriteOutcome> write) {
+    Idempotency key = command.getIdempotency();
+    Records.Writable records = rows.idempotency(command.getKeyspaceIncarnation());
+    ByteString recordKey = OUTCOMES.concat(key.getId());
+    IdempotencyRecord first = records.get(recordKey, IdempotencyRecord.parser());
+    if (first != null) {
+      return first.getFingerprint().equals(key.getFingerprint()) ? first.getOutcome() : REUSED;
+    }
+    WriteOutcome outcome = write.get();
+    if (Outcomes.isFinal(outcome)) {
+      long expiry = nowMillis + key.getRetentionMillis();
+      records.put(recordKey, toRecord(key, outcome));
+      records.put(indexPrefix(expiry).concat(key.getId()), EmptyRecord.getDefaultInstance());
+      earliestExpiries.merge(command.getKeyspaceIncarnation(), expiry, Math::min);
+    }
+    return outcome;
+  }
+
+  private static IdempotencyRecord toRecord(Idempotency key, WriteOutcome outcome) {
+    var record = IdempotencyRecord.newBuilder().setFingerprint(key.getFingerprint());
+    if (key.hasSlice()) {
+      record.setSlice(key.getSlice());
+    }
+    return record.setOutcome(outcome).build();
+  }
+
+  /** Deletes up to {@code max} expired records, ordered by keyspace and then by expiry. */
+  void expire(long nowMillis, int max, Rows rows) {
+    if (dueMillis() > nowMillis) {
+      return;
+    }
+    int remaining = max;
+    for (int keyspace : List.copyOf(earliestExpiries.keySet())) {
+      remaining -= expireKeyspace(keyspace, nowMillis, remaining, rows);
+    }
+  }
+
+  /** Deletes up to {@code max} expired records of one keyspace, and returns their number. */
+  private int expireKeyspace(int keyspace, long nowMillis, int max, Rows rows) {
+    long earliest = earliestExpiries.getOrDefault(keyspace, Long.MAX_VALUE);
+    if (earliest > nowMillis || max == 0) {
+      return 0;
+    }
+    Records.Writable records = rows.idempotency(keyspace);
+    int deleted = 0;
+    // Starting at the earliest expiry skips the RocksDB tombstones of earlier deletions.
+    for (var entry :
+        records.scan(indexPrefix(earliest), INDEX_END, SCAN_STEP, EmptyRecord.parser())) {
+      long expiry = expiryOf(entry.key());
+      if (expiry > nowMillis || deleted == max) {
+        earliestExpiries.put(keyspace, expiry);
+        return deleted;
+      }
+      records.delete(entry.key());
+      records.delete(OUTCOMES.concat(entry.key().substring(INDEX.size() + Long.BYTES)));
+      deleted++;
+    }
+    earliestExpiries.remove(keyspace);
+    return deleted;
+  }
+
+  private static ByteString indexPrefix(long expiryMillis) {
+    return INDEX.concat(
+        ByteString.copyFrom(ByteBuffer.allocate(Long.BYTES).putLong(0, expiryMillis)));
+  }
+
+  private static long expiryOf(ByteString indexKey) {
+    return indexKey.substring(INDEX.size()).asReadOnlyByteBuffer().getLong();
+  }
+}
