@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
       "Backs up a running cluster, and restores a backup to any cluster.",
       "",
       "All backups of a cluster go to one location: a directory, or s3://BUCKET/PREFIX. Each backup is",
-      "complete, but uses space only for what has changed since the previous one. A location can be",
+      "complete, but uses space only for the files added since the previous one. A location can be",
       "copied with any tool. S3 credentials come from the standard AWS variables, profiles and roles."
     },
     synopsisSubcommandLabel = "COMMAND",

@@ -1,6 +1,5 @@
 package io.capstan.backup;
 
-import io.capstan.backup.storage.DirectoryStorage;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.backup.v1.StoredCheckpoint;
 import io.capstan.backup.v1.StoredFile;
@@ -124,7 +123,7 @@ final class BackupRun {
       done = copyAll(cluster);
     } catch (IOException e) {
       // With a bucket, only the temporary directory has failed, and the uploads can be reused.
-      if (repository.storage() instanceof DirectoryStorage) {
+      if (repository.storage().isLocal()) {
         discard(e);
       }
       throw e;

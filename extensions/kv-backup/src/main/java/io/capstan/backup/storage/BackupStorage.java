@@ -24,6 +24,11 @@ public interface BackupStorage extends AutoCloseable {
   /** The suffix of a file that was found to be corrupt. */
   String DAMAGED = ".damaged";
 
+  /** Returns true if the files are on the same file system as {@link #incoming}. */
+  default boolean isLocal() {
+    return false;
+  }
+
   /** Fails with a usage error unless the location exists. */
   void requireExists();
 

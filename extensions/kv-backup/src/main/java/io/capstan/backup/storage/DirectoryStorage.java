@@ -42,6 +42,11 @@ public final class DirectoryStorage implements BackupStorage {
   }
 
   @Override
+  public boolean isLocal() {
+    return true;
+  }
+
+  @Override
   public void requireExists() {
     if (!Files.isDirectory(root)) {
       throw CommandFailed.usage(
