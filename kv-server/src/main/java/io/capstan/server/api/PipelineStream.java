@@ -269,7 +269,8 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
       Limits.checkAnswer(item.getSerializedSize());
       return item;
     } catch (CapstanException refusal) {
-      return refused(item.getId(), refusal.error());
+      Response error = Response.refused(refusal.error());
+      return answered(item.getId(), isRead(operation) ? error : error.afterEarlierAttempt());
     }
   }
 

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A round tries each candidate node once. A write is sent again only if every earlier attempt
  * definitely had no effect, or if it has an idempotency key. After an attempt with an unknown
- * outcome, no error is reported as definite (protocols.md R7).
+ * outcome, only a recorded error is reported as definite (protocols.md R7).
  *
  * <p>Thread safety: each attempt starts after the previous one has completed.
  */
@@ -46,6 +46,10 @@ final class RoutedCall {
           Failure.BOUND_NOT_MET,
           Failure.REPLICA_FAILED);
 
+  /** The errors that a shard records under an idempotency key, and so hold for every attempt. */
+  private static final Set<Failure> RECORDED =
+      Set.of(Failure.NOT_A_NUMBER, Failure.NUMBER_OVERFLOW, Failure.OLD_VALUE_TOO_LARGE);
+
   /**
    * The collaborators that all calls share.
    *
@@ -60,10 +64,10 @@ final class RoutedCall {
 
   private final Environment environment;
   private final Caller caller;
-  private final Request request;
   private final long retryUntilNanos;
   private final CompletableFuture<Response> result = new CompletableFuture<>();
   private final List<String> tried = new ArrayList<>(1);
+  private Request request;
   private long pauseMillis = FIRST_PAUSE_MILLIS;
   private boolean mayHaveHappened;
   private boolean awaitedKeyspace;
@@ -181,7 +185,12 @@ final class RoutedCall {
     Failure failure = Failure.of(error.getCode());
     boolean isWrite = Coordinator.isWrite(request.operation());
     boolean repeatable = failure == Failure.OUTCOME_UNKNOWN && (!isWrite || hasKey());
-    mayHaveHappened |= isWrite && !failure.definite();
+    if (isWrite && !failure.definite()) {
+      mayHaveHappened = true;
+      pinKeyspace(destination);
+    } else if (RECORDED.contains(failure)) {
+      mayHaveHappened = false;
+    }
     lastError = error;
     if (!repeatable && !TRY_ELSEWHERE.contains(failure)) {
       finish(response);
@@ -190,6 +199,14 @@ final class RoutedCall {
     } else {
       giveUp(destination);
     }
+  }
+
+  /** Keeps a retry out of a recreated keyspace, which would not know the idempotency key. */
+  private void pinKeyspace(Destination destination) {
+    var header =
+        request.header().toBuilder()
+            .setKeyspaceIncarnation(destination.keyspace().getIncarnation());
+    request = Gateway.derive(request, header.build(), request.operation());
   }
 
   private void endRound(Destination destination) {

@@ -87,9 +87,11 @@ class GatewayTest {
   }
 
   @Test
-  void aWriteWithAKeyIsRepeatedAndNeverRefusedAfterward() {
+  void aWriteWithAKeyIsRepeatedAndThenRefusedOnlyByTheLog() {
     header.setIdempotencyKey("a");
     assertNull(failureOf(INCREMENT, OUTCOME_UNKNOWN));
+    assertEquals(List.of(0, 1), nodes.incarnations);
+    assertEquals(Failure.NOT_A_NUMBER, failureOf(INCREMENT, OUTCOME_UNKNOWN, Failure.NOT_A_NUMBER));
     assertEquals(OUTCOME_UNKNOWN, failureOf(INCREMENT, OUTCOME_UNKNOWN, OVERLOADED));
     nodes.failures.add(OUTCOME_UNKNOWN);
     nodes.failures.addAll(Collections.nCopies(100, NOT_LEADER));
@@ -167,6 +169,7 @@ class GatewayTest {
   /** Nodes that fail as scripted and then succeed. Each attempt takes half a second. */
   private final class ScriptedNodes implements LocalOperations, Forwarder {
     final Queue<Failure> failures = new ConcurrentLinkedQueue<>();
+    final List<Integer> incarnations = new CopyOnWriteArrayList<>();
     final List<String> visited = new CopyOnWriteArrayList<>();
 
     @Override
@@ -174,13 +177,15 @@ class GatewayTest {
 
     @Override
     public CompletionStage<Response> execute(Request request, long arrivedNanos) {
-      return completedFuture(new Response(OutcomeHeader.getDefaultInstance(), visit("n1")));
+      return completedFuture(
+          new Response(OutcomeHeader.getDefaultInstance(), visit("n1", request.header())));
     }
 
     @Override
     public CompletionStage<ResponseFrame.Item> forward(
         String nodeId, RequestFrame.Item.Builder item, long deadlineNanos) {
-      return completedFuture(ResponseFrame.Item.newBuilder().setOutcome(visit(nodeId)).build());
+      return completedFuture(
+          ResponseFrame.Item.newBuilder().setOutcome(visit(nodeId, item.getHeader())).build());
     }
 
     @Override
@@ -188,7 +193,8 @@ class GatewayTest {
       return false;
     }
 
-    private Outcome visit(String node) {
+    private Outcome visit(String node, OperationHeader sent) {
+      incarnations.add(sent.getKeyspaceIncarnation());
       visited.add(node);
       nanos.addAndGet(500_000_000);
       Failure failure = failures.poll();
