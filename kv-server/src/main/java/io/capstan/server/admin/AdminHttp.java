@@ -12,6 +12,7 @@ import io.capstan.server.http.HttpLimits;
 import io.capstan.server.http.HttpServer;
 import io.capstan.server.http.Request;
 import io.capstan.server.http.Response;
+import io.capstan.server.http.ServerTls;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -80,7 +81,7 @@ public final class AdminHttp implements AutoCloseable {
   private AdminHttp(int requests, Optional<SSLContext> tls, AdminPages pages) {
     this.pages = pages;
     this.pageThreads = new FairExecutor("capstan-admin", requests);
-    this.server = new HttpServer("capstan-admin", tls, LIMITS, this::handle);
+    this.server = new HttpServer("capstan-admin", tls.map(ServerTls::new), LIMITS, this::handle);
   }
 
   /**

@@ -16,6 +16,7 @@ public final class Settings {
           ClusterConfig.SECTION,
           ListenConfig.SECTION,
           ConsoleConfig.SECTION,
+          HttpConfig.SECTION,
           SecurityConfig.SECTION,
           RaftConfig.SECTION,
           StorageConfig.SECTION,

@@ -85,6 +85,16 @@ final class ValueTypes {
     return new ValueType<>("host", "a host name or an IP address", ValueTypes::parseHost);
   }
 
+  static ValueType<String> hostPattern() {
+    return new ValueType<>(
+        "name",
+        "a host name without scheme or port, *.DOMAIN, or *",
+        text -> {
+          require(text.matches("\\*|(\\*\\.)?\\w[\\w.-]*"));
+          return withoutSuffix(text, ".");
+        });
+  }
+
   static ValueType<Optional<String>> optionalHost() {
     return new ValueType<>(
         "host",

@@ -15,9 +15,12 @@ record BoundedHeaders(DefaultHttpHeadersFactory factory) implements HttpHeadersF
   private static final int FIELDS_MAX = 200;
   private static final int BYTES_MAX = 32 << 10;
 
+  /** Room for a scan whose prefix, bounds and cursor are fully percent-encoded 4 KiB keys. */
+  private static final int LINE_BYTES_MAX = 48 << 10;
+
   static HttpDecoderConfig decoderConfig() {
     return new HttpDecoderConfig()
-        .setMaxInitialLineLength(BYTES_MAX)
+        .setMaxInitialLineLength(LINE_BYTES_MAX)
         .setMaxHeaderSize(BYTES_MAX)
         .setHeadersFactory(new BoundedHeaders(DefaultHttpHeadersFactory.headersFactory()))
         .setTrailersFactory(new BoundedHeaders(DefaultHttpHeadersFactory.trailersFactory()));

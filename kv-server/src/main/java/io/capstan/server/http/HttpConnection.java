@@ -1,5 +1,6 @@
 package io.capstan.server.http;
 
+import io.capstan.transport.PeerCertificates;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
@@ -9,10 +10,13 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpObject;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpRequest;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpResponseStatus;
-import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpUtil;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpVersion;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -22,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One client connection, which serves its requests one at a time and always has a deadline.
- * Confined to the event loop.
+ * One client connection, which serves its requests one at a time and has a deadline unless it waits
+ * for a streamed body. Confined to the event loop.
  */
 final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   private static final Logger LOG = LoggerFactory.getLogger(HttpConnection.class);
@@ -44,6 +48,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   private @Nullable Exchange receiving;
   private Future<?> deadline = new CompletableFuture<>();
   private CompletableFuture<Response> response = new CompletableFuture<>();
+  private @Nullable StreamWriter stream;
+  private volatile boolean serving;
+  private boolean halfClosed;
   private boolean reused;
   private boolean inputEnded;
 
@@ -68,21 +75,44 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
    * Closes the socket immediately. Skips the TLS handler, which would wait for the client to read.
    */
   void abort() {
-    if (channel.isOpen()) {
-      var unused = channel.pipeline().firstContext().close();
+    ChannelHandlerContext socket = channel.pipeline().firstContext();
+    if (socket != null && channel.isOpen()) {
+      var unused = socket.close();
     }
   }
 
+  /** Returns true if a request waits for its response or is receiving it. Thread-safe. */
+  boolean isServing() {
+    return serving;
+  }
+
+  /** Ends a stream, and completes when the current request has been answered. Thread-safe. */
+  CompletableFuture<Boolean> drain() {
+    return CompletableFuture.completedFuture(true)
+        .thenComposeAsync(
+            unused -> {
+              Optional.ofNullable(stream).ifPresent(StreamWriter::finish);
+              Exchange current = unanswered.isEmpty() ? receiving : unanswered.element();
+              return current == null ? CompletableFuture.completedFuture(true) : current.ended();
+            },
+            channel.eventLoop());
+  }
+
   @Override
-  public void channelActive(ChannelHandlerContext context) {
-    abortAfter(limits.request());
-    connections.opened(this);
+  public void handlerAdded(ChannelHandlerContext context) {
+    if (channel.isOpen()) {
+      abortAfter(limits.request());
+      connections.opened(this);
+    }
   }
 
   @Override
   public void channelInactive(ChannelHandlerContext context) {
     deadline.cancel(false);
     response.cancel(false);
+    Optional.ofNullable(stream).ifPresent(writer -> writer.close(false));
+    Optional.ofNullable(receiving).ifPresent(Exchange::end);
+    unanswered.forEach(Exchange::end);
     connections.closed(this);
   }
 
@@ -106,8 +136,11 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
     if (event instanceof ChannelInputShutdownEvent) {
       inputEnded = true; // A client such as nc still waits for its response.
+      halfClosed = true;
       if (unanswered.isEmpty()) {
         abort();
+      } else if (stream != null) {
+        stream.finish();
       }
     }
   }
@@ -119,7 +152,15 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   }
 
   private void begin(HttpRequest head) {
-    receiving = new Exchange(head, limits.bodyBytes());
+    Exchange exchange =
+        new Exchange(
+            head,
+            address,
+            certificates(),
+            connections.newReservation(),
+            limits.bodyBytes(),
+            handler);
+    receiving = exchange;
     if (!unanswered.isEmpty()) {
       channel.config().setAutoRead(false); // Backpressure for pipelined requests.
       return;
@@ -127,11 +168,16 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     if (reused) {
       abortAfter(limits.request());
     }
-    if (HttpUtil.is100ContinueExpected(head)) {
+    if (exchange.invitesBody()) {
       var unused =
           channel.writeAndFlush(
               new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
     }
+  }
+
+  private List<X509Certificate> certificates() {
+    SslHandler tls = channel.pipeline().get(SslHandler.class);
+    return tls == null ? List.of() : PeerCertificates.of(tls.engine().getSession());
   }
 
   private void enqueue(Exchange exchange) {
@@ -144,13 +190,16 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
 
   private void serveNext() {
     abortAfter(limits.response());
+    serving = true;
     connections.used(this);
-    response = unanswered.element().dispatch(handler, address);
+    response = unanswered.element().dispatch();
     var unused =
         response.whenCompleteAsync(
             (result, failure) -> {
               if (channel.isActive()) {
                 send(failure == null ? result : internalError(failure));
+              } else if (failure == null) {
+                result.stream().ifPresent(BodyStream::close);
               }
             },
             channel.eventLoop());
@@ -163,24 +212,47 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
 
   private void send(Response result) {
     response = new CompletableFuture<>(); // An idle connection must not retain the body.
-    boolean keepAlive = !inputEnded || unanswered.size() > 1;
-    ChannelFuture write = channel.writeAndFlush(unanswered.element().encode(result, keepAlive));
+    Exchange exchange = unanswered.element();
+    boolean keepAlive =
+        (!inputEnded || unanswered.size() > 1)
+            && !connections.isDraining()
+            && (result.stream().isEmpty() || exchange.acceptsChunks());
+    HttpObject message = exchange.encode(result, keepAlive);
+    if (result.stream().isPresent()) {
+      stream(message, result.stream().get(), keepAlive);
+      return;
+    }
+    ChannelFuture write = channel.writeAndFlush(message);
     if (!write.isDone()) {
       connections.sending(this, result.body().size());
     }
-    var unused = write.addListener(done -> sent(done.isSuccess()));
+    var unused = write.addListener(done -> sent(done.isSuccess(), keepAlive));
   }
 
-  private void sent(boolean success) {
+  private void stream(HttpObject head, BodyStream body, boolean keepAlive) {
+    deadline.cancel(false);
+    StreamWriter writer =
+        new StreamWriter(channel, body, limits.response(), success -> sent(success, keepAlive));
+    stream = writer;
+    writer.start(head);
+    if (halfClosed || connections.isDraining()) {
+      writer.finish();
+    }
+  }
+
+  private void sent(boolean success, boolean keepAlive) {
     connections.sent(this);
-    unanswered.remove();
+    unanswered.remove().end();
+    stream = null;
+    serving = false;
     reused = true;
     if (!success) {
       abort();
+    } else if (!keepAlive || (inputEnded && unanswered.isEmpty())) {
+      inputEnded = true;
+      var unused = channel.close();
     } else if (!unanswered.isEmpty()) {
       serveNext();
-    } else if (inputEnded) {
-      var unused = channel.close();
     } else {
       abortAfter(receiving == null ? limits.idle() : limits.request());
       channel.config().setAutoRead(true);

@@ -2,25 +2,19 @@ package io.capstan.server.http;
 
 import io.capstan.runtime.Threads;
 import io.grpc.netty.shaded.io.netty.bootstrap.ServerBootstrap;
-import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInitializer;
-import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
-import io.grpc.netty.shaded.io.netty.channel.FixedRecvByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.SocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
-import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpServerCodec;
-import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLEngine;
 
 /**
  * An HTTP/1.1 server on one Netty event loop. No thread ever waits for a client: the handler sees
@@ -32,20 +26,26 @@ public final class HttpServer implements AutoCloseable {
   public interface Handler {
     /**
      * Starts serving a request. Runs on the event loop and must not block. The server cancels the
-     * future if the connection closes, and responds with status 500 if it fails.
+     * future if the connection closes, and responds with status 500 if it fails. The handler must
+     * close a stream that it cannot deliver because the future was canceled.
      */
     CompletableFuture<Response> handle(Request request);
+
+    /** Decides whether to read the body of a request. {@code head} has an empty body. */
+    default Admission admit(Request head) {
+      return new Admission.Accepted(Integer.MAX_VALUE, this);
+    }
+
+    /** Formats an error that the server has detected. The path of {@code head} may be malformed. */
+    default Response reject(Request head, int status, String message) {
+      return Response.text(status, message + "\n");
+    }
   }
 
   private static final int STOP_SECONDS = 5;
 
-  /** The input that one connection may deliver per turn of the event loop. */
-  private static final int READ_BYTES = 8 << 10;
-
-  private final Optional<SSLContext> tls;
-  private final HttpLimits limits;
-  private final Handler handler;
-  private final OpenConnections connections;
+  private final Optional<ServerTls> tls;
+  private final HttpService service;
   private final EventLoopGroup eventLoop;
   private final FairExecutor handshakes;
 
@@ -53,11 +53,9 @@ public final class HttpServer implements AutoCloseable {
    * Creates a server, whose threads' names start with {@code name}. It serves plain HTTP if {@code
    * tls} is empty.
    */
-  public HttpServer(String name, Optional<SSLContext> tls, HttpLimits limits, Handler handler) {
+  public HttpServer(String name, Optional<ServerTls> tls, HttpLimits limits, Handler handler) {
     this.tls = tls;
-    this.limits = limits;
-    this.handler = handler;
-    this.connections = new OpenConnections(limits);
+    this.service = new HttpService(limits, handler);
     this.eventLoop =
         new MultiThreadIoEventLoopGroup(
             1, Threads.unblocked(name + "-io"), NioIoHandler.newFactory());
@@ -73,7 +71,6 @@ public final class HttpServer implements AutoCloseable {
         new ServerBootstrap()
             .group(eventLoop)
             .channel(NioServerSocketChannel.class)
-            .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
             .childHandler(new Initializer())
             .bind(address)
             .awaitUninterruptibly();
@@ -81,6 +78,11 @@ public final class HttpServer implements AutoCloseable {
       throw new IOException(bound.cause().getMessage(), bound.cause());
     }
     return ((InetSocketAddress) bound.channel().localAddress()).getPort();
+  }
+
+  /** See {@link HttpService#drain}. */
+  public boolean drain(Duration timeout) {
+    return service.drain(timeout);
   }
 
   /** Closes the port and all connections, without waiting for responses. */
@@ -95,22 +97,8 @@ public final class HttpServer implements AutoCloseable {
   private final class Initializer extends ChannelInitializer<SocketChannel> {
     @Override
     protected void initChannel(SocketChannel channel) {
-      String address = channel.remoteAddress().getAddress().getHostAddress();
-      channel
-          .config()
-          .setRecvByteBufAllocator(new FixedRecvByteBufAllocator(READ_BYTES).maxMessagesPerRead(1));
-      tls.ifPresent(context -> channel.pipeline().addLast(tlsHandler(context, channel, address)));
-      channel
-          .pipeline()
-          .addLast(
-              new HttpServerCodec(BoundedHeaders.decoderConfig()),
-              new HttpConnection(channel, address, limits, connections, handler));
+      tls.ifPresent(config -> channel.pipeline().addLast(config.newHandler(channel, handshakes)));
+      service.serve(channel);
     }
-  }
-
-  private SslHandler tlsHandler(SSLContext context, Channel channel, String address) {
-    SSLEngine engine = context.createSSLEngine();
-    engine.setUseClientMode(false);
-    return new TlsHandler(engine, channel, address, handshakes);
   }
 }

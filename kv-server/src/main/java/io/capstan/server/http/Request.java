@@ -1,24 +1,40 @@
 package io.capstan.server.http;
 
 import com.google.protobuf.ByteString;
+import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
 /**
- * A completely received HTTP request.
+ * An HTTP request.
  *
- * @param path the decoded path, without the query
+ * @param rawPath the percent-encoded path
+ * @param query the percent-encoded query, or an empty string
  * @param headers the values of each header, by its name in lower case
  * @param address the client's IP address
+ * @param certificates the client's verified certificate chain, or an empty list
+ * @param memory covers the body, and whatever the handler adds for its response
  * @param body the body, truncated to one byte more than {@link HttpLimits#bodyBytes}
  */
 public record Request(
     String method,
-    String path,
+    String rawPath,
+    String query,
     Map<String, List<String>> headers,
     String address,
+    List<X509Certificate> certificates,
+    Reservation memory,
     ByteString body) {
+  /** Returns the decoded path. */
+  public String path() {
+    return PercentEncoding.decode(rawPath).toStringUtf8();
+  }
+
+  Request withBody(ByteString received) {
+    return new Request(method, rawPath, query, headers, address, certificates, memory, received);
+  }
+
   public List<String> headerValues(String name) {
     return headers.getOrDefault(name.toLowerCase(Locale.ROOT), List.of());
   }

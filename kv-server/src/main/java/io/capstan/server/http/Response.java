@@ -1,19 +1,35 @@
 package io.capstan.server.http;
 
 import com.google.protobuf.ByteString;
-import java.util.HashMap;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 
 /** An HTTP response. The server adds the Connection, Content-Length and Date headers. */
-public record Response(int status, Map<String, String> headers, ByteString body) {
+public record Response(
+    int status, Map<String, String> headers, ByteString body, Optional<BodyStream> stream) {
+  public Response(int status, Map<String, String> headers, ByteString body) {
+    this(status, headers, body, Optional.empty());
+  }
+
+  /** Returns a response whose body is sent with chunked encoding. */
+  public static Response streaming(int status, Map<String, String> headers, BodyStream stream) {
+    return new Response(status, headers, ByteString.EMPTY, Optional.of(stream));
+  }
+
   public static Response text(int status, String text) {
     return new Response(
         status, Map.of("Content-Type", "text/plain; charset=utf-8"), ByteString.copyFromUtf8(text));
   }
 
   public Response withHeader(String name, String value) {
-    Map<String, String> all = new HashMap<>(headers);
-    all.put(name, value);
-    return new Response(status, Map.copyOf(all), body);
+    return withHeaders(Map.of(name, value));
+  }
+
+  public Response withHeaders(Map<String, String> more) {
+    Map<String, String> all = new LinkedHashMap<>(headers);
+    all.putAll(more);
+    return new Response(status, Collections.unmodifiableMap(all), body, stream);
   }
 }

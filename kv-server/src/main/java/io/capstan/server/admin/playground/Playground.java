@@ -8,6 +8,7 @@ import io.capstan.server.api.CheckedOperations;
 import io.capstan.server.config.ConsoleConfig;
 import io.capstan.server.config.HostPort;
 import io.capstan.server.config.ServerConfig;
+import io.capstan.server.http.SameOriginGuard;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.Caller;
@@ -74,7 +75,7 @@ public final class Playground {
     this.config = config.console();
     this.cluster = cluster;
     this.callers = new HttpCallers(access, config.security().users());
-    this.sameOrigin = SameOriginGuard.of(config.listen().host(), config.listen().advertisedHost());
+    this.sameOrigin = SameOriginGuard.of(config.http().hosts());
     this.rows = new Rows(self, cluster, operations, ticker);
     this.proxy = new ConsoleProxy(tls, workers);
     this.links = new Links(self, config.console().links(), proxy, cluster, access);
@@ -117,7 +118,7 @@ public final class Playground {
           "the playground is disabled on this node; enable it with playground=true");
     }
     posted.checkForm();
-    sameOrigin.check(posted);
+    sameOrigin.check(posted.host(), posted.origin(), posted.address(), posted.path());
   }
 
   private CompletionStage<Reply> forward(String node, PostRequest posted) {

@@ -1,0 +1,58 @@
+package io.capstan.server.http;
+
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * One request's share of the memory that a server allows for bodies. The server releases it when
+ * the response has been sent or the connection closes. Thread-safe.
+ */
+public final class Reservation {
+  /**
+   * The size that every request gets outside the budget, so large ones cannot starve small ones.
+   */
+  private static final int GUARANTEED_BYTES = 16 << 10;
+
+  private final AtomicLong available;
+  private long bytes;
+  private int holders = 1;
+
+  Reservation(AtomicLong available) {
+    this.available = available;
+  }
+
+  /** Reserves more bytes. Returns false if the budget is exhausted or the request has ended. */
+  public synchronized boolean tryAdd(long more) {
+    long cost = cost(bytes + more) - cost(bytes);
+    if (holders == 0 || available.getAndUpdate(left -> left < cost ? left : left - cost) < cost) {
+      return false;
+    }
+    bytes += more;
+    return true;
+  }
+
+  /** Returns bytes to the budget before the request ends. */
+  public synchronized void subtract(long fewer) {
+    long kept = Math.max(0, bytes - fewer);
+    available.addAndGet(cost(bytes) - cost(kept));
+    bytes = kept;
+  }
+
+  /** Keeps the bytes reserved until the work completes, even if the client leaves first. */
+  public <T> CompletionStage<T> holdUntil(CompletionStage<T> work) {
+    synchronized (this) {
+      holders++;
+    }
+    return work.whenComplete((result, failure) -> release());
+  }
+
+  synchronized void release() {
+    if (--holders == 0) {
+      subtract(bytes);
+    }
+  }
+
+  private static long cost(long bytes) {
+    return Math.max(0, bytes - GUARANTEED_BYTES);
+  }
+}
