@@ -3,6 +3,7 @@ package io.capstan.client;
 import io.capstan.client.routing.Target;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.history.SharedPolls;
 import io.capstan.limits.Limits;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.HistoryRead;
@@ -18,7 +19,6 @@ import io.capstan.v1.ReadChanges;
 import io.capstan.v1.RowRevision;
 import io.capstan.v1.Transaction;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -33,7 +33,7 @@ import java.util.function.Function;
  *
  * <p>Stages complete like those of {@link AsyncKeyspace}, and reads use that keyspace's level.
  */
-public final class ShardHistory {
+public final class ShardHistory implements HistoryOperations {
   private final AsyncKeyspace keyspace;
   private final int incarnation;
   private final int shard;
@@ -58,8 +58,17 @@ public final class ShardHistory {
     return new ShardHistory(keyspace.with(keyspace.options().withLevel(level)), incarnation, shard);
   }
 
+  @Override
   public CompletionStage<HistoryResult> transact(Transaction transaction) {
     return write(HistoryWrite.newBuilder().setTransaction(transaction));
+  }
+
+  /**
+   * Runs a transaction under the limits of the etcd API, {@link Limits#LARGE_VALUE_BYTES_MAX} and
+   * {@link Limits#LARGE_TRANSACTION_ROWS_MAX}. Fails while an upgrade from release 2 is unfinished.
+   */
+  public CompletionStage<HistoryResult> transactLarge(Transaction transaction) {
+    return write(HistoryWrite.newBuilder().setTransaction(transaction).setLarge(true));
   }
 
   /**
@@ -93,19 +102,12 @@ public final class ShardHistory {
     return read(HistoryRead.newBuilder());
   }
 
-  /** Returns the rows of {@code first} and of all subsequent pages. */
+  @Override
   public CompletionStage<List<RowRevision>> allRows(RangeResult first) {
-    return allRows(first, new ArrayList<>());
+    return HistoryOperations.super.allRows(first);
   }
 
-  private CompletionStage<List<RowRevision>> allRows(RangeResult page, List<RowRevision> rows) {
-    rows.addAll(page.getRowsList());
-    return page.hasNext()
-        ? range(page.getNext()).thenCompose(next -> allRows(next.getRange(), rows))
-        : CompletableFuture.completedFuture(rows);
-  }
-
-  /** Returns one page of rows, at the current or a past revision. */
+  @Override
   public CompletionStage<HistoryResult> range(Range range) {
     return read(HistoryRead.newBuilder().setRange(range));
   }
@@ -121,9 +123,11 @@ public final class ShardHistory {
   }
 
   /** Returns one page of changes. Identical long polls of one client share a single request. */
+  @Override
   public CompletionStage<ChangesResult> changes(ReadChanges request) {
     return keyspace
         .watchCalls()
+        .polls()
         .changes(
             watchRequest(request),
             sent -> submit(Operation.newBuilder().setReadChanges(sent), Outcome::getReadChanges));
@@ -146,15 +150,15 @@ public final class ShardHistory {
 
   <T> Watch.Source<T> source(ReadChanges request, Function<ChangesResult, T> toPage) {
     ReadChanges waiting = request.toBuilder().setWaitMillis(Watch.WAIT_MILLIS).build();
-    WatchCalls.Asked watch = watchRequest(waiting).fromAnywhere();
-    keyspace.watchCalls().begins(watch);
+    SharedPolls.Asked watch = watchRequest(waiting).fromAnywhere();
+    keyspace.watchCalls().polls().begins(watch);
     // Bypass the cache for the first page: only a node knows whether the start is compacted.
     return () -> arrival(changes(waiting), watch, toPage);
   }
 
   private <T> CompletionStage<Watch.Arrival<T>> arrival(
       CompletionStage<ChangesResult> read,
-      WatchCalls.Asked watch,
+      SharedPolls.Asked watch,
       Function<ChangesResult, T> toPage) {
     return read.thenApply(
         page ->
@@ -165,14 +169,15 @@ public final class ShardHistory {
             });
   }
 
-  private CompletionStage<ChangesResult> nextPage(WatchCalls.Asked watch, Position from) {
+  private CompletionStage<ChangesResult> nextPage(SharedPolls.Asked watch, Position from) {
     return keyspace
         .watchCalls()
+        .polls()
         .next(watch, from, () -> changes(watch.request().toBuilder().setFrom(from).build()));
   }
 
-  private WatchCalls.Asked watchRequest(ReadChanges request) {
-    return new WatchCalls.Asked(
+  private SharedPolls.Asked watchRequest(ReadChanges request) {
+    return new SharedPolls.Asked(
         keyspace.header(incarnation), request.toBuilder().setShard(shard).build());
   }
 

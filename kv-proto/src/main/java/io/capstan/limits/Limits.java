@@ -58,6 +58,12 @@ public final class Limits {
   /** The maximum number of rows that a transaction may compare or delete through ranges. */
   public static final int TRANSACTION_ROWS_MAX = 10_000;
 
+  /** The maximum value size in bytes in a large history write, which the etcd API uses. */
+  public static final int LARGE_VALUE_BYTES_MAX = 3 << 19;
+
+  /** The counterpart of {@link #TRANSACTION_ROWS_MAX} for a large history write. */
+  public static final int LARGE_TRANSACTION_ROWS_MAX = 1_000_000;
+
   /** The maximum nesting depth of transactions. */
   public static final int TRANSACTION_DEPTH_MAX = 16;
 
@@ -127,6 +133,16 @@ public final class Limits {
   public static void checkTransactionRows(int rows) {
     // Transactions store this message in replicated state, so its text must not change.
     checkAtMost("rows in ranges", rows, "TRANSACTION_ROWS_MAX", TRANSACTION_ROWS_MAX);
+  }
+
+  public static void checkLargeValue(int bytes) {
+    checkAtMost("value bytes", bytes, "LARGE_VALUE_BYTES_MAX", LARGE_VALUE_BYTES_MAX);
+  }
+
+  /** Checks the accumulated number of rows in the ranges of a large history write. */
+  public static void checkLargeTransactionRows(int rows) {
+    // Transactions store this message in replicated state, so its text must not change.
+    checkAtMost("rows in ranges", rows, "LARGE_TRANSACTION_ROWS_MAX", LARGE_TRANSACTION_ROWS_MAX);
   }
 
   public static void checkTransactionDepth(int depth) {

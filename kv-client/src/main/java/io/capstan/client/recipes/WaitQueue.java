@@ -1,6 +1,7 @@
 package io.capstan.client.recipes;
 
 import com.google.protobuf.ByteString;
+import io.capstan.client.HistoryOperations;
 import io.capstan.client.Level;
 import io.capstan.client.ShardHistory;
 import io.capstan.client.retry.UnknownWrite;
@@ -35,7 +36,7 @@ public final class WaitQueue {
   private static final int WAIT_MILLIS = 1_000;
   private static final long PAUSE_MILLIS = 200;
 
-  private final ShardHistory history;
+  private final HistoryOperations history;
   private final ByteString prefix;
 
   /**
@@ -57,7 +58,12 @@ public final class WaitQueue {
    * @param history the shard that contains all keys starting with {@code name}
    */
   public WaitQueue(ShardHistory history, ByteString name) {
-    this.history = history.at(Level.STRONG);
+    this((HistoryOperations) history.at(Level.STRONG), name);
+  }
+
+  /** Creates the queue on operations whose reads must be linearizable. */
+  public WaitQueue(HistoryOperations history, ByteString name) {
+    this.history = history;
     this.prefix = name.concat(ByteString.copyFromUtf8("/"));
   }
 

@@ -26,13 +26,25 @@ final class HistoryValidation {
   /** The highest accepted revision, chosen so that adding 1 cannot overflow. */
   private static final long REVISION_MAX = Long.MAX_VALUE - 1;
 
+  /** The kinds of transaction, which differ in the steps and values that they may have. */
+  private enum Kind {
+    STANDARD,
+    LARGE,
+    READ_ONLY
+  }
+
   private HistoryValidation() {}
 
   static void check(HistoryWrite write) {
     rejectUnknownFields(write);
     Limits.checkFrame(write.getSerializedSize());
     switch (write.getKindCase()) {
-      case TRANSACTION -> Limits.checkBatch(Math.max(1, transaction(write.getTransaction(), 1)));
+      case TRANSACTION ->
+          Limits.checkBatch(
+              Math.max(
+                  1,
+                  transaction(
+                      write.getTransaction(), 1, write.getLarge() ? Kind.LARGE : Kind.STANDARD)));
       case GRANT -> {
         rejectUnknownFields(write.getGrant());
         Limits.checkTtl(write.getGrant().getTtlMillis());
@@ -48,6 +60,9 @@ final class HistoryValidation {
     rejectUnknownFields(read);
     if (read.hasRange()) {
       range(read.getRange());
+    } else if (read.hasTransaction()) {
+      Limits.checkFrame(read.getSerializedSize());
+      Limits.checkBatch(Math.max(1, transaction(read.getTransaction(), 1, Kind.READ_ONLY)));
     }
     bound(read.getLease().getStart());
   }
@@ -83,42 +98,45 @@ final class HistoryValidation {
   }
 
   /** Validates a transaction and counts its comparisons and steps, including nested ones. */
-  private static int transaction(Transaction transaction, int depth) {
+  private static int transaction(Transaction transaction, int depth, Kind kind) {
     rejectUnknownFields(transaction);
     Limits.checkTransactionDepth(depth);
-    transaction.getComparisonsList().forEach(HistoryValidation::comparison);
+    transaction.getComparisonsList().forEach(each -> comparison(each, kind));
     int parts = transaction.getComparisonsCount();
     for (Transaction.Step step : transaction.getThenList()) {
-      parts += step(step, depth);
+      parts += step(step, depth, kind);
     }
     for (Transaction.Step step : transaction.getOtherwiseList()) {
-      parts += step(step, depth);
+      parts += step(step, depth, kind);
     }
     return parts;
   }
 
-  private static int step(Transaction.Step step, int depth) {
+  private static int step(Transaction.Step step, int depth, Kind kind) {
+    require(
+        kind != Kind.READ_ONLY || !(step.hasPut() || step.hasDelete()),
+        "a transaction in a read must not put or delete; send it as a write");
     rejectUnknownFields(step);
     switch (step.getKindCase()) {
       case RANGE -> range(step.getRange());
-      case PUT -> put(step.getPut());
+      case PUT -> put(step.getPut(), kind);
       case DELETE -> {
         rejectUnknownFields(step.getDelete());
         require(step.getDelete().hasKeys(), "a delete needs a key range");
         keys(step.getDelete().getKeys());
       }
       case NESTED -> {
-        return 1 + transaction(step.getNested(), depth + 1);
+        return 1 + transaction(step.getNested(), depth + 1, kind);
       }
       case KIND_NOT_SET -> require(false, "unknown kind of transaction step");
     }
     return 1;
   }
 
-  private static void put(Transaction.Put put) {
+  private static void put(Transaction.Put put, Kind kind) {
     rejectUnknownFields(put);
     Limits.checkKey(put.getKey().size());
-    Limits.checkValue(put.getValue().size());
+    value(put.getValue(), kind);
     require(
         !put.getKeepValue() || put.getValue().isEmpty(),
         "a put with keep_value must not specify a value");
@@ -127,10 +145,18 @@ final class HistoryValidation {
         "a put with keep_lease must not specify a lease");
   }
 
-  private static void comparison(Comparison comparison) {
+  private static void value(ByteString value, Kind kind) {
+    if (kind == Kind.STANDARD) {
+      Limits.checkValue(value.size());
+    } else {
+      Limits.checkLargeValue(value.size());
+    }
+  }
+
+  private static void comparison(Comparison comparison, Kind kind) {
     rejectUnknownFields(comparison);
     keys(comparison.getKeys());
-    Limits.checkValue(comparison.getValue().size());
+    value(comparison.getValue(), kind);
     require(
         comparison.getGivenCase() != Comparison.GivenCase.GIVEN_NOT_SET,
         "a comparison needs an operand");
@@ -176,7 +202,7 @@ final class HistoryValidation {
   }
 
   private static void rejectUnknownFields(Message message) {
-    if (!message.getUnknownFields().asMap().isEmpty()) {
+    if (!message.getUnknownFields().isEmpty()) {
       throw CapstanException.of(
           Failure.OPERATION_UNSUPPORTED,
           "the request has a field in %s that this node does not know"

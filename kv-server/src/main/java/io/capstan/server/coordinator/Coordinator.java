@@ -303,7 +303,7 @@ public final class Coordinator {
     OperationHeader header = request.header();
     Keyspace keyspace = state.keyspace(header.getKeyspace(), header.getKeyspaceIncarnation());
     rates.admit(keyspace.getName(), operation);
-    HistoryWrites.requireHistory(keyspace, operation);
+    HistoryWrites.requireHistory(state, keyspace, operation);
     SiblingsOperations.checkCrdtKey(keyspace, operation);
     if (isWrite) {
       Routing.checkMode(header, keyspace);

@@ -56,6 +56,8 @@ record HistoryReads(
       case RANGE -> result.setRange(RangeReads.page(view, request.getRange()));
       case LEASE -> result.setLease(LeaseReads.one(view, request.getLease(), nowMillis));
       case LEASES -> result.setLeases(LeaseReads.all(view, request.getLeases(), nowMillis));
+      case TRANSACTION ->
+          result.setTransaction(TransactionResults.ofReadOnly(request.getTransaction(), view));
       case KIND_NOT_SET -> {}
     }
     return result.build();

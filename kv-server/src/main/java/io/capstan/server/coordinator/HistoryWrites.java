@@ -9,7 +9,7 @@ import io.capstan.log.v1.HistoryOutcome;
 import io.capstan.log.v1.Write;
 import io.capstan.ring.KeyRanges;
 import io.capstan.server.core.history.TransactionResults;
-import io.capstan.v1.Comparison;
+import io.capstan.server.membership.ClusterState;
 import io.capstan.v1.HistoryResult;
 import io.capstan.v1.HistoryWrite;
 import io.capstan.v1.KeyRange;
@@ -17,15 +17,22 @@ import io.capstan.v1.Keyspace;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Transaction;
 import io.capstan.v1.TransactionResult;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.function.Consumer;
 
 /** Conversions between API requests and log commands for keyspaces with history. */
 final class HistoryWrites {
   private HistoryWrites() {}
 
-  /** Rejects an operation that requires history if the keyspace has none. */
-  static void requireHistory(Keyspace keyspace, Operation operation) {
+  /**
+   * Rejects an operation that requires history if the keyspace has none, or limits that the cluster
+   * lacks.
+   */
+  static void requireHistory(ClusterState state, Keyspace keyspace, Operation operation) {
+    if (operation.getHistoryWrite().getLarge()) {
+      state.requireFormat9("a large history write");
+    }
     boolean needed =
         operation.hasHistoryWrite() || operation.hasHistoryRead() || operation.hasReadChanges();
     if (needed && !keyspace.hasHistory()) {
@@ -51,7 +58,7 @@ final class HistoryWrites {
     }
     List<Write> writes =
         plain.hasWrite() ? List.of(plain.getWrite()) : plain.getBatch().getWritesList();
-    if (writes.stream().anyMatch(write -> write.getTtlMillis() != 0)) {
+    if (!writes.isEmpty() && writes.stream().anyMatch(write -> write.getTtlMillis() != 0)) {
       throw CapstanException.of(
           Failure.OPERATION_UNSUPPORTED,
           "keyspace '%s' keeps history and does not support a time to live; attach a lease to the row instead"
@@ -79,43 +86,61 @@ final class HistoryWrites {
   }
 
   /** Returns the puts in all branches of the transaction. */
-  static Stream<Transaction.Put> puts(HistoryWrite write) {
-    return steps(write.getTransaction())
-        .filter(Transaction.Step::hasPut)
-        .map(Transaction.Step::getPut);
+  static List<Transaction.Put> puts(HistoryWrite write) {
+    List<Transaction.Put> puts = new ArrayList<>();
+    forEachStep(
+        write.getTransaction(),
+        step -> {
+          if (step.hasPut()) {
+            puts.add(step.getPut());
+          }
+        });
+    return puts;
   }
 
   /** Returns the individual keys that a request names, all of which must belong to its shard. */
-  static Stream<ByteString> keys(Operation operation) {
-    Transaction transaction = operation.getHistoryWrite().getTransaction();
-    Stream<KeyRange> ofSteps =
-        steps(transaction)
-            .flatMap(
-                step ->
-                    Stream.concat(
-                        Stream.of(step.getRange().getKeys(), step.getDelete().getKeys()),
-                        compared(step.getNested())));
-    Stream<KeyRange> ofReads =
-        Stream.of(
-            operation.getHistoryRead().getRange().getKeys(), operation.getReadChanges().getKeys());
-    return Stream.concat(
-        puts(operation.getHistoryWrite()).map(Transaction.Put::getKey),
-        Stream.concat(Stream.concat(compared(transaction), ofSteps), ofReads)
-            .filter(KeyRanges::isOne)
-            .map(KeyRange::getStart));
+  static List<ByteString> keys(Operation operation) {
+    Transaction transaction =
+        operation.hasHistoryWrite()
+            ? operation.getHistoryWrite().getTransaction()
+            : operation.getHistoryRead().getTransaction();
+    List<ByteString> keys = new ArrayList<>();
+    addIfOne(operation.getHistoryRead().getRange().getKeys(), keys);
+    addIfOne(operation.getReadChanges().getKeys(), keys);
+    addCompared(transaction, keys);
+    forEachStep(
+        transaction,
+        step -> {
+          switch (step.getKindCase()) {
+            case PUT -> keys.add(step.getPut().getKey());
+            case RANGE -> addIfOne(step.getRange().getKeys(), keys);
+            case DELETE -> addIfOne(step.getDelete().getKeys(), keys);
+            case NESTED -> addCompared(step.getNested(), keys);
+            case KIND_NOT_SET -> {}
+          }
+        });
+    return keys;
   }
 
-  private static Stream<KeyRange> compared(Transaction transaction) {
-    return transaction.getComparisonsList().stream().map(Comparison::getKeys);
+  private static void addCompared(Transaction transaction, List<ByteString> keys) {
+    transaction.getComparisonsList().forEach(comparison -> addIfOne(comparison.getKeys(), keys));
   }
 
-  private static Stream<Transaction.Step> steps(Transaction transaction) {
-    return Stream.concat(
-            transaction.getThenList().stream(), transaction.getOtherwiseList().stream())
-        .flatMap(
-            step ->
-                step.hasNested()
-                    ? Stream.concat(Stream.of(step), steps(step.getNested()))
-                    : Stream.of(step));
+  private static void addIfOne(KeyRange range, List<ByteString> keys) {
+    if (KeyRanges.isOne(range)) {
+      keys.add(range.getStart());
+    }
+  }
+
+  private static void forEachStep(Transaction transaction, Consumer<Transaction.Step> action) {
+    for (List<Transaction.Step> branch :
+        List.of(transaction.getThenList(), transaction.getOtherwiseList())) {
+      for (Transaction.Step step : branch) {
+        action.accept(step);
+        if (step.hasNested()) {
+          forEachStep(step.getNested(), action);
+        }
+      }
+    }
   }
 }

@@ -59,7 +59,7 @@ final class IdempotencyKeys {
   private static Optional<ByteString> firstKey(Operation write) {
     return switch (write.getKindCase()) {
       case BATCH_WRITE -> StrongWrites.keys(write.getBatchWrite()).stream().findFirst();
-      case HISTORY_WRITE -> HistoryWrites.keys(write).findFirst();
+      case HISTORY_WRITE -> HistoryWrites.keys(write).stream().findFirst();
       default -> Optional.ofNullable(Routing.onlyKey(write));
     };
   }

@@ -149,7 +149,7 @@ final class Routing {
   private static Shard named(ClusterState state, Keyspace keyspace, Operation operation, int id) {
     Shard shard = state.shard(id);
     if (state.shards().size() > 1
-        && HistoryWrites.keys(operation)
+        && HistoryWrites.keys(operation).stream()
             .anyMatch(key -> shardOf(state, keyspace, key).getId() != id)) {
       throw CapstanException.of(
           Failure.CROSS_SHARD,

@@ -254,7 +254,7 @@ final class StrongWrites {
           !operation.getBatchWrite().getWritesList().stream().allMatch(BatchWrite.Write::hasDelete);
       case HISTORY_WRITE ->
           operation.getHistoryWrite().hasGrant()
-              || HistoryWrites.puts(operation.getHistoryWrite()).findAny().isPresent();
+              || !HistoryWrites.puts(operation.getHistoryWrite()).isEmpty();
       case OPEN_SESSION, FIND_OUTCOME -> false;
       default -> true;
     };
@@ -276,7 +276,7 @@ final class StrongWrites {
               .max()
               .orElse(0);
       case HISTORY_WRITE ->
-          HistoryWrites.puts(operation.getHistoryWrite())
+          HistoryWrites.puts(operation.getHistoryWrite()).stream()
               .mapToInt(put -> put.getValue().size())
               .max()
               .orElse(0);

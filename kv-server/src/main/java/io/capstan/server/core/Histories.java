@@ -2,6 +2,7 @@ package io.capstan.server.core;
 
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
 import io.capstan.log.v1.DeleteRange;
 import io.capstan.log.v1.HistoryCommand;
 import io.capstan.log.v1.HistoryHead;
@@ -99,6 +100,10 @@ final class Histories {
   WriteOutcome apply(
       HistoryCommand command, int keyspace, LogVersion at, int rangeRowsMax, Rows rows) {
     History history = history(keyspace, rows);
+    if (history.mustPostpone(command)) {
+      return Outcomes.refused(
+          Failure.OVERLOADED, "a concurrent request is deleting many rows; try again");
+    }
     history.keep(command.getRetention());
     History.LatestValues latest = latest(keyspace, at, rows);
     return switch (command.getKindCase()) {

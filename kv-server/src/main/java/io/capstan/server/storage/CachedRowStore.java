@@ -57,6 +57,10 @@ public final class CachedRowStore implements RowStore {
 
   @Override
   public void write(Batch batch) {
+    if (batch.hasGenerators()) {
+      changeInBulk(() -> store.write(batch));
+      return;
+    }
     List<Change> changes = batch.changes();
     int[] marks = new int[changes.size()];
     int marked = 0;

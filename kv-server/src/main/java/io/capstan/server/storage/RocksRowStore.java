@@ -1,11 +1,14 @@
 package io.capstan.server.storage;
 
+import com.google.protobuf.ByteString;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -97,12 +100,16 @@ public final class RocksRowStore implements RowStore {
     runWhileOpen(
         open -> {
           try (WriteBatch nativeBatch = new WriteBatch()) {
-            for (Change change : batch.changes()) {
-              add(change, nativeBatch);
-            }
-            List<Garbage> garbage = RocksSpace.garbageOf(batch, open);
+            Map<ByteString, Garbage> garbage = new HashMap<>();
+            Consumer<Garbage> sum = more -> garbage.merge(more.from(), more, Garbage::plus);
+            batch.shrinkage().forEach(sum);
+            batch.forEach(
+                change -> {
+                  add(change, nativeBatch);
+                  RocksSpace.measure(change, open, sum);
+                });
             open.db().write(open.writeOptions(), nativeBatch);
-            space.record(garbage);
+            space.record(garbage.values());
           }
         });
   }
@@ -409,15 +416,19 @@ public final class RocksRowStore implements RowStore {
     }
   }
 
-  private static void add(Change change, WriteBatch batch) throws RocksDBException {
-    if (change instanceof Change.Put put) {
-      batch.put(put.key(), put.value());
-    } else if (change instanceof Change.Delete delete) {
-      batch.delete(delete.key());
-    } else if (change instanceof Change.DeleteRange range) {
-      batch.deleteRange(range.from(), range.to());
-    } else {
-      throw new AssertionError(change);
+  private void add(Change change, WriteBatch batch) {
+    try {
+      if (change instanceof Change.Put put) {
+        batch.put(put.key(), put.value());
+      } else if (change instanceof Change.Delete delete) {
+        batch.delete(delete.key());
+      } else if (change instanceof Change.DeleteRange range) {
+        batch.deleteRange(range.from(), range.to());
+      } else {
+        throw new AssertionError(change);
+      }
+    } catch (RocksDBException e) {
+      throw failure(directory, e);
     }
   }
 

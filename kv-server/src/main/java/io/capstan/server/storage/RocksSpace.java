@@ -6,10 +6,11 @@ import io.capstan.server.storage.CompactionPlan.Table;
 import io.capstan.server.storage.RowStore.Change;
 import io.capstan.server.storage.RowStore.KeyRange;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.rocksdb.RocksDBException;
@@ -46,20 +47,16 @@ final class RocksSpace implements DiskSpace {
     this.stepBytes = stepBytes;
   }
 
-  /** Returns the garbage that a batch will create. Must be called before the batch is written. */
-  static List<Garbage> garbageOf(RowStore.Batch batch, OpenRocks open) {
-    List<Garbage> garbage = new ArrayList<>(batch.shrinkage());
-    for (Change change : batch.changes()) {
-      if (change instanceof Change.Delete delete) {
-        garbage.add(GarbageLedger.ofRow(delete.key(), storedBytes(open, delete.key())));
-      } else if (change instanceof Change.DeleteRange range) {
-        Span span = span(new KeyRange(range.from(), range.to()));
-        if (Garbage.KEY_ORDER.compare(span.from(), span.to()) < 0) {
-          garbage.add(new Garbage(span.from(), span.to(), 0, bytes(open, span), true));
-        }
+  /** Reports the garbage that a change will create. Must be called before it is written. */
+  static void measure(Change change, OpenRocks open, Consumer<Garbage> garbage) {
+    if (change instanceof Change.Delete delete) {
+      garbage.accept(GarbageLedger.ofRow(delete.key(), storedBytes(open, delete.key())));
+    } else if (change instanceof Change.DeleteRange range) {
+      Span span = span(new KeyRange(range.from(), range.to()));
+      if (Garbage.KEY_ORDER.compare(span.from(), span.to()) < 0) {
+        garbage.accept(new Garbage(span.from(), span.to(), 0, bytes(open, span), true));
       }
     }
-    return garbage;
   }
 
   /** Returns the size of an entry. Callers read a row before deleting it, so it is cached. */
@@ -74,7 +71,7 @@ final class RocksSpace implements DiskSpace {
     }
   }
 
-  void record(List<Garbage> garbage) {
+  void record(Collection<Garbage> garbage) {
     garbage.forEach(ledger::add);
   }
 

@@ -186,6 +186,7 @@ public interface RowStore extends AutoCloseable {
   final class Batch {
     private final List<Change> changes = new ArrayList<>();
     private final List<Garbage> shrinkage = new ArrayList<>();
+    private final List<Consumer<Consumer<Change>>> generators = new ArrayList<>();
 
     public Batch put(byte[] key, byte[] value) {
       changes.add(new Change.Put(key, value));
@@ -218,8 +219,33 @@ public interface RowStore extends AutoCloseable {
       return shrinkage;
     }
 
+    /**
+     * Adds changes that are too many to hold on the heap. They follow all other changes. The
+     * generator may read from a snapshot, and must yield the same changes each time it runs.
+     */
+    public Batch generate(Consumer<Consumer<Change>> generator) {
+      generators.add(generator);
+      return this;
+    }
+
+    boolean hasGenerators() {
+      return !generators.isEmpty();
+    }
+
+    /** Passes all changes to the action, without collecting generated ones. */
+    void forEach(Consumer<Change> action) {
+      changes.forEach(action);
+      generators.forEach(generator -> generator.accept(action));
+    }
+
+    /** Returns all changes, including generated ones. */
     public List<Change> changes() {
-      return Collections.unmodifiableList(changes);
+      if (generators.isEmpty()) {
+        return Collections.unmodifiableList(changes);
+      }
+      List<Change> all = new ArrayList<>();
+      forEach(all::add);
+      return Collections.unmodifiableList(all);
     }
   }
 

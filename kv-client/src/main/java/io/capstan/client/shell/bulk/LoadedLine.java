@@ -55,7 +55,8 @@ sealed interface LoadedLine {
     if (key.length > Limits.KEY_BYTES_MAX) {
       return "the key has " + key.length + " bytes, more than " + Limits.KEY_BYTES_MAX;
     }
-    return value.length > Limits.VALUE_BYTES_MAX
+    // The loader checks values between the two limits, which only a keyspace with history takes.
+    return value.length > Limits.LARGE_VALUE_BYTES_MAX
         ? "the value has " + value.length + " bytes, more than " + Limits.VALUE_BYTES_MAX
         : null;
   }

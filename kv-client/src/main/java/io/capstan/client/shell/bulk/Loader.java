@@ -1,5 +1,6 @@
 package io.capstan.client.shell.bulk;
 
+import com.google.protobuf.ByteString;
 import io.capstan.client.AsyncKeyspace;
 import io.capstan.client.WriteResult;
 import io.capstan.client.retry.UnknownWrite;
@@ -11,8 +12,10 @@ import io.capstan.client.shell.bulk.LoadedLine.RowToPut;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
+import io.capstan.limits.Limits;
 import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Ticker;
+import io.capstan.v1.Transaction;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -20,6 +23,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.PriorityQueue;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -180,15 +184,43 @@ final class Loader {
     UnknownWrite unknown = slot.unknown;
     slot.unknown = null;
     CompletionStage<WriteResult> attempt =
-        unknown == null
-            ? put(slot.row()).thenApply(put -> put.value())
-            : keyspace.retry(unknown).thenApply(put -> put.value());
+        unknown == null ? write(slot.row()) : keyspace.retry(unknown).thenApply(put -> put.value());
     var unused =
         attempt.whenComplete((result, failure) -> answers.add(new Answer(slot, result, failure)));
   }
 
-  private CompletionStage<io.capstan.client.Answer<WriteResult.Put>> put(RowToPut row) {
-    return keyspace.put(row.key(), row.value(), row.ttlAt(Clocks.system().instant()));
+  private CompletionStage<WriteResult> write(RowToPut row) {
+    return row.value().length > Limits.VALUE_BYTES_MAX && row.expiresAt().isEmpty()
+        ? putLarge(row)
+        : put(row);
+  }
+
+  private CompletionStage<WriteResult> put(RowToPut row) {
+    return keyspace
+        .put(row.key(), row.value(), row.ttlAt(Clocks.system().instant()))
+        .thenApply(put -> put.value());
+  }
+
+  /**
+   * Writes a value as large as the etcd API allows. In a keyspace without history, the put rejects
+   * it.
+   */
+  private CompletionStage<WriteResult> putLarge(RowToPut row) {
+    Transaction.Builder put = Transaction.newBuilder();
+    put.addThenBuilder()
+        .getPutBuilder()
+        .setKey(ByteString.copyFrom(row.key()))
+        .setValue(ByteString.copyFrom(row.value()));
+    return keyspace
+        .historyOf(row.key())
+        .thenCompose(shard -> shard.transactLarge(put.build()))
+        .<WriteResult>thenApply(WriteResult.History::new)
+        .exceptionallyCompose(
+            thrown ->
+                switch (CapstanException.from(thrown).failure()) {
+                  case OPERATION_UNSUPPORTED, VERSION_UNSUPPORTED -> put(row);
+                  default -> CompletableFuture.failedFuture(thrown);
+                });
   }
 
   private void sendDueRetries() {

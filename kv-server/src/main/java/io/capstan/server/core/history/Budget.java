@@ -15,7 +15,9 @@ public final class Budget {
   private static final int KEY_BYTES = 128;
 
   private int remaining = 2 * Limits.TRANSACTION_ROWS_MAX;
+  private int remainingLarge = Limits.LARGE_TRANSACTION_ROWS_MAX;
   private int spentByCommand;
+  private boolean sealed;
 
   public Budget() {}
 
@@ -41,9 +43,28 @@ public final class Budget {
     }
   }
 
+  /** Like {@link #spend}, for rows that a large transaction examines without holding them. */
+  void spendLarge(int rows) {
+    spentByCommand += rows;
+    Limits.checkLargeTransactionRows(spentByCommand);
+    if (rows > remainingLarge) {
+      throw usedUp();
+    }
+    remainingLarge -= rows;
+  }
+
+  /** Ends the entry's access to rows, because reads would not see a bulk deletion. */
+  void seal() {
+    sealed = true;
+  }
+
+  boolean isSealed() {
+    return sealed;
+  }
+
   /** Charges rows for deferrable work. Returns false, and charges nothing, if they do not fit. */
   boolean take(int rows) {
-    boolean fits = rows <= remaining;
+    boolean fits = !sealed && rows <= remaining;
     remaining -= fits ? rows : 0;
     return fits;
   }

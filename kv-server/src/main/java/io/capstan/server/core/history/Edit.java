@@ -15,7 +15,8 @@ record Edit(
     @Nullable RowState before,
     boolean deletes,
     @Nullable ByteString value,
-    long lease) {
+    long lease)
+    implements Edits {
   static Edit put(
       ByteString key, @Nullable RowState before, @Nullable ByteString value, long lease) {
     return new Edit(key, before, false, value, lease);

@@ -1,6 +1,7 @@
 package io.capstan.server.core.history;
 
 import com.google.protobuf.ByteString;
+import io.capstan.log.v1.HistoryCommand;
 import io.capstan.log.v1.HistoryHead;
 import io.capstan.log.v1.HistoryOutcome;
 import io.capstan.log.v1.RowState;
@@ -40,6 +41,7 @@ public final class History {
   /**
    * The revisions that an entry added to a history, and the keys that they changed.
    *
+   * @param unlisted whether a bulk deletion changed further keys
    * @param skipped whether the revision was raised, which ends every watch with a compaction error
    * @param expiredLeases the number of expired leases that the entry removed
    */
@@ -47,6 +49,7 @@ public final class History {
       long firstRevision,
       long lastRevision,
       List<ByteString> keys,
+      boolean unlisted,
       boolean skipped,
       int expiredLeases) {}
 
@@ -58,7 +61,7 @@ public final class History {
     this.firstRevision = this.head.getRevision() + 1;
     this.timeMillis = timeMillis;
     this.budget = budget;
-    this.revisions = new Revisions(records, this.head, timeMillis);
+    this.revisions = new Revisions(records, this.head, timeMillis, budget);
     this.leases = new Leases(records, this.head, revisions, timeMillis);
   }
 
@@ -87,6 +90,13 @@ public final class History {
     }
   }
 
+  /** Returns true if a command must wait for the next entry, because of a bulk deletion. */
+  public boolean mustPostpone(HistoryCommand command) {
+    return budget.isSealed()
+        && !command.getRequest().hasKeepAlive()
+        && !command.getRequest().hasGrant();
+  }
+
   public void keep(Retention retention) {
     head.setRetention(retention);
   }
@@ -96,11 +106,17 @@ public final class History {
     HistoryOutcome.Builder outcome = HistoryOutcome.newBuilder();
     switch (write.getKindCase()) {
       case TRANSACTION -> {
-        var plan = new TransactionPlan(write.getTransaction(), revisions.view(), leases, budget);
+        var plan =
+            new TransactionPlan(
+                write.getTransaction(),
+                revisions.view(),
+                leases::requireLive,
+                budget,
+                write.getLarge());
         revisions.add(plan.edits(), latest);
         outcome = plan.outcome();
       }
-      case GRANT -> outcome.setLease(leases.grant(write.getGrant(), freshId));
+      case GRANT -> outcome.setLease(leases.grant(write.getGrant(), freshId, write.getLarge()));
       case KEEP_ALIVE -> outcome.setLease(leases.keepAlive(write.getKeepAlive()));
       case REVOKE -> leases.revoke(write.getRevoke(), budget, latest);
       case COMPACT -> revisions.compact(write.getCompact());
@@ -140,7 +156,7 @@ public final class History {
 
   /** Removes old changes and stores the head, after the entry's last command. */
   public HistoryHead finish() {
-    if (orNever(head.getTrimDueMillis()) <= timeMillis) {
+    if (orNever(head.getTrimDueMillis()) <= timeMillis && !revisions.hasDeferred()) {
       revisions.trim();
     }
     HistoryHead finished = head.build();
@@ -150,6 +166,11 @@ public final class History {
 
   public Added added() {
     return new Added(
-        firstRevision, head.getRevision(), revisions.changedKeys(), skipped, leases.expired());
+        firstRevision,
+        head.getRevision(),
+        revisions.changedKeys(),
+        revisions.hasDeferred(),
+        skipped,
+        leases.expired());
   }
 }

@@ -10,7 +10,6 @@ import io.capstan.server.core.history.Records.Keyed;
 import io.capstan.v1.HistoryRead;
 import io.capstan.v1.HistoryResult;
 import io.capstan.v1.Lease;
-import java.util.ArrayList;
 import java.util.List;
 
 /** Reads of a history's leases. An expired lease remains visible until a log entry removes it. */
@@ -29,7 +28,9 @@ public final class LeaseReads {
     }
     var result = HistoryResult.OneLease.newBuilder().setLease(toLease(id, lease, nowMillis));
     List<ByteString> keys =
-        request.getWantKeys() ? keys(view.records(), id, request.getStart(), PAGE + 1) : List.of();
+        request.getWantKeys()
+            ? Sequences.first(keys(view.records(), id, request.getStart()), PAGE + 1)
+            : List.of();
     return keys.size() > PAGE
         ? result.addAllKeys(keys.subList(0, PAGE)).setNext(keys.get(PAGE)).build()
         : result.addAllKeys(keys).build();
@@ -50,18 +51,15 @@ public final class LeaseReads {
     return page.build();
   }
 
-  /** Returns up to {@code max} keys attached to a lease, beginning at {@code start}. */
-  static List<ByteString> keys(Records records, long id, ByteString start, int max) {
-    List<ByteString> keys = new ArrayList<>();
-    ByteString from = HistoryKeys.leased(id, start);
-    for (Keyed<EmptyRecord> leased :
-        records.scan(from, HistoryKeys.leasedEnd(id), PAGE + 1, EmptyRecord.parser())) {
-      if (keys.size() == max) {
-        break;
-      }
-      keys.add(HistoryKeys.keyOfLeased(leased.key()));
-    }
-    return keys;
+  /** Returns the keys attached to a lease, beginning at {@code start}. */
+  static Iterable<ByteString> keys(Records records, long id, ByteString start) {
+    return Sequences.map(
+        records.scan(
+            HistoryKeys.leased(id, start),
+            HistoryKeys.leasedEnd(id),
+            PAGE + 1,
+            EmptyRecord.parser()),
+        leased -> HistoryKeys.keyOfLeased(leased.key()));
   }
 
   static CapstanException unknown(long id) {

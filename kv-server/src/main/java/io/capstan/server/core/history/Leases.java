@@ -9,15 +9,15 @@ import io.capstan.log.v1.HistoryHead;
 import io.capstan.log.v1.LeaseRecord;
 import io.capstan.server.core.history.Records.Keyed;
 import io.capstan.v1.Lease;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
  * Lease grants, renewals and expiry, measured in lease time (Gray and Cheriton, <em>Leases</em>,
  * 1989). Confined to the apply thread.
  *
- * <p>The rows of a lease are deleted in one revision, unless they exceed the transaction row limit.
- * In that case later entries delete the rest, and the lease is unusable in the meantime.
+ * <p>The rows of a lease are deleted in one revision, unless they exceed the row limit of the write
+ * that granted it. In that case later entries delete the rest, and the lease is unusable in the
+ * meantime.
  */
 final class Leases {
   /** The fixed budget cost of removing a lease, in rows. */
@@ -37,7 +37,7 @@ final class Leases {
   }
 
   /** Grants a lease, under {@code freshId} (unique to this command) if the request names no id. */
-  Lease grant(Lease wanted, long freshId) {
+  Lease grant(Lease wanted, long freshId, boolean large) {
     long id = wanted.getId() == 0 ? freshId : wanted.getId();
     while (records.get(HistoryKeys.lease(id), LeaseRecord.parser()) != null) {
       if (wanted.getId() != 0) {
@@ -46,13 +46,16 @@ final class Leases {
       }
       id++;
     }
-    return store(id, wanted.getTtlMillis(), timeMillis + wanted.getTtlMillis());
+    return store(
+        id,
+        LeaseRecord.newBuilder().setTtlMillis(wanted.getTtlMillis()).setLarge(large).build(),
+        timeMillis + wanted.getTtlMillis());
   }
 
   Lease keepAlive(long id) {
     LeaseRecord lease = requireLive(id);
     records.delete(HistoryKeys.leaseEnd(lease.getEndMillis(), id));
-    return store(id, lease.getTtlMillis(), timeMillis + lease.getTtlMillis());
+    return store(id, lease, timeMillis + lease.getTtlMillis());
   }
 
   void revoke(long id, Budget budget, History.LatestValues latest) {
@@ -63,7 +66,7 @@ final class Leases {
     }
     if (removed == Removed.SOME) {
       records.delete(HistoryKeys.leaseEnd(lease.getEndMillis(), id));
-      var unused = store(id, lease.getTtlMillis(), timeMillis);
+      var unused = store(id, lease, timeMillis);
     }
   }
 
@@ -108,23 +111,22 @@ final class Leases {
 
   /** Removes a lease and its rows, as far as the budget and the row limit allow. */
   private Removed remove(long id, LeaseRecord lease, Budget budget, History.LatestValues latest) {
-    List<ByteString> keys =
-        LeaseReads.keys(records, id, ByteString.EMPTY, Limits.TRANSACTION_ROWS_MAX + 1);
-    HistoryView view = revisions.view();
-    List<Edit> edits = new ArrayList<>();
-    int rows = 0;
-    for (ByteString key : keys) {
-      if (rows >= Limits.TRANSACTION_ROWS_MAX) {
-        break;
-      }
-      rows += Budget.rowsOf(key);
-      edits.add(Edit.delete(key, view.latest(key)));
-    }
-    if (!budget.take(rows + COST)) {
+    if (budget.isSealed()) {
       return Removed.NOTHING;
     }
-    revisions.add(edits, latest);
-    if (edits.size() < keys.size()) {
+    Extent extent =
+        extent(
+            id, lease.getLarge() ? Limits.LARGE_TRANSACTION_ROWS_MAX : Limits.TRANSACTION_ROWS_MAX);
+    HistoryView view = revisions.view();
+    Iterable<Edit> deletions = Sequences.map(keys(id), key -> Edit.delete(key, view.latest(key)));
+    if (lease.getLarge() && extent.rows() > Limits.TRANSACTION_ROWS_MAX) {
+      revisions.add(List.of(new Edits.Bulk(extent.keys(), deletions)), latest);
+    } else if (budget.take(extent.rows() + COST)) {
+      revisions.add(Sequences.first(deletions, extent.keys()), latest);
+    } else {
+      return Removed.NOTHING;
+    }
+    if (!extent.complete()) {
       return Removed.SOME;
     }
     records.delete(HistoryKeys.lease(id));
@@ -132,13 +134,33 @@ final class Leases {
     return Removed.ALL;
   }
 
-  private Lease store(long id, long ttlMillis, long endMillis) {
-    records.put(
-        HistoryKeys.lease(id),
-        LeaseRecord.newBuilder().setTtlMillis(ttlMillis).setEndMillis(endMillis).build());
+  /**
+   * The number of a lease's first keys, their cost in rows, and whether the lease has no others.
+   */
+  private record Extent(int keys, int rows, boolean complete) {}
+
+  private Extent extent(long id, int rowsMax) {
+    int keys = 0;
+    int rows = 0;
+    for (ByteString key : keys(id)) {
+      if (rows >= rowsMax) {
+        return new Extent(keys, rows, false);
+      }
+      keys++;
+      rows += Budget.rowsOf(key);
+    }
+    return new Extent(keys, rows, true);
+  }
+
+  private Iterable<ByteString> keys(long id) {
+    return LeaseReads.keys(records, id, ByteString.EMPTY);
+  }
+
+  private Lease store(long id, LeaseRecord lease, long endMillis) {
+    records.put(HistoryKeys.lease(id), lease.toBuilder().setEndMillis(endMillis).build());
     records.put(HistoryKeys.leaseEnd(endMillis, id), EmptyRecord.getDefaultInstance());
     long due = head.getLeasesDueMillis();
     head.setLeasesDueMillis(due == 0 ? endMillis : Math.min(due, endMillis));
-    return Lease.newBuilder().setId(id).setTtlMillis(ttlMillis).build();
+    return Lease.newBuilder().setId(id).setTtlMillis(lease.getTtlMillis()).build();
   }
 }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import java.util.Iterator;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The records of one keyspace's history in one shard, sorted by key. */
@@ -29,10 +30,26 @@ public interface Records {
 
   record Keyed<M>(ByteString key, M value) {}
 
-  /** A mutable view of the records, including the changes made by earlier commands. */
-  interface Writable extends Records {
+  /** A receiver of changes to records. */
+  interface Sink {
     void put(ByteString key, MessageLite value);
 
     void delete(ByteString key);
+  }
+
+  /** A generator of changes that are too many to hold on the heap. It may run more than once. */
+  @FunctionalInterface
+  interface Deferred {
+    /** Generates the changes to records, and the keys of the plain rows to delete. */
+    void writeTo(Sink records, Consumer<ByteString> deletedRows);
+  }
+
+  /** A mutable view of the records, including the changes made by earlier commands. */
+  interface Writable extends Records, Sink {
+    /**
+     * Adds changes that are generated while the entry is stored, after all others and in the same
+     * atomic write. Reads through this view never see them.
+     */
+    void defer(Deferred changes);
   }
 }

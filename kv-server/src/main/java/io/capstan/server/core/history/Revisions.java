@@ -10,6 +10,7 @@ import io.capstan.server.core.history.Records.Keyed;
 import io.capstan.v1.Position;
 import io.capstan.v1.Retention;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 
 /** The writer that appends revisions and trims old ones. Confined to the apply thread. */
@@ -24,9 +25,12 @@ final class Revisions {
   private final HistoryHead.Builder head;
   private final long timeMillis;
   private final List<ByteString> changedKeys = new ArrayList<>();
+  private final Budget budget;
+  private boolean deferred;
 
   /** Creates the writer for one log entry, at that entry's lease time. */
-  Revisions(Records.Writable records, HistoryHead.Builder head, long timeMillis) {
+  Revisions(Records.Writable records, HistoryHead.Builder head, long timeMillis, Budget budget) {
+    this.budget = budget;
     this.records = records;
     this.head = head;
     this.timeMillis = timeMillis;
@@ -36,56 +40,83 @@ final class Revisions {
     return new HistoryView(records, head.build());
   }
 
-  /** Returns the keys changed by all revisions added so far. */
+  /** Returns true if a bulk deletion was added. */
+  boolean hasDeferred() {
+    return deferred;
+  }
+
+  /** Returns the keys changed by all revisions added so far, except by bulk deletions. */
   List<ByteString> changedKeys() {
     return changedKeys;
   }
 
   /** Adds one revision with edits to distinct keys. Does nothing if there are no edits. */
-  void add(List<Edit> edits, History.LatestValues latest) {
+  void add(List<? extends Edits> edits, History.LatestValues latest) {
     if (edits.isEmpty()) {
       return;
     }
     head.setRevision(head.getRevision() + 1);
-    for (int i = 0; i < edits.size(); i++) {
-      add(edits.get(i), HistoryKeys.position(head.getRevision(), i), latest);
+    int index = 0;
+    for (Edits next : edits) {
+      if (next instanceof Edits.Bulk bulk) {
+        defer(bulk, head.getRevision(), index);
+        index += bulk.count();
+      } else if (next instanceof Edit edit) {
+        write(edit, HistoryKeys.position(head.getRevision(), index++), records, latest);
+        changedKeys.add(edit.key());
+      }
     }
     if (head.getTrimDueMillis() == 0) {
       head.setTrimDueMillis(timeMillis + KEPT_MILLIS_MIN);
     }
   }
 
-  private void add(Edit edit, Position at, History.LatestValues latest) {
+  private void defer(Edits.Bulk bulk, long revision, int firstIndex) {
+    deferred = true;
+    budget.seal();
+    records.defer(
+        (sink, deletedRows) -> {
+          Iterator<Edit> deletions = bulk.deletions().iterator();
+          for (int i = 0; i < bulk.count(); i++) {
+            write(
+                deletions.next(),
+                HistoryKeys.position(revision, firstIndex + i),
+                sink,
+                (key, value) -> deletedRows.accept(key));
+          }
+        });
+  }
+
+  private void write(Edit edit, Position at, Records.Sink sink, History.LatestValues latest) {
     ByteString key = edit.key();
     ChangeRecord.Builder change = ChangeRecord.newBuilder();
     RowState before = edit.before();
     if (before != null) {
       change.setBefore(before);
       if (before.getLease() != 0) {
-        records.delete(HistoryKeys.leased(before.getLease(), key));
+        sink.delete(HistoryKeys.leased(before.getLease(), key));
       }
     }
-    records.put(HistoryKeys.changeOf(key, at), change.build());
+    sink.put(HistoryKeys.changeOf(key, at), change.build());
     if (edit.deletes()) {
-      records.delete(HistoryKeys.row(key));
+      sink.delete(HistoryKeys.row(key));
       latest.set(key, null);
     } else {
       change.setAfter(edit.after(at.getRevision()));
-      put(edit, change.getAfter(), latest);
+      put(edit, change.getAfter(), sink, latest);
     }
-    records.put(HistoryKeys.change(at), change.setKey(key).setTimeMillis(timeMillis).build());
-    changedKeys.add(key);
+    sink.put(HistoryKeys.change(at), change.setKey(key).setTimeMillis(timeMillis).build());
   }
 
-  private void put(Edit edit, RowState after, History.LatestValues latest) {
-    records.put(HistoryKeys.row(edit.key()), after);
+  private static void put(
+      Edit edit, RowState after, Records.Sink sink, History.LatestValues latest) {
+    sink.put(HistoryKeys.row(edit.key()), after);
     if (after.getLease() != 0) {
-      records.put(
-          HistoryKeys.leased(after.getLease(), edit.key()), EmptyRecord.getDefaultInstance());
+      sink.put(HistoryKeys.leased(after.getLease(), edit.key()), EmptyRecord.getDefaultInstance());
     }
     ByteString value = edit.value();
     if (value != null) {
-      records.put(
+      sink.put(
           HistoryKeys.value(after.getValueRevision(), edit.key()),
           ValueRecord.newBuilder().setValue(value).build());
       latest.set(edit.key(), value);

@@ -12,36 +12,45 @@ import io.capstan.v1.Comparison;
 import io.capstan.v1.KeyRange;
 import io.capstan.v1.Transaction;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
+import java.util.function.LongConsumer;
 
 /**
  * The evaluation of a transaction into a list of edits. It does not modify the history, so any step
- * can still reject the transaction. Confined to the apply thread.
+ * can still reject the transaction. Not thread-safe.
  */
 final class TransactionPlan {
   /** The number of compared value bytes that count as one extra row. */
   private static final int ROW_BYTES = 4096;
 
   private final HistoryView view;
-  private final Leases leases;
+  private final LongConsumer requireLease;
+  private final boolean large;
   private final Budget budget;
-  private final Map<ByteString, Edit> edits = new LinkedHashMap<>();
+  private final List<Edits> edits = new ArrayList<>();
+  private final Set<ByteString> putKeys = new HashSet<>();
   private final List<KeyRange> deleted = new ArrayList<>();
   private final HistoryOutcome.Builder outcome = HistoryOutcome.newBuilder();
 
   /** Evaluates the transaction, and throws {@link CapstanException} if it is rejected. */
-  TransactionPlan(Transaction transaction, HistoryView view, Leases leases, Budget budget) {
+  TransactionPlan(
+      Transaction transaction,
+      HistoryView view,
+      LongConsumer requireLease,
+      Budget budget,
+      boolean large) {
     this.view = view;
-    this.leases = leases;
+    this.requireLease = requireLease;
+    this.large = large;
     this.budget = budget;
     budget.beginCommand();
     plan(transaction);
   }
 
-  List<Edit> edits() {
-    return List.copyOf(edits.values());
+  List<Edits> edits() {
+    return edits;
   }
 
   /** Returns the outcome, without its revision set. */
@@ -50,7 +59,10 @@ final class TransactionPlan {
   }
 
   private void plan(Transaction transaction) {
-    boolean succeeded = transaction.getComparisonsList().stream().allMatch(this::holds);
+    boolean succeeded = true;
+    for (Comparison comparison : transaction.getComparisonsList()) {
+      succeeded = succeeded && holds(comparison);
+    }
     outcome.addSucceeded(succeeded);
     for (Transaction.Step step :
         succeeded ? transaction.getThenList() : transaction.getOtherwiseList()) {
@@ -66,8 +78,7 @@ final class TransactionPlan {
 
   private void put(Transaction.Put put) {
     ByteString key = put.getKey();
-    if (edits.containsKey(key)
-        || deleted.stream().anyMatch(keys -> KeyRanges.contains(keys, key))) {
+    if (!putKeys.add(key) || isInAny(deleted, key)) {
       throw duplicateWrite();
     }
     RowState before = view.latest(key);
@@ -76,24 +87,47 @@ final class TransactionPlan {
           Failure.ROW_ABSENT, "a put is to keep the value or lease of a row that is not there");
     }
     if (put.getLease() != 0) {
-      var unused = leases.requireLive(put.getLease());
+      requireLease.accept(put.getLease());
     }
     long lease = before != null && put.getKeepLease() ? before.getLease() : put.getLease();
-    edits.put(key, Edit.put(key, before, put.getKeepValue() ? null : put.getValue(), lease));
+    edits.add(Edit.put(key, before, put.getKeepValue() ? null : put.getValue(), lease));
     outcome.addChanges(1);
   }
 
   private void delete(KeyRange keys) {
-    if (edits.values().stream()
-        .anyMatch(edit -> !edit.deletes() && KeyRanges.contains(keys, edit.key()))) {
-      throw duplicateWrite();
+    for (ByteString key : putKeys) {
+      if (KeyRanges.contains(keys, key)) {
+        throw duplicateWrite();
+      }
     }
+    List<KeyRange> earlier = List.copyOf(deleted);
     deleted.add(keys);
-    int before = edits.size();
-    for (Keyed<RowState> row : rows(keys)) {
-      edits.putIfAbsent(row.key(), Edit.delete(row.key(), row.value()));
+    Iterable<Keyed<RowState>> rows = rows(keys);
+    int count = 0;
+    int cost = 0;
+    for (Keyed<RowState> row : rows) {
+      cost += charge(keys, row);
+      count += isInAny(earlier, row.key()) ? 0 : 1;
     }
-    outcome.addChanges(edits.size() - before);
+    Iterable<Edit> deletions =
+        Sequences.map(
+            Sequences.filter(rows, row -> !isInAny(earlier, row.key())),
+            row -> Edit.delete(row.key(), row.value()));
+    if (large && count > 0 && !budget.take(cost)) {
+      edits.add(new Edits.Bulk(count, deletions));
+    } else {
+      edits.addAll(Sequences.first(deletions, count));
+    }
+    outcome.addChanges(count);
+  }
+
+  private static boolean isInAny(List<KeyRange> ranges, ByteString key) {
+    for (KeyRange keys : ranges) {
+      if (KeyRanges.contains(keys, key)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private static CapstanException duplicateWrite() {
@@ -103,11 +137,19 @@ final class TransactionPlan {
   }
 
   private boolean holds(Comparison comparison) {
-    List<Keyed<RowState>> rows = rows(comparison.getKeys());
-    return rows.isEmpty()
-        ? !comparison.hasValue()
-            && holds(comparison, ByteString.EMPTY, RowState.getDefaultInstance())
-        : rows.stream().allMatch(row -> holds(comparison, row.key(), row.value()));
+    Iterable<Keyed<RowState>> rows = rows(comparison.getKeys());
+    // The order of charges determines the outcome, and must be the same in every release.
+    rows.forEach(row -> charge(comparison.getKeys(), row));
+    boolean found = false;
+    for (Keyed<RowState> row : rows) {
+      if (!holds(comparison, row.key(), row.value())) {
+        return false;
+      }
+      found = true;
+    }
+    return found
+        || (!comparison.hasValue()
+            && holds(comparison, ByteString.EMPTY, RowState.getDefaultInstance()));
   }
 
   private boolean holds(Comparison comparison, ByteString key, RowState row) {
@@ -132,24 +174,38 @@ final class TransactionPlan {
 
   private ByteString value(ByteString key, RowState row) {
     ByteString value = view.value(key, row);
-    budget.spend(value.size() / ROW_BYTES);
+    spend(value.size() / ROW_BYTES);
     return value;
   }
 
+  /** Charges a row that a range selects, and returns its cost. A single key costs nothing. */
+  private int charge(KeyRange keys, Keyed<RowState> row) {
+    int cost = KeyRanges.isOne(keys) ? 0 : Budget.rowsOf(HistoryKeys.row(row.key()));
+    spend(cost);
+    return cost;
+  }
+
+  private void spend(int rows) {
+    if (large) {
+      budget.spendLarge(rows);
+    } else {
+      budget.spend(rows);
+    }
+  }
+
   /** Returns the rows of a range as they were before the transaction, by user key. */
-  private List<Keyed<RowState>> rows(KeyRange keys) {
+  private Iterable<Keyed<RowState>> rows(KeyRange keys) {
     if (KeyRanges.isOne(keys)) {
       RowState row = view.latest(keys.getStart());
       return row == null ? List.of() : List.of(new Keyed<>(keys.getStart(), row));
     }
-    List<Keyed<RowState>> rows = new ArrayList<>();
-    ByteString from = HistoryKeys.row(keys.getStart());
-    for (Keyed<RowState> row :
+    return Sequences.map(
         view.records()
-            .scan(from, HistoryKeys.rowsEnd(keys), Limits.SCAN_ROWS_MAX, RowState.parser())) {
-      budget.spend(Budget.rowsOf(row.key()));
-      rows.add(new Keyed<>(HistoryKeys.keyOfRow(row.key()), row.value()));
-    }
-    return rows;
+            .scan(
+                HistoryKeys.row(keys.getStart()),
+                HistoryKeys.rowsEnd(keys),
+                Limits.SCAN_ROWS_MAX,
+                RowState.parser()),
+        row -> new Keyed<>(HistoryKeys.keyOfRow(row.key()), row.value()));
   }
 }

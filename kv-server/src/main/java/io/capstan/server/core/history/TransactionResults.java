@@ -25,15 +25,32 @@ public final class TransactionResults {
   private final Iterator<Boolean> branches;
   private final Iterator<Integer> changes;
   private int changed;
+  private int previousRows;
   private long bytes;
   private boolean wantsRows;
 
   private TransactionResults(HistoryOutcome outcome, @Nullable HistoryView view) {
     this.view = view;
     this.revision = outcome.getRevision();
-    this.wrote = outcome.getChangesList().stream().anyMatch(rows -> rows > 0);
+    this.wrote = wrote(outcome);
     this.branches = outcome.getSucceededList().iterator();
     this.changes = outcome.getChangesList().iterator();
+  }
+
+  private static boolean wrote(HistoryOutcome outcome) {
+    for (int i = 0; i < outcome.getChangesCount(); i++) {
+      if (outcome.getChanges(i) > 0) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Evaluates a transaction that has no puts or deletes. */
+  public static TransactionResult ofReadOnly(Transaction transaction, HistoryView view) {
+    var plan = new TransactionPlan(transaction, view, lease -> {}, new Budget(), true);
+    return withRows(
+        transaction, plan.outcome().setRevision(view.head().getRevision()).build(), view);
   }
 
   /** Returns true if any executed step returns rows. */
@@ -99,6 +116,11 @@ public final class TransactionResults {
     wantsRows |= wantBefore && rows > 0;
     if (view != null && wantBefore && rows > 0) {
       view.requireKept(revision);
+      if (rows > 1) {
+        previousRows += rows;
+        Limits.checkTransactionRows(
+            previousRows); // many short rows take far more heap than their size
+      }
       Iterator<Keyed<ChangeRecord>> stored = ChangeReads.from(view, position()).iterator();
       for (int i = 0; i < rows; i++) {
         ChangeRecord change = stored.next().value();

@@ -105,7 +105,8 @@ public final class ChangeWaiters {
     synchronized (this) {
       OfKeyspace state = keyspaces.computeIfAbsent(keyspace, unused -> new OfKeyspace());
       state.revision = added.lastRevision();
-      if (added.skipped()) { // waiters reread from their revision and find it compacted
+      // After a skip, waiters reread from their revision and find it compacted.
+      if (added.skipped() || added.unlisted()) {
         Stream.concat(state.byKey.values().stream(), state.byRange.values().stream())
             .forEach(woken::addAll);
         state.byKey.clear();

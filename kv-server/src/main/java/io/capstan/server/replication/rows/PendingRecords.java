@@ -4,14 +4,19 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.capstan.ring.KeyRanges;
+import io.capstan.server.coordinator.PackedPutsResponse.Deferred;
 import io.capstan.server.core.history.Records;
 import io.capstan.server.storage.RecordCodec;
 import io.capstan.server.storage.RowStore;
+import java.util.ArrayList;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +28,8 @@ final class PendingRecords implements Records.Writable {
 
   /** An empty value marks a deletion. */
   private final TreeMap<ByteString, Optional<MessageLite>> changes = new TreeMap<>(KeyRanges.ORDER);
+
+  private final List<Deferred> deferred = new ArrayList<>();
 
   PendingRecords(StoredRecords stored) {
     this.stored = stored;
@@ -66,6 +73,39 @@ final class PendingRecords implements Records.Writable {
             batch.delete(diskKey);
           }
         });
+  }
+
+  @Override
+  public void defer(Deferred generator) {
+    deferred.add(generator);
+  }
+
+  /**
+   * Adds the deferred changes. The stored records must stay readable until the batch is written.
+   *
+   * @param rowKey returns the disk key of a plain row, which has no expiry index entry
+   */
+  void addDeferredTo(RowStore.Batch batch, Function<ByteString, byte[]> rowKey) {
+    for (Deferred generator : deferred) {
+      batch.generate(
+          out ->
+              generator.writeTo(
+                  new Encoder(stored, out),
+                  key -> out.accept(new RowStore.Change.Delete(rowKey.apply(key)))));
+    }
+  }
+
+  private record Encoder(StoredRecords stored, Consumer<RowStore.Change> out) implements Sink {
+    @Override
+    public void put(ByteString key, MessageLite value) {
+      byte[] diskKey = stored.diskKey(key);
+      out.accept(new RowStore.Change.Put(diskKey, RecordCodec.encode(diskKey, value)));
+    }
+
+    @Override
+    public void delete(ByteString key) {
+      out.accept(new RowStore.Change.Delete(stored.diskKey(key)));
+    }
   }
 
   /** A merging iterator over stored and changed records. Tolerates changes during iteration. */

@@ -200,7 +200,12 @@ final class PendingRows implements Rows, AutoCloseable {
       batch.deleteRange(prefix.toBytes(), prefix.toPrefixEndBytes());
     }
     effects.forEach((rowKey, effect) -> add(rowKey, effect, batch));
-    records.values().forEach(pending -> pending.addTo(batch));
+    records.forEach(
+        (prefix, pending) -> {
+          pending.addTo(batch);
+          pending.addDeferredTo(
+              batch, key -> keys.row(prefix.keyspaceIncarnation(), key).toBytes());
+        });
   }
 
   private void add(RowKey rowKey, Effect effect, RowStore.Batch batch) {

@@ -121,12 +121,12 @@ public final class ShardApplier implements LogApplier {
     List<WriteOutcome> outcomes;
     try (rows) {
       outcomes = state.apply(commands, at.index(), rows);
+      if (commands.getCommandsList().stream().anyMatch(Command::hasDropKeyspace)) {
+        // publish first, so that readers see the drop rather than missing rows
+        dropped = state.droppedKeyspaces();
+      }
+      store.write(batch(rows, at));
     }
-    if (commands.getCommandsList().stream().anyMatch(Command::hasDropKeyspace)) {
-      // publish first, so that readers see the drop rather than missing rows
-      dropped = state.droppedKeyspaces();
-    }
-    store.write(batch(rows, at));
     health = Health.RUNNING;
     recorded = at;
     position = at;
