@@ -39,7 +39,15 @@ record EtcdListener(
                     new ConfigException("etcd-port is set, but kv-etcd is not on the class path."))
             .open(
                 new EtcdProvider.Settings(
-                    self.getId(), self.getAddress(), port, config.etcd().keyspace()));
+                    self.getId(), self.getAddress(), port, config.etcd().keyspace()),
+                new EtcdProvider.Backend(
+                    gateway::execute,
+                    parts.access,
+                    parts.view,
+                    parts.metadata,
+                    parts.status,
+                    parts.threads.workers(),
+                    parts.runtime.random()));
     try {
       RunningServer server =
           NettyServers.plaintext(1, List.of(calls))

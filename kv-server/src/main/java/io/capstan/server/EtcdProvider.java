@@ -1,13 +1,25 @@
 package io.capstan.server;
 
+import io.capstan.server.api.AdminService;
+import io.capstan.server.coordinator.Response;
+import io.capstan.server.membership.MembershipView;
+import io.capstan.server.membership.MetadataGroup;
+import io.capstan.server.security.Access;
+import io.capstan.server.security.Caller;
+import io.capstan.v1.Operation;
+import io.capstan.v1.OperationHeader;
 import io.grpc.BindableService;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.function.IntSupplier;
+import java.util.random.RandomGenerator;
 
 /**
- * Service provider interface for the etcd API. The etcd services are a client of the cluster, and
- * the server must not depend on the client. The kv-etcd module therefore implements them, and
- * {@link java.util.ServiceLoader} finds the implementation.
+ * Service provider interface for the etcd API. The etcd services use recipes of the client, and the
+ * server must not depend on the client. The kv-etcd module therefore implements them, and {@link
+ * java.util.ServiceLoader} finds the implementation.
  */
 public interface EtcdProvider {
   /**
@@ -26,5 +38,26 @@ public interface EtcdProvider {
    */
   record Services(List<BindableService> all, IntSupplier watchers, Runnable close) {}
 
-  Services open(Settings settings);
+  /** The signature of {@link io.capstan.server.gateway.Gateway#execute}. */
+  @FunctionalInterface
+  interface Operations {
+    CompletionStage<Response> execute(
+        Caller caller, OperationHeader header, Operation operation, Duration timeout);
+  }
+
+  /**
+   * The parts of the node that the services use. Only {@code gateway} authorizes its callers.
+   *
+   * @param workers the executor for work that is too slow for an event loop
+   */
+  record Backend(
+      Operations gateway,
+      Access access,
+      MembershipView view,
+      MetadataGroup metadata,
+      AdminService.LocalNode node,
+      Executor workers,
+      RandomGenerator random) {}
+
+  Services open(Settings settings, Backend backend);
 }

@@ -1,7 +1,13 @@
 package io.capstan.etcd;
 
-import io.capstan.client.CapstanClient;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.capstan.etcd.store.Calls;
+import io.capstan.etcd.store.Store;
+import io.capstan.etcd.store.Stores;
 import io.capstan.server.EtcdProvider.Settings;
+import io.capstan.server.security.Caller;
+import io.capstan.server.security.Need;
 import io.capstan.v1.Node;
 import io.etcd.jetcd.api.ClusterGrpc;
 import io.etcd.jetcd.api.Member;
@@ -22,28 +28,28 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private static final String INSTEAD = "change members with kv admin node";
 
   private final Stores stores;
-  private final CapstanClient client;
   private final Settings settings;
 
-  ClusterService(Stores stores, CapstanClient client, Settings settings) {
+  ClusterService(Stores stores, Settings settings) {
     this.stores = stores;
-    this.client = client;
     this.settings = settings;
   }
 
   @Override
   public void memberList(MemberListRequest request, StreamObserver<MemberListResponse> answer) {
-    stores.answer(
-        answer,
-        store ->
-            client
-                .cluster()
-                .thenApply(
-                    view ->
-                        MemberListResponse.newBuilder()
-                            .setHeader(store.header(0))
-                            .addAllMembers(view.nodes().stream().map(this::member).toList())
-                            .build()));
+    Calls.answer(answer, completedFuture(Caller.current()).thenApply(this::members));
+  }
+
+  private MemberListResponse members(Caller caller) {
+    stores.backend().access().check(caller, Need.KNOWN);
+    return MemberListResponse.newBuilder()
+        .setHeader(stores.header(0))
+        .addAllMembers(
+            stores.backend().view().members().stream()
+                .map(stores.backend().node()::located)
+                .map(this::member)
+                .toList())
+        .build();
   }
 
   /**

@@ -2,12 +2,20 @@ package io.capstan.etcd;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.capstan.client.CapstanClient;
-import io.capstan.server.EtcdProvider.Settings;
+import com.google.protobuf.ByteString;
+import io.capstan.etcd.store.Calls;
+import io.capstan.etcd.store.MemoryAccount;
+import io.capstan.etcd.store.Store;
+import io.capstan.etcd.store.Stores;
+import io.capstan.server.EtcdProvider.Backend;
+import io.capstan.server.security.Caller;
+import io.capstan.server.security.Need;
+import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.HistoryResult;
 import io.capstan.v1.Range;
 import io.capstan.v1.RangeResult;
+import io.capstan.v1.Role;
 import io.capstan.v1.ShardStatus;
 import io.etcd.jetcd.api.AlarmMember;
 import io.etcd.jetcd.api.AlarmRequest;
@@ -30,48 +38,69 @@ import io.etcd.jetcd.api.StatusResponse;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.zip.CRC32C;
 
 /** etcd's Maintenance service for the local node. */
 final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
-  /** The etcd version that this API emulates. Clients use it to decide which requests to send. */
-  private static final String VERSION = "3.5.0";
+  /** The identity with which the node reads its own revision, for callers who may not read keys. */
+  private static final Caller SELF = new Caller("", Caller.Proof.NOT_NEEDED, ByteString.EMPTY, "");
 
   private final Stores stores;
-  private final CapstanClient client;
-  private final Settings settings;
 
-  MaintenanceService(Stores stores, CapstanClient client, Settings settings) {
+  MaintenanceService(Stores stores) {
     this.stores = stores;
-    this.client = client;
-    this.settings = settings;
   }
 
-  private CompletionStage<GetNodeStatusResponse> node() {
-    return client.admin().nodeStatus(settings.nodeId());
+  /** Answers from the node's status, without creating the keyspace. */
+  private <T> void answerFromStatus(
+      StreamObserver<T> answer,
+      Need need,
+      BiFunction<ResponseHeader, GetNodeStatusResponse, T> response) {
+    Backend backend = stores.backend();
+    Calls.answer(
+        answer,
+        completedFuture(Caller.current())
+            .thenCompose(caller -> backend.access().perform(caller, need, this::localRevision))
+            .thenApplyAsync(
+                revision ->
+                    response.apply(
+                        stores.header(revision),
+                        backend.node().status(GetNodeStatusRequest.getDefaultInstance())),
+                backend.workers()));
+  }
+
+  private CompletionStage<Long> localRevision() {
+    return stores.backend().view().get().hasKeyspace(stores.keyspace())
+        ? stores
+            .with(SELF, store -> store.local().revisions())
+            .thenApply(HistoryResult::getRevision)
+        : completedFuture(1L);
+  }
+
+  private Need administrator(String action) {
+    return new Need(Role.ROLE_ADMIN, stores.keyspace(), action);
   }
 
   @Override
   public void status(StatusRequest request, StreamObserver<StatusResponse> answer) {
-    stores.answer(
-        answer,
-        store ->
-            store.localHeader().thenCombine(node(), (header, node) -> status(store, header, node)));
+    answerFromStatus(answer, Need.KNOWN, this::status);
   }
 
-  private static StatusResponse status(
-      Store store, ResponseHeader header, GetNodeStatusResponse node) {
+  private StatusResponse status(ResponseHeader header, GetNodeStatusResponse node) {
     ShardStatus shard =
         node.getShardsList().stream()
-            .filter(each -> each.getShard() == store.history().shard())
+            .filter(each -> each.getShard() == stores.shard())
             .findFirst()
             .orElse(ShardStatus.getDefaultInstance());
+    long size = Math.max(1, shard.getRowBytes()); // etcdctl divides by the size
     StatusResponse.Builder status =
         StatusResponse.newBuilder()
             .setHeader(header.toBuilder().setRaftTerm(shard.getTerm()))
-            .setVersion(VERSION)
-            .setDbSize(shard.getRowBytes())
-            .setDbSizeInUse(shard.getRowBytes())
+            .setVersion(EtcdApi.VERSION)
+            .setDbSize(size)
+            .setDbSizeInUse(size)
             .setLeader(shard.getLeader().isEmpty() ? 0 : Store.memberId(shard.getLeader()))
             .setRaftTerm(shard.getTerm())
             .setRaftIndex(shard.getCommittedIndex())
@@ -85,77 +114,81 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
       Calls.refuse(answer, "manual alarm changes", "NOSPACE clears when the disk has free space");
       return;
     }
-    stores.answer(
+    answerFromStatus(
         answer,
-        store ->
-            store
-                .localHeader()
-                .thenCombine(
-                    node(),
-                    (header, node) -> {
-                      AlarmResponse.Builder alarms = AlarmResponse.newBuilder().setHeader(header);
-                      if (node.getWritesRefusedForDisk()) {
-                        alarms.addAlarms(
-                            AlarmMember.newBuilder()
-                                .setMemberID(store.memberId())
-                                .setAlarm(AlarmType.NOSPACE));
-                      }
-                      return alarms.build();
-                    }));
+        Need.KNOWN,
+        (header, node) -> {
+          AlarmResponse.Builder alarms = AlarmResponse.newBuilder().setHeader(header);
+          if (node.getWritesRefusedForDisk()) {
+            alarms.addAlarms(
+                AlarmMember.newBuilder()
+                    .setMemberID(header.getMemberId())
+                    .setAlarm(AlarmType.NOSPACE));
+          }
+          return alarms.build();
+        });
   }
 
   /** Does nothing, because RocksDB reclaims space automatically. */
   @Override
   public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> answer) {
-    stores.answer(
+    answerFromStatus(
         answer,
-        store ->
-            store
-                .localHeader()
-                .thenApply(header -> DefragmentResponse.newBuilder().setHeader(header).build()));
+        administrator(""),
+        (header, node) -> DefragmentResponse.newBuilder().setHeader(header).build());
   }
 
   @Override
   public void hash(HashRequest request, StreamObserver<HashResponse> answer) {
-    stores.answer(
+    answerWithHash(
         answer,
-        store ->
-            hash(store, 0)
-                .thenApply(
-                    hash ->
-                        HashResponse.newBuilder()
-                            .setHeader(hash.getHeader())
-                            .setHash(hash.getHash())
-                            .build()));
+        0,
+        hash ->
+            HashResponse.newBuilder().setHeader(hash.getHeader()).setHash(hash.getHash()).build());
   }
 
   @Override
   public void hashKV(HashKVRequest request, StreamObserver<HashKVResponse> answer) {
-    stores.answer(answer, store -> hash(store, Store.clamp(request.getRevision())));
+    answerWithHash(answer, Store.clamp(request.getRevision()), hash -> hash);
+  }
+
+  private <T> void answerWithHash(
+      StreamObserver<T> answer, long revision, Function<HashKVResponse, T> response) {
+    Caller caller = Caller.current();
+    stores.answerWithinBudget(
+        answer,
+        (store, account) -> {
+          stores.backend().access().check(caller, administrator(""));
+          return account.assemble(() -> hash(store, account, revision)).thenApply(response);
+        });
   }
 
   /**
    * Hashes the rows at a revision. The hash is the same on all nodes, but differs from the one that
    * etcd would compute.
    */
-  private static CompletionStage<HashKVResponse> hash(Store store, long revision) {
+  private static CompletionStage<HashKVResponse> hash(
+      Store store, MemoryAccount account, long revision) {
+    account.charge(2L * MemoryAccount.PAGE_BYTES); // the first page and the current one
     Range.Builder all = Range.newBuilder().setKeys(store.keys().all());
     return store
         .local()
         .range(revision > 0 ? all.setRevision(revision).build() : all.build())
         .thenCompose(
             first ->
-                hash(store, first.getRange(), new CRC32C())
+                hash(store, account, first.getRange(), new CRC32C())
                     .thenApply(hash -> hashed(store, first, hash)));
   }
 
-  private static CompletionStage<Integer> hash(Store store, RangeResult page, CRC32C hash) {
+  private static CompletionStage<Integer> hash(
+      Store store, MemoryAccount account, RangeResult page, CRC32C hash) {
+    account.checkOpen();
     page.getRowsList().forEach(row -> hash.update(row.toByteArray()));
     return page.hasNext()
         ? store
             .local()
             .range(page.getNext())
-            .thenCompose(next -> hash(store, next.getRange(), hash))
+            .thenCompose(next -> hash(store, account, next.getRange(), hash))
         : completedFuture((int) hash.getValue());
   }
 
@@ -170,8 +203,18 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
   @Override
   public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> answer) {
     var answers = (ServerCallStreamObserver<SnapshotResponse>) answer;
-    var readiness = new SnapshotCall.Readiness(answers);
-    stores.answer(answer, store -> new SnapshotCall(store, answers, readiness).run());
+    Caller caller = Caller.current();
+    Need need = administrator("take an etcd snapshot");
+    MemoryAccount account = stores.budget().open();
+    var readiness = new SnapshotCall.Readiness(answers, account);
+    stores.answer(
+        answer,
+        store ->
+            stores
+                .backend()
+                .access()
+                .perform(
+                    caller, need, () -> new SnapshotCall(store, answers, readiness).run(account)));
   }
 
   @Override

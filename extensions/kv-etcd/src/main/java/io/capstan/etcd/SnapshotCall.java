@@ -1,6 +1,11 @@
 package io.capstan.etcd;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import com.google.protobuf.ByteString;
+import io.capstan.etcd.store.MemoryAccount;
+import io.capstan.etcd.store.MemoryBudget;
+import io.capstan.etcd.store.Store;
 import io.capstan.v1.Range;
 import io.capstan.v1.RangeResult;
 import io.capstan.v1.RowRevision;
@@ -33,10 +38,15 @@ final class SnapshotCall {
     private volatile CompletableFuture<Boolean> awaited = new CompletableFuture<>();
 
     /** Registers the stream's handlers. Must be called before the service method returns. */
-    Readiness(ServerCallStreamObserver<?> answers) {
+    Readiness(ServerCallStreamObserver<?> answers, MemoryAccount account) {
       this.answers = answers;
       answers.setOnReadyHandler(() -> awaited.complete(true));
-      answers.setOnCancelHandler(() -> awaited.complete(false));
+      answers.setOnCloseHandler(account::close);
+      answers.setOnCancelHandler(
+          () -> {
+            account.close();
+            awaited.complete(false);
+          });
     }
 
     /** Completes with true when the client is ready, or with false if it has canceled the call. */
@@ -57,8 +67,15 @@ final class SnapshotCall {
   }
 
   /** Sends all pages but the last, and completes with the last message. */
-  CompletionStage<SnapshotResponse> run() {
-    return from(Range.newBuilder().setKeys(store.keys().all()).build());
+  CompletionStage<SnapshotResponse> run(MemoryAccount account) {
+    Range all = Range.newBuilder().setKeys(store.keys().all()).build();
+    return account
+        .assemble(
+            () -> {
+              account.charge(MemoryBudget.SMALL_BYTES_MAX); // one page and its text
+              return completedFuture(all);
+            })
+        .thenCompose(this::from);
   }
 
   private CompletionStage<SnapshotResponse> from(Range range) {
@@ -77,12 +94,13 @@ final class SnapshotCall {
                     response.setBlob(lines.concat(padding())).build());
               }
               answers.onNext(response.setBlob(lines).setRemainingBytes(1).build());
+              Range next = page.getNext();
               return client
                   .await()
                   .thenCompose(
                       ready ->
                           ready
-                              ? from(page.getNext())
+                              ? from(next)
                               : CompletableFuture.completedFuture(
                                   SnapshotResponse.getDefaultInstance()));
             });

@@ -1,21 +1,19 @@
 package io.capstan.etcd;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.google.protobuf.ByteString;
-import io.capstan.client.CapstanClient;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.etcd.lease.LeaseService;
+import io.capstan.etcd.store.Stores;
+import io.capstan.etcd.watch.WatchService;
 import io.capstan.runtime.Threads;
-import io.capstan.server.EtcdProvider.Settings;
-import io.capstan.server.Node;
-import io.capstan.server.Seams;
-import io.capstan.server.config.ServerConfig;
-import io.capstan.transport.UnusedPorts;
-import io.capstan.v1.Position;
-import io.capstan.v1.ReadChanges;
+import io.capstan.server.coordinator.Response;
 import io.etcd.jetcd.api.CompactionRequest;
 import io.etcd.jetcd.api.DeleteRangeRequest;
 import io.etcd.jetcd.api.Event;
@@ -38,16 +36,11 @@ import io.etcd.jetcd.api.WatchResponse;
 import io.etcd.jetcd.api.lock.LockGrpc;
 import io.etcd.jetcd.api.lock.LockRequest;
 import io.etcd.jetcd.api.lock.LockResponse;
-import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.BlockingClientCall;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
@@ -65,41 +58,20 @@ class EtcdApiTest {
   /** Of a lease that is to run out, but not during a stall before its first use. */
   private static final long BRIEF_SECONDS = 7;
 
-  private Node node;
-  private Settings settings;
+  private EtcdNode node;
   private ManagedChannel channel;
   private KVGrpc.KVBlockingStub kv;
 
   @BeforeAll
   void start(@TempDir Path directory) throws IOException {
-    int port = UnusedPorts.one();
-    int etcdPort = UnusedPorts.one();
-    List<String> flags =
-        List.of(
-            "--node-id=n1",
-            "--cluster-id=tests",
-            "--initial-nodes=n1=127.0.0.1:" + port,
-            "--directory=" + directory,
-            "--port=" + port,
-            "--raft-port=" + UnusedPorts.one(),
-            "--admin-port=" + UnusedPorts.one(),
-            "--etcd-port=" + etcdPort,
-            "--strong-shards=2");
-    node = new Node(ServerConfig.ofFlags(flags), Seams.system());
-    node.start();
-    settings = new Settings("n1", "127.0.0.1:" + port, etcdPort, "etcd");
-    try (CapstanClient client = CapstanClient.builder().seeds("127.0.0.1:" + port).build()) {
-      client.connect(Duration.ofSeconds(30));
-    }
-    channel =
-        Grpc.newChannelBuilder("127.0.0.1:" + etcdPort, InsecureChannelCredentials.create())
-            .build();
+    node = new EtcdNode(directory, "--strong-shards=2");
+    channel = node.channel;
     kv = KVGrpc.newBlockingStub(channel);
   }
 
   @AfterAll
   void stop() {
-    channel.shutdownNow();
+
     node.close();
   }
 
@@ -157,9 +129,9 @@ class EtcdApiTest {
     int watchers = 20;
     SlowReader<WatchResponse> reader = new SlowReader<>();
     ExecutorService watching = Threads.fixed("watching", 1);
-    try (CapstanClient client = CapstanClient.builder().seeds(settings.address()).build()) {
-      WatchStream stream =
-          new WatchStream(new Stores(client, settings), reader, watching, new AtomicInteger());
+    try {
+      var stream =
+          new WatchService(node.stores(64 << 20, node.backend.gateway()), watching).watch(reader);
       WatchRequest.Builder create = WatchRequest.newBuilder();
       create.getCreateRequestBuilder().setKey(copyFromUtf8("slow"));
       reader.makeRoom(watchers + 1);
@@ -187,22 +159,21 @@ class EtcdApiTest {
     SlowReader<WatchResponse> progress = new SlowReader<>();
     SlowReader<LeaseKeepAliveResponse> renewed = new SlowReader<>();
     ExecutorService watching = Threads.fixed("watching", 1);
-    try (CapstanClient client =
-        CapstanClient.builder().seeds(settings.address()).callsUnderWayMax(1).build()) {
-      Stores stores = new Stores(client, settings);
-      Store store = stores.with(CompletableFuture::completedFuture).toCompletableFuture().join();
-      long now = store.history().revisions().toCompletableFuture().join().getRevision();
-      var unusedOnlyCall =
-          store
-              .history()
-              .changes(
-                  ReadChanges.newBuilder()
-                      .setKeys(store.keys().range(copyFromUtf8("never"), ByteString.EMPTY))
-                      .setFrom(Position.newBuilder().setRevision(now + 1))
-                      .setWaitMillis(500)
-                      .build());
+    // More refusals than both operations absorb before they fail.
+    AtomicInteger refusals = new AtomicInteger(82);
+    Response overloaded = Response.refused(CapstanException.of(Failure.OVERLOADED, "").error());
+    try {
+      Stores stores =
+          node.stores(
+              64 << 20,
+              (caller, header, operation, timeout) ->
+                  refusals.getAndDecrement() > 0
+                      ? completedFuture(overloaded)
+                      : node.backend.gateway().execute(caller, header, operation, timeout));
+      long now = kv.put(putOf("overload", "v").build()).getHeader().getRevision();
 
-      new WatchStream(stores, progress, watching, new AtomicInteger())
+      new WatchService(stores, watching)
+          .watch(progress)
           .onNext(
               WatchRequest.newBuilder()
                   .setProgressRequest(WatchProgressRequest.getDefaultInstance())

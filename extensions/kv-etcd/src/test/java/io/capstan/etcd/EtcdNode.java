@@ -1,6 +1,11 @@
 package io.capstan.etcd;
 
 import io.capstan.client.CapstanClient;
+import io.capstan.etcd.store.MemoryBudget;
+import io.capstan.etcd.store.Stores;
+import io.capstan.server.EtcdProvider;
+import io.capstan.server.EtcdProvider.Backend;
+import io.capstan.server.EtcdProvider.Settings;
 import io.capstan.server.Node;
 import io.capstan.server.Seams;
 import io.capstan.server.config.ServerConfig;
@@ -12,14 +17,17 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** A single node in this process, with a channel to its etcd port. */
 final class EtcdNode implements AutoCloseable {
   final int adminPort = UnusedPorts.one();
   final Node node;
   final ManagedChannel channel;
+  final Settings settings;
+  final Backend backend;
 
-  EtcdNode(Path directory) throws IOException {
+  EtcdNode(Path directory, String... moreFlags) throws IOException {
     int port = UnusedPorts.one();
     int etcdPort = UnusedPorts.one();
     List<String> flags =
@@ -32,14 +40,35 @@ final class EtcdNode implements AutoCloseable {
             "--raft-port=" + UnusedPorts.one(),
             "--admin-port=" + adminPort,
             "--etcd-port=" + etcdPort);
-    node = new Node(ServerConfig.ofFlags(flags), Seams.system());
+    node =
+        new Node(
+            ServerConfig.ofFlags(Stream.concat(flags.stream(), Stream.of(moreFlags)).toList()),
+            Seams.system());
     node.start();
+    settings = new Settings("n1", "127.0.0.1:" + port, etcdPort, "etcd");
+    backend = RecordingProvider.take(etcdPort);
     try (CapstanClient client = CapstanClient.builder().seeds("127.0.0.1:" + port).build()) {
       client.connect(Duration.ofSeconds(30));
     }
     channel =
         Grpc.newChannelBuilder("127.0.0.1:" + etcdPort, InsecureChannelCredentials.create())
+            .maxInboundMessageSize(Integer.MAX_VALUE)
             .build();
+  }
+
+  /** Returns stores on this node with a budget of their own, and a substitute for the gateway. */
+  Stores stores(long budgetBytes, EtcdProvider.Operations gateway) {
+    return new Stores(
+        settings,
+        new Backend(
+            gateway,
+            backend.access(),
+            backend.view(),
+            backend.metadata(),
+            backend.node(),
+            backend.workers(),
+            backend.random()),
+        new MemoryBudget(budgetBytes, Duration.ofSeconds(30), backend.workers()));
   }
 
   @Override

@@ -13,6 +13,18 @@ final class SlowReader<T> extends ServerCallStreamObserver<T> {
   private final AtomicInteger beyondRoom = new AtomicInteger();
   private volatile Runnable onReady = () -> {};
 
+  private volatile Runnable onCancel = () -> {};
+  private volatile Runnable onClose = () -> {};
+
+  void cancel() {
+    onCancel.run();
+  }
+
+  /** Reports that the whole response has been sent. */
+  void finish() {
+    onClose.run();
+  }
+
   void makeRoom(int more) {
     room.addAndGet(more);
     onReady.run();
@@ -59,7 +71,14 @@ final class SlowReader<T> extends ServerCallStreamObserver<T> {
   }
 
   @Override
-  public void setOnCancelHandler(Runnable handler) {}
+  public void setOnCancelHandler(Runnable handler) {
+    onCancel = handler;
+  }
+
+  @Override
+  public void setOnCloseHandler(Runnable handler) {
+    onClose = handler;
+  }
 
   @Override
   public void setCompression(String compression) {}

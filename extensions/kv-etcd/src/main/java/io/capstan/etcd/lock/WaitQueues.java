@@ -1,9 +1,10 @@
-package io.capstan.etcd;
+package io.capstan.etcd.lock;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.recipes.WaitQueue;
+import io.capstan.etcd.store.Store;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -16,7 +17,7 @@ final class WaitQueues {
   private WaitQueues() {}
 
   static WaitQueue queue(Store store, ByteString name) {
-    return new WaitQueue(store.history(), store.keys().prefix().concat(name));
+    return new WaitQueue(store.coordination(), store.keys().prefix().concat(name));
   }
 
   /**
@@ -29,7 +30,10 @@ final class WaitQueues {
     CompletionStage<Long> held =
         lease != 0
             ? completedFuture(lease)
-            : store.history().grant(0, LEASE).thenApply(made -> made.getLease().getLease().getId());
+            : store
+                .coordination()
+                .grant(0, LEASE)
+                .thenApply(made -> made.getLease().getLease().getId());
     return held.thenCompose(
         id -> {
           CompletableFuture<WaitQueue.Members> turn = queue(store, name).awaitTurn(id, value);

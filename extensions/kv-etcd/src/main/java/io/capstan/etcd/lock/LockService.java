@@ -1,7 +1,9 @@
-package io.capstan.etcd;
+package io.capstan.etcd.lock;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.recipes.WaitQueue;
+import io.capstan.etcd.store.Calls;
+import io.capstan.etcd.store.Stores;
 import io.capstan.v1.Transaction;
 import io.etcd.jetcd.api.lock.LockGrpc;
 import io.etcd.jetcd.api.lock.LockRequest;
@@ -12,10 +14,10 @@ import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletionStage;
 
 /** etcd's Lock service. */
-final class LockService extends LockGrpc.LockImplBase {
+public final class LockService extends LockGrpc.LockImplBase {
   private final Stores stores;
 
-  LockService(Stores stores) {
+  public LockService(Stores stores) {
     this.stores = stores;
   }
 
@@ -41,7 +43,7 @@ final class LockService extends LockGrpc.LockImplBase {
         answer,
         store ->
             store
-                .history()
+                .coordination()
                 .transact(
                     Transaction.newBuilder()
                         .addThen(WaitQueue.leaving(store.keys().stored(request.getKey())))

@@ -1,11 +1,17 @@
-package io.capstan.etcd;
+package io.capstan.etcd.lease;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
+import io.capstan.etcd.store.Calls;
+import io.capstan.etcd.store.EtcdError;
+import io.capstan.etcd.store.MemoryAccount;
+import io.capstan.etcd.store.Store;
+import io.capstan.etcd.store.Stores;
 import io.capstan.limits.Limits;
+import io.capstan.server.security.Caller;
 import io.capstan.v1.HistoryRead;
 import io.capstan.v1.HistoryResult;
 import io.capstan.v1.Lease;
@@ -21,23 +27,22 @@ import io.etcd.jetcd.api.LeaseTimeToLiveResponse;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** etcd's Lease service. TTLs are in whole seconds. */
-final class LeaseService extends LeaseGrpc.LeaseImplBase {
+public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   /** The minimum TTL, as in etcd with its default election timeout. */
   private static final long SECONDS_MIN = 2;
 
   private static final long MILLIS = 1_000;
   private static final long PAUSE_MILLIS = 100;
   private static final int RENEWALS_IN_FLIGHT_MAX = 64;
+  private static final int LOST_RENEWALS_MAX = 3;
 
   private final Stores stores;
 
-  LeaseService(Stores stores) {
+  public LeaseService(Stores stores) {
     this.stores = stores;
   }
 
@@ -51,7 +56,7 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
           }
           long seconds = Math.max(SECONDS_MIN, request.getTTL());
           return store
-              .history()
+              .coordination()
               .grant(request.getID(), Duration.ofSeconds(seconds))
               .thenApply(
                   granted ->
@@ -69,7 +74,7 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
         answer,
         store ->
             store
-                .history()
+                .coordination()
                 .revoke(request.getID())
                 .thenApply(
                     done ->
@@ -81,20 +86,25 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
   @Override
   public void leaseTimeToLive(
       LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> answer) {
-    LeaseTimeToLiveResponse.Builder response =
-        LeaseTimeToLiveResponse.newBuilder().setID(request.getID());
-    stores.answer(
+    stores.answerWithinBudget(
         answer,
-        store ->
-            timeToLive(store, request, ByteString.EMPTY, response)
+        (store, account) ->
+            account
+                .assemble(
+                    () ->
+                        timeToLive(
+                            store,
+                            account,
+                            request,
+                            ByteString.EMPTY,
+                            LeaseTimeToLiveResponse.newBuilder().setID(request.getID())))
                 .exceptionallyCompose(
                     failure ->
                         recoverUnknownLease(store, failure)
                             .thenApply(
                                 now ->
-                                    response
-                                        .clearKeys()
-                                        .clearGrantedTTL()
+                                    LeaseTimeToLiveResponse.newBuilder()
+                                        .setID(request.getID())
                                         .setTTL(-1)
                                         .setHeader(store.header(now.getRevision()))
                                         .build())));
@@ -102,6 +112,7 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
   private static CompletionStage<LeaseTimeToLiveResponse> timeToLive(
       Store store,
+      MemoryAccount account,
       LeaseTimeToLiveRequest request,
       ByteString start,
       LeaseTimeToLiveResponse.Builder response) {
@@ -112,6 +123,9 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
         .lease(query.setStart(start).build())
         .thenCompose(
             found -> {
+              account.charge(
+                  found.getSerializedSize()
+                      + (long) found.getLease().getKeysCount() * MemoryAccount.ROW_BYTES);
               Lease lease = found.getLease().getLease();
               response
                   .setHeader(store.header(found.getRevision()))
@@ -123,7 +137,7 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
               ByteString next = found.getLease().getNext();
               return next.isEmpty()
                   ? completedFuture(response.build())
-                  : timeToLive(store, request, next, response);
+                  : timeToLive(store, account, request, next, response);
             });
   }
 
@@ -161,6 +175,7 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
   /** One keep-alive stream. It accepts requests only while the client reads the responses. */
   private final class Renewals implements StreamObserver<LeaseKeepAliveRequest> {
     private final ServerCallStreamObserver<LeaseKeepAliveResponse> answers;
+    private final Caller caller = Caller.current();
 
     // Guarded by this.
     private int inFlight;
@@ -178,23 +193,31 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
     @Override
     public synchronized void onNext(LeaseKeepAliveRequest request) {
       inFlight++;
-      attempt(request.getID());
+      attempt(request.getID(), 0);
     }
 
-    /** Renews a lease, retrying on overload: failing the stream would affect its other leases. */
-    private synchronized void attempt(long id) {
+    /**
+     * Renews a lease. A renewal is idempotent, so it is repeated after overload and after a leader
+     * change: failing the stream would affect its other leases.
+     *
+     * @param lost the number of earlier attempts whose outcome is unknown
+     */
+    private synchronized void attempt(long id, int lost) {
       if (ended) {
         return;
       }
       var unused =
           stores
-              .with(store -> renew(store, id))
+              .with(caller, store -> renew(store, id))
               .whenComplete(
                   (response, failure) -> {
                     if (Calls.is(failure, Failure.OVERLOADED)) {
-                      CompletableFuture.delayedExecutor(
-                              PAUSE_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
-                          .execute(() -> attempt(id));
+                      var unusedPause = Calls.pause(PAUSE_MILLIS).thenRun(() -> attempt(id, lost));
+                    } else if (lost < LOST_RENEWALS_MAX
+                        && (Calls.is(failure, Failure.OUTCOME_UNKNOWN)
+                            || Calls.is(failure, Failure.DEADLINE_EXCEEDED))) {
+                      var unusedPause =
+                          Calls.pause(PAUSE_MILLIS).thenRun(() -> attempt(id, lost + 1));
                     } else {
                       renewed(response, failure);
                     }

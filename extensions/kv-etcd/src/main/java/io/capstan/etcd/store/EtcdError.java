@@ -1,12 +1,11 @@
-package io.capstan.etcd;
+package io.capstan.etcd.store;
 
 import io.capstan.error.CapstanException;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import java.util.concurrent.CompletionException;
 
 /** etcd's errors. Clients recognize them by their text, which must match etcd's exactly. */
-enum EtcdError {
+public enum EtcdError {
   KEY_NOT_PROVIDED(Status.INVALID_ARGUMENT, "etcdserver: key is not provided"),
   KEY_NOT_FOUND(Status.INVALID_ARGUMENT, "etcdserver: key not found"),
   VALUE_PROVIDED(Status.INVALID_ARGUMENT, "etcdserver: value is provided"),
@@ -22,6 +21,13 @@ enum EtcdError {
   LEASE_TTL_TOO_LARGE(Status.OUT_OF_RANGE, "etcdserver: too large lease TTL"),
   TOO_MANY_REQUESTS(Status.RESOURCE_EXHAUSTED, "etcdserver: too many requests"),
   AUTH_NOT_ENABLED(Status.FAILED_PRECONDITION, "etcdserver: authentication is not enabled"),
+  AUTH_FAILED(
+      Status.INVALID_ARGUMENT, "etcdserver: authentication failed, invalid user ID or password"),
+  USER_EMPTY(Status.INVALID_ARGUMENT, "etcdserver: user name is empty"),
+  INVALID_AUTH_TOKEN(Status.UNAUTHENTICATED, "etcdserver: invalid auth token"),
+  PERMISSION_DENIED(Status.PERMISSION_DENIED, "etcdserver: permission denied"),
+  REQUEST_TOO_LARGE(Status.INVALID_ARGUMENT, "etcdserver: request is too large"),
+  CANCELED(Status.CANCELLED, "etcdserver: request canceled"),
   NO_LEADER(Status.UNAVAILABLE, "etcdserver: no leader"),
   TIMED_OUT(Status.UNAVAILABLE, "etcdserver: request timed out"),
   NOT_ELECTED(Status.UNKNOWN, "election: not leader"),
@@ -35,16 +41,17 @@ enum EtcdError {
     this.status = status.withDescription(text);
   }
 
-  StatusRuntimeException exception() {
+  public Status status() {
+    return status;
+  }
+
+  public StatusRuntimeException exception() {
     return status.asRuntimeException();
   }
 
   /** Converts a failure to the status that an etcd client expects. */
-  static Status of(Throwable thrown) {
-    Throwable cause =
-        thrown instanceof CompletionException && thrown.getCause() != null
-            ? thrown.getCause()
-            : thrown;
+  public static Status of(Throwable thrown) {
+    Throwable cause = Calls.unwrap(thrown);
     if (cause instanceof StatusRuntimeException known) {
       return known.getStatus();
     }
@@ -58,12 +65,26 @@ enum EtcdError {
       case ROW_ABSENT -> KEY_NOT_FOUND.status;
       case DISK_FULL -> NO_SPACE.status;
       case OVERLOADED -> TOO_MANY_REQUESTS.status;
-      case UNAVAILABLE -> NO_LEADER.status;
+      case UNAUTHENTICATED -> INVALID_AUTH_TOKEN.status;
+      case PERMISSION_DENIED -> PERMISSION_DENIED.status;
+      case KEYSPACE_GONE -> Status.UNAVAILABLE.withDescription(own);
+      case UNAVAILABLE, NOT_LEADER -> NO_LEADER.status;
       case OUTCOME_UNKNOWN, DEADLINE_EXCEEDED -> TIMED_OUT.status;
-      case INVALID_ARGUMENT, LIMIT_EXCEEDED -> Status.INVALID_ARGUMENT.withDescription(own);
+      case LIMIT_EXCEEDED -> ofLimit(failure.error().getMessage());
+      case INVALID_ARGUMENT -> Status.INVALID_ARGUMENT.withDescription(own);
       default ->
           (failure.failure().retryable() ? Status.UNAVAILABLE : Status.UNKNOWN)
               .withDescription(own);
     };
+  }
+
+  /** Converts a LIMIT_EXCEEDED error, whose message starts with the quantity that is limited. */
+  private static Status ofLimit(String message) {
+    if (message.startsWith("value bytes") || message.startsWith("frame bytes")) {
+      return REQUEST_TOO_LARGE.status;
+    }
+    return message.startsWith("batch operations")
+        ? TOO_MANY_OPS.status
+        : Status.INVALID_ARGUMENT.withDescription("capstan: " + message);
   }
 }

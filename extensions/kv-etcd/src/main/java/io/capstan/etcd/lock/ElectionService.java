@@ -1,7 +1,11 @@
-package io.capstan.etcd;
+package io.capstan.etcd.lock;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.recipes.WaitQueue;
+import io.capstan.etcd.store.Calls;
+import io.capstan.etcd.store.EtcdError;
+import io.capstan.etcd.store.Store;
+import io.capstan.etcd.store.Stores;
 import io.capstan.ring.KeyRanges;
 import io.capstan.v1.Change;
 import io.capstan.v1.ChangesResult;
@@ -30,12 +34,12 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /** etcd's Election service. */
-final class ElectionService extends ElectionGrpc.ElectionImplBase {
+public final class ElectionService extends ElectionGrpc.ElectionImplBase {
   private static final int WAIT_MILLIS = 1_000;
 
   private final Stores stores;
 
-  ElectionService(Stores stores) {
+  public ElectionService(Stores stores) {
     this.stores = stores;
   }
 

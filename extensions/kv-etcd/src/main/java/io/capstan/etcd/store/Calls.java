@@ -1,4 +1,4 @@
-package io.capstan.etcd;
+package io.capstan.etcd.store;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
@@ -12,15 +12,17 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Helpers for the gRPC calls of the etcd services. */
-final class Calls {
+public final class Calls {
   private Calls() {}
 
   /** Completes a unary call when its result is available. */
-  static <T> void answer(StreamObserver<T> answer, CompletionStage<T> result) {
+  public static <T> void answer(StreamObserver<T> answer, CompletionStage<T> result) {
     var unused =
         result.whenComplete(
             (value, failure) -> {
@@ -33,11 +35,11 @@ final class Calls {
             });
   }
 
-  static void fail(StreamObserver<?> answer, Throwable failure) {
+  public static void fail(StreamObserver<?> answer, Throwable failure) {
     answer.onError(EtcdError.of(failure).asRuntimeException());
   }
 
-  static boolean is(@Nullable Throwable thrown, Failure failure) {
+  public static boolean is(@Nullable Throwable thrown, Failure failure) {
     return thrown != null && CapstanException.from(thrown).failure() == failure;
   }
 
@@ -45,14 +47,32 @@ final class Calls {
    * Returns a future that completes when the client cancels the call. Must be called before the
    * service method returns.
    */
-  static CompletableFuture<?> cancelled(StreamObserver<?> answer) {
+  public static CompletableFuture<?> cancelled(StreamObserver<?> answer) {
     CompletableFuture<Boolean> gone = new CompletableFuture<>();
     ((ServerCallStreamObserver<?>) answer).setOnCancelHandler(() -> gone.complete(true));
     return gone;
   }
 
+  /** Returns true if a read or an idempotent write may succeed when it is repeated. */
+  public static boolean isTransient(Throwable failure) {
+    Status status = EtcdError.of(failure);
+    return status.getCode() == Status.Code.UNAVAILABLE
+        || status.equals(EtcdError.TOO_MANY_REQUESTS.status());
+  }
+
+  /** Returns a stage that completes after a delay. Its dependents must not block. */
+  public static CompletionStage<?> pause(long millis) {
+    return new CompletableFuture<Boolean>().completeOnTimeout(true, millis, TimeUnit.MILLISECONDS);
+  }
+
+  static Throwable unwrap(Throwable thrown) {
+    return thrown instanceof CompletionException && thrown.getCause() != null
+        ? thrown.getCause()
+        : thrown;
+  }
+
   /** Fails a call with UNIMPLEMENTED and suggests an alternative. */
-  static void refuse(StreamObserver<?> answer, String what, String instead) {
+  public static void refuse(StreamObserver<?> answer, String what, String instead) {
     answer.onError(refusal(what, instead).asRuntimeException());
   }
 
@@ -62,7 +82,7 @@ final class Calls {
   }
 
   /** Returns an etcd Auth service that rejects every call. */
-  static BindableService refusingAuth() {
+  public static BindableService refusingAuth() {
     return () -> {
       var service = ServerServiceDefinition.builder(AuthGrpc.getServiceDescriptor());
       AuthGrpc.getServiceDescriptor().getMethods().forEach(method -> refuse(service, method));

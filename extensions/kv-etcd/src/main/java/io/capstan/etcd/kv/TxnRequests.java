@@ -1,6 +1,9 @@
-package io.capstan.etcd;
+package io.capstan.etcd.kv;
 
 import com.google.protobuf.ByteString;
+import io.capstan.etcd.store.EtcdError;
+import io.capstan.etcd.store.Keys;
+import io.capstan.limits.Limits;
 import io.capstan.ring.KeyRanges;
 import io.capstan.v1.Comparison;
 import io.capstan.v1.Comparison.Relation;
@@ -8,6 +11,7 @@ import io.capstan.v1.KeyRange;
 import io.capstan.v1.Transaction;
 import io.etcd.jetcd.api.Compare;
 import io.etcd.jetcd.api.PutRequest;
+import io.etcd.jetcd.api.RangeRequest;
 import io.etcd.jetcd.api.RequestOp;
 import io.etcd.jetcd.api.TxnRequest;
 import io.grpc.Status;
@@ -15,6 +19,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /** A converter of etcd transactions that rejects the same requests as etcd. */
 record TxnRequests(Keys keys) {
@@ -25,9 +30,41 @@ record TxnRequests(Keys keys) {
   private static final int TARGET_LEASE = 4;
   private static final int FIELD_LEASE = 8;
 
+  /** etcd's default for max-request-bytes, plus room for the key of a value of that size. */
+  private static final int REQUEST_BYTES_MAX =
+      Limits.LARGE_VALUE_BYTES_MAX + 2 * Limits.KEY_BYTES_MAX;
+
+  /** Returns true if no branch has a put or a delete, and all ranges satisfy the condition. */
+  static boolean hasOnlyRanges(TxnRequest request, Predicate<RangeRequest> condition) {
+    return hasOnlyRanges(request.getSuccessList(), condition)
+        && hasOnlyRanges(request.getFailureList(), condition);
+  }
+
+  private static boolean hasOnlyRanges(List<RequestOp> branch, Predicate<RangeRequest> condition) {
+    for (RequestOp op : branch) {
+      boolean holds =
+          op.hasRequestTxn()
+              ? hasOnlyRanges(op.getRequestTxn(), condition)
+              : op.hasRequestRange() && condition.test(op.getRequestRange());
+      if (!holds) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  Transaction of(PutRequest request) {
+    return Transaction.newBuilder()
+        .addThen(Transaction.Step.newBuilder().setPut(put(request)))
+        .build();
+  }
+
   Transaction of(TxnRequest request) {
     Transaction transaction = of(request, OPS_MAX);
     var unused = Writes.of(transaction);
+    if (request.getSerializedSize() > REQUEST_BYTES_MAX && !hasOnlyRanges(request, range -> true)) {
+      throw EtcdError.REQUEST_TOO_LARGE.exception();
+    }
     return transaction;
   }
 

@@ -1,4 +1,4 @@
-package io.capstan.etcd;
+package io.capstan.etcd.store;
 
 import com.google.protobuf.ByteString;
 import io.capstan.ring.KeyRanges;
@@ -11,10 +11,10 @@ import io.etcd.jetcd.api.KeyValue;
  *
  * @param prefix the prefix of every etcd key in the keyspace
  */
-record Keys(ByteString prefix) {
+public record Keys(ByteString prefix) {
   private static final ByteString NO_END = ByteString.copyFrom(new byte[1]);
 
-  ByteString stored(ByteString key) {
+  public ByteString stored(ByteString key) {
     if (key.isEmpty()) {
       throw EtcdError.KEY_NOT_PROVIDED.exception();
     }
@@ -25,7 +25,7 @@ record Keys(ByteString prefix) {
    * Converts an etcd range. An empty end selects a single key, and the end {@code \0} means no
    * upper bound.
    */
-  KeyRange range(ByteString key, ByteString end) {
+  public KeyRange range(ByteString key, ByteString end) {
     if (end.isEmpty()) {
       return KeyRanges.one(stored(key));
     }
@@ -35,15 +35,15 @@ record Keys(ByteString prefix) {
         .build();
   }
 
-  KeyRange all() {
+  public KeyRange all() {
     return KeyRanges.prefix(prefix);
   }
 
-  ByteString toEtcd(ByteString stored) {
+  public ByteString toEtcd(ByteString stored) {
     return stored.substring(prefix.size());
   }
 
-  KeyValue toEtcd(RowRevision row) {
+  public KeyValue toEtcd(RowRevision row) {
     return KeyValue.newBuilder()
         .setKey(toEtcd(row.getKey()))
         .setValue(row.getValue())

@@ -1,6 +1,9 @@
-package io.capstan.etcd;
+package io.capstan.etcd.lease;
 
 import com.google.protobuf.UnknownFieldSet;
+import io.capstan.etcd.store.MemoryAccount;
+import io.capstan.etcd.store.Store;
+import io.capstan.etcd.store.Stores;
 import io.capstan.v1.Lease;
 import io.etcd.jetcd.api.LeaseGrpc;
 import io.etcd.jetcd.api.LeaseRevokeRequest;
@@ -17,7 +20,7 @@ import java.util.concurrent.CompletionStage;
  * Its response is a LeaseRevoke response with an additional repeated field of messages that each
  * hold a lease id.
  */
-final class LeaseList {
+public final class LeaseList {
   private static final int FIELD_LEASES = 2;
 
   private static final MethodDescriptor<LeaseRevokeRequest, LeaseRevokeResponse> METHOD =
@@ -29,32 +32,36 @@ final class LeaseList {
   private LeaseList() {}
 
   /** Returns the Lease service with this method added. */
-  static BindableService addedTo(LeaseService service, Stores stores) {
+  public static BindableService addedTo(LeaseService service, Stores stores) {
     var all = ServerServiceDefinition.builder(LeaseGrpc.SERVICE_NAME);
     service.bindService().getMethods().forEach(all::addMethod);
     all.addMethod(
         METHOD,
         ServerCalls.asyncUnaryCall(
             (request, answer) ->
-                stores.answer(
-                    answer, store -> from(0, store, UnknownFieldSet.Field.newBuilder()))));
+                stores.answerWithinBudget(
+                    answer,
+                    (store, account) ->
+                        account.assemble(
+                            () -> from(0, store, account, UnknownFieldSet.Field.newBuilder())))));
     return all::build;
   }
 
   private static CompletionStage<LeaseRevokeResponse> from(
-      long start, Store store, UnknownFieldSet.Field.Builder leases) {
+      long start, Store store, MemoryAccount account, UnknownFieldSet.Field.Builder leases) {
     return store
         .history()
         .leases(start)
         .thenCompose(
             page -> {
+              account.charge((long) page.getLeases().getLeasesCount() * MemoryAccount.ROW_BYTES);
               for (Lease lease : page.getLeases().getLeasesList()) {
                 leases.addLengthDelimited(
                     LeaseRevokeRequest.newBuilder().setID(lease.getId()).build().toByteString());
               }
               long next = page.getLeases().getNext();
               return next != 0
-                  ? from(next, store, leases)
+                  ? from(next, store, account, leases)
                   : CompletableFuture.completedFuture(
                       LeaseRevokeResponse.newBuilder()
                           .setHeader(store.header(page.getRevision()))

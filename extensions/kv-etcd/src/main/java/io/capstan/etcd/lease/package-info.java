@@ -1,0 +1,5 @@
+/** etcd's Lease service. */
+@NullMarked
+package io.capstan.etcd.lease;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,214 @@
+package io.capstan.etcd.store;
+
+import com.google.protobuf.ByteString;
+import io.capstan.client.HistoryOperations;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.history.SharedPolls;
+import io.capstan.server.coordinator.Response;
+import io.capstan.server.security.Caller;
+import io.capstan.v1.ChangesResult;
+import io.capstan.v1.HistoryRead;
+import io.capstan.v1.HistoryResult;
+import io.capstan.v1.HistoryWrite;
+import io.capstan.v1.Lease;
+import io.capstan.v1.Operation;
+import io.capstan.v1.OperationHeader;
+import io.capstan.v1.Outcome;
+import io.capstan.v1.Range;
+import io.capstan.v1.ReadChanges;
+import io.capstan.v1.Transaction;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.random.RandomGenerator;
+
+/**
+ * The history operations of one caller, executed by the node's gateway. Stages fail with {@link
+ * CapstanException}, and their dependents must not block. Immutable.
+ */
+public final class GatewayHistory implements HistoryOperations {
+  /** The timeout of a read or renewal in a call without a deadline. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+  /** The timeout of other writes in a call without a deadline. It allows for a large delete. */
+  private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(30);
+
+  private static final int OVERLOAD_ATTEMPTS = 40;
+  private static final long OVERLOAD_PAUSE_MILLIS = 50;
+
+  private final Store store;
+  private final OperationHeader header;
+  private final boolean deduplicated;
+
+  /** The identity under which long polls are shared. It omits the caller's address. */
+  private record Scope(OperationHeader header, String user, Caller.Proof proof, ByteString token) {}
+
+  GatewayHistory(Store store, OperationHeader header, boolean deduplicated) {
+    this.store = store;
+    this.header = header;
+    this.deduplicated = deduplicated;
+  }
+
+  @Override
+  public CompletionStage<HistoryResult> transact(Transaction transaction) {
+    return write(HistoryWrite.newBuilder().setTransaction(transaction));
+  }
+
+  /** Runs a transaction that has no puts or deletes, if possible without a log entry. */
+  public CompletionStage<HistoryResult> evaluate(Transaction transaction) {
+    return store.isUpgraded()
+        ? read(HistoryRead.newBuilder().setTransaction(transaction))
+        : transact(transaction);
+  }
+
+  /** Grants a lease. If {@code id} is 0, the shard chooses one. */
+  public CompletionStage<HistoryResult> grant(long id, Duration ttl) {
+    return write(
+        HistoryWrite.newBuilder()
+            .setGrant(Lease.newBuilder().setId(id).setTtlMillis(ttl.toMillis())));
+  }
+
+  public CompletionStage<HistoryResult> keepAlive(long lease) {
+    return write(HistoryWrite.newBuilder().setKeepAlive(lease));
+  }
+
+  public CompletionStage<HistoryResult> revoke(long lease) {
+    return write(HistoryWrite.newBuilder().setRevoke(lease));
+  }
+
+  public CompletionStage<HistoryResult> compact(long revision) {
+    return write(HistoryWrite.newBuilder().setCompact(revision));
+  }
+
+  /** Returns the latest revision and the oldest retained one. */
+  public CompletionStage<HistoryResult> revisions() {
+    return read(HistoryRead.newBuilder());
+  }
+
+  @Override
+  public CompletionStage<HistoryResult> range(Range range) {
+    return read(HistoryRead.newBuilder().setRange(range));
+  }
+
+  public CompletionStage<HistoryResult> lease(HistoryRead.OneLease lease) {
+    return read(HistoryRead.newBuilder().setLease(lease));
+  }
+
+  /** Returns one page of leases, starting at the given id. */
+  public CompletionStage<HistoryResult> leases(long start) {
+    return read(
+        HistoryRead.newBuilder().setLeases(HistoryRead.Leases.newBuilder().setStart(start)));
+  }
+
+  /** Returns one page of changes. Identical long polls of one user share a single request. */
+  @Override
+  public CompletionStage<ChangesResult> changes(ReadChanges request) {
+    return store.stores.polls.changes(
+        asked(request),
+        sent ->
+            submit(header, Operation.newBuilder().setReadChanges(sent), Outcome::getReadChanges));
+  }
+
+  /**
+   * Returns the next page of a running watch. The page may come from a cache, without a check of
+   * the caller's role or of compaction.
+   */
+  public CompletionStage<ChangesResult> nextChanges(ReadChanges request) {
+    return store.stores.polls.next(
+        asked(request).fromAnywhere(), request.getFrom(), () -> changes(request));
+  }
+
+  private SharedPolls.Asked asked(ReadChanges request) {
+    Caller caller = store.caller;
+    return new SharedPolls.Asked(
+        new Scope(header, caller.name(), caller.proof(), caller.tokenHash()),
+        request.toBuilder().setShard(store.binding.shard()).build());
+  }
+
+  private CompletionStage<HistoryResult> write(HistoryWrite.Builder write) {
+    write.setShard(store.binding.shard()).setLarge(store.isUpgraded());
+    return submit(
+        deduplicated ? withIdempotencyKey() : store.binding.strong(),
+        Operation.newBuilder().setHistoryWrite(write),
+        Outcome::getHistoryWrite);
+  }
+
+  private OperationHeader withIdempotencyKey() {
+    RandomGenerator random = store.stores.backend().random();
+    return header.toBuilder()
+        .setIdempotencyKey(new UUID(random.nextLong(), random.nextLong()).toString())
+        .build();
+  }
+
+  private CompletionStage<HistoryResult> read(HistoryRead.Builder read) {
+    return submit(
+        header,
+        Operation.newBuilder().setHistoryRead(read.setShard(store.binding.shard())),
+        Outcome::getHistoryRead);
+  }
+
+  private <T> CompletionStage<T> submit(
+      OperationHeader sent, Operation.Builder operation, Function<Outcome, T> extract) {
+    Submission<T> submission = new Submission<>(sent, operation.build(), extract);
+    submission.send();
+    return submission.result;
+  }
+
+  /** One operation, which is repeated for a short time while the node refuses it as overloaded. */
+  private final class Submission<T> {
+    private final CompletableFuture<T> result = new CompletableFuture<>();
+    private final OperationHeader sent;
+    private final Operation operation;
+    private final Function<Outcome, T> extract;
+    private int attempts;
+
+    Submission(OperationHeader sent, Operation operation, Function<Outcome, T> extract) {
+      this.sent = sent;
+      this.operation = operation;
+      this.extract = extract;
+    }
+
+    void send() {
+      attempts++;
+      var unused =
+          store
+              .stores
+              .backend()
+              .gateway()
+              .execute(store.caller, sent, operation, timeout())
+              .thenAccept(this::answered);
+    }
+
+    private Duration timeout() {
+      if (store.deadline != null) {
+        return Duration.ofNanos(Math.max(1, store.deadline.timeRemaining(TimeUnit.NANOSECONDS)));
+      }
+      return operation.hasHistoryWrite() && !operation.getHistoryWrite().hasKeepAlive()
+          ? WRITE_TIMEOUT
+          : TIMEOUT;
+    }
+
+    private void answered(Response response) {
+      Outcome outcome = response.outcome();
+      if (!outcome.hasError()) {
+        result.complete(extract.apply(outcome));
+      } else if (shouldRepeat(Failure.of(outcome.getError().getCode()))) {
+        var unused = Calls.pause(OVERLOAD_PAUSE_MILLIS).thenRun(this::send);
+      } else {
+        result.completeExceptionally(CapstanException.from(outcome.getError()));
+      }
+    }
+
+    private boolean shouldRepeat(Failure failure) {
+      // The leader may learn a moment after this node that the upgrade is finished.
+      boolean leaderLags = failure == Failure.VERSION_UNSUPPORTED && store.isUpgraded();
+      return (failure == Failure.OVERLOADED || leaderLags)
+          && attempts < OVERLOAD_ATTEMPTS
+          && timeout().toMillis() > 2 * OVERLOAD_PAUSE_MILLIS;
+    }
+  }
+}

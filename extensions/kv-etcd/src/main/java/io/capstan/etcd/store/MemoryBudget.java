@@ -1,0 +1,190 @@
+package io.capstan.etcd.store;
+
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * The node-wide limit on memory for etcd responses, from their first page until their last byte is
+ * sent. Thread-safe.
+ *
+ * <p>The size of a response is unknown until it is complete, so reservations grow optimistically. A
+ * response that cannot grow releases everything, waits until its size so far is available, and
+ * starts again ({@link MemoryAccount#assemble}). No waiter holds memory, so there is no deadlock.
+ * Large waiters resume one at a time, each time with more memory, so there is no livelock. A
+ * quarter of the budget is kept for small responses.
+ */
+public final class MemoryBudget {
+  /** The size above which a response is large. */
+  public static final long SMALL_BYTES_MAX = 6 << 20;
+
+  private static final int HEAP_PERCENT = 40;
+  private static final int WAITERS_MAX = 10_000;
+  private static final Duration WAIT = Duration.ofSeconds(20);
+
+  private final long bytesMax;
+  private final long largeBytesMax;
+  private final Duration waitMax;
+  private final Executor resuming;
+
+  // Guarded by this, like the fields of all reservations.
+  private final Map<Reservation, Waiter> smallWaiters = new LinkedHashMap<>();
+  private final Map<Reservation, Waiter> largeWaiters = new LinkedHashMap<>();
+  private final Set<Reservation> growingLarge = new HashSet<>();
+  private long smallBytes;
+  private long largeBytes;
+
+  /** The memory granted to one account. */
+  static final class Reservation {
+    private long bytes;
+  }
+
+  private record Waiter(long bytes, CompletableFuture<Boolean> granted) {}
+
+  /** Creates a budget. Waiters continue on {@code resuming}, which must not run tasks inline. */
+  public MemoryBudget(long bytesMax, Duration waitMax, Executor resuming) {
+    this.bytesMax = bytesMax;
+    this.largeBytesMax = bytesMax / 4 * 3;
+    this.waitMax = waitMax;
+    this.resuming = resuming;
+  }
+
+  /**
+   * Returns the budget for this JVM. A response is built on the heap and sent from direct memory.
+   */
+  public static MemoryBudget ofThisProcess(Executor resuming) {
+    long heap = Runtime.getRuntime().maxMemory();
+    long direct = io.grpc.netty.shaded.io.netty.util.internal.PlatformDependent.maxDirectMemory();
+    return new MemoryBudget(Math.min(heap, direct) / 100 * HEAP_PERCENT, WAIT, resuming);
+  }
+
+  /** Opens an account for one response. The caller must close it. */
+  public MemoryAccount open() {
+    return new MemoryAccount(this);
+  }
+
+  public synchronized long reservedBytes() {
+    return smallBytes + largeBytes;
+  }
+
+  long responseBytesMax() {
+    return largeBytesMax;
+  }
+
+  /** Grows a reservation to at least {@code bytes}, or returns false. */
+  synchronized boolean grow(Reservation reservation, long bytes) {
+    if (bytes <= reservation.bytes) {
+      return true;
+    }
+    boolean becomesLarge = isLarge(bytes) && !isLarge(reservation.bytes);
+    if ((becomesLarge && !largeWaiters.isEmpty() && !growingLarge.isEmpty())
+        || !fits(reservation, bytes)) {
+      return false;
+    }
+    grant(reservation, bytes);
+    if (becomesLarge) {
+      resumeWaiters();
+    }
+    return true;
+  }
+
+  /** Reduces a reservation to at most {@code bytes}, and ends its growth or its wait. */
+  synchronized void settle(Reservation reservation, long bytes) {
+    Waiter waiter =
+        (smallWaiters.containsKey(reservation) ? smallWaiters : largeWaiters).remove(reservation);
+    if (waiter != null) {
+      waiter.granted().complete(false);
+    }
+    growingLarge.remove(reservation);
+    resize(reservation, Math.min(bytes, reservation.bytes));
+    resumeWaiters();
+  }
+
+  /**
+   * Releases a reservation and waits to get {@code bytes} at once.
+   *
+   * @param then receives false if the wait failed, after which the reservation must be settled
+   */
+  synchronized void await(Reservation reservation, long bytes, Consumer<Boolean> then) {
+    Waiter waiter = new Waiter(bytes, new CompletableFuture<>());
+    var unused =
+        waiter
+            .granted()
+            .completeOnTimeout(false, waitMax.toMillis(), TimeUnit.MILLISECONDS)
+            .thenAcceptAsync(then, resuming);
+    settle(reservation, 0);
+    if (smallWaiters.size() + largeWaiters.size() >= WAITERS_MAX) {
+      waiter.granted().complete(false);
+      return;
+    }
+    (isLarge(bytes) ? largeWaiters : smallWaiters).put(reservation, waiter);
+    resumeWaiters();
+  }
+
+  private void resumeWaiters() {
+    // A large waiter that does not fit is skipped, because a stalled client may hold what it needs.
+    var large = largeWaiters.entrySet().iterator();
+    while (growingLarge.isEmpty() && large.hasNext()) {
+      if (resume(large.next())) {
+        large.remove();
+      }
+    }
+    var small = smallWaiters.entrySet().iterator();
+    while (small.hasNext() && resume(small.next())) {
+      small.remove();
+    }
+  }
+
+  private boolean resume(Map.Entry<Reservation, Waiter> waiting) {
+    Waiter waiter = waiting.getValue();
+    if (!fits(waiting.getKey(), waiter.bytes())) {
+      return false;
+    }
+    grant(waiting.getKey(), waiter.bytes());
+    waiter.granted().complete(true);
+    return true;
+  }
+
+  private boolean fits(Reservation reservation, long bytes) {
+    long growth = bytes - reservation.bytes;
+    if (smallBytes + largeBytes + growth > bytesMax) {
+      return false;
+    }
+    if (isLarge(bytes)) {
+      return largeBytes + (isLarge(reservation.bytes) ? growth : bytes) <= largeBytesMax;
+    }
+    return smallBytes + growth <= bytesMax - largeBytesMax
+        || (growingLarge.isEmpty() && largeWaiters.isEmpty());
+  }
+
+  private void grant(Reservation reservation, long bytes) {
+    resize(reservation, bytes);
+    if (isLarge(bytes)) {
+      growingLarge.add(reservation);
+    }
+  }
+
+  private void resize(Reservation reservation, long bytes) {
+    count(reservation.bytes, -1);
+    count(bytes, 1);
+    reservation.bytes = bytes;
+  }
+
+  private void count(long bytes, int sign) {
+    if (isLarge(bytes)) {
+      largeBytes += sign * bytes;
+    } else {
+      smallBytes += sign * bytes;
+    }
+  }
+
+  private static boolean isLarge(long bytes) {
+    return bytes > SMALL_BYTES_MAX;
+  }
+}

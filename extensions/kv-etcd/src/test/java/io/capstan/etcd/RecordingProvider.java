@@ -1,0 +1,25 @@
+package io.capstan.etcd;
+
+import io.capstan.server.EtcdProvider;
+import io.capstan.server.EtcdProvider.Backend;
+import io.capstan.server.EtcdProvider.Settings;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** The provider that nodes find in tests. It lets a test build its own services on a node. */
+public final class RecordingProvider implements EtcdProvider {
+  private static final Map<Integer, Backend> BY_PORT = new ConcurrentHashMap<>();
+
+  public RecordingProvider() {}
+
+  static Backend take(int port) {
+    return Objects.requireNonNull(BY_PORT.remove(port));
+  }
+
+  @Override
+  public Services open(Settings settings, Backend backend) {
+    BY_PORT.put(settings.port(), backend);
+    return new EtcdApi().open(settings, backend);
+  }
+}
