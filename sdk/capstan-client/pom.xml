@@ -212,6 +212,10 @@
                   <shadedPattern>io.capstan.internal.version</shadedPattern>
                 </relocation>
                 <relocation>
+                  <pattern>io.capstan.watch</pattern>
+                  <shadedPattern>io.capstan.internal.watch</shadedPattern>
+                </relocation>
+                <relocation>
                   <pattern>io.grpc</pattern>
                   <shadedPattern>io.capstan.internal.grpc</shadedPattern>
                 </relocation>

@@ -26,6 +26,7 @@ class ArchitectureTest {
   private static final String[] PURE = {
     "io.capstan.ring",
     "io.capstan.version",
+    "io.capstan.watch",
     "io.capstan.session",
     "io.capstan.error",
     "io.capstan.limits"

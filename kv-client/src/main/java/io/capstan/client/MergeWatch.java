@@ -1,6 +1,5 @@
 package io.capstan.client;
 
-import com.google.protobuf.ByteString;
 import io.capstan.client.Watches.Page;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.Target;
@@ -15,8 +14,8 @@ import io.capstan.v1.Node;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
 import io.capstan.v1.WatchPosition;
+import io.capstan.watch.MergeCursor;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -35,26 +34,20 @@ import java.util.concurrent.atomic.AtomicReference;
  * <p>Pages are built one at a time. Only the concurrent set of failed nodes is used outside that.
  */
 final class MergeWatch {
-  /** Memory limit for the last delivered version of each key, including per-entry overhead. */
-  private static final int REMEMBERED_BYTES_MAX = 4 << 20;
-
-  private static final int OVERHEAD_BYTES = 150;
 
   private final AsyncKeyspace keyspace;
   private final KeyRange keys;
   private final ReadMergesRequest request;
-  private final WatchPosition.Builder reached;
-  private final Map<ByteString, ByteString> deliveredVersions = new LinkedHashMap<>();
+  private final MergeCursor cursor;
   private final Set<String> failedNodes = ConcurrentHashMap.newKeySet();
   private Set<String> checkedFailedNodes = Set.of();
-  private long deliveredBytes;
   private long checkedEpoch = -1;
 
   MergeWatch(AsyncKeyspace keyspace, KeyRange keys, WatchPosition from) {
     this.keyspace = keyspace;
     this.keys = keys;
     this.request = request(keyspace, keys, from.getKeyspaceIncarnation());
-    this.reached = from.toBuilder();
+    this.cursor = new MergeCursor(from);
   }
 
   private static ReadMergesRequest request(AsyncKeyspace keyspace, KeyRange keys, int incarnation) {
@@ -121,9 +114,7 @@ final class MergeWatch {
   /** Returns one source per replica. */
   List<Watch.Source<Page>> sources(ClusterView view) {
     requireCovered(view);
-    return replicas(keyspace, view, keys).stream()
-        .map(id -> source(id, reached.getNodesOrDefault(id, FeedPosition.getDefaultInstance())))
-        .toList();
+    return replicas(keyspace, view, keys).stream().map(id -> source(id, cursor.start(id))).toList();
   }
 
   private Watch.Source<Page> source(String node, FeedPosition from) {
@@ -182,53 +173,19 @@ final class MergeWatch {
   }
 
   private Page buildPage(ClusterView view, String node, ReadMergesResponse page) {
-    if (page.getGap()) {
-      reached.removeNodes(node);
-    } else if (reached.containsNodes(node)) {
-      reached.putNodes(node, page.getNext());
-    }
+    cursor.advance(node, page);
     if (page.getGap() || view.epoch() != checkedEpoch || !failedNodes.equals(checkedFailedNodes)) {
       requireCovered(view);
     }
-    List<Change> newChanges = new ArrayList<>();
-    for (Change change : page.getChangesList()) {
-      if (recordIfNewer(change)) {
-        newChanges.add(change);
-      }
-    }
-    return new Page(-1, newChanges, reached.build());
-  }
-
-  /** Returns true if a replica's feed has a gap that no responsive replica's feed covers. */
-  private boolean mayHaveMissed(List<String> replicas) {
-    return !replicas.stream().allMatch(reached::containsNodes)
-        && replicas.stream().filter(reached::containsNodes).allMatch(checkedFailedNodes::contains);
+    List<Change> changes = cursor.deliver(page.getChangesList(), MergeCursor.REMEMBERED_BYTES_MAX);
+    return new Page(-1, changes, cursor.position());
   }
 
   private void requireCovered(ClusterView view) {
     checkedEpoch = view.epoch();
     checkedFailedNodes = Set.copyOf(failedNodes);
-    if (targets(keyspace, view, keys).stream()
-        .map(view::replicasOf)
-        .anyMatch(this::mayHaveMissed)) {
-      throw CapstanException.of(
-          Failure.REVISION_COMPACTED,
-          "the watch may have missed changes: it fell behind, or all replicas of some keys were"
-              + " restarted or replaced; read the rows again, and watch from now on");
+    for (Target target : targets(keyspace, view, keys)) {
+      cursor.requireCovered(view.replicasOf(target), checkedFailedNodes);
     }
-  }
-
-  /** Records a change and returns whether it is later than the last one delivered for its key. */
-  private boolean recordIfNewer(Change change) {
-    ByteString last = deliveredVersions.remove(change.getKey());
-    boolean later = last == null || KeyRanges.ORDER.compare(change.getVersion(), last) > 0;
-    deliveredVersions.put(change.getKey(), last == null || later ? change.getVersion() : last);
-    deliveredBytes += last == null ? OVERHEAD_BYTES + change.getKey().size() : 0;
-    while (deliveredBytes > REMEMBERED_BYTES_MAX) {
-      ByteString oldest = deliveredVersions.keySet().iterator().next();
-      deliveredVersions.remove(oldest);
-      deliveredBytes -= OVERHEAD_BYTES + oldest.size();
-    }
-    return later;
   }
 }

@@ -142,6 +142,7 @@ final class Listeners {
 
   /** Stops accepting requests, drains the requests in flight, and closes the ports. */
   void close() {
+    Optional.ofNullable(admin).ifPresent(http -> http.drain(parts.config.timeouts().drain()));
     Optional.ofNullable(etcd).ifPresent(EtcdListener::close);
     RunningServer listening = server;
     KeyValueService service = data;

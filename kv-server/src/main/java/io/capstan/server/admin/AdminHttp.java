@@ -3,16 +3,20 @@ package io.capstan.server.admin;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
+import io.capstan.server.admin.playground.Playground;
 import io.capstan.server.admin.playground.PostRequest;
 import io.capstan.server.admin.playground.Reply;
 import io.capstan.server.config.HostPort;
 import io.capstan.server.config.Listener;
+import io.capstan.server.config.ServerConfig;
+import io.capstan.server.http.Admission;
 import io.capstan.server.http.FairExecutor;
 import io.capstan.server.http.HttpLimits;
 import io.capstan.server.http.HttpServer;
 import io.capstan.server.http.Request;
 import io.capstan.server.http.Response;
 import io.capstan.server.http.ServerTls;
+import io.capstan.server.rest.RestApi;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -20,10 +24,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import javax.net.ssl.SSLContext;
 
 /**
- * The HTTP server for health, readiness, metrics and the web console.
+ * The HTTP server for health, readiness, metrics, the web console and the HTTP API.
  *
  * <ul>
  *   <li>{@code GET /}: a list of endpoints, or the console for a browser
@@ -33,6 +36,7 @@ import javax.net.ssl.SSLContext;
  *   <li>{@code GET /console}: the web console, with its static files under that path
  *   <li>{@code GET /api/...}: the console's data as JSON; see {@link ConsoleApi}
  *   <li>{@code POST /api/playground...}: the console's actions; see {@code Playground}
+ *   <li>{@code /v1/...}: the HTTP API; see {@link RestApi}
  * </ul>
  *
  * <p>Health and readiness return JSON: {@code {"status":"up"}} or {@code
@@ -42,16 +46,12 @@ import javax.net.ssl.SSLContext;
  * <p>Thread safety: safe for concurrent use.
  */
 public final class AdminHttp implements AutoCloseable {
-  private static final int CONNECTIONS_MAX = 512;
-  private static final long UNSENT_BYTES_MAX = 16 << 20;
-  private static final HttpLimits LIMITS =
-      new HttpLimits(
-          CONNECTIONS_MAX,
-          PostRequest.BODY_MAX,
-          UNSENT_BYTES_MAX,
-          /* request= */ Duration.ofSeconds(10),
-          /* response= */ Duration.ofSeconds(60),
-          /* idle= */ Duration.ofSeconds(30));
+  private static final long PAGE_BYTES_MAX = 16 << 20;
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration SEND_TIMEOUT = Duration.ofSeconds(30);
+
+  /** Longer than the 60 seconds for which load balancers commonly reuse an idle connection. */
+  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(75);
 
   private static final String TEXT = "text/plain; charset=utf-8";
   private static final String PROMETHEUS = "text/plain; version=0.0.4; charset=utf-8";
@@ -69,6 +69,7 @@ public final class AdminHttp implements AutoCloseable {
         /health   is the process alive?
         /ready    should it get requests?
         /console  the cluster, in a browser
+        /v1/openapi.json  the HTTP API, if http-api=true
       """;
 
   private final AdminPages pages;
@@ -78,24 +79,40 @@ public final class AdminHttp implements AutoCloseable {
   private final HttpServer server;
   private volatile int port;
 
-  private AdminHttp(int requests, Optional<SSLContext> tls, AdminPages pages) {
+  private AdminHttp(int requests, HttpLimits limits, Optional<ServerTls> tls, AdminPages pages) {
     this.pages = pages;
     this.pageThreads = new FairExecutor("capstan-admin", requests);
-    this.server = new HttpServer("capstan-admin", tls.map(ServerTls::new), LIMITS, this::handle);
+    this.server = new HttpServer("capstan-admin", tls, limits, new Router());
+  }
+
+  /** Returns the limits of the admin port. */
+  public static HttpLimits limits(ServerConfig config) {
+    boolean servesRows = config.http().api() || config.console().playground();
+    return new HttpLimits(
+        config.http().connections(),
+        RestApi.BODY_BYTES_MAX,
+        servesRows ? config.http().memoryBytes() : PAGE_BYTES_MAX,
+        REQUEST_TIMEOUT,
+        config.timeouts().requestDeadlineMax().plus(SEND_TIMEOUT),
+        IDLE_TIMEOUT);
   }
 
   /**
    * Starts the server.
    *
    * @param address the address to bind; port 0 selects a free port
-   * @param requests the number of requests served concurrently, not counting probes; further ones
-   *     are queued
+   * @param requests the number of requests served concurrently, not counting probes and the HTTP
+   *     API; further ones are queued
    * @param tls the TLS context, or empty for plain HTTP
    * @throws io.capstan.server.config.ConfigException if the address cannot be bound
    */
   public static AdminHttp start(
-      HostPort address, int requests, Optional<SSLContext> tls, AdminPages pages) {
-    AdminHttp admin = new AdminHttp(requests, tls, pages);
+      HostPort address,
+      int requests,
+      HttpLimits limits,
+      Optional<ServerTls> tls,
+      AdminPages pages) {
+    AdminHttp admin = new AdminHttp(requests, limits, tls, pages);
     try {
       admin.port = admin.server.listen(new InetSocketAddress(address.host(), address.port()));
       return admin;
@@ -109,14 +126,49 @@ public final class AdminHttp implements AutoCloseable {
     return port;
   }
 
+  /**
+   * Refuses new API requests, ends the watches and waits for the requests in flight. Probes are
+   * still answered. Returns false if the timeout passes first.
+   */
+  public boolean drain(Duration timeout) {
+    pages.api().stopAdmitting();
+    return server.drain(timeout);
+  }
+
   @Override
   public void close() {
     server.close();
+    pages.api().close();
     pageThreads.close();
     readinessThread.close();
   }
 
-  private CompletableFuture<Response> handle(Request request) {
+  private final class Router implements HttpServer.Handler {
+    @Override
+    public Admission admit(Request head) {
+      if (RestApi.owns(head.rawPath())) {
+        return pages.api().admit(head);
+      }
+      Playground playground = pages.playground();
+      return playground
+          .admitRelayed(head)
+          .orElseGet(() -> new Admission.Accepted(playground.bodyBytesMax(), this));
+    }
+
+    @Override
+    public Response reject(Request head, int status, String message) {
+      return RestApi.owns(head.rawPath())
+          ? RestApi.reject(status, message)
+          : HttpServer.Handler.super.reject(head, status, message);
+    }
+
+    @Override
+    public CompletableFuture<Response> handle(Request request) {
+      return servePage(request);
+    }
+  }
+
+  private CompletableFuture<Response> servePage(Request request) {
     String client = request.address();
     boolean acceptsPost = pages.playground().takes(request.path());
     if (acceptsPost && request.method().equals("POST")) {

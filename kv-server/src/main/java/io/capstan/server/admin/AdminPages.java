@@ -1,6 +1,7 @@
 package io.capstan.server.admin;
 
 import io.capstan.server.admin.playground.Playground;
+import io.capstan.server.rest.RestApi;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -17,4 +18,5 @@ public record AdminPages(
     Supplier<Optional<String>> notLive,
     Supplier<Optional<String>> notReady,
     ConsoleApi console,
-    Playground playground) {}
+    Playground playground,
+    RestApi api) {}

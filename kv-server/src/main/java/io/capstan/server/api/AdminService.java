@@ -487,8 +487,10 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
   @Override
   public void readMerges(ReadMergesRequest request, StreamObserver<ReadMergesResponse> answer) {
+    // A node reads the feed for its HTTP watchers, which it authorizes itself.
+    boolean fromNode = Caller.current().proof() == Caller.Proof.NODE;
     onWorker(
-        Need.of(Role.ROLE_READ, request.getKeyspace()),
+        fromNode ? Need.KNOWN : Need.of(Role.ROLE_READ, request.getKeyspace()),
         () -> {
           Keyspace keyspace =
               cluster.get().keyspace(request.getKeyspace(), request.getKeyspaceIncarnation());

@@ -27,17 +27,6 @@ public final class CheckedOperations implements LocalOperations {
     this.access = access;
   }
 
-  /**
-   * Executes one operation. The returned stage never fails: coordinator errors are reported in the
-   * outcome.
-   *
-   * @throws CapstanException if the operation is malformed or the caller is not authorized
-   */
-  public CompletionStage<Response> execute(Caller caller, Request request) {
-    check(caller, request);
-    return coordinator.execute(request);
-  }
-
   @Override
   public CompletionStage<Response> execute(Request request, long arrivedNanos) {
     return coordinator.execute(request, arrivedNanos);

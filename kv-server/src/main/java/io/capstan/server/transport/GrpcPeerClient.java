@@ -28,6 +28,8 @@ import io.capstan.transport.ChannelFactory;
 import io.capstan.v1.AdminGrpc;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.ReadMergesRequest;
+import io.capstan.v1.ReadMergesResponse;
 import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
@@ -107,6 +109,12 @@ public final class GrpcPeerClient implements PeerClient {
   public CompletionStage<GetNodeStatusResponse> nodeStatus(
       String nodeId, GetNodeStatusRequest request) {
     return member(nodeId, AdminGrpc.getGetNodeStatusMethod(), request, STATUS_TIMEOUT);
+  }
+
+  @Override
+  public CompletionStage<ReadMergesResponse> readMerges(String nodeId, ReadMergesRequest request) {
+    Duration timeout = timeouts.peerCall().plusMillis(request.getWaitMillis());
+    return member(nodeId, AdminGrpc.getReadMergesMethod(), request, timeout);
   }
 
   @Override

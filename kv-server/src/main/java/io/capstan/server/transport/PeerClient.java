@@ -19,6 +19,8 @@ import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.ReadMergesRequest;
+import io.capstan.v1.ReadMergesResponse;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -45,6 +47,9 @@ public interface PeerClient extends AutoCloseable {
 
   /** Fetches a member's status, with a one-second timeout for interactive use. */
   CompletionStage<GetNodeStatusResponse> nodeStatus(String nodeId, GetNodeStatusRequest request);
+
+  /** Reads a page of a member's merge feed (protocols.md Q12). */
+  CompletionStage<ReadMergesResponse> readMerges(String nodeId, ReadMergesRequest request);
 
   /** Fetches a chunk of a member's snapshot of a STRONG shard (protocols.md R14). */
   CompletionStage<CopyShardResponse> copyShard(String nodeId, CopyShardRequest request);

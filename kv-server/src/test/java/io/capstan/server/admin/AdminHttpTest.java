@@ -9,7 +9,9 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.admin.playground.Playgrounds;
 import io.capstan.server.config.ConfigException;
 import io.capstan.server.config.HostPort;
+import io.capstan.server.http.HttpLimits;
 import io.capstan.server.http.RawClients;
+import io.capstan.server.http.ServerTls;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.replication.Await;
 import io.capstan.v1.GetNodeStatusResponse;
@@ -37,6 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(60)
 class AdminHttpTest {
   private static final HostPort ANY_PORT = new HostPort("127.0.0.1", 0);
+  private static final HttpLimits LIMITS = AdminHttp.limits(new Playgrounds().config());
 
   private final HttpClient client = HttpClient.newHttpClient();
   private volatile Optional<String> notLive = Optional.empty();
@@ -44,8 +47,13 @@ class AdminHttpTest {
   private final CompletableFuture<GetNodeStatusResponse> other = new CompletableFuture<>();
   private final AdminPages pages =
       new AdminPages(
-          () -> "capstan_x 1\n", () -> notLive, () -> notReady, console(), Playgrounds.on());
-  private final AdminHttp admin = AdminHttp.start(ANY_PORT, 2, Optional.empty(), pages);
+          () -> "capstan_x 1\n",
+          () -> notLive,
+          () -> notReady,
+          console(),
+          Playgrounds.on(),
+          new Playgrounds().api());
+  private final AdminHttp admin = AdminHttp.start(ANY_PORT, 2, LIMITS, Optional.empty(), pages);
 
   @AfterEach
   void close() {
@@ -120,8 +128,9 @@ class AdminHttpTest {
             Optional::empty,
             Optional::empty,
             console(),
-            Playgrounds.off());
-    try (AdminHttp other = AdminHttp.start(ANY_PORT, 1, Optional.empty(), broken)) {
+            Playgrounds.off(),
+            new Playgrounds().api());
+    try (AdminHttp other = AdminHttp.start(ANY_PORT, 1, LIMITS, Optional.empty(), broken)) {
       URI uri = URI.create("http://127.0.0.1:" + other.port() + "/metrics");
       var response = client.send(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString());
       assertEquals(500, response.statusCode());
@@ -134,7 +143,7 @@ class AdminHttpTest {
     var refusal =
         assertThrows(
             ConfigException.class,
-            () -> AdminHttp.start(taken, 1, Optional.empty(), pages).close());
+            () -> AdminHttp.start(taken, 1, LIMITS, Optional.empty(), pages).close());
     String message = String.valueOf(refusal.getMessage());
     assertTrue(message.contains("health and metrics cannot listen on " + taken), message);
     assertTrue(message.contains("--admin-port="), message);
@@ -177,8 +186,13 @@ class AdminHttpTest {
     CompletableFuture<String> metrics = new CompletableFuture<>();
     AdminPages stuck =
         new AdminPages(
-            metrics::join, Optional::empty, Optional::empty, console(), Playgrounds.on());
-    try (AdminHttp server = AdminHttp.start(ANY_PORT, 1, tls, stuck);
+            metrics::join,
+            Optional::empty,
+            Optional::empty,
+            console(),
+            Playgrounds.on(),
+            new Playgrounds().api());
+    try (AdminHttp server = AdminHttp.start(ANY_PORT, 1, LIMITS, tls.map(ServerTls::new), stuck);
         RawClients clients = new RawClients()) {
       stall(clients, server.port(), tls);
       Await.until("the page thread is stuck", () -> metrics.getNumberOfDependents() > 0);

@@ -23,6 +23,8 @@ import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Node;
+import io.capstan.v1.ReadMergesRequest;
+import io.capstan.v1.ReadMergesResponse;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -108,6 +110,11 @@ public final class FakePeers implements PeerClient {
   public CompletionStage<GetNodeStatusResponse> nodeStatus(
       String nodeId, GetNodeStatusRequest request) {
     throw new AssertionError("the membership does not ask how nodes are");
+  }
+
+  @Override
+  public CompletionStage<ReadMergesResponse> readMerges(String nodeId, ReadMergesRequest request) {
+    throw new AssertionError("the membership does not read merge feeds");
   }
 
   @Override

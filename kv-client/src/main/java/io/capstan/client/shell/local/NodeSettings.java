@@ -41,6 +41,7 @@ final class NodeSettings {
     if (cluster.strongShards() > 0) {
       settings.put("strong-shards", Integer.toString(cluster.strongShards()));
     }
+    settings.put("http-api", "true");
     settings.put("playground", "true");
     settings.put("playground-nodes", members(cluster.nodes(), LocalNode::adminAddress));
     settings.putAll(cluster.settings());

@@ -202,23 +202,17 @@ public final class UpCommand implements Callable<Integer> {
     table.print(terminal.out());
     terminal.out().println();
     if (!ClusterDirectory.choose(null, terminal).path().equals(directory.path())) {
-      String path = directory.path().toString();
-      terminal.out().println("First: export KV_HOME='" + path.replace("'", "'\\''") + "'");
+      terminal.out().println("First: export KV_HOME=" + ClientHints.quoted(directory.path()));
     }
     terminal.out().println("Next:  kv put greeting hello   then   kv get greeting --receipt");
-    String scheme = cluster.settings().containsKey(ClusterDirectory.TLS_CA) ? "https" : "http";
-    String console = scheme + "://" + running(directory, cluster).get(0).adminAddress();
-    terminal.out().println("Look:  " + console + "   in a browser");
     LocalNode first = running(directory, cluster).get(0);
+    ClientHints hints = new ClientHints(directory, cluster, first);
+    terminal.out().println("Look:  " + hints.console() + "   in a browser");
+    hints.curl().ifPresent(command -> terminal.out().println("HTTP:  " + command));
     cluster
         .etcdPort(first)
         .filter(port -> !settings.containsKey(LocalCluster.ETCD_PORT) || started.contains(first))
-        .ifPresent(
-            port ->
-                terminal
-                    .out()
-                    .println(
-                        "etcd:  etcdctl --endpoints " + first.at(port) + " put greeting hello"));
+        .ifPresent(port -> terminal.out().println("etcd:  " + hints.etcdctl(port)));
     terminal.out().println("Stop:  kv down");
   }
 }

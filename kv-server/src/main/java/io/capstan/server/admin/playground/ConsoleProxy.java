@@ -2,20 +2,32 @@ package io.capstan.server.admin.playground;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.config.HostPort;
+import io.capstan.server.http.Request;
+import io.capstan.server.http.Response;
+import io.capstan.server.rest.Errors;
+import io.capstan.server.rest.RestApi;
 import java.net.ConnectException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +38,12 @@ import org.jspecify.annotations.Nullable;
 final class ConsoleProxy {
   /** The HTTP timeout, which is longer than a node's deadline for a playground request. */
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+  /** The end-to-end headers of the HTTP API, in both directions. */
+  private static final Pattern RELAYED_HEADER =
+      Pattern.compile(
+          "(?i)capstan-.*|if-.*|content-(type|encoding|range)|authorization|idempotency-key|etag"
+              + "|allow|retry-after|www-authenticate");
 
   private final Optional<SSLContext> tls;
   private final Executor workers;
@@ -64,6 +82,54 @@ final class ConsoleProxy {
       request.header("Authorization", posted.authorization());
     }
     return send(node, request);
+  }
+
+  /** Relays a request to the playground's part of another node's HTTP API. Never fails. */
+  CompletableFuture<Response> relay(String node, HostPort address, String path, Request request) {
+    return CompletableFuture.supplyAsync(() -> outbound(address, path, request), workers)
+        .thenCompose(
+            outbound ->
+                http()
+                    .sendAsync(outbound, BodyHandlers.ofByteArray())
+                    .exceptionally(
+                        failure -> {
+                          throw toError(node, failure);
+                        }))
+        .thenApply(answer -> inbound(answer, request))
+        .exceptionally(failure -> Errors.of(failure, request.method().equals("GET")))
+        .thenApply(response -> response.withHeaders(RestApi.INERT));
+  }
+
+  private HttpRequest outbound(HostPort address, String path, Request request) {
+    String target = RestApi.PLAYGROUND + path + "?" + request.query();
+    try {
+      HttpRequest.Builder outbound =
+          request(tls.isPresent() ? "https" : "http", address, target)
+              .method(request.method(), BodyPublishers.ofByteArray(request.body().toByteArray()));
+      copyHeaders(request.headers(), outbound::header);
+      return outbound.build();
+    } catch (IllegalArgumentException e) {
+      throw CapstanException.of(
+          Failure.INVALID_ARGUMENT, "the request cannot be relayed; percent-encode its key");
+    }
+  }
+
+  private static Response inbound(HttpResponse<byte[]> answer, Request request) {
+    if (request.method().equals("GET") && !request.memory().tryAdd(answer.body().length)) {
+      throw Errors.memoryExhausted();
+    }
+    Map<String, String> headers = new HashMap<>();
+    copyHeaders(answer.headers().map(), headers::put);
+    return new Response(answer.statusCode(), headers, ByteString.copyFrom(answer.body()));
+  }
+
+  private static void copyHeaders(Map<String, List<String>> from, BiConsumer<String, String> to) {
+    from.forEach(
+        (name, values) -> {
+          if (RELAYED_HEADER.matcher(name).matches()) {
+            values.forEach(value -> to.accept(name, value));
+          }
+        });
   }
 
   /** Fetches the state of the links from the fault controller. */

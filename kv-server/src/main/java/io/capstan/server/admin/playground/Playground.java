@@ -3,16 +3,21 @@ package io.capstan.server.admin.playground;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.runtime.Ticker;
-import io.capstan.server.api.CheckedOperations;
+import io.capstan.limits.Limits;
 import io.capstan.server.config.ConsoleConfig;
 import io.capstan.server.config.HostPort;
 import io.capstan.server.config.ServerConfig;
+import io.capstan.server.gateway.LocalOperations;
+import io.capstan.server.http.Admission;
+import io.capstan.server.http.Request;
 import io.capstan.server.http.SameOriginGuard;
 import io.capstan.server.membership.ClusterState;
-import io.capstan.server.security.Access;
+import io.capstan.server.rest.Backend;
+import io.capstan.server.rest.Errors;
+import io.capstan.server.rest.Json;
+import io.capstan.server.rest.RestApi;
+import io.capstan.server.security.Authenticator;
 import io.capstan.server.security.Caller;
-import io.capstan.server.security.HttpCallers;
 import io.capstan.v1.Keyspace;
 import java.io.IOException;
 import java.util.List;
@@ -22,6 +27,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,6 +42,8 @@ import org.slf4j.LoggerFactory;
  *   <li>{@code POST /api/playground/nodes/ID}: puts, gets or deletes a row through another node
  *   <li>{@code GET /api/playground/links}: lists the cut links
  *   <li>{@code POST /api/playground/links}: cuts or heals links
+ *   <li>{@code /api/playground/nodes/ID/v1/...}: relays a request for one key to the {@link
+ *       RestApi} of another node
  * </ul>
  *
  * <p>Thread safety: safe for concurrent use.
@@ -45,11 +54,14 @@ public final class Playground {
   private static final Logger LOG = LoggerFactory.getLogger(Playground.class);
   private static final String NODES = ROWS + "/nodes/";
   private static final String LINKS = ROWS + "/links";
+  private static final Pattern RELAYED =
+      Pattern.compile(NODES + "([^/]+)(/v1/keyspaces/[^/]+/keys/.*)");
 
   private final String self;
   private final ConsoleConfig config;
   private final Supplier<ClusterState> cluster;
-  private final HttpCallers callers;
+  private final boolean httpApi;
+  private final Authenticator callers;
   private final SameOriginGuard sameOrigin;
   private final Rows rows;
   private final ConsoleProxy proxy;
@@ -59,26 +71,25 @@ public final class Playground {
   /**
    * Creates the playground.
    *
-   * @param operations supplies the entry point for operations, or empty while the node is starting
+   * @param operations validates and authorizes row requests
    * @param tls the TLS context for the admin ports, or empty for plain HTTP
    * @param workers the executor for work that may block
    */
   public Playground(
       ServerConfig config,
-      Supplier<ClusterState> cluster,
-      Access access,
-      Supplier<Optional<CheckedOperations>> operations,
+      Backend backend,
+      LocalOperations operations,
       Optional<SSLContext> tls,
-      Executor workers,
-      Ticker ticker) {
+      Executor workers) {
     this.self = config.node().id();
     this.config = config.console();
-    this.cluster = cluster;
-    this.callers = new HttpCallers(access, config.security().users());
+    this.cluster = backend.cluster();
+    this.httpApi = config.http().api();
+    this.callers = new Authenticator(backend.access(), config.security());
     this.sameOrigin = SameOriginGuard.of(config.http().hosts());
-    this.rows = new Rows(self, cluster, operations, ticker);
+    this.rows = new Rows(self, backend, operations);
     this.proxy = new ConsoleProxy(tls, workers);
-    this.links = new Links(self, config.console().links(), proxy, cluster, access);
+    this.links = new Links(self, config.console().links(), proxy, cluster, backend.access());
     this.workers = workers;
   }
 
@@ -102,26 +113,60 @@ public final class Playground {
         () -> {
           check(posted);
           if (posted.path().startsWith(NODES)) {
-            return forward(posted.path().substring(NODES.length()), posted);
+            String node = posted.path().substring(NODES.length());
+            return proxy.ask(node, address(node), posted);
           }
-          Caller caller = callers.of(posted.authorization(), posted.address(), posted.path());
+          Caller caller =
+              callers.identify(posted.authorization(), List.of(), posted.address(), posted.path());
           return posted.path().equals(LINKS)
               ? links.change(caller, posted.body())
               : rows.answer(caller, RowRequest.parse(posted.body()));
         });
   }
 
-  private void check(PostRequest posted) {
+  /** Decides on an API request for another node, or returns empty if the path is not one. */
+  public Optional<Admission> admitRelayed(Request head) {
+    Matcher path = RELAYED.matcher(head.rawPath());
+    if (!path.matches()) {
+      return Optional.empty();
+    }
+    try {
+      checkEnabled();
+      sameOrigin.check(head);
+      var unused =
+          callers.authenticate(head.header("Authorization"), List.of(), head.address(), NODES);
+      String node = path.group(1);
+      HostPort address = address(node);
+      return Optional.of(
+          new Admission.Accepted(
+              Limits.VALUE_BYTES_MAX,
+              request -> proxy.relay(node, address, path.group(2), request)));
+    } catch (CapstanException refusal) {
+      return Optional.of(
+          new Admission.Refused(Errors.of(refusal, true).withHeaders(RestApi.INERT)));
+    }
+  }
+
+  /** Returns the size of the largest body that {@link #post} needs to see. */
+  public int bodyBytesMax() {
+    return config.playground() ? PostRequest.BODY_MAX : 0;
+  }
+
+  private void checkEnabled() {
     if (!config.playground()) {
       throw CapstanException.of(
           Failure.PERMISSION_DENIED,
           "the playground is disabled on this node; enable it with playground=true");
     }
+  }
+
+  private void check(PostRequest posted) {
+    checkEnabled();
     posted.checkForm();
     sameOrigin.check(posted.host(), posted.origin(), posted.address(), posted.path());
   }
 
-  private CompletionStage<Reply> forward(String node, PostRequest posted) {
+  private HostPort address(String node) {
     HostPort address = config.nodes().get(node);
     if (address == null) {
       throw CapstanException.of(
@@ -129,7 +174,7 @@ public final class Playground {
           "the console address of \"%s\" is unknown; known nodes are %s"
               .formatted(node, config.nodes().keySet()));
     }
-    return proxy.ask(node, address, posted);
+    return address;
   }
 
   private CompletionStage<Reply> respond(Supplier<CompletionStage<Reply>> work) {
@@ -147,19 +192,23 @@ public final class Playground {
 
   private void writeFeatures(JsonGenerator json) throws IOException {
     json.writeBooleanField("on", config.playground());
+    if (httpApi || config.playground()) {
+      json.writeBooleanField("api", true);
+      json.writeStringField("api_path", httpApi ? "/v1" : RestApi.PLAYGROUND + "/v1");
+      json.writeStringField("asked", self);
+      json.writeBooleanField("needs_token", callers.required());
+    }
     if (!config.playground()) {
       return;
     }
-    json.writeStringField("asked", self);
-    json.writeBooleanField("needs_token", callers.needTokens());
     json.writeBooleanField("links", config.links().isPresent());
-    RowAnswer.texts(json, "nodes", config.nodes().keySet());
+    Json.texts(json, "nodes", config.nodes().keySet());
     json.writeArrayFieldStart("keyspaces");
     List<Keyspace> keyspaces = cluster.get().metadata().getKeyspacesList();
     for (Keyspace keyspace : keyspaces) {
       json.writeStartObject();
       json.writeStringField("name", keyspace.getName());
-      json.writeStringField("mode", RowAnswer.word(keyspace.getMode(), "MODE_"));
+      json.writeStringField("mode", Json.word(keyspace.getMode()));
       json.writeEndObject();
     }
     json.writeEndArray();

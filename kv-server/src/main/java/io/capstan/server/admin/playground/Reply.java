@@ -1,24 +1,15 @@
 package io.capstan.server.admin.playground;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.server.rest.Json;
 import io.capstan.v1.Error;
 import java.io.IOException;
-import java.io.StringWriter;
-import java.io.UncheckedIOException;
 
 /** An HTTP response of the playground, whose body is one JSON object. */
 public record Reply(int status, String json) {
-  private static final JsonFactory JSON = new JsonFactory();
-
-  @FunctionalInterface
-  interface Fields {
-    void write(JsonGenerator json) throws IOException;
-  }
-
-  static Reply of(Fields fields) {
+  static Reply of(Json.Fields fields) {
     return new Reply(200, object(fields));
   }
 
@@ -49,15 +40,7 @@ public record Reply(int status, String json) {
     };
   }
 
-  private static String object(Fields fields) {
-    StringWriter text = new StringWriter();
-    try (JsonGenerator json = JSON.createGenerator(text)) {
-      json.writeStartObject();
-      fields.write(json);
-      json.writeEndObject();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e); // a StringWriter never throws
-    }
-    return text + "\n";
+  private static String object(Json.Fields fields) {
+    return Json.line(fields).toStringUtf8();
   }
 }

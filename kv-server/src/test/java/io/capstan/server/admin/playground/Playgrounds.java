@@ -6,14 +6,19 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.api.CheckedOperations;
 import io.capstan.server.config.ServerConfig;
 import io.capstan.server.coordinator.OneNode;
+import io.capstan.server.gateway.Gateway;
+import io.capstan.server.gateway.Gateways;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.replication.Await;
+import io.capstan.server.rest.Backend;
+import io.capstan.server.rest.RestApi;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.KnownUser;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * A playground in front of a coordinator over fake replicas, and requests as its page sends them.
@@ -24,6 +29,8 @@ public final class Playgrounds {
   private final OneNode node = new OneNode();
   private final List<String> flags = new ArrayList<>();
   private final List<KnownUser> users = new ArrayList<>();
+  private final Access access = new Access(this::state, InstantSource.system());
+  private final CheckedOperations operations = new CheckedOperations(node.coordinator, access);
 
   /** One that was not turned on. */
   public static Playground off() {
@@ -52,20 +59,25 @@ public final class Playgrounds {
     return with("--tls-ca=ca.crt", "--tls-cert=node.crt", "--tls-key=node.key");
   }
 
-  Playground open() {
+  public ServerConfig config() {
     List<String> all =
         new ArrayList<>(List.of("--node-id=n1", "--cluster-id=demo", "--initial-nodes=n1=h:1"));
     all.addAll(flags);
-    ServerConfig config = ServerConfig.ofFlags(all);
-    Access access = new Access(this::state, InstantSource.system());
-    return new Playground(
-        config,
-        this::state,
-        access,
-        () -> Optional.of(new CheckedOperations(node.coordinator, access)),
-        Optional.empty(),
-        Runnable::run,
-        Ticker.system());
+    return ServerConfig.ofFlags(all);
+  }
+
+  Playground open() {
+    return new Playground(config(), backend(), operations, Optional.empty(), Runnable::run);
+  }
+
+  public RestApi api() {
+    return new RestApi(config(), backend());
+  }
+
+  private Backend backend() {
+    Gateway gateway = Gateways.isolated(this::state, operations, Runnable::run, Ticker.system());
+    return new Backend(
+        gateway, this::state, access, (id, read) -> new CompletableFuture<>(), Ticker.system());
   }
 
   private ClusterState state() {

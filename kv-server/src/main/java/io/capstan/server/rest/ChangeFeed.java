@@ -1,0 +1,31 @@
+package io.capstan.server.rest;
+
+import com.google.protobuf.ByteString;
+import io.capstan.v1.Change;
+import io.capstan.v1.WatchPosition;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/** The changes of one watch, which come from several shards or nodes. */
+interface ChangeFeed {
+  /** One shard or node. A read repeats the same changes until their page has been consumed. */
+  @FunctionalInterface
+  interface Source {
+    /** Waits briefly for changes. A failure other than OVERLOADED ends the watch. */
+    CompletionStage<Page> read();
+  }
+
+  /**
+   * The result of a read.
+   *
+   * @param consume advances the feed and returns the encoded events; pages are consumed one at a
+   *     time
+   */
+  record Page(List<Change> changes, Supplier<ByteString> consume) {}
+
+  List<Source> sources();
+
+  /** Returns the position after the consumed pages. */
+  WatchPosition position();
+}
