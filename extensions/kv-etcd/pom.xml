@@ -13,14 +13,14 @@
 
   <artifactId>kv-etcd</artifactId>
   <name>Capstan etcd API</name>
-  <description>The etcd v3 API, served by a node through Capstan's own client</description>
+  <description>The etcd v3 API of a node, over gRPC and JSON</description>
 
   <dependencies>
     <dependency>
       <groupId>io.capstan</groupId>
       <artifactId>kv-client</artifactId>
     </dependency>
-    <!-- Starts it. -->
+    <!-- Loads this module through EtcdProvider. -->
     <dependency>
       <groupId>io.capstan</groupId>
       <artifactId>kv-server</artifactId>
@@ -28,6 +28,10 @@
     <dependency>
       <groupId>io.etcd</groupId>
       <artifactId>jetcd-grpc</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-core</artifactId>
     </dependency>
   </dependencies>
 </project>

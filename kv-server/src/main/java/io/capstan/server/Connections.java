@@ -4,6 +4,8 @@ import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.config.SecurityConfig;
 import io.capstan.server.config.ServerConfig;
+import io.capstan.server.etcd.PortTls;
+import io.capstan.server.etcd.SharedPort;
 import io.capstan.server.metrics.Metric;
 import io.capstan.server.metrics.Metrics;
 import io.capstan.server.replication.ratis.transport.RaftTransport;
@@ -110,6 +112,12 @@ final class Connections {
         threads,
         List.of(new CallerInterceptor(new Authenticator(access, config))),
         handshakes);
+  }
+
+  SharedPort etcdPort() {
+    return new SharedPort(
+        tls.map(own -> new PortTls(own.identity(), own.hosts())),
+        new InboundHandshakes(tls.map(Tls::open), Ticker.system()));
   }
 
   RaftTransport raft() {

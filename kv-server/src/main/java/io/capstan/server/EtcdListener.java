@@ -1,63 +1,111 @@
 package io.capstan.server;
 
+import io.capstan.limits.Limits;
+import io.capstan.runtime.Ticker;
 import io.capstan.server.config.ConfigException;
+import io.capstan.server.config.EtcdConfig;
 import io.capstan.server.config.HostPort;
-import io.capstan.server.config.Listener;
 import io.capstan.server.config.ServerConfig;
+import io.capstan.server.etcd.CallTracker;
+import io.capstan.server.etcd.NodeHealth;
+import io.capstan.server.etcd.SharedPort;
 import io.capstan.server.gateway.Gateway;
-import io.capstan.server.transport.NettyServers;
+import io.capstan.server.http.HttpLimits;
+import io.capstan.server.http.HttpService;
+import io.capstan.server.security.Authenticator;
 import io.capstan.server.transport.RunningServer;
-import io.capstan.v1.Node;
 import java.time.Duration;
-import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.ServiceLoader;
+import java.util.concurrent.atomic.AtomicReference;
 
 /** The server for the etcd API. */
 record EtcdListener(
     RunningServer server,
+    HttpService http,
     EtcdProvider.Services services,
-    EtcdCallMetrics calls,
-    Duration drainTimeout)
+    CallTracker calls,
+    Duration drainTimeout,
+    Ticker ticker)
     implements AutoCloseable {
   /** The polling interval while draining. The first also lets requests in transit arrive. */
   private static final Duration DRAIN_STEP = Duration.ofMillis(200);
+
+  private static final HttpLimits HTTP_LIMITS =
+      new HttpLimits(
+          /* connections= */ 2048,
+          /* bodyBytes= */ Limits.FRAME_BYTES_MAX,
+          /* unsentBytes= */ 16 << 20,
+          /* request= */ Duration.ofSeconds(30),
+          /* response= */ Duration.ofSeconds(60),
+          /* idle= */ Duration.ofMinutes(5));
 
   /**
    * Starts listening on the etcd port.
    *
    * @throws ConfigException if the port cannot be bound or kv-etcd is not on the class path
    */
-  static EtcdListener start(NodeComponents parts, Gateway gateway, EtcdCallMetrics calls) {
+  static EtcdListener start(NodeComponents parts, Gateway gateway, CallTracker calls) {
     ServerConfig config = parts.config;
-    Node self = parts.self;
-    int port = config.etcd().port();
+    EtcdProvider provider = provider();
+    SharedPort port = parts.connections.etcdPort();
     EtcdProvider.Services services =
-        ServiceLoader.load(EtcdProvider.class)
-            .findFirst()
-            .orElseThrow(
-                () ->
-                    new ConfigException("etcd-port is set, but kv-etcd is not on the class path."))
-            .open(
-                new EtcdProvider.Settings(
-                    self.getId(), self.getAddress(), port, config.etcd().keyspace()),
-                new EtcdProvider.Backend(
-                    gateway::execute,
-                    parts.access,
-                    parts.view,
-                    parts.metadata,
-                    parts.status,
-                    parts.threads.workers(),
-                    parts.runtime.random()));
+        provider.open(settings(parts), backend(parts, gateway), describe(parts, port, calls));
+    var http = new HttpService(HTTP_LIMITS, services.http());
     try {
       RunningServer server =
-          NettyServers.plaintext(1, List.of(calls))
-              .start(new HostPort(config.listen().host(), port), services.all(), Listener.ETCD);
-      server.setServing(true);
-      return new EtcdListener(server, services, calls, config.timeouts().drain());
+          port.start(
+              new HostPort(config.listen().host(), config.etcd().port()), services.all(), http);
+      parts.readiness.listen(server::setServing);
+      return new EtcdListener(
+          server, http, services, calls, config.timeouts().drain(), parts.runtime.ticker());
     } catch (RuntimeException e) {
       services.close().run();
       throw e;
     }
+  }
+
+  private static EtcdProvider provider() {
+    return ServiceLoader.load(EtcdProvider.class)
+        .findFirst()
+        .orElseThrow(
+            () -> new ConfigException("etcd-port is set, but kv-etcd is not on the class path."));
+  }
+
+  private static EtcdProvider.Settings settings(NodeComponents parts) {
+    EtcdConfig etcd = parts.config.etcd();
+    return new EtcdProvider.Settings(
+        parts.self.getId(), parts.self.getAddress(), etcd.port(), etcd.keyspace());
+  }
+
+  private static EtcdProvider.Backend backend(NodeComponents parts, Gateway gateway) {
+    return new EtcdProvider.Backend(
+        gateway::execute,
+        parts.access,
+        parts.view,
+        parts.metadata,
+        parts.status,
+        parts.threads.workers(),
+        parts.runtime.random());
+  }
+
+  private static EtcdProvider.Port describe(
+      NodeComponents parts, SharedPort port, CallTracker calls) {
+    // The readiness check takes locks of the Raft groups, so probes report its latest result.
+    var notReady = new AtomicReference<>(Optional.of("the node is starting"));
+    parts.readiness.listen(
+        ready -> notReady.set(ready ? Optional.empty() : parts.status.notReady()));
+    return new EtcdProvider.Port(
+        parts.config.security().tls().isPresent(),
+        new Authenticator(parts.access, parts.config.security()),
+        calls,
+        port::execute,
+        () ->
+            new NodeHealth(
+                parts.liveness.notLive(),
+                Objects.requireNonNull(notReady.get()),
+                !parts.disk.writesAllowed()));
   }
 
   /**
@@ -66,9 +114,11 @@ record EtcdListener(
   @Override
   public void close() {
     try {
-      long steps = drainTimeout.dividedBy(DRAIN_STEP);
-      while (!server.drain(DRAIN_STEP) && calls.hasShortCalls() && steps > 1) {
-        steps--;
+      long deadline = ticker.nanos() + drainTimeout.toNanos();
+      server.drain(Duration.ZERO); // Stops accepting connections of either protocol.
+      boolean inTime = http.drain(drainTimeout);
+      while (inTime && !server.drain(DRAIN_STEP) && calls.hasShortCalls()) {
+        inTime = ticker.nanos() - deadline < 0;
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

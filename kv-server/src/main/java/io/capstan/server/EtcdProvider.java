@@ -2,18 +2,23 @@ package io.capstan.server;
 
 import io.capstan.server.api.AdminService;
 import io.capstan.server.coordinator.Response;
+import io.capstan.server.etcd.NodeHealth;
+import io.capstan.server.http.HttpServer;
 import io.capstan.server.membership.MembershipView;
 import io.capstan.server.membership.MetadataGroup;
 import io.capstan.server.security.Access;
+import io.capstan.server.security.Authenticator;
 import io.capstan.server.security.Caller;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.grpc.BindableService;
+import io.grpc.ServerInterceptor;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
@@ -33,10 +38,12 @@ public interface EtcdProvider {
   /**
    * The gRPC services, which must not block their callers.
    *
+   * @param http the handler of the port's HTTP/1.1 requests
    * @param watchers the current number of watchers; thread-safe
    * @param close releases the services' resources
    */
-  record Services(List<BindableService> all, IntSupplier watchers, Runnable close) {}
+  record Services(
+      List<BindableService> all, HttpServer.Handler http, IntSupplier watchers, Runnable close) {}
 
   /** The signature of {@link io.capstan.server.gateway.Gateway#execute}. */
   @FunctionalInterface
@@ -59,5 +66,19 @@ public interface EtcdProvider {
       Executor workers,
       RandomGenerator random) {}
 
-  Services open(Settings settings, Backend backend);
+  /**
+   * The port on which the services run.
+   *
+   * @param tracker must intercept every service
+   * @param eventLoop the thread of all connections
+   * @param health returns without blocking
+   */
+  record Port(
+      boolean tls,
+      Authenticator authenticator,
+      ServerInterceptor tracker,
+      Executor eventLoop,
+      Supplier<NodeHealth> health) {}
+
+  Services open(Settings settings, Backend backend, Port port);
 }

@@ -5,6 +5,7 @@ import io.capstan.server.api.BackupService;
 import io.capstan.server.api.KeyValueService;
 import io.capstan.server.api.PeerService;
 import io.capstan.server.config.HostPort;
+import io.capstan.server.etcd.CallTracker;
 import io.capstan.server.membership.Greeter;
 import io.capstan.server.membership.MetadataApplier;
 import io.capstan.server.metrics.Metric;
@@ -67,7 +68,7 @@ final class Listeners {
 
   /** Binds the etcd port, if one is configured. */
   void startEtcd() {
-    var calls = new EtcdCallMetrics(parts.metrics.etcd(), parts.runtime.ticker());
+    var calls = new CallTracker(parts.metrics.etcd(), parts.runtime.ticker());
     EtcdListener listener =
         parts.config.etcd().port() == 0
             ? null

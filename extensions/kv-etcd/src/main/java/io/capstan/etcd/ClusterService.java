@@ -3,11 +3,10 @@ package io.capstan.etcd;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.capstan.etcd.store.Calls;
+import io.capstan.etcd.store.EtcdError;
 import io.capstan.etcd.store.Store;
 import io.capstan.etcd.store.Stores;
 import io.capstan.server.EtcdProvider.Settings;
-import io.capstan.server.security.Caller;
-import io.capstan.server.security.Need;
 import io.capstan.v1.Node;
 import io.etcd.jetcd.api.ClusterGrpc;
 import io.etcd.jetcd.api.Member;
@@ -29,19 +28,24 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   private final Stores stores;
   private final Settings settings;
+  private final String scheme;
 
-  ClusterService(Stores stores, Settings settings) {
+  ClusterService(Stores stores, Settings settings, boolean tls) {
+    this.scheme = tls ? "https://" : "http://";
     this.stores = stores;
     this.settings = settings;
   }
 
   @Override
   public void memberList(MemberListRequest request, StreamObserver<MemberListResponse> answer) {
-    Calls.answer(answer, completedFuture(Caller.current()).thenApply(this::members));
+    if (stores.backend().view().get().formed()) {
+      Calls.answer(answer, completedFuture(members()));
+    } else {
+      Calls.fail(answer, EtcdError.NO_LEADER.exception());
+    }
   }
 
-  private MemberListResponse members(Caller caller) {
-    stores.backend().access().check(caller, Need.KNOWN);
+  private MemberListResponse members() {
     return MemberListResponse.newBuilder()
         .setHeader(stores.header(0))
         .addAllMembers(
@@ -62,8 +66,8 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
     return Member.newBuilder()
         .setID(Store.memberId(node.getId()))
         .setName(node.getId())
-        .addPeerURLs("http://" + node.getRaftAddress())
-        .addClientURLs("http://" + address.substring(0, address.lastIndexOf(':') + 1) + port)
+        .addPeerURLs(scheme + node.getRaftAddress())
+        .addClientURLs(scheme + address.substring(0, address.lastIndexOf(':') + 1) + port)
         .build();
   }
 

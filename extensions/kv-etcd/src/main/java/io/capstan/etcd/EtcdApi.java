@@ -1,11 +1,14 @@
 package io.capstan.etcd;
 
+import io.capstan.etcd.auth.AuthService;
+import io.capstan.etcd.auth.EtcdCallers;
+import io.capstan.etcd.json.JsonGateway;
+import io.capstan.etcd.json.Probes;
 import io.capstan.etcd.kv.KvService;
 import io.capstan.etcd.lease.LeaseList;
 import io.capstan.etcd.lease.LeaseService;
 import io.capstan.etcd.lock.ElectionService;
 import io.capstan.etcd.lock.LockService;
-import io.capstan.etcd.store.Calls;
 import io.capstan.etcd.store.LeaderRequirement;
 import io.capstan.etcd.store.MemoryBudget;
 import io.capstan.etcd.store.Stores;
@@ -15,6 +18,8 @@ import io.capstan.server.EtcdProvider;
 import io.capstan.server.EtcdProvider.Backend;
 import io.capstan.server.EtcdProvider.Settings;
 import io.grpc.BindableService;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 
@@ -26,7 +31,7 @@ public final class EtcdApi implements EtcdProvider {
   public EtcdApi() {}
 
   @Override
-  public Services open(Settings settings, Backend backend) {
+  public Services open(Settings settings, Backend backend, Port port) {
     Stores stores = new Stores(settings, backend, MemoryBudget.ofThisProcess(backend.workers()));
     var leader = new LeaderRequirement(() -> stores.isLeaderless(settings.nodeId()));
     ExecutorService watching = Threads.fixed("capstan-etcd-watch", 1);
@@ -39,9 +44,17 @@ public final class EtcdApi implements EtcdProvider {
             new LockService(stores),
             new ElectionService(stores),
             new MaintenanceService(stores),
-            new ClusterService(stores, settings),
-            Calls.refusingAuth());
+            new ClusterService(stores, settings, port.tls()),
+            new AuthService(port.authenticator(), stores));
+    List<ServerServiceDefinition> tracked =
+        services.stream()
+            .map(service -> ServerInterceptors.intercept(leader.addedTo(service), port.tracker()))
+            .toList();
+    var callers = new EtcdCallers(port.authenticator(), backend.access(), backend.view());
     return new Services(
-        services.stream().map(leader::addedTo).toList(), watch::watchers, watching::shutdown);
+        tracked.stream().map(callers::guard).toList(),
+        new JsonGateway(tracked, callers, new Probes(VERSION, port.health()), port.eventLoop()),
+        watch::watchers,
+        watching::shutdown);
   }
 }

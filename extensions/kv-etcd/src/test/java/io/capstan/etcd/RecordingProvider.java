@@ -18,8 +18,8 @@ public final class RecordingProvider implements EtcdProvider {
   }
 
   @Override
-  public Services open(Settings settings, Backend backend) {
+  public Services open(Settings settings, Backend backend, Port port) {
     BY_PORT.put(settings.port(), backend);
-    return new EtcdApi().open(settings, backend);
+    return new EtcdApi().open(settings, backend, port);
   }
 }

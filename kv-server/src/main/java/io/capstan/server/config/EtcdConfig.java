@@ -10,7 +10,7 @@ public record EtcdConfig(int port, String keyspace) {
           ValueTypes.integer(0, 65_535),
           "0",
           "port for the etcd v3 API, such as 2379; 0: the node does not serve it",
-          "the API has neither TLS nor users");
+          "only etcd clients need it");
 
   static final Setting<String> KEYSPACE =
       Setting.of(
@@ -24,14 +24,7 @@ public record EtcdConfig(int port, String keyspace) {
 
   static final Section SECTION = new Section("The etcd API", List.of(PORT, KEYSPACE), List.of());
 
-  static EtcdConfig of(Values values, SecurityConfig security) {
-    if (values.get(PORT) != 0 && (security.users() || security.tls().isPresent())) {
-      throw new ConfigException(
-          "The etcd API has neither TLS nor users, and would allow unauthenticated access to a"
-              + " secured cluster. Remove "
-              + PORT.flag()
-              + ".");
-    }
+  static EtcdConfig of(Values values) {
     for (var other : List.of(ListenConfig.PORT, ListenConfig.RAFT_PORT, ListenConfig.ADMIN_PORT)) {
       if (values.get(other).equals(values.get(PORT))) {
         throw new ConfigException(

@@ -61,6 +61,6 @@ public record ServerConfig(
         Timeouts.of(values),
         LogConfig.of(values),
         TraceConfig.of(values),
-        EtcdConfig.of(values, security));
+        EtcdConfig.of(values));
   }
 }

@@ -12,6 +12,11 @@ public interface BodyStream {
    */
   CompletionStage<Optional<ByteString>> next();
 
+  /** Returns the last bytes to send if the server ends the stream early, as it does at shutdown. */
+  default ByteString interruption() {
+    return ByteString.EMPTY;
+  }
+
   /** Releases the stream. Called exactly once, even if the client leaves before the first chunk. */
   void close();
 }

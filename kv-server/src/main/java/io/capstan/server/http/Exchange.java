@@ -141,6 +141,10 @@ final class Exchange {
     }
   }
 
+  boolean waitsIndefinitely() {
+    return handler.waitsIndefinitely(request);
+  }
+
   /** Releases the request's memory. Idempotent. */
   void end() {
     if (ended.complete(true)) {

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One client connection, which serves its requests one at a time and has a deadline unless it waits
- * for a streamed body. Confined to the event loop.
+ * for a streamed body or an indefinite response. Confined to the event loop.
  */
 final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   private static final Logger LOG = LoggerFactory.getLogger(HttpConnection.class);
@@ -93,7 +93,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
             unused -> {
               Optional.ofNullable(stream).ifPresent(StreamWriter::finish);
               Exchange current = unanswered.isEmpty() ? receiving : unanswered.element();
-              return current == null ? CompletableFuture.completedFuture(true) : current.ended();
+              return current == null || current.waitsIndefinitely()
+                  ? CompletableFuture.completedFuture(true)
+                  : current.ended();
             },
             channel.eventLoop());
   }
@@ -193,6 +195,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     serving = true;
     connections.used(this);
     response = unanswered.element().dispatch();
+    if (unanswered.element().waitsIndefinitely()) {
+      deadline.cancel(false);
+    }
     var unused =
         response.whenCompleteAsync(
             (result, failure) -> {
@@ -213,6 +218,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   private void send(Response result) {
     response = new CompletableFuture<>(); // An idle connection must not retain the body.
     Exchange exchange = unanswered.element();
+    if (deadline.isCancelled()) {
+      abortAfter(limits.response());
+    }
     boolean keepAlive =
         (!inputEnded || unanswered.size() > 1)
             && !connections.isDraining()

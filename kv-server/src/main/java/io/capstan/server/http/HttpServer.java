@@ -36,6 +36,11 @@ public final class HttpServer implements AutoCloseable {
       return new Admission.Accepted(Integer.MAX_VALUE, this);
     }
 
+    /** Returns true if a request's response has no deadline, and draining must not wait for it. */
+    default boolean waitsIndefinitely(Request head) {
+      return false;
+    }
+
     /** Formats an error that the server has detected. The path of {@code head} may be malformed. */
     default Response reject(Request head, int status, String message) {
       return Response.text(status, message + "\n");

@@ -3,6 +3,7 @@ package io.capstan.server.http;
 import com.google.protobuf.ByteString;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.DefaultHttpContent;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.DefaultLastHttpContent;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpObject;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.LastHttpContent;
 import java.time.Duration;
@@ -37,7 +38,7 @@ final class StreamWriter {
   void finish() {
     finishing = true;
     if (!writing && !closed) {
-      writeLast();
+      interrupt();
     }
   }
 
@@ -53,7 +54,7 @@ final class StreamWriter {
   private void pull() {
     var next = CompletableFuture.completedFuture(source).thenCompose(BodyStream::next);
     if (finishing && !next.isDone()) {
-      writeLast();
+      interrupt();
       return;
     }
     writing = next.isDone();
@@ -72,6 +73,10 @@ final class StreamWriter {
 
   private void writeChunk(ByteString chunk) {
     write(new DefaultHttpContent(Exchange.wrap(chunk)), this::pull);
+  }
+
+  private void interrupt() {
+    write(new DefaultLastHttpContent(Exchange.wrap(source.interruption())), () -> close(true));
   }
 
   private void writeLast() {

@@ -72,7 +72,8 @@ public final class CallerInterceptor implements ServerInterceptor {
         : authenticator.authenticate(token, chain, address, method);
   }
 
-  static String address(@Nullable SocketAddress address) {
+  /** Returns the IP address for the audit log, or an empty string if there is none. */
+  public static String address(@Nullable SocketAddress address) {
     return address instanceof InetSocketAddress internet
         ? internet.getAddress().getHostAddress()
         : "";

@@ -1,8 +1,10 @@
 package io.capstan.server.status;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -22,6 +24,7 @@ public final class Readiness {
   private final Executor serial;
   private final ScheduledExecutorService timer;
   private final AtomicBoolean queued = new AtomicBoolean();
+  private final List<Consumer<Boolean>> listeners = new CopyOnWriteArrayList<>();
   private volatile Runnable check = () -> {};
 
   /** Completed exactly if the node was ready at the last check. Replaced on {@link #serial}. */
@@ -33,12 +36,18 @@ public final class Readiness {
     this.timer = timer;
   }
 
+  /** Adds a listener, which receives the result of every later check. */
+  public void listen(Consumer<Boolean> listener) {
+    listeners.add(listener);
+  }
+
   /** Starts checking; earlier events are covered by the first check. */
   public void start(BooleanSupplier isReady, Consumer<Boolean> health) {
+    listen(health);
     check =
         () -> {
           boolean now = isReady.getAsBoolean();
-          health.accept(now);
+          listeners.forEach(listener -> listener.accept(now));
           if (now) {
             ready.complete(null);
           } else if (ready.isDone()) {

@@ -6,7 +6,6 @@ import io.capstan.server.config.HostPort;
 import io.capstan.server.config.Listener;
 import io.grpc.BindableService;
 import io.grpc.InsecureServerCredentials;
-import io.grpc.Server;
 import io.grpc.ServerCredentials;
 import io.grpc.ServerInterceptor;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
@@ -23,7 +22,9 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * A factory for Netty-based gRPC servers, each with its own event loops. Immutable.
@@ -78,34 +79,38 @@ public final class NettyServers implements ServerFactory {
 
   @Override
   public RunningServer start(HostPort address, List<BindableService> services) {
-    return start(address, services, Listener.DATA);
-  }
-
-  /** Starts a server. The error for a port that cannot be bound names the listener. */
-  public RunningServer start(HostPort address, List<BindableService> services, Listener listener) {
     EventLoopGroup eventLoops =
         new MultiThreadIoEventLoopGroup(
             threads, Threads.daemon("capstan-server"), NioIoHandler.newFactory());
-    HealthStatusManager health = new HealthStatusManager();
-    NettyServerBuilder builder = builder(address, eventLoops);
-    services.forEach(
-        service -> builder.addService(UnreadableRequests.refusedBy(service.bindService())));
-    builder.addService(health.getHealthService());
-    builder.addService(ProtoReflectionServiceV1.newInstance());
+    NettyServerBuilder builder = builder(address, credentials, eventLoops, this::accept);
     // gRPC invokes interceptors in reverse order of registration.
     for (int i = interceptors.size() - 1; i >= 0; i--) {
       builder.intercept(interceptors.get(i));
     }
-    return new RunningServer(
-        start(builder.build(), address, eventLoops, listener), health, eventLoops);
+    return serve(builder, services, eventLoops, e -> Listener.DATA.cannotListen(address, e));
   }
 
-  private NettyServerBuilder builder(HostPort address, EventLoopGroup eventLoops) {
+  private void accept(ChannelHandlerContext listening, Channel connection) {
+    accepted.accept(connection);
+    listening.fireChannelRead(connection);
+  }
+
+  /**
+   * Returns a builder with the limits and keepalive policy of every gRPC port.
+   *
+   * @param acceptor receives each new connection, and passes it to gRPC with {@code
+   *     fireChannelRead}
+   */
+  public static NettyServerBuilder builder(
+      HostPort address,
+      ServerCredentials credentials,
+      EventLoopGroup eventLoops,
+      BiConsumer<ChannelHandlerContext, Channel> acceptor) {
     return NettyServerBuilder.forAddress(
             new InetSocketAddress(address.host(), address.port()), credentials)
         .bossEventLoopGroup(eventLoops)
         .workerEventLoopGroup(eventLoops)
-        .channelFactory(this::listeningChannel)
+        .channelFactory(() -> listeningChannel(acceptor))
         .directExecutor()
         .maxInboundMessageSize(Limits.FRAME_BYTES_MAX + FRAME_SLACK_BYTES)
         .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
@@ -114,7 +119,8 @@ public final class NettyServers implements ServerFactory {
         .permitKeepAliveWithoutCalls(true);
   }
 
-  private NioServerSocketChannel listeningChannel() {
+  private static NioServerSocketChannel listeningChannel(
+      BiConsumer<ChannelHandlerContext, Channel> acceptor) {
     var listening = new NioServerSocketChannel();
     listening
         .pipeline()
@@ -122,20 +128,30 @@ public final class NettyServers implements ServerFactory {
             new ChannelInboundHandlerAdapter() {
               @Override
               public void channelRead(ChannelHandlerContext context, Object connection) {
-                accepted.accept((Channel) connection);
-                context.fireChannelRead(connection);
+                acceptor.accept(context, (Channel) connection);
               }
             });
     return listening;
   }
 
-  private static Server start(
-      Server server, HostPort address, EventLoopGroup eventLoops, Listener listener) {
+  /**
+   * Starts a server with these services, health and reflection. The server owns the event loops.
+   */
+  public static RunningServer serve(
+      NettyServerBuilder builder,
+      List<BindableService> services,
+      EventLoopGroup eventLoops,
+      Function<IOException, RuntimeException> cannotListen) {
+    HealthStatusManager health = new HealthStatusManager();
+    services.forEach(
+        service -> builder.addService(UnreadableRequests.refusedBy(service.bindService())));
+    builder.addService(health.getHealthService());
+    builder.addService(ProtoReflectionServiceV1.newInstance());
     try {
-      return server.start();
+      return new RunningServer(builder.build().start(), health, eventLoops);
     } catch (IOException e) {
       var unused = eventLoops.shutdownGracefully(0, 0, TimeUnit.SECONDS);
-      throw listener.cannotListen(address, e);
+      throw cannotListen.apply(e);
     }
   }
 }

@@ -2,12 +2,6 @@ package io.capstan.etcd.store;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.etcd.jetcd.api.AuthGrpc;
-import io.grpc.BindableService;
-import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
-import io.grpc.ServerCall;
-import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -79,30 +73,5 @@ public final class Calls {
   private static Status refusal(String what, String instead) {
     return Status.UNIMPLEMENTED.withDescription(
         "capstan: the etcd API has no " + what + "; " + instead);
-  }
-
-  /** Returns an etcd Auth service that rejects every call. */
-  public static BindableService refusingAuth() {
-    return () -> {
-      var service = ServerServiceDefinition.builder(AuthGrpc.getServiceDescriptor());
-      AuthGrpc.getServiceDescriptor().getMethods().forEach(method -> refuse(service, method));
-      return service.build();
-    };
-  }
-
-  private static <Q, A> void refuse(
-      ServerServiceDefinition.Builder service, MethodDescriptor<Q, A> method) {
-    // After this error of Authenticate, a Go client that has a user name continues without it.
-    Status status =
-        method.equals(AuthGrpc.getAuthenticateMethod())
-            ? EtcdError.AUTH_NOT_ENABLED.exception().getStatus()
-            : refusal(
-                "users and roles (" + method.getBareMethodName() + ")", "connect without a user");
-    service.addMethod(
-        method,
-        (call, headers) -> {
-          call.close(status, new Metadata());
-          return new ServerCall.Listener<>() {};
-        });
   }
 }

@@ -1,4 +1,4 @@
-package io.capstan.server;
+package io.capstan.server.etcd;
 
 import io.capstan.runtime.Ticker;
 import io.capstan.server.metrics.EtcdMeters;
@@ -15,10 +15,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * An interceptor that counts and times the calls on the etcd port. gRPC intercepts only registered
- * methods, so clients cannot create new label values. Thread-safe.
+ * An interceptor that tracks the calls on the etcd port, for metrics and for draining. gRPC
+ * intercepts only registered methods, so clients cannot create new label values. Thread-safe.
  */
-final class EtcdCallMetrics implements ServerInterceptor {
+public final class CallTracker implements ServerInterceptor {
   /** The unary methods that wait for other clients, without a time limit. */
   private static final Set<String> WAITING = Set.of("Lock", "Campaign");
 
@@ -27,18 +27,18 @@ final class EtcdCallMetrics implements ServerInterceptor {
   private final AtomicInteger open = new AtomicInteger();
   private final AtomicInteger openShort = new AtomicInteger();
 
-  EtcdCallMetrics(EtcdMeters meters, Ticker ticker) {
+  public CallTracker(EtcdMeters meters, Ticker ticker) {
     this.meters = meters;
     this.ticker = ticker;
   }
 
   /** Returns the number of calls and streams in progress. */
-  int open() {
+  public int open() {
     return open.get();
   }
 
-  /** Returns true if a call is in progress that ends by itself, unlike a stream or a lock wait. */
-  boolean hasShortCalls() {
+  /** Returns true if a unary call other than Lock or Campaign is in flight. */
+  public boolean hasShortCalls() {
     return openShort.get() > 0;
   }
 
