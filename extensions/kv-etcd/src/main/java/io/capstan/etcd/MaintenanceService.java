@@ -1,8 +1,10 @@
 package io.capstan.etcd;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.protobuf.ByteString;
+import io.capstan.error.Failure;
 import io.capstan.etcd.store.Calls;
 import io.capstan.etcd.store.MemoryAccount;
 import io.capstan.etcd.store.Store;
@@ -62,7 +64,8 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
     Calls.answer(
         answer,
         completedFuture(Caller.current())
-            .thenCompose(caller -> backend.access().perform(caller, need, this::localRevision))
+            .thenCompose(
+                caller -> backend.access().perform(caller, need, () -> localRevision(caller)))
             .thenApplyAsync(
                 revision ->
                     response.apply(
@@ -71,12 +74,19 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
                 backend.workers()));
   }
 
-  private CompletionStage<Long> localRevision() {
-    return stores.backend().view().get().hasKeyspace(stores.keyspace())
-        ? stores
-            .with(SELF, store -> store.local().revisions())
-            .thenApply(HistoryResult::getRevision)
-        : completedFuture(1L);
+  /** Returns the revision, or 0 if it has to be read from another node and the caller may not. */
+  private CompletionStage<Long> localRevision(Caller caller) {
+    if (!stores.backend().view().get().hasKeyspace(stores.keyspace())) {
+      return completedFuture(1L);
+    }
+    return stores
+        .with(stores.hasReplica() ? SELF : caller, store -> store.local().revisions())
+        .thenApply(HistoryResult::getRevision)
+        .exceptionallyCompose(
+            failure ->
+                Calls.is(failure, Failure.PERMISSION_DENIED)
+                    ? completedFuture(0L)
+                    : failedFuture(failure));
   }
 
   private Need administrator(String action) {
@@ -205,7 +215,7 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
     var answers = (ServerCallStreamObserver<SnapshotResponse>) answer;
     Caller caller = Caller.current();
     Need need = administrator("take an etcd snapshot");
-    MemoryAccount account = stores.budget().open();
+    MemoryAccount account = stores.budget().open(() -> {}); // a snapshot may take long
     var readiness = new SnapshotCall.Readiness(answers, account);
     stores.answer(
         answer,

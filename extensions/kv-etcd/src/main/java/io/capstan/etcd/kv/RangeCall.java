@@ -73,11 +73,13 @@ final class RangeCall {
 
   /** Reads all pages and builds the response. */
   CompletionStage<RangeResponse> read(Range first) {
-    // A single row is charged on arrival, so that gets never wait for memory that they do not need.
-    int reserved =
-        request.getRangeEnd().isEmpty() || request.getCountOnly() ? 0 : MemoryAccount.PAGE_BYTES;
-    reads.account().charge(reserved);
-    fetch(first, reserved);
+    // Without a reservation, a page is charged or dropped as soon as it arrives. Small reads
+    // therefore never wait for memory that they do not need.
+    boolean reserved =
+        !request.getRangeEnd().isEmpty()
+            && !request.getCountOnly()
+            && reads.account().tryCharge(MemoryAccount.PAGE_BYTES);
+    fetch(first, reserved ? MemoryAccount.PAGE_BYTES : 0);
     return response;
   }
 

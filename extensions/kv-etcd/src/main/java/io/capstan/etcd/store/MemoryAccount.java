@@ -20,7 +20,7 @@ public final class MemoryAccount implements AutoCloseable {
   private static final int UNCOUNTED_BYTES = 4 << 10;
 
   private final MemoryBudget budget;
-  private final MemoryBudget.Reservation reservation = new MemoryBudget.Reservation();
+  private final MemoryBudget.Reservation reservation;
 
   // Guarded by this.
   private long charged;
@@ -37,7 +37,8 @@ public final class MemoryAccount implements AutoCloseable {
     }
   }
 
-  MemoryAccount(MemoryBudget budget) {
+  MemoryAccount(MemoryBudget budget, Runnable abort) {
+    this.reservation = new MemoryBudget.Reservation(abort);
     this.budget = budget;
   }
 
@@ -121,8 +122,9 @@ public final class MemoryAccount implements AutoCloseable {
   /** Charges memory if it is available. Throws if the account is closed. */
   public synchronized boolean tryCharge(long bytes) {
     checkOpen();
-    counted |= charged + bytes > UNCOUNTED_BYTES;
-    if (counted && !budget.grow(reservation, charged + bytes)) {
+    boolean counts = charged + bytes > UNCOUNTED_BYTES;
+    counted |= counts;
+    if (counts && !budget.grow(reservation, charged + bytes)) {
       return false;
     }
     charged += bytes;

@@ -1,8 +1,10 @@
 package io.capstan.etcd.store;
 
+import io.grpc.netty.shaded.io.netty.util.internal.PlatformDependent;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -19,6 +21,9 @@ import java.util.function.Consumer;
  * starts again ({@link MemoryAccount#assemble}). No waiter holds memory, so there is no deadlock.
  * Large waiters resume one at a time, each time with more memory, so there is no livelock. A
  * quarter of the budget is kept for small responses.
+ *
+ * <p>If others need memory, a call whose response stays unsent for half the maximum wait is
+ * aborted.
  */
 public final class MemoryBudget {
   /** The size above which a response is large. */
@@ -37,12 +42,19 @@ public final class MemoryBudget {
   private final Map<Reservation, Waiter> smallWaiters = new LinkedHashMap<>();
   private final Map<Reservation, Waiter> largeWaiters = new LinkedHashMap<>();
   private final Set<Reservation> growingLarge = new HashSet<>();
+  private final Set<Reservation> unsent = new HashSet<>();
+  private boolean evictionScheduled;
   private long smallBytes;
   private long largeBytes;
 
   /** The memory granted to one account. */
   static final class Reservation {
+    private final Runnable abort;
     private long bytes;
+
+    Reservation(Runnable abort) {
+      this.abort = abort;
+    }
   }
 
   private record Waiter(long bytes, CompletableFuture<Boolean> granted) {}
@@ -60,13 +72,17 @@ public final class MemoryBudget {
    */
   public static MemoryBudget ofThisProcess(Executor resuming) {
     long heap = Runtime.getRuntime().maxMemory();
-    long direct = io.grpc.netty.shaded.io.netty.util.internal.PlatformDependent.maxDirectMemory();
+    long direct = PlatformDependent.maxDirectMemory();
     return new MemoryBudget(Math.min(heap, direct) / 100 * HEAP_PERCENT, WAIT, resuming);
   }
 
-  /** Opens an account for one response. The caller must close it. */
-  public MemoryAccount open() {
-    return new MemoryAccount(this);
+  /**
+   * Opens an account for one response. The caller must close it.
+   *
+   * @param abort ends the call if its client does not read the response
+   */
+  public MemoryAccount open(Runnable abort) {
+    return new MemoryAccount(this, abort);
   }
 
   public synchronized long reservedBytes() {
@@ -103,6 +119,11 @@ public final class MemoryBudget {
     }
     growingLarge.remove(reservation);
     resize(reservation, Math.min(bytes, reservation.bytes));
+    if (reservation.bytes > 0) {
+      unsent.add(reservation);
+    } else {
+      unsent.remove(reservation);
+    }
     resumeWaiters();
   }
 
@@ -139,6 +160,26 @@ public final class MemoryBudget {
     while (small.hasNext() && resume(small.next())) {
       small.remove();
     }
+    if (!evictionScheduled && !unsent.isEmpty() && smallWaiters.size() + largeWaiters.size() > 0) {
+      scheduleEviction();
+    }
+  }
+
+  private void scheduleEviction() {
+    evictionScheduled = true;
+    List<Reservation> suspects = List.copyOf(unsent);
+    var unused =
+        Calls.pause(waitMax.toMillis() / 2)
+            .thenRunAsync(
+                () -> takeStalled(suspects).forEach(stalled -> stalled.abort.run()), resuming);
+  }
+
+  private synchronized List<Reservation> takeStalled(List<Reservation> suspects) {
+    List<Reservation> stalled = suspects.stream().filter(unsent::contains).toList();
+    stalled.forEach(unsent::remove);
+    evictionScheduled = false;
+    resumeWaiters();
+    return stalled;
   }
 
   private boolean resume(Map.Entry<Reservation, Waiter> waiting) {

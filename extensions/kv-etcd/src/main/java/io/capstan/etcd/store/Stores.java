@@ -11,6 +11,7 @@ import io.capstan.server.EtcdProvider.Settings;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.security.Caller;
 import io.capstan.server.security.Need;
+import io.capstan.server.transport.CallAbort;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Retention;
@@ -39,6 +40,7 @@ public final class Stores {
   private final Backend backend;
   private final MemoryBudget budget;
   private final String keyspace;
+  private final String nodeId;
   private final long memberId;
   private volatile @Nullable Binding binding;
 
@@ -49,6 +51,7 @@ public final class Stores {
     this.backend = backend;
     this.budget = budget;
     this.keyspace = settings.keyspace();
+    this.nodeId = settings.nodeId();
     this.memberId = Store.memberId(settings.nodeId());
   }
 
@@ -91,6 +94,11 @@ public final class Stores {
         && backend.node().leader(shard).isEmpty();
   }
 
+  /** Returns true if this node has a replica of the shard. */
+  public boolean hasReplica() {
+    return cluster().shard(shard()).getReplicasList().contains(nodeId);
+  }
+
   /** Throws unless the caller may currently read the keyspace. */
   public void checkReader(Caller caller) {
     backend.access().check(caller, Need.of(Role.ROLE_READ, keyspace));
@@ -106,7 +114,7 @@ public final class Stores {
    */
   public <T> void answerWithinBudget(
       StreamObserver<T> answer, BiFunction<Store, MemoryAccount, CompletionStage<T>> call) {
-    MemoryAccount account = budget.open();
+    MemoryAccount account = budget.open(CallAbort.ofCurrentCall());
     var observer = (ServerCallStreamObserver<T>) answer;
     observer.setOnCloseHandler(account::close);
     observer.setOnCancelHandler(account::close);

@@ -8,6 +8,7 @@ import io.capstan.etcd.store.MemoryAccount;
 import io.capstan.etcd.store.Store;
 import io.capstan.etcd.store.Stores;
 import io.capstan.server.security.Caller;
+import io.capstan.server.transport.CallAbort;
 import io.capstan.v1.HistoryResult;
 import io.etcd.jetcd.api.WatchCreateRequest;
 import io.etcd.jetcd.api.WatchRequest;
@@ -40,6 +41,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
 
   private final Stores stores;
   private final Caller caller = Caller.current();
+  private final Runnable abort = CallAbort.ofCurrentCall();
   private final ServerCallStreamObserver<WatchResponse> answers;
   private final Executor watching;
   private final AtomicInteger watchersOfNode;
@@ -197,7 +199,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   }
 
   MemoryAccount openAccount() {
-    return stores.budget().open();
+    return stores.budget().open(abort);
   }
 
   Outbox outbox() {

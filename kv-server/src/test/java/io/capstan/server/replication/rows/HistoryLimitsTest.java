@@ -4,6 +4,7 @@ import static com.google.protobuf.ByteString.copyFromUtf8;
 import static io.capstan.server.replication.rows.Replica.KEYSPACE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -28,6 +29,9 @@ import org.junit.jupiter.api.Test;
 /** What a history does with much, and with what is old. */
 class HistoryLimitsTest {
   private static final long LEASE = 7;
+
+  /** A key prefix with which a row counts as 32. */
+  private static final String LONG = "k".repeat(4_000);
 
   private final HistoryReplica history =
       new HistoryReplica(Retention.newBuilder().setMillis(60_000).build());
@@ -95,6 +99,49 @@ class HistoryLimitsTest {
     assertEquals(Failure.OVERLOADED.proto(), outcomes.get(2).getError());
     assertEquals(List.of(9_000), history.apply(third).get(0).getHistory().getChangesList());
     assertEquals(List.of(9_000), history.apply(third).get(0).getHistory().getChangesList());
+  }
+
+  @Test
+  void aLargeTransactionDeletesAnyNumberOfRowsInOrderAndPostponesLaterWrites() {
+    put(LONG, 700, 0);
+    var waiter =
+        history
+            .replica
+            .applier
+            .waiters()
+            .await(KEYSPACE, KeyRanges.one(copyFromUtf8(LONG + 5)), 3, Long.MAX_VALUE)
+            .toCompletableFuture();
+    HistoryWrite.Builder large = delete(LONG + 69).setLarge(true);
+    large.mergeFrom(delete("k").build()).mergeFrom(delete(LONG + 1).build());
+    large.getTransactionBuilder().addThenBuilder().getPutBuilder().setKey(copyFromUtf8("z"));
+    var plain = HistoryCommand.newBuilder().setWrite(Commands.put(LONG + 5, "late"));
+
+    List<WriteOutcome> outcomes = history.apply(history.command(large), history.command(plain));
+
+    assertEquals(List.of(11, 689, 0, 1), outcomes.get(0).getHistory().getChangesList());
+    assertEquals(Failure.OVERLOADED.proto(), outcomes.get(1).getError());
+    assertEquals(3, waiter.getNow(0L));
+    assertEquals(700, history.rows(KeyRanges.ALL, 2, 0).size());
+    assertEquals(1, history.rows(KeyRanges.ALL, 3, 0).size());
+    assertEquals("z", history.changes(KeyRanges.ALL, 3).get(700).getKey().toStringUtf8());
+    assertNull(history.replica.get(LONG + 5));
+  }
+
+  @Test
+  void aLargeLeaseExpiresInOneRevision() {
+    history.write(
+        HistoryWrite.newBuilder()
+            .setLarge(true)
+            .setGrant(Lease.newBuilder().setId(LEASE).setTtlMillis(5_000)));
+    put(LONG, 700, LEASE);
+    history.write(HistoryWrite.newBuilder().setKeepAlive(LEASE));
+
+    history.nowMillis += 5_000;
+    history.apply();
+
+    assertEquals(3, history.head().getRevision());
+    assertEquals(List.of(), history.rows(KeyRanges.ALL, 3, 0));
+    assertEquals(700, history.changes(KeyRanges.ALL, 3).size());
   }
 
   @Test
