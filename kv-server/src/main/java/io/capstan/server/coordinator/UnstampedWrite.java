@@ -8,6 +8,7 @@ import io.capstan.v1.Get;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
+import io.capstan.v1.Quorum;
 import io.capstan.version.Stamp;
 import java.time.Instant;
 import java.util.Optional;
@@ -77,7 +78,9 @@ record UnstampedWrite(
     boolean register = keyspace.getLinearizableRegister();
     Get.Builder get =
         Get.newBuilder().setKey(EventualWrites.key(request.operation())).setStampOnly(register);
-    var header = request.header().toBuilder().setLevel(Level.LEVEL_SESSION);
+    // The session may have seen the row in a scan, which sets no floor, and on any one replica.
+    var header =
+        request.header().toBuilder().setLevel(Level.LEVEL_SESSION).setQuorum(Quorum.QUORUM_ALL);
     if (register) {
       header.setLevel(Level.LEVEL_STRONG).clearQuorum();
     }

@@ -115,12 +115,23 @@ public final class Gateway {
 
   private CompletionStage<Response> split(
       ClusterState state, Caller caller, Request request, SplitRead read) {
-    return new SplitCall(
-            state,
-            state.session(request.header().getSession()),
-            read,
-            part -> RoutedCall.start(environment, caller, derive(request, request.header(), part)))
-        .run();
+    SessionToken session = state.session(request.header().getSession());
+    AtomicLong held = new AtomicLong();
+    Function<Operation, CompletionStage<Response>> execute =
+        part ->
+            RoutedCall.start(environment, caller, derive(request, request.header(), part))
+                .thenApply(response -> charge(held, response));
+    return new SplitCall(state, session, read, execute)
+        .run()
+        .whenComplete((response, failure) -> pendingBytes.addAndGet(-held.get()));
+  }
+
+  /** Counts the rows that a split read holds while it waits. They may use half of the limit. */
+  private Response charge(AtomicLong held, Response part) {
+    checkPending(pendingBytes.get() - held.get(), pendingBytesMax / 2);
+    held.addAndGet(part.outcome().getSerializedSize());
+    pendingBytes.addAndGet(part.outcome().getSerializedSize());
+    return part;
   }
 
   private CompletionStage<Response> admit(
@@ -131,7 +142,7 @@ public final class Gateway {
             + request.header().getSerializedSize();
     CompletionStage<Response> started;
     try {
-      checkPending(pendingBytes.getAndAdd(bytes));
+      checkPending(pendingBytes.getAndAdd(bytes), pendingBytesMax);
       environment.nodes().check(caller, request);
       started = work.apply(formedCluster());
     } catch (RuntimeException failure) {
@@ -144,12 +155,11 @@ public final class Gateway {
         });
   }
 
-  private void checkPending(long bytes) {
-    if (bytes > pendingBytesMax) {
+  private static void checkPending(long bytes, long max) {
+    if (bytes > max) {
       throw CapstanException.of(
               Failure.OVERLOADED,
-              "bytes of pending requests on this node: %d, at most %d"
-                  .formatted(bytes, pendingBytesMax))
+              "bytes of pending requests on this node: %d, at most %d".formatted(bytes, max))
           .withRetryAfterMillis(RETRY_AFTER_MILLIS);
     }
   }

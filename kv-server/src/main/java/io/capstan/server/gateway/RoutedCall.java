@@ -10,6 +10,7 @@ import io.capstan.server.coordinator.Response;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.security.Caller;
 import io.capstan.v1.Error;
+import io.capstan.v1.Operation;
 import io.capstan.v1.Shard;
 import java.util.ArrayList;
 import java.util.List;
@@ -122,10 +123,18 @@ final class RoutedCall {
     }
   }
 
-  /** Nodes of release 2 would ignore the caller's identity and the idempotency key. */
   private boolean mayForward(ClusterState state) {
-    return !request.header().getNoForwarding()
-        && (state.hasFormat9() || (caller.proof() == Caller.Proof.NOT_NEEDED && !hasKey()));
+    return !request.header().getNoForwarding() && (state.hasFormat9() || suitsOlderNodes());
+  }
+
+  /**
+   * Returns true for anonymous reads and etcd writes. Nodes of earlier releases would ignore the
+   * caller's identity, an idempotency key, and a write's session token.
+   */
+  private boolean suitsOlderNodes() {
+    Operation operation = request.operation();
+    return caller.proof() == Caller.Proof.NOT_NEEDED
+        && (!Coordinator.isWrite(operation) || (operation.hasHistoryWrite() && !hasKey()));
   }
 
   private boolean hasKey() {
@@ -168,8 +177,19 @@ final class RoutedCall {
       awaitedKeyspace = true;
       nextRoundAfter(PAUSE_MILLIS_MAX);
     } else {
-      finish(response);
+      finish(request.header().getNoForwarding() ? response : withUpgradeAdvice(response));
     }
+  }
+
+  private Response withUpgradeAdvice(Response response) {
+    Error error = response.outcome().getError();
+    if (error.getTryNode().isEmpty() || environment.cluster().get().hasFormat9()) {
+      return response;
+    }
+    String advice =
+        "; use node %s, or enable forwarding with kv admin upgrade --finish"
+            .formatted(error.getTryNode());
+    return Response.refused(error.toBuilder().setMessage(error.getMessage() + advice).build());
   }
 
   private void answered(String node, Destination destination, Response response) {

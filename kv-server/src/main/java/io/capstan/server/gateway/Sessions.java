@@ -19,7 +19,7 @@ final class Sessions {
    */
   static SessionToken merge(ClusterState state, SessionToken sent, OutcomeHeader response) {
     SessionToken seen = state.session(response.getSession());
-    if (!response.hasUnsettled()) {
+    if (!response.hasUnsettled() || !state.hasFormat9()) { // release 1 needs every exact floor
       return sent.mergeByKeyspace(seen);
     }
     // Rows on a majority need no floor of their own, which keeps the token small (protocols.md Q7).

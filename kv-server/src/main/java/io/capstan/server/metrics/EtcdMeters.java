@@ -4,12 +4,19 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Meter.MeterProvider;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /** Counters and latency histograms of the etcd API, by method. Thread-safe. */
 public final class EtcdMeters {
   private final MeterProvider<Counter> calls;
   private final MeterProvider<Timer> durations;
+
+  // A lookup in the registry builds and sorts the tags, which is too slow for every call.
+  private final Map<List<String>, Counter> counters = new ConcurrentHashMap<>();
+  private final Map<String, Timer> timers = new ConcurrentHashMap<>();
 
   EtcdMeters(MeterRegistry registry) {
     calls =
@@ -25,10 +32,15 @@ public final class EtcdMeters {
 
   /** Counts a call or stream that ended with the given gRPC status code. */
   public void completed(String method, String code) {
-    calls.withTags("method", method, "code", code).increment();
+    counters
+        .computeIfAbsent(
+            List.of(method, code), unused -> calls.withTags("method", method, "code", code))
+        .increment();
   }
 
   public void recordDuration(String method, long elapsedNanos) {
-    durations.withTag("method", method).record(elapsedNanos, TimeUnit.NANOSECONDS);
+    timers
+        .computeIfAbsent(method, unused -> durations.withTag("method", method))
+        .record(elapsedNanos, TimeUnit.NANOSECONDS);
   }
 }

@@ -8,10 +8,11 @@ import io.capstan.v1.RequestFrame;
 public final class ForwardedCallers {
   private ForwardedCallers() {}
 
-  /** Adds the caller to an item, unless authentication is disabled. */
+  /** Adds the caller to an item. The name of an anonymous caller is empty. */
   public static void attach(Caller caller, RequestFrame.Item.Builder item) {
+    ForwardedCaller.Builder forwarded = item.getCallerBuilder();
     if (caller.proof() == Proof.TOKEN || caller.proof() == Proof.CERTIFICATE) {
-      item.getCallerBuilder()
+      forwarded
           .setName(caller.name())
           .setTokenHash(caller.tokenHash())
           .setAddress(caller.address());
@@ -27,12 +28,21 @@ public final class ForwardedCallers {
       return sender;
     }
     ForwardedCaller original = item.getCaller();
-    Proof proof = original.getTokenHash().isEmpty() ? Proof.CERTIFICATE : Proof.TOKEN;
+    // The name matters even without authentication, because it scopes idempotency keys.
+    Proof proof = sender.proof() == Proof.NOT_NEEDED ? Proof.NOT_NEEDED : proof(original);
     return new Caller(original.getName(), proof, original.getTokenHash(), original.getAddress());
+  }
+
+  private static Proof proof(ForwardedCaller caller) {
+    if (caller.getName().isEmpty()) {
+      return Proof.NONE;
+    }
+    return caller.getTokenHash().isEmpty() ? Proof.CERTIFICATE : Proof.TOKEN;
   }
 
   private static boolean mayForward(Caller sender) {
     return sender.proof() == Proof.NODE
+        || sender.proof() == Proof.NOT_NEEDED
         || (sender.proof() == Proof.CERTIFICATE && sender.name().equals(Access.ADMIN));
   }
 }

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A forwarder that uses the other nodes' Pipeline method, which never forwards and which every
@@ -58,8 +59,8 @@ public final class ForwardingLinks implements Forwarder {
       return CompletableFuture.failedFuture(
           CapstanException.of(Failure.UNAVAILABLE, "node " + nodeId + " is not a known member"));
     }
-    Link link = links.get(nodeId);
-    if (link == null || !link.connection.address().equals(address)) {
+    Link link = currentLink(nodeId);
+    if (link == null) {
       closeOutdatedLinks();
       link = links.computeIfAbsent(nodeId, id -> new Link(address));
     }
@@ -68,8 +69,16 @@ public final class ForwardingLinks implements Forwarder {
 
   @Override
   public boolean isSuspected(String nodeId) {
-    Link link = links.get(nodeId);
+    Link link = currentLink(nodeId);
     return link != null && link.isSuspected();
+  }
+
+  /** Returns the link to a node's current address, or null if there is none. */
+  private @Nullable Link currentLink(String nodeId) {
+    Link link = links.get(nodeId);
+    return link != null && link.connection.address().equals(addresses.get().get(nodeId))
+        ? link
+        : null;
   }
 
   private void closeOutdatedLinks() {
@@ -82,7 +91,9 @@ public final class ForwardingLinks implements Forwarder {
         });
   }
 
-  /** The streams to one node. Long polls have their own, lest they fill the node's window. */
+  /**
+   * The streams to one node. Long polls have their own, so that they cannot fill the node's window.
+   */
   private final class Link {
     final PeerConnection connection;
     private final Map<Boolean, ForwardingStream> streams = new HashMap<>();

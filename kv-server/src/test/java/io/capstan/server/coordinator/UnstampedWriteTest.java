@@ -17,6 +17,7 @@ import io.capstan.v1.Mode;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Quorum;
+import io.capstan.version.Stamp;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -53,6 +54,17 @@ class UnstampedWriteTest {
     node.nowMillis += 30_000;
     header.setSession(first.header().getSession());
     assertEquals(first.outcome(), run(header, put("k", "v")).outcome());
+  }
+
+  @Test
+  void aKeyOlderThanItsSessionIsCheckedAgainstEveryReplica() {
+    ByteString token = run(in("eventual"), put("other", "v")).header().getSession();
+    Stamp seen = node.state().session(token).latestStamp().orElseThrow();
+    ByteString afterScan = ByteString.copyFrom(node.state().newSession().withTime(seen).toBytes());
+    node.n2.outOfReach(true);
+
+    var behind = keyed("eventual", -100).setSession(afterScan).setQuorum(Quorum.QUORUM_ONE);
+    assertRefused(Failure.UNAVAILABLE, "replica", behind, put("k", "v"));
   }
 
   @Test

@@ -11,7 +11,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.coordinator.OneNode;
 import io.capstan.server.coordinator.Request;
 import io.capstan.server.coordinator.Response;
 import io.capstan.server.membership.ClusterState;
@@ -20,12 +19,15 @@ import io.capstan.server.security.Caller;
 import io.capstan.server.transport.Forwarder;
 import io.capstan.v1.Get;
 import io.capstan.v1.Increment;
+import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.OutcomeHeader;
 import io.capstan.v1.RequestFrame;
 import io.capstan.v1.ResponseFrame;
+import io.capstan.v1.Scan;
+import io.capstan.v1.ScanResult;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collections;
@@ -42,7 +44,6 @@ import org.junit.jupiter.api.Test;
 
 /** Routing and retries at node n1, with scripted answers from both nodes. n2 is the leader. */
 class GatewayTest {
-  private static final ClusterState CLUSTER = new OneNode().state();
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
   private static final Operation GET =
       Operation.newBuilder().setGet(Get.newBuilder().setKey(KEY)).build();
@@ -52,7 +53,7 @@ class GatewayTest {
   private final OperationHeader.Builder header = OperationHeader.newBuilder().setKeyspace("strong");
   private final ScriptedNodes nodes = new ScriptedNodes();
   private final AtomicLong nanos = new AtomicLong();
-  private volatile ClusterState state = withFormat(9);
+  private volatile ClusterState state = Gateways.cluster(9);
 
   @Test
   void aWriteGoesStraightToTheLeaderAndASessionReadStaysLocal() {
@@ -99,10 +100,10 @@ class GatewayTest {
   }
 
   @Test
-  void aKeyIsNotForwardedToANodeThatMightIgnoreIt() {
-    state = withFormat(8);
-    assertNull(failureOf(INCREMENT));
-    header.setIdempotencyKey("a");
+  void aWriteIsNotForwardedToANodeThatMightIgnorePartsOfIt() {
+    state = Gateways.cluster(8);
+    header.setLevel(Level.LEVEL_STRONG);
+    assertNull(failureOf(GET));
     assertNull(failureOf(INCREMENT));
     assertEquals(List.of("n2", "n1"), nodes.visited);
   }
@@ -142,8 +143,30 @@ class GatewayTest {
     assertNull(failureIn(later));
   }
 
-  private static ClusterState withFormat(int format) {
-    return new ClusterState(CLUSTER.metadata().toBuilder().setFormat(format).build());
+  @Test
+  void theRowsOfUnfinishedScansAreBounded() {
+    var row =
+        ScanResult.Row.newBuilder().setKey(KEY).setValue(ByteString.copyFrom(new byte[30 << 10]));
+    nodes.success = Outcome.newBuilder().setScan(ScanResult.newBuilder().addRows(row)).build();
+    Queue<Runnable> tasks = new ArrayDeque<>();
+    Gateway gateway = gateway(tasks::add);
+    for (int round = 0; round < 2; round++) {
+      var scans =
+          Stream.generate(
+                  () ->
+                      gateway.scan(
+                          Caller.current(),
+                          header.build(),
+                          Scan.getDefaultInstance(),
+                          false,
+                          Duration.ofSeconds(4)))
+              .limit(2)
+              .toList();
+      tasks.remove().run();
+      tasks.remove().run();
+      assertNull(failureIn(scans.get(0)));
+      assertEquals(OVERLOADED, failureIn(scans.get(1)));
+    }
   }
 
   private Gateway gateway(Executor workers) {
@@ -168,6 +191,7 @@ class GatewayTest {
 
   /** Nodes that fail as scripted and then succeed. Each attempt takes half a second. */
   private final class ScriptedNodes implements LocalOperations, Forwarder {
+    Outcome success = Outcome.getDefaultInstance();
     final Queue<Failure> failures = new ConcurrentLinkedQueue<>();
     final List<Integer> incarnations = new CopyOnWriteArrayList<>();
     final List<String> visited = new CopyOnWriteArrayList<>();
@@ -199,7 +223,7 @@ class GatewayTest {
       nanos.addAndGet(500_000_000);
       Failure failure = failures.poll();
       return failure == null
-          ? Outcome.getDefaultInstance()
+          ? success
           : Outcome.newBuilder().setError(CapstanException.of(failure, "scripted").error()).build();
     }
   }

@@ -6,6 +6,7 @@ import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.config.ServerConfig;
 import io.capstan.server.config.Timeouts;
+import io.capstan.server.coordinator.OneNode;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.transport.Forwarder;
 import io.capstan.v1.RequestFrame;
@@ -31,6 +32,11 @@ public final class Gateways {
       Supplier<ClusterState> cluster, LocalOperations local, Executor workers, Ticker ticker) {
     Dispatcher nodes = new Dispatcher("n1", local, workers, new Unreachable(), shard -> "n1");
     return new Gateway(cluster, nodes, TIMEOUTS, 64 << 20, ticker, TIMER);
+  }
+
+  /** Returns a cluster of two nodes and two shards, with the given metadata format. */
+  static ClusterState cluster(int format) {
+    return new ClusterState(new OneNode().state().metadata().toBuilder().setFormat(format).build());
   }
 
   private static final class Unreachable implements Forwarder {

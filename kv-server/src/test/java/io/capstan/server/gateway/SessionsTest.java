@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import io.capstan.server.coordinator.OneNode;
 import io.capstan.server.coordinator.Response;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.session.SessionToken;
@@ -19,10 +18,18 @@ import org.junit.jupiter.api.Test;
 
 /** The token of a client that passes on the last one it received. */
 class SessionsTest {
-  private static final ClusterState CLUSTER = new OneNode().state();
+  private static final ClusterState CLUSTER = Gateways.cluster(9);
   private static final int KEYSPACE = 2;
 
+  private ClusterState state = CLUSTER;
   private SessionToken token = CLUSTER.newSession();
+
+  @Test
+  void settledRowsKeepTheirFloorsUntilTheUpgradeIsFinished() {
+    state = Gateways.cluster(8);
+    seeRow(1, 5, true);
+    assertEquals(Optional.of(stamp(5)), token.exact(KEYSPACE, 1));
+  }
 
   @Test
   void floorsOfAllShardsAndKeyspacesAccumulate() {
@@ -79,7 +86,7 @@ class SessionsTest {
 
   private void receive(OutcomeHeader.Builder header) {
     Response response = new Response(header.build(), Outcome.getDefaultInstance());
-    token = CLUSTER.session(Sessions.merged(CLUSTER, token, response).header().getSession());
+    token = CLUSTER.session(Sessions.merged(state, token, response).header().getSession());
   }
 
   private static Stamp stamp(long time) {

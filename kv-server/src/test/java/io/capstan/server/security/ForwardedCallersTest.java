@@ -28,8 +28,9 @@ class ForwardedCallersTest {
   }
 
   @Test
-  void aNodeWithoutAuthenticationGrantsNothingOnANodeWithIt() {
-    assertEquals(NODE, received(NODE, Caller.ANYBODY));
+  void theIdentityHoldsWhileOnlySomeNodesRequireAuthentication() {
+    assertEquals(Proof.NONE, received(ADMIN, Caller.ANYBODY).proof());
+    assertEquals("shop", received(Caller.ANYBODY, SHOP).name());
   }
 
   private static Caller received(Caller sender, Caller claimed) {

@@ -1,6 +1,7 @@
 package io.capstan.server.transport;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -9,6 +10,7 @@ import io.capstan.runtime.Threads;
 import io.capstan.server.config.HostPort;
 import io.capstan.server.replication.Await;
 import io.capstan.transport.PlaintextChannels;
+import io.capstan.transport.UnusedPorts;
 import io.capstan.v1.KeyValueGrpc;
 import io.capstan.v1.Node;
 import io.capstan.v1.RequestContext;
@@ -22,6 +24,7 @@ import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicLong;
@@ -42,7 +45,8 @@ class ForwardingLinksTest {
       NettyServers.plaintext(1, List.of())
           .start(
               new HostPort("127.0.0.1", 0), List.of(new FakePeer(greeting("n2")), new Pipelines()));
-  private final Map<String, String> members = Map.of("n2", "127.0.0.1:" + server.port());
+  private final Map<String, String> members =
+      new ConcurrentHashMap<>(Map.of("n2", "127.0.0.1:" + server.port()));
   private final Forwarder links =
       new ForwardingLinks(
           channels,
@@ -68,6 +72,19 @@ class ForwardingLinksTest {
     channels.close();
     server.close();
     timers.shutdownNow();
+  }
+
+  @Test
+  void aNodeIsNotSuspectedAtItsNewAddress() throws InterruptedException {
+    members.put("n2", "127.0.0.1:" + UnusedPorts.one());
+    assertEquals(Failure.UNAVAILABLE, Await.code(forward(1)));
+    assertTrue(links.isSuspected("n2"));
+
+    members.put("n2", "127.0.0.1:" + server.port());
+    assertFalse(links.isSuspected("n2"));
+    var sent = forward(1);
+    received.take().answer();
+    assertEquals(1, Await.result(sent).getId());
   }
 
   @Test
