@@ -118,8 +118,7 @@ class SmallHeapTest {
   void aClientThatDoesNotReadLosesItsMemoryToOthers() throws Exception {
     var stalled = channel.newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT);
     CountDownLatch assembled = new CountDownLatch(1);
-    Metadata requireLeader = new Metadata();
-    requireLeader.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
+
     stalled.start(
         new ClientCall.Listener<>() {
           @Override
@@ -127,7 +126,7 @@ class SmallHeapTest {
             assembled.countDown();
           }
         },
-        requireLeader);
+        new Metadata());
     stalled.sendMessage(range("wide/").build());
     stalled.halfClose();
     assembled.await();

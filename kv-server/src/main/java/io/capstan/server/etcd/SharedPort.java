@@ -68,6 +68,7 @@ public final class SharedPort {
                 InsecureServerCredentials.create(),
                 eventLoop,
                 (listening, connection) -> accept(listening, connection, http))
+            .addStreamTracerFactory(new CallAbort())
             // A fixed window saves the ping with which gRPC probes the bandwidth after a request.
             .flowControlWindow(NettyServerBuilder.DEFAULT_FLOW_CONTROL_WINDOW);
     tls.ifPresent(builder::addTransportFilter);

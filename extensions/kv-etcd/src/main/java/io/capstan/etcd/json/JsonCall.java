@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
+import io.capstan.server.etcd.CallAbort;
 import io.capstan.server.http.Response;
 import io.capstan.server.security.Caller;
 import io.grpc.Context;
@@ -45,7 +46,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements JsonReply.Progres
   JsonCall(ServerMethodDefinition<Q, A> method, Caller caller, Executor eventLoop) {
     this.method = method;
     this.name = String.valueOf(method.getMethodDescriptor().getBareMethodName());
-    this.context = caller.asCurrent().withCancellation();
+    this.context = CallAbort.with(caller.asCurrent(), this::discard).withCancellation();
     this.eventLoop = eventLoop;
     this.reply =
         new JsonReply(method.getMethodDescriptor().getType().serverSendsOneMessage(), this);
@@ -146,6 +147,10 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements JsonReply.Progres
   @Override
   public MethodDescriptor<Q, A> getMethodDescriptor() {
     return method.getMethodDescriptor();
+  }
+
+  private void discard() {
+    later(reply::discard);
   }
 
   private void later(Runnable step) {

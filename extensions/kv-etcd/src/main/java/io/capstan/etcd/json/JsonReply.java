@@ -89,6 +89,15 @@ final class JsonReply implements BodyStream {
     }
   }
 
+  /** Drops the unsent messages of a client that is not reading, and ends with an error. */
+  void discard() {
+    if (!closed) {
+      status = Status.CANCELLED.withDescription("capstan: the client was not reading the response");
+      close();
+      stream();
+    }
+  }
+
   private void finishUnary(Status result) {
     if (!result.isOk()) {
       respond(JsonResponses.error(result));

@@ -1,6 +1,5 @@
 package io.capstan.etcd.store;
 
-import io.capstan.server.transport.CallAbort;
 import io.grpc.BindableService;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -39,7 +38,6 @@ public record LeaderRequirement(BooleanSupplier leaderless) implements ServerInt
       call.close(EtcdError.NO_LEADER.status(), new Metadata());
       return new ServerCall.Listener<>() {};
     }
-    return Contexts.interceptCall(
-        CallAbort.parentContext().withValue(REQUIRED, true), call, headers, next);
+    return Contexts.interceptCall(Context.current().withValue(REQUIRED, true), call, headers, next);
   }
 }
