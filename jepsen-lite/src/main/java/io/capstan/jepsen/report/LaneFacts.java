@@ -3,6 +3,7 @@ package io.capstan.jepsen.report;
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.linear.KeyFinding;
 import io.capstan.jepsen.checker.run.FailureCodes;
+import io.capstan.jepsen.checker.run.Retries;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.Operation;
 import io.capstan.jepsen.run.RunResult;
@@ -57,6 +58,10 @@ record LaneFacts(
 
   FailureCodes failures() {
     return FailureCodes.of(result.operations());
+  }
+
+  Retries retries() {
+    return Retries.of(result.operations());
   }
 
   /** Returns the HTML id of this lane's section. */

@@ -3,6 +3,7 @@ package io.capstan.jepsen.report;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.capstan.jepsen.checker.linear.KeyFinding;
+import io.capstan.jepsen.checker.run.Retries;
 import io.capstan.jepsen.checker.run.ServiceStats;
 import io.capstan.jepsen.checker.version.Staleness;
 import io.capstan.jepsen.history.Operation;
@@ -26,6 +27,7 @@ final class LaneJson {
     ResultJson.verdict(json.putObject("sufficiency"), facts.result().sufficiency());
     counts(json.putObject("operations"), facts.ok(), facts.fail(), facts.info());
     json.putPOJO("failures", facts.failures().counts());
+    retries(json, facts.retries());
     var judgement = facts.result().judgement();
     ObjectNode guarantees = json.putObject("guarantees");
     new TreeMap<>(judgement.verdicts())
@@ -52,6 +54,15 @@ final class LaneJson {
     json.put("conditional", lane.conditional())
         .put("sessions_per_key", lane.sessionsPerKey())
         .put("local_reads", lane.localReads());
+  }
+
+  private static void retries(ObjectNode json, Retries retries) {
+    if (retries.writes() > 0) {
+      json.putObject("retries")
+          .put("writes", retries.writes())
+          .put("ok", retries.acknowledged())
+          .putPOJO("causes", retries.causes().counts());
+    }
   }
 
   private static void counts(ObjectNode json, int ok, int fail, int info) {

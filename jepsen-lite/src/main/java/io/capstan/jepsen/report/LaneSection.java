@@ -34,6 +34,9 @@ final class LaneSection {
     if (!failures.isEmpty()) {
       html.element("p.sub", "Not served: " + failures);
     }
+    if (lane.retries().writes() > 0) {
+      html.element("p.sub", "Writes retried after an unknown outcome: " + lane.retries());
+    }
     guarantees();
     new ConflictSection(html, plot.clock(), lane).write();
     if (lane.result().operations().isEmpty()) {

@@ -132,6 +132,9 @@ public final class TextReport {
     if (!failures.isEmpty()) {
       lines.add("not served: " + failures);
     }
+    if (lane.retries().writes() > 0) {
+      lines.add("writes retried after an unknown outcome: " + lane.retries());
+    }
     if (!lane.result().sufficiency().isValid()) {
       lines.add("insufficient evidence: " + Markup.visible(lane.result().sufficiency().reason()));
     }

@@ -167,6 +167,9 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
     if (CapstanTarget.usesEtcdApi(plan.workload(), plan.lanes())) {
       all.put(NodePlan.ETCD_PORT, "");
     }
+    if (CapstanTarget.usesHttpApi(plan.lanes())) {
+      all.put("http-api", "true");
+    }
     ProcessCluster cluster =
         new ProcessCluster(directory, "jepsen", plan.nodes(), jvm, all, network);
     boolean spare = plan.steps().stream().anyMatch(step -> Faults.wantsSpare(step.fault()));

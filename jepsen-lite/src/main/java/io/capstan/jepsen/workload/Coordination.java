@@ -6,10 +6,8 @@ import io.capstan.jepsen.checker.coordination.LockChecker;
 import io.capstan.jepsen.checker.linear.Bounds;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.History;
-import io.capstan.jepsen.history.Position;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -227,16 +225,12 @@ public final class Coordination implements Workload {
 
   /** Returns the events of one kind, with watch operations renamed to their list equivalents. */
   private static History part(History history, Kind kind) {
-    List<Event> events = new ArrayList<>();
-    List<Position> positions = new ArrayList<>();
-    for (int i = 0; i < history.events().size(); i++) {
-      Event event = history.events().get(i);
-      if (Kind.of(event.key()) == kind) {
-        events.add(kind == Kind.WATCH ? asListEvent(event) : event);
-        positions.add(history.positions().get(i));
-      }
+    History part = HistoryTransforms.ofKeys(key -> Kind.of(key) == kind, history);
+    if (kind != Kind.WATCH) {
+      return part;
     }
-    return new History(events, positions, history.clockSlackNanos());
+    List<Event> events = part.events().stream().map(Coordination::asListEvent).toList();
+    return new History(events, part.positions(), part.clockSlackNanos());
   }
 
   private static Event asListEvent(Event event) {

@@ -2,6 +2,7 @@ package io.capstan.jepsen.workload;
 
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.History;
+import io.capstan.jepsen.history.Position;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -12,6 +13,20 @@ import java.util.function.Predicate;
 /** Transformations that prepare a history for a checker. All events keep their positions. */
 final class HistoryTransforms {
   private HistoryTransforms() {}
+
+  /** Keeps only the events of the keys that match the predicate. */
+  static History ofKeys(Predicate<String> keys, History history) {
+    List<Event> events = new ArrayList<>();
+    List<Position> positions = new ArrayList<>();
+    for (int i = 0; i < history.events().size(); i++) {
+      Event event = history.events().get(i);
+      if (keys.test(event.key())) {
+        events.add(event);
+        positions.add(history.positions().get(i));
+      }
+    }
+    return new History(events, positions, history.clockSlackNanos());
+  }
 
   /** Replaces null read results with the given empty value. */
   static History emptyAs(String empty, History history) {

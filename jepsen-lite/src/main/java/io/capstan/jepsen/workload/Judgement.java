@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The checker results for one lane.
@@ -21,6 +22,18 @@ public record Judgement(
   public Judgement {
     verdicts = Collections.unmodifiableMap(new TreeMap<>(verdicts)); // reports need a fixed order
     findings = List.copyOf(findings);
+  }
+
+  /** Adds the results for other keys, keeping the worse verdict on each guarantee. */
+  Judgement and(Judgement other) {
+    Map<Guarantee, Verdict> worst = new TreeMap<>(verdicts);
+    other.verdicts.forEach(
+        (guarantee, verdict) ->
+            worst.merge(guarantee, verdict, (one, two) -> Verdict.worst(List.of(one, two))));
+    return new Judgement(
+        worst,
+        Stream.concat(findings.stream(), other.findings.stream()).toList(),
+        staleness.or(other::staleness));
   }
 
   /** Returns the verdict on a guarantee, or empty if the workload does not test it. */

@@ -138,6 +138,22 @@ public record Lane(
     return conditional || merges;
   }
 
+  /** Returns a lane with the same guarantees and capabilities under other names. */
+  public Lane renamed(String otherName, String otherReads) {
+    return new Lane(
+        otherName,
+        mode,
+        otherReads,
+        promised,
+        stalenessMax,
+        conditional,
+        sessionsPerKey,
+        localReads,
+        levels,
+        merges,
+        coordinates);
+  }
+
   public Lane promising(Set<Guarantee> others) {
     return new Lane(
         name,

@@ -105,7 +105,15 @@ public final class Workloads {
               true,
               OperationGenerator.counter(),
               READ,
-              CounterJudge::judge));
+              CounterJudge::judge),
+          new Parts(
+              "cas-counter",
+              "cas and counter in one run, with clients that hop between nodes",
+              Lane::conditional,
+              true,
+              RegistersAndCounters.generator(),
+              READ,
+              RegistersAndCounters::judge));
 
   /** The shapes of the workloads that do not use the default. */
   private static final Map<String, Shape> SHAPES = Map.of("session-keys", new Shape(150, 20, 0.5));

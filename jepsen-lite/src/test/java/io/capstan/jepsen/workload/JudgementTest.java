@@ -39,6 +39,10 @@ class JudgementTest {
     return Workloads.OF_ROWS;
   }
 
+  static List<String> namesWithOneModel() {
+    return names().stream().filter(name -> !name.equals("cas-counter")).toList();
+  }
+
   private static Judgement judged(String name, Flaw flaw, long seed) {
     Workload workload = Workloads.named(name, SHAPE);
     return workload.judge(WorkloadStore.run(LANE, workload, flaw, seed, OPERATIONS), BOUNDS);
@@ -77,6 +81,10 @@ class JudgementTest {
     "set, MADE_UP, NO_INVENTION",
     "counter, STALE, LINEARIZABLE MONOTONIC_READS",
     "session-counter, BEHIND, MONOTONIC_READS CONVERGENCE",
+    "cas-counter, TWICE, LINEARIZABLE NO_DUPLICATES",
+    "cas-counter, DIRTY, LINEARIZABLE",
+    "cas-counter, MADE_UP, NO_INVENTION",
+    "cas-counter, STALE, LINEARIZABLE READ_YOUR_WRITES MONOTONIC_READS",
     "counter, LOST, LINEARIZABLE",
     "counter, TWICE, LINEARIZABLE NO_DUPLICATES",
     "counter, BEHIND, CONVERGENCE",
@@ -267,7 +275,7 @@ class JudgementTest {
   }
 
   @ParameterizedTest
-  @MethodSource("names")
+  @MethodSource("namesWithOneModel")
   void aRecordedRunCanBeAnalyzedByItself(String name) throws IOException {
     LaneHistory run =
         WorkloadStore.run(LANE, Workloads.named(name, SHAPE), Flaw.NONE, 1, OPERATIONS);

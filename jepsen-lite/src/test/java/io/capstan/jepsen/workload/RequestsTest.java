@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -102,7 +103,7 @@ class RequestsTest {
   @ParameterizedTest
   @MethodSource("names")
   void onlyClientsOfSomeWorkloadsHopBetweenNodes(String name) {
-    boolean hops = name.startsWith("session") || name.equals("mixed");
+    boolean hops = name.startsWith("session") || name.equals("mixed") || name.equals("cas-counter");
     Set<String> nodes = new HashSet<>();
     for (int client = 0; client < NODES.size(); client++) {
       Set<String> ofClient = new HashSet<>();
@@ -131,7 +132,7 @@ class RequestsTest {
         assertThrows(IllegalArgumentException.class, () -> Workloads.named("registre"));
     assertEquals(
         "workload \"registre\" is not one of register, cas, set, counter, append, session,"
-            + " session-keys, delete, batch, mixed, session-set, session-counter,"
+            + " session-keys, delete, batch, mixed, session-set, session-counter, cas-counter,"
             + " watch, lock, lock-unfenced, lease, coordination",
         refusal.getMessage());
   }
@@ -146,12 +147,16 @@ class RequestsTest {
     assertEquals(List.of("register", "set", "session", "session-keys", "delete"), suiting(plain));
     Lane ofSingleRows = plain.promising(Set.of(Guarantee.LINEARIZABLE));
     assertEquals(List.of("register", "session", "session-keys", "delete"), suiting(ofSingleRows));
-    assertEquals(Workloads.OF_ROWS.subList(0, 9), suiting(conditional));
-    assertEquals(Workloads.OF_ROWS.subList(0, 10), suiting(levels));
+    assertEquals(withCasCounter(Workloads.OF_ROWS.subList(0, 9)), suiting(conditional));
+    assertEquals(withCasCounter(Workloads.OF_ROWS.subList(0, 10)), suiting(levels));
     Lane merging =
         new Lane(
             "l", "", "", Set.of(), Optional.empty(), false, true, false, Set.of(), true, false);
     assertEquals(List.of("set", "counter", "session-set", "session-counter"), suiting(merging));
+  }
+
+  private static List<String> withCasCounter(List<String> names) {
+    return Stream.concat(names.stream(), Stream.of("cas-counter")).toList();
   }
 
   private static List<String> suiting(Lane lane) {

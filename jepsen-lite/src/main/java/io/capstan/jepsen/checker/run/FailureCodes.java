@@ -29,12 +29,16 @@ public record FailureCodes(Map<String, Integer> counts) {
 
   /** Counts the error codes of all unacknowledged operations. */
   public static FailureCodes of(List<Operation> operations) {
+    return ofErrors(
+        operations.stream()
+            .filter(operation -> !operation.acknowledged())
+            .map(operation -> operation.end().receipt())
+            .toList());
+  }
+
+  static FailureCodes ofErrors(List<String> errors) {
     Map<String, Integer> counts = new TreeMap<>();
-    for (Operation operation : operations) {
-      if (!operation.acknowledged()) {
-        counts.merge(code(operation.end().receipt()), 1, Integer::sum);
-      }
-    }
+    errors.forEach(error -> counts.merge(code(error), 1, Integer::sum));
     Map<String, Integer> sorted = new LinkedHashMap<>();
     counts.entrySet().stream()
         .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
@@ -42,7 +46,7 @@ public record FailureCodes(Map<String, Integer> counts) {
     return new FailureCodes(sorted);
   }
 
-  private static String code(String error) {
+  static String code(String error) {
     Matcher matcher = CODE.matcher(error);
     return matcher.matches() ? matcher.group(1) : OTHER;
   }

@@ -42,12 +42,13 @@ public final class HonestLab extends HarnessLab {
    */
   private static final String MANY_KEYS = "session-keys";
 
-  /** The workloads for keyspaces with siblings, which this lab has no lanes for. */
-  private static final Set<String> OF_SIBLINGS = Set.of("session-set", "session-counter");
+  /** The workloads that need keyspaces with siblings, or only combine other workloads. */
+  private static final Set<String> OMITTED =
+      Set.of("session-set", "session-counter", "cas-counter");
 
   private static final List<String> WORKLOADS =
       Workloads.OF_ROWS.stream()
-          .filter(name -> !name.equals(MANY_KEYS) && !OF_SIBLINGS.contains(name))
+          .filter(name -> !name.equals(MANY_KEYS) && !OMITTED.contains(name))
           .toList();
 
   /** Workloads that support every lane. Running all lanes at once would overload two CPUs. */

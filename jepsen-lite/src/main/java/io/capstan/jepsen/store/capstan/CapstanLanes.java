@@ -70,6 +70,17 @@ final class CapstanLanes {
           merging("eventual-merging-session", OF_CRDTS, Level.SESSION, Quorum.MAJORITY),
           history());
 
+  /** The lane that retries increments without an idempotency key, which the checker must catch. */
+  static final String HTTP_UNKEYED = "http-unkeyed";
+
+  /** The lanes that use the HTTP API. Each has the guarantees of a native lane. */
+  private static final List<Row> OF_HTTP_API =
+      List.of(
+          overHttp("http-strong", "strong"),
+          overHttp("http-session", "strong-session"),
+          overHttp("http-eventual-session", "eventual-session"),
+          overHttp(HTTP_UNKEYED, "strong"));
+
   /**
    * The client configuration of a lane.
    *
@@ -82,18 +93,29 @@ final class CapstanLanes {
   private CapstanLanes() {}
 
   static List<Lane> lanes() {
-    return Stream.concat(ROWS.stream().map(Row::lane), OF_ETCD_API.stream()).toList();
+    return Stream.concat(rows().map(Row::lane), OF_ETCD_API.stream()).toList();
   }
 
   static boolean usesEtcdApi(String lane) {
     return OF_ETCD_API.stream().anyMatch(each -> each.name().equals(lane));
   }
 
+  static boolean usesHttpApi(String lane) {
+    return OF_HTTP_API.stream().anyMatch(row -> row.lane().name().equals(lane));
+  }
+
   static Row of(Lane lane) {
-    return ROWS.stream()
-        .filter(row -> row.lane().name().equals(lane.name()))
+    return named(lane.name(), rows());
+  }
+
+  private static Stream<Row> rows() {
+    return Stream.concat(ROWS.stream(), OF_HTTP_API.stream());
+  }
+
+  private static Row named(String name, Stream<Row> rows) {
+    return rows.filter(row -> row.lane().name().equals(name))
         .findFirst()
-        .orElseThrow(() -> new IllegalArgumentException("no lane " + lane.name()));
+        .orElseThrow(() -> new IllegalArgumentException("no lane " + name));
   }
 
   /**
@@ -138,6 +160,12 @@ final class CapstanLanes {
         promised.contains(BOUNDED_STALENESS) ? Optional.of(Duration.ZERO) : Optional.empty();
     Lane lane = new Lane(name, EVENTUAL_MODE, reads, all, bound, false, true, local);
     return new Row(lane, "eventual", level, quorum);
+  }
+
+  private static Row overHttp(String name, String nativeLane) {
+    Row row = named(nativeLane, ROWS.stream());
+    Lane lane = row.lane().renamed(name, row.lane().reads() + ", HTTP API");
+    return new Row(lane, row.keyspace(), row.level(), row.quorum());
   }
 
   private static Row history() {

@@ -22,6 +22,7 @@ import io.capstan.jepsen.store.etcd.EtcdNodes;
 import io.capstan.jepsen.workload.Lane;
 import io.capstan.jepsen.workload.Workload;
 import io.capstan.jepsen.workload.Workloads;
+import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Ticker;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.v1.AdminGrpc;
@@ -204,7 +205,9 @@ public final class CapstanTarget implements Target {
   }
 
   private static boolean isDefault(Lane lane) {
-    return !lane.coordinates() && !CapstanLanes.usesEtcdApi(lane.name());
+    return !lane.coordinates()
+        && !CapstanLanes.usesEtcdApi(lane.name())
+        && !CapstanLanes.usesHttpApi(lane.name());
   }
 
   /** Returns the number of lanes that a run of the workload uses if it names none. */
@@ -219,6 +222,15 @@ public final class CapstanTarget implements Target {
     return lanes.isEmpty()
         ? !Workloads.OF_ROWS.contains(workload)
         : lanes.stream().anyMatch(CapstanLanes::usesEtcdApi);
+  }
+
+  /** Returns true if a run uses the HTTP API, which the servers must then enable. */
+  public static boolean usesHttpApi(List<String> lanes) {
+    return lanes.stream().anyMatch(CapstanLanes::usesHttpApi);
+  }
+
+  private String adminAddress(String node) {
+    return network.hostBeside(node, node) + ":" + cluster.node(node).plan().ports().admin();
   }
 
   private synchronized EtcdNodes etcdApi() {
@@ -240,6 +252,11 @@ public final class CapstanTarget implements Target {
     }
     CapstanLanes.Row row = CapstanLanes.of(lane);
     ensureKeyspace(row.keyspace());
+    if (CapstanLanes.usesHttpApi(lane.name())) {
+      HttpSession session = new HttpSession(http, this::adminAddress, row, timeout);
+      return new HttpStoreClient(
+          session, row, nodes().stream().map(Node::id).toList(), Randoms.system());
+    }
     return new CapstanStoreClient(row, timeout, Ticker.system(), this::beside);
   }
 

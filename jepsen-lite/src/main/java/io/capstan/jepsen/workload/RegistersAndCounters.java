@@ -1,0 +1,29 @@
+package io.capstan.jepsen.workload;
+
+import io.capstan.jepsen.checker.linear.Bounds;
+import io.capstan.jepsen.history.History;
+
+/**
+ * The generator and checks of a workload in which odd keys are counters and even keys are
+ * registers.
+ */
+final class RegistersAndCounters {
+  private RegistersAndCounters() {}
+
+  static OperationGenerator generator() {
+    OperationGenerator counters = OperationGenerator.counter();
+    OperationGenerator registers = OperationGenerator.compareAndSet();
+    return (client, key) -> (isCounter(key) ? counters : registers).draw(client, key);
+  }
+
+  static Judgement judge(LaneHistory lane, Bounds bounds) {
+    History registers = HistoryTransforms.ofKeys(key -> !isCounter(key), lane.history());
+    History counters = HistoryTransforms.ofKeys(RegistersAndCounters::isCounter, lane.history());
+    return RegisterJudge.casRegisters(lane.part(registers), bounds)
+        .and(CounterJudge.judge(lane.part(counters), bounds));
+  }
+
+  private static boolean isCounter(String key) {
+    return key.matches(".*[13579]");
+  }
+}
