@@ -12,7 +12,9 @@ import org.jspecify.annotations.Nullable;
 
 /** An asynchronous semaphore that serves its waiters in order. Thread-safe. */
 final class Permits {
-  private final Queue<Waiter> waiting = new ArrayDeque<>();
+  private static final int WAITING_MAX = 4096;
+
+private final Queue<Waiter> waiting = new ArrayDeque<>();
   private long free;
 
   private record Waiter(CompletableFuture<Boolean> granted) {}
@@ -21,13 +23,14 @@ final class Permits {
     this.free = count;
   }
 
-  /** Completes with true once the caller holds a permit, or with false after the timeout. */
+  /** Completes with true once the caller holds a permit, or with false after the timeout or if the queue is full. */
   synchronized CompletionStage<Boolean> acquire(Duration timeout) {
     if (free > 0) {
       free--;
       return completedFuture(true);
     }
-    Waiter waiter = new Waiter(new CompletableFuture<>());
+    if (waiting.size() >= WAITING_MAX) { return completedFuture(false); }
+Waiter waiter = new Waiter(new CompletableFuture<>());
     waiting.add(waiter);
     return waiter.granted().completeOnTimeout(false, timeout.toNanos(), TimeUnit.NANOSECONDS);
   }
