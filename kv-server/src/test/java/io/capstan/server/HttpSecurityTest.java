@@ -1,35 +1,37 @@
 package io.capstan.server;
 
-import javax.net.ssl.KeyManager;
-import java.util.List;
-import io.capstan.server.security.CapturedLog;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import io.capstan.server.rest.ApiClient;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import java.net.http.HttpClient;
-import org.junit.jupiter.api.AfterAll;
-import javax.net.ssl.SSLContext;
-import io.capstan.v1.Role;
-import java.io.IOException;
-import javax.net.ssl.TrustManager;
-import io.capstan.transport.CertificateStore;
-import io.capstan.v1.ReadMergesRequest;
+
 import io.capstan.server.replication.Await;
-import io.capstan.v1.GetNodeStatusRequest;
-import io.capstan.transport.TlsFiles;
-import java.io.UncheckedIOException;
-import org.junit.jupiter.api.BeforeAll;
-import io.capstan.transport.TlsChannels;
-import org.junit.jupiter.api.io.TempDir;
-import io.capstan.v1.AdminGrpc;
-import io.capstan.v1.Grant;
+import io.capstan.server.rest.ApiClient;
+import io.capstan.server.security.CapturedLog;
 import io.capstan.server.security.CompanyCa;
+import io.capstan.transport.CertificateStore;
+import io.capstan.transport.TlsChannels;
+import io.capstan.transport.TlsFiles;
+import io.capstan.v1.AdminGrpc;
+import io.capstan.v1.GetNodeStatusRequest;
+import io.capstan.v1.Grant;
+import io.capstan.v1.ReadMergesRequest;
+import io.capstan.v1.Role;
+import io.capstan.v1.SetUserRequest;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.http.HttpClient;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import org.junit.jupiter.api.Timeout;
-import io.capstan.v1.SetUserRequest;
-import org.junit.jupiter.api.Test;
+import java.util.List;
 import java.util.Optional;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
 /** The HTTP API of a node with TLS and users, whose own certificate is also an administrator's. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class HttpSecurityTest {
@@ -52,18 +54,28 @@ class HttpSecurityTest {
         revoke issuing
         """);
     ports = new TestNode(directory.resolve("data"));
-    List<String> flags = ca.flags("--http-api=true", "--tls-admin-identity=DNS=db.example", "--playground=true", "--playground-nodes=n1=127.0.0.1:" + ports.adminPort);
+    List<String> flags =
+        ca.flags(
+            "--http-api=true",
+            "--tls-admin-identity=DNS=db.example",
+            "--playground=true",
+            "--playground-nodes=n1=127.0.0.1:" + ports.adminPort);
     node = new Node(ports.config(flags.toArray(String[]::new)), Seams.system());
     node.start();
     channels = new TlsChannels(1, files("live"), Optional.empty());
     admin = AdminGrpc.newBlockingStub(channels.open("127.0.0.1:" + ports.port));
     anonymous = client(new TlsFiles(ca.file("root.crt"), Optional.empty()));
-    Await.until("the node is ready", () -> admin.getNodeStatus(GetNodeStatusRequest.getDefaultInstance()).getReady());
+    Await.until(
+        "the node is ready",
+        () -> admin.getNodeStatus(GetNodeStatusRequest.getDefaultInstance()).getReady());
   }
 
   @AfterAll
   static void stop() {
-    if (node != null) { node.close(); channels.close(); }
+    if (node != null) {
+      node.close();
+      channels.close();
+    }
   }
 
   @Test
@@ -93,7 +105,10 @@ class HttpSecurityTest {
   void aNodeMayReadMergeFeedsButNotUseTheApi() throws Exception {
     client(files("node")).get("eventual/watch").expect(403);
     try (TlsChannels peer = new TlsChannels(1, files("node"), Optional.empty())) {
-      assertTrue(AdminGrpc.newBlockingStub(peer.open("127.0.0.1:" + ports.port)).readMerges(ReadMergesRequest.newBuilder().setKeyspace("eventual").build()).hasNext());
+      assertTrue(
+          AdminGrpc.newBlockingStub(peer.open("127.0.0.1:" + ports.port))
+              .readMerges(ReadMergesRequest.newBuilder().setKeyspace("eventual").build())
+              .hasNext());
     }
   }
 
@@ -111,9 +126,12 @@ class HttpSecurityTest {
 
   @Test
   void replacingATokenEndsItsWatch() throws IOException {
-    try (var watch = anonymous.watch("eventual/watch", AUTHORIZATION, grant("eve", Role.ROLE_READ))) {
+    try (var watch =
+        anonymous.watch("eventual/watch", AUTHORIZATION, grant("eve", Role.ROLE_READ))) {
       watch.next("ready");
-      anonymous.put("eventual/keys/k", "secret", AUTHORIZATION, grant("eve", Role.ROLE_WRITE)).expect(200);
+      anonymous
+          .put("eventual/keys/k", "secret", AUTHORIZATION, grant("eve", Role.ROLE_WRITE))
+          .expect(200);
       assertTrue(watch.next("failure").data().toString().contains("UNAUTHENTICATED"));
     }
   }
@@ -145,7 +163,11 @@ class HttpSecurityTest {
   private static ApiClient client(TlsFiles files) throws GeneralSecurityException {
     CertificateStore store = new CertificateStore(files);
     SSLContext tls = SSLContext.getInstance("TLS");
-    tls.init(store.identity().stream().toArray(KeyManager[]::new), new TrustManager[] {store.hosts()}, null);
-    return new ApiClient(HttpClient.newBuilder().sslContext(tls).build(), "https://127.0.0.1:" + ports.adminPort);
+    tls.init(
+        store.identity().stream().toArray(KeyManager[]::new),
+        new TrustManager[] {store.hosts()},
+        null);
+    return new ApiClient(
+        HttpClient.newBuilder().sslContext(tls).build(), "https://127.0.0.1:" + ports.adminPort);
   }
 }

@@ -78,6 +78,7 @@ public final class AdminHttp implements AutoCloseable {
   private final FairExecutor readinessThread = new FairExecutor("capstan-admin-ready", 1);
   private final HttpServer server;
   private volatile int port;
+  private volatile boolean draining;
 
   private AdminHttp(int requests, HttpLimits limits, Optional<ServerTls> tls, AdminPages pages) {
     this.pages = pages;
@@ -127,10 +128,11 @@ public final class AdminHttp implements AutoCloseable {
   }
 
   /**
-   * Refuses new API requests, ends the watches and waits for the requests in flight. Probes are
-   * still answered. Returns false if the timeout passes first.
+   * Refuses new API requests, ends the watches and waits for the requests in flight. The node stays
+   * live, but is no longer ready. Returns false if the timeout passes first.
    */
   public boolean drain(Duration timeout) {
+    draining = true;
     pages.api().stopAdmitting();
     return server.drain(timeout);
   }
@@ -181,9 +183,13 @@ public final class AdminHttp implements AutoCloseable {
     }
     return switch (request.path()) {
       case "/health" -> status(pages.notLive().get());
-      case "/ready" -> readinessThread.submit(client, () -> status(pages.notReady().get()));
+      case "/ready" -> readinessThread.submit(client, () -> status(notReady()));
       default -> pageThreads.submit(client, () -> get(request));
     };
+  }
+
+  private Optional<String> notReady() {
+    return draining ? Optional.of("the node is stopping") : pages.notReady().get();
   }
 
   private CompletionStage<Response> get(Request request) {

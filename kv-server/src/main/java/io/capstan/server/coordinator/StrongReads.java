@@ -14,6 +14,7 @@ import io.capstan.server.replication.rows.RowReader;
 import io.capstan.server.storage.ScanOrder;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.BatchGetResult;
+import io.capstan.v1.ChangesResult;
 import io.capstan.v1.CompareAndSet;
 import io.capstan.v1.CompareAndSetResult;
 import io.capstan.v1.GetResult;
@@ -22,6 +23,7 @@ import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Outcome;
+import io.capstan.v1.ReadChanges;
 import io.capstan.v1.Scan;
 import io.capstan.v1.ScanResult;
 import java.time.InstantSource;
@@ -198,8 +200,20 @@ public final class StrongReads {
     CompletionStage<Response> changes(ReadPoint point, Ticker ticker) {
       return history(replica, incarnation)
           .changes(request.operation().getReadChanges(), request.deadlineNanos(), ticker)
+          .thenApply(this::withinMaxBytes)
           .thenApply(
               page -> answer(point, ByteString.EMPTY, Outcome.newBuilder().setReadChanges(page)));
+    }
+
+    private ChangesResult withinMaxBytes(ChangesResult page) {
+      ReadChanges read = request.operation().getReadChanges();
+      boolean tooLarge =
+          read.getMaxBytes() > 0
+              && page.getChangesCount() > 0
+              && page.getSerializedSize() > read.getMaxBytes();
+      return tooLarge
+          ? page.toBuilder().clearChanges().setNext(read.getFrom()).setWithheld(true).build()
+          : page;
     }
 
     private Response read(ReadPoint point) {

@@ -17,6 +17,13 @@ public interface BodyStream {
     return ByteString.EMPTY;
   }
 
+  /**
+   * Returns true if the stream never completes, so that shutdown need not wait for a slow reader.
+   */
+  default boolean isEndless() {
+    return false;
+  }
+
   /** Releases the stream. Called exactly once, even if the client leaves before the first chunk. */
   void close();
 }

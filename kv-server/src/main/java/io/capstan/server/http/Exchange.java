@@ -74,6 +74,9 @@ final class Exchange {
     if (head.decoderResult().isFailure()) {
       return rejection(head.decoderResult().cause());
     }
+    if (!request.headerValues("Transfer-Encoding").stream().allMatch("chunked"::equalsIgnoreCase)) {
+      return rejection(400, "The only supported Transfer-Encoding is chunked.");
+    }
     try {
       var unused = PercentEncoding.decode(head.uri());
     } catch (IllegalArgumentException e) {

@@ -6,6 +6,8 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInitializer;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.group.ChannelGroup;
+import io.grpc.netty.shaded.io.netty.channel.group.DefaultChannelGroup;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.SocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
@@ -52,6 +54,7 @@ public final class HttpServer implements AutoCloseable {
   private final Optional<ServerTls> tls;
   private final HttpService service;
   private final EventLoopGroup eventLoop;
+  private final ChannelGroup channels;
   private final FairExecutor handshakes;
 
   /**
@@ -64,6 +67,7 @@ public final class HttpServer implements AutoCloseable {
     this.eventLoop =
         new MultiThreadIoEventLoopGroup(
             1, Threads.unblocked(name + "-io"), NioIoHandler.newFactory());
+    this.channels = new DefaultChannelGroup(eventLoop.next(), /* stayClosed= */ true);
     this.handshakes = new FairExecutor(name + "-tls", 1);
   }
 
@@ -82,6 +86,7 @@ public final class HttpServer implements AutoCloseable {
     if (!bound.isSuccess()) {
       throw new IOException(bound.cause().getMessage(), bound.cause());
     }
+    channels.add(bound.channel());
     return ((InetSocketAddress) bound.channel().localAddress()).getPort();
   }
 
@@ -93,6 +98,8 @@ public final class HttpServer implements AutoCloseable {
   /** Closes the port and all connections, without waiting for responses. */
   @Override
   public void close() {
+    // Shutting down a busy event loop can leave its channels open.
+    channels.close().awaitUninterruptibly(STOP_SECONDS, TimeUnit.SECONDS);
     eventLoop
         .shutdownGracefully(0, STOP_SECONDS, TimeUnit.SECONDS)
         .awaitUninterruptibly(STOP_SECONDS, TimeUnit.SECONDS);
@@ -104,6 +111,7 @@ public final class HttpServer implements AutoCloseable {
     protected void initChannel(SocketChannel channel) {
       tls.ifPresent(config -> channel.pipeline().addLast(config.newHandler(channel, handshakes)));
       service.serve(channel);
+      channels.add(channel);
     }
   }
 }

@@ -22,9 +22,16 @@ public final class Reservation {
   }
 
   /** Reserves more bytes. Returns false if the budget is exhausted or the request has ended. */
-  public synchronized boolean tryAdd(long more) {
+  public boolean tryAdd(long more) {
+    return tryAdd(more, 0);
+  }
+
+  /** Reserves more bytes only if {@code headroom} bytes of the budget remain for other requests. */
+  public synchronized boolean tryAdd(long more, long headroom) {
     long cost = cost(bytes + more) - cost(bytes);
-    if (holders == 0 || available.getAndUpdate(left -> left < cost ? left : left - cost) < cost) {
+    long needed = cost == 0 ? 0 : cost + headroom;
+    if (holders == 0
+        || available.getAndUpdate(left -> left < needed ? left : left - cost) < needed) {
       return false;
     }
     bytes += more;

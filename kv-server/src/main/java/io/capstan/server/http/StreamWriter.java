@@ -14,6 +14,9 @@ import java.util.function.Consumer;
 
 /** The writer of one streamed body, with one chunk in flight. Confined to the event loop. */
 final class StreamWriter {
+  /** How long an endless stream that should finish may still wait for its client to read. */
+  private static final int FINISH_SECONDS = 1;
+
   private final Channel channel;
   private final BodyStream source;
   private final Duration writeTimeout;
@@ -37,6 +40,10 @@ final class StreamWriter {
   /** Ends the body as soon as the source has no chunk ready. */
   void finish() {
     finishing = true;
+    if (source.isEndless()) {
+      var unused =
+          channel.eventLoop().schedule(() -> close(false), FINISH_SECONDS, TimeUnit.SECONDS);
+    }
     if (!writing && !closed) {
       interrupt();
     }

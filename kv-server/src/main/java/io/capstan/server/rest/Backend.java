@@ -24,7 +24,7 @@ public record Backend(
     BiFunction<String, ReadMergesRequest, CompletionStage<ReadMergesResponse>> merges,
     Ticker ticker) {
   /** Returns the cluster's state, or throws UNAVAILABLE if this node does not know it yet. */
-  ClusterState state() {
+  public ClusterState state() {
     ClusterState state = cluster.get();
     if (!state.formed()) {
       throw CapstanException.of(

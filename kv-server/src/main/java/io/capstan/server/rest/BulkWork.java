@@ -2,11 +2,22 @@ package io.capstan.server.rest;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
+import io.capstan.server.config.HttpConfig;
 import io.capstan.server.http.FairExecutor;
 import io.capstan.server.http.Response;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.Level;
 import io.capstan.v1.Mode;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -16,16 +27,25 @@ import java.util.function.Supplier;
  */
 final class BulkWork implements AutoCloseable {
   private static final int THREADS = 2;
+  private static final Duration FIRST_TURN = Duration.ofSeconds(1);
+
+  /**
+   * What a read depends on. Each has its own permits, so that an outage of one spares the others.
+   */
+  private enum Dependency {
+    LEADER,
+    QUORUM,
+    ONE_REPLICA
+  }
 
   private final FairExecutor threads = new FairExecutor("capstan-http", THREADS);
-  // Separate, so that reads that wait for a leader cannot block EVENTUAL keyspaces.
-  private final Permits strongReads;
-  private final Permits eventualReads;
+  private final Map<Dependency, Permits> permits = new EnumMap<>(Dependency.class);
 
-  BulkWork(long memoryBytes) {
-    long reads = memoryBytes / Limits.ANSWER_BYTES_MAX / 2;
-    this.strongReads = new Permits(reads);
-    this.eventualReads = new Permits(reads);
+  BulkWork(HttpConfig config) {
+    long reads = config.memoryBytes() / Limits.ANSWER_BYTES_MAX / 2;
+    for (Dependency dependency : Dependency.values()) {
+      permits.put(dependency, new Permits(reads, config.connections()));
+    }
   }
 
   <T> CompletionStage<T> compute(Call call, Supplier<T> work) {
@@ -34,19 +54,71 @@ final class BulkWork implements AutoCloseable {
 
   /** Waits for a permit, runs a read, and encodes its result. */
   CompletionStage<Response> read(Call call, Supplier<CompletionStage<Json.Fields>> read) {
-    Permits permits = call.keyspace().getMode() == Mode.MODE_EVENTUAL ? eventualReads : strongReads;
-    return permits
-        .acquire(call.remaining())
-        .thenCompose(
-            granted -> {
-              if (!granted) {
-                throw Errors.memoryExhausted();
-              }
-              return threads
-                  .submit(call.request.address(), read)
-                  .thenCompose(rows -> compute(call, () -> call.reserved(Json.response(200, rows))))
-                  .whenComplete((response, failure) -> permits.release());
-            });
+    return new Read(call, Objects.requireNonNull(permits.get(dependency(call))), read)
+        .queue(FIRST_TURN);
+  }
+
+  private static Dependency dependency(Call call) {
+    Keyspace keyspace = call.keyspace();
+    Level level =
+        call.level() == Level.LEVEL_UNSPECIFIED
+            ? keyspace.getOptions().getDefaultLevel()
+            : call.level();
+    if (keyspace.getMode() == Mode.MODE_EVENTUAL) {
+      return Dependency.QUORUM;
+    }
+    return level == Level.LEVEL_STRONG || level == Level.LEVEL_BOUNDED
+        ? Dependency.LEADER
+        : Dependency.ONE_REPLICA;
+  }
+
+  /**
+   * A read that yields its permit if it does not finish in its turn. Each turn is twice as long.
+   */
+  private final class Read {
+    private final Call call;
+    private final Permits pool;
+    private final Supplier<CompletionStage<Json.Fields>> rows;
+
+    Read(Call call, Permits pool, Supplier<CompletionStage<Json.Fields>> rows) {
+      this.call = call;
+      this.pool = pool;
+      this.rows = rows;
+    }
+
+    CompletionStage<Response> queue(Duration turn) {
+      CompletableFuture<Boolean> permit = pool.acquire();
+      var unused = call.ended.thenRun(() -> permit.complete(false));
+      return permit
+          .completeOnTimeout(false, call.remaining().toNanos(), TimeUnit.NANOSECONDS)
+          .thenCompose(
+              granted -> {
+                if (!granted) {
+                  throw CapstanException.of(
+                      Failure.OVERLOADED, "too many scans and batch gets are waiting; try again");
+                }
+                return run(turn);
+              });
+    }
+
+    private CompletionStage<Response> run(Duration turn) {
+      Duration next = turn.multipliedBy(2);
+      boolean isLast = call.remaining().compareTo(next) < 0;
+      call.limitOperations(isLast ? call.timeout : turn);
+      return threads
+          .submit(call.request.address(), rows)
+          .thenCompose(fields -> compute(call, () -> call.reserved(Json.response(200, fields))))
+          .whenComplete((response, failure) -> pool.release())
+          .exceptionallyCompose(
+              failure ->
+                  !isLast && mayRetry(CapstanException.from(failure).failure())
+                      ? queue(next)
+                      : CompletableFuture.failedFuture(failure));
+    }
+
+    private boolean mayRetry(Failure failure) {
+      return failure.mayPass() && failure != Failure.OVERLOADED && !call.ended.isDone();
+    }
   }
 
   @Override

@@ -18,11 +18,13 @@ import io.capstan.v1.Quorum;
 import io.capstan.v1.Receipt;
 import io.capstan.v1.Scan;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -38,10 +40,15 @@ final class Call {
   final Caller caller;
   final Query query;
   final Duration timeout;
+
+  /** Completes when the request has its response, or its connection has closed. */
+  final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+
   private final Target target;
   private final long startNanos;
   private final OperationHeader.Builder header;
   private final Map<String, String> responseHeaders = new LinkedHashMap<>();
+  private Duration operationTimeoutMax;
   private long stalenessMillis = -1;
   private boolean repeatable = true;
 
@@ -62,6 +69,7 @@ final class Call {
     long millis =
         query.has("timeout") ? query.millis("timeout", Integer.MAX_VALUE) : DEFAULT_TIMEOUT_MILLIS;
     this.timeout = Duration.ofMillis(Math.min(millis, timeoutMax.toMillis()));
+    this.operationTimeoutMax = timeout;
     this.header =
         consistency(query)
             .setKeyspace(target.keyspace())
@@ -143,15 +151,28 @@ final class Call {
   CompletionStage<Outcome> execute(Operation operation) {
     return backend
         .gateway()
-        .execute(caller, header.build(), operation, remaining())
+        .execute(caller, header.build(), operation, operationTimeout())
         .thenApply(done -> note(done.header(), done.outcome()));
   }
 
   CompletionStage<Outcome> scan(Scan scan, boolean reverse) {
     return backend
         .gateway()
-        .scan(caller, header.build(), scan, reverse, remaining())
+        .scan(caller, header.build(), scan, reverse, operationTimeout())
         .thenApply(done -> note(done.header(), done.outcome()));
+  }
+
+  Level level() {
+    return header.getLevel();
+  }
+
+  /** Limits the time of each following operation. */
+  void limitOperations(Duration max) {
+    operationTimeoutMax = max;
+  }
+
+  private Duration operationTimeout() {
+    return Collections.min(List.of(remaining(), operationTimeoutMax));
   }
 
   Duration remaining() {

@@ -76,7 +76,11 @@ final class EventualFeed implements ChangeFeed {
 
   private CompletableFuture<Void> probe(
       String node, boolean resumes, Map<String, ReadMergesResponse> probes) {
-    return fetch(node, resumes ? request.toBuilder().setFrom(cursor.start(node)).build() : request)
+    return fetch(
+            node,
+            resumes
+                ? request.toBuilder().setFrom(cursor.start(node)).setMaxBytes(1).build()
+                : request)
         .thenAccept(
             reply ->
                 reply.ifPresent(page -> probes.put(node, page.toBuilder().clearChanges().build())));
@@ -103,7 +107,7 @@ final class EventualFeed implements ChangeFeed {
 
   @Override
   public List<Source> sources() {
-    return next.keySet().stream().<Source>map(node -> () -> read(node)).toList();
+    return next.keySet().stream().<Source>map(node -> maxBytes -> read(node, maxBytes)).toList();
   }
 
   @Override
@@ -111,17 +115,23 @@ final class EventualFeed implements ChangeFeed {
     return cursor.position();
   }
 
-  private CompletionStage<Page> read(String node) {
-    FeedPosition from = Objects.requireNonNull(next.get(node));
-    return fetch(node, request.toBuilder().setFrom(from).setWaitMillis(WAIT_MILLIS).build())
+  private CompletionStage<Page> read(String node, int maxBytes) {
+    ReadMergesRequest read =
+        request.toBuilder()
+            .setFrom(Objects.requireNonNull(next.get(node)))
+            .setMaxBytes(maxBytes)
+            .setWaitMillis(maxBytes == 0 ? 0 : WAIT_MILLIS)
+            .build();
+    return fetch(node, read)
         .thenCompose(
             reply ->
-                reply
-                    .map(
-                        page ->
-                            completedFuture(
-                                new Page(page.getChangesList(), () -> consume(node, page))))
-                    .orElseGet(() -> failedAfterBackoff(node)));
+                reply.isPresent()
+                    ? completedFuture(page(node, reply.get()))
+                    : failedAfterBackoff(node));
+  }
+
+  private Page page(String node, ReadMergesResponse reply) {
+    return new Page(reply.getChangesList(), reply.getWithheld(), () -> consume(node, reply));
   }
 
   /** Returns a node's page, or empty if the node does not deliver one. */
@@ -136,6 +146,7 @@ final class EventualFeed implements ChangeFeed {
     Page failure =
         new Page(
             List.of(),
+            false,
             () -> {
               failedNodes.add(node);
               requireCovered();

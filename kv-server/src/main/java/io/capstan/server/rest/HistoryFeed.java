@@ -82,7 +82,7 @@ final class HistoryFeed implements ChangeFeed {
 
   /** Reads once without waiting, so that a compacted position fails the request itself. */
   private CompletableFuture<WatchPosition> openShard(int shard, Optional<Position> from) {
-    ReadChanges.Builder read = ReadChanges.newBuilder().setShard(shard);
+    ReadChanges.Builder read = ReadChanges.newBuilder().setShard(shard).setMaxBytes(1);
     from.ifPresent(read::setFrom);
     return execute(read)
         .thenApply(page -> advance(shard, from.orElse(page.getNext())))
@@ -91,7 +91,7 @@ final class HistoryFeed implements ChangeFeed {
 
   @Override
   public List<Source> sources() {
-    return shards.stream().<Source>map(shard -> () -> read(shard)).toList();
+    return shards.stream().<Source>map(shard -> maxBytes -> read(shard, maxBytes)).toList();
   }
 
   @Override
@@ -103,11 +103,17 @@ final class HistoryFeed implements ChangeFeed {
     return reached.putShards(shard, next).build();
   }
 
-  private CompletionStage<Page> read(int shard) {
+  private CompletionStage<Page> read(int shard, int maxBytes) {
     Position from = position().getShardsOrThrow(shard);
     return execute(
-            ReadChanges.newBuilder().setShard(shard).setFrom(from).setWaitMillis(WAIT_MILLIS))
-        .thenApply(page -> new Page(page.getChangesList(), () -> consume(shard, page)));
+            ReadChanges.newBuilder()
+                .setShard(shard)
+                .setFrom(from)
+                .setMaxBytes(maxBytes)
+                .setWaitMillis(maxBytes == 0 ? 0 : WAIT_MILLIS))
+        .thenApply(
+            page ->
+                new Page(page.getChangesList(), page.getWithheld(), () -> consume(shard, page)));
   }
 
   private CompletionStage<ChangesResult> execute(ReadChanges.Builder read) {

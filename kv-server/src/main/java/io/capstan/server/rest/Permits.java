@@ -2,37 +2,40 @@ package io.capstan.server.rest;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** An asynchronous semaphore that serves its waiters in order. Thread-safe. */
 final class Permits {
-  private static final int WAITING_MAX = 4096;
-
-private final Queue<Waiter> waiting = new ArrayDeque<>();
+  private final Queue<Waiter> waiting = new ArrayDeque<>();
+  private final int waitingMax;
   private long free;
 
   private record Waiter(CompletableFuture<Boolean> granted) {}
 
-  Permits(long count) {
+  Permits(long count, int waitingMax) {
     this.free = count;
+    this.waitingMax = waitingMax;
   }
 
-  /** Completes with true once the caller holds a permit, or with false after the timeout or if the queue is full. */
-  synchronized CompletionStage<Boolean> acquire(Duration timeout) {
+  /**
+   * Completes with true once the caller holds a permit, or with false if the queue is full. The
+   * caller leaves the queue by completing the future with false.
+   */
+  synchronized CompletableFuture<Boolean> acquire() {
     if (free > 0) {
       free--;
       return completedFuture(true);
     }
-    if (waiting.size() >= WAITING_MAX) { return completedFuture(false); }
-Waiter waiter = new Waiter(new CompletableFuture<>());
+    if (waiting.size() >= waitingMax) {
+      return completedFuture(false);
+    }
+    Waiter waiter = new Waiter(new CompletableFuture<>());
     waiting.add(waiter);
-    return waiter.granted().completeOnTimeout(false, timeout.toNanos(), TimeUnit.NANOSECONDS);
+    var unused = waiter.granted().thenRun(() -> remove(waiter));
+    return waiter.granted();
   }
 
   void release() {
@@ -40,6 +43,10 @@ Waiter waiter = new Waiter(new CompletableFuture<>());
     do {
       next = nextOrFree();
     } while (next != null && !next.granted().complete(true));
+  }
+
+  private synchronized void remove(Waiter waiter) {
+    waiting.remove(waiter);
   }
 
   private synchronized @Nullable Waiter nextOrFree() {

@@ -57,7 +57,7 @@ public final class RestApi implements AutoCloseable {
     this.backend = backend;
     this.authenticator = new Authenticator(backend.access(), config.security());
     this.sameOrigin = SameOriginGuard.of(config.http().hosts());
-    this.work = new BulkWork(config.http().memoryBytes());
+    this.work = new BulkWork(config.http());
     this.watches = new WatchRoute(config.http(), work);
   }
 
@@ -196,7 +196,7 @@ public final class RestApi implements AutoCloseable {
     var unused =
         completedFuture(parse)
             .thenApply(Supplier::get)
-            .thenCompose(call -> call.request.memory().holdUntil(run(route, call)))
+            .thenCompose(call -> call.request.memory().holdUntil(run(route, call, result)))
             .exceptionally(failure -> Errors.of(failure, false))
             .thenAccept(
                 response -> {
@@ -207,7 +207,8 @@ public final class RestApi implements AutoCloseable {
     return result;
   }
 
-  private CompletionStage<Response> run(Route route, Call call) {
+  private CompletionStage<Response> run(Route route, Call call, CompletionStage<Response> result) {
+    var unused = result.whenComplete((response, canceled) -> call.ended.complete(true));
     return completedFuture(call)
         .thenCompose(it -> dispatch(route, it))
         .exceptionally(call::failed)

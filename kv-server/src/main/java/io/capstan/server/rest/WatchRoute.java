@@ -46,9 +46,10 @@ final class WatchRoute {
           "this node serves %d watches, the limit set by http-watchers; try another node"
               .formatted(config.watchers()));
     }
+    long headroom = config.memoryBytes() / 4; // Stalled watchers must not block other requests.
     return completedFuture(call)
         .thenCompose(it -> openFeed(it, keyspace))
-        .thenApply(feed -> new WatchStream(call, need, feed, work, open::decrementAndGet))
+        .thenApply(feed -> new WatchStream(call, need, feed, work, headroom, open::decrementAndGet))
         .whenComplete((stream, failure) -> open.addAndGet(failure == null ? 0 : -1))
         .thenApply(stream -> Response.streaming(200, HEADERS, stream));
   }

@@ -3,13 +3,10 @@ package io.capstan.server.rest;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
-import io.capstan.error.CapstanException;
-import io.capstan.error.Failure;
 import io.capstan.server.http.BodyStream;
+import io.capstan.server.rest.PageFetcher.Arrival;
 import io.capstan.server.security.Need;
-import io.capstan.v1.Change;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -19,24 +16,17 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The event stream of one watch. A source is read again only after its page has been handed to the
- * connection, so a slow client holds at most one page per source. A page that does not fit into the
- * memory budget is dropped and read again later. Thread-safe.
+ * connection, so a slow client holds at most one page per source. Thread-safe.
  */
 final class WatchStream implements BodyStream {
   private static final Duration HEARTBEAT = Duration.ofSeconds(10);
-  private static final int RETRY_MILLIS = 250;
-
-  /** The estimated size of an event, apart from its id, keys and values. */
-  private static final int EVENT_BYTES = 200;
-
-  private record Arrival(ChangeFeed.Source source, ChangeFeed.Page page, long reservedBytes) {}
 
   private final Call call;
   private final Need need;
   private final ChangeFeed feed;
   private final BulkWork work;
   private final Runnable onClose;
-  private final long eventBytes;
+  private final PageFetcher pages;
   private final Queue<Arrival> arrivals = new ConcurrentLinkedQueue<>();
   private volatile CompletableFuture<Boolean> arrived = new CompletableFuture<>();
   private volatile boolean ended;
@@ -46,13 +36,14 @@ final class WatchStream implements BodyStream {
   private long sendingBytes;
   private long lastEventNanos;
 
-  WatchStream(Call call, Need need, ChangeFeed feed, BulkWork work, Runnable onClose) {
+  WatchStream(
+      Call call, Need need, ChangeFeed feed, BulkWork work, long headroom, Runnable onClose) {
     this.call = call;
     this.need = need;
     this.feed = feed;
     this.work = work;
     this.onClose = onClose;
-    this.eventBytes = EVENT_BYTES + 2L * feed.position().getSerializedSize();
+    this.pages = new PageFetcher(call.request.memory(), headroom, feed.position(), this::offer);
   }
 
   @Override
@@ -65,7 +56,7 @@ final class WatchStream implements BodyStream {
     if (!started) {
       started = true;
       lastEventNanos = call.backend.ticker().nanos();
-      feed.sources().forEach(this::poll);
+      feed.sources().forEach(pages::fetch);
       return completedFuture(Optional.of(Events.marker("ready", feed.position())));
     }
     return arrivalOrHeartbeat()
@@ -75,8 +66,14 @@ final class WatchStream implements BodyStream {
   }
 
   @Override
+  public boolean isEndless() {
+    return true;
+  }
+
+  @Override
   public void close() {
     ended = true;
+    pages.stop();
     arrivals.clear();
     arrived.cancel(false);
     onClose.run();
@@ -102,7 +99,7 @@ final class WatchStream implements BodyStream {
     if (arrival != null) {
       sendingBytes = arrival.reservedBytes();
       events = arrival.page().consume().get();
-      poll(arrival.source());
+      pages.fetch(arrival.source());
     }
     if (events.isEmpty() && nanosUntilHeartbeat() > 0) {
       return events;
@@ -119,52 +116,8 @@ final class WatchStream implements BodyStream {
     return Events.failure(failure);
   }
 
-  private void poll(ChangeFeed.Source source) {
-    if (!ended) {
-      var unused =
-          source
-              .read()
-              .thenAccept(page -> offer(source, page))
-              .exceptionally(
-                  failure -> {
-                    readFailed(source, CapstanException.from(failure));
-                    return null;
-                  });
-    }
-  }
-
-  private void readFailed(ChangeFeed.Source source, CapstanException cause) {
-    if (cause.failure() == Failure.OVERLOADED) {
-      pollLater(source);
-    } else {
-      offer(
-          source,
-          new ChangeFeed.Page(
-              List.of(),
-              () -> {
-                throw cause;
-              }));
-    }
-  }
-
-  private void pollLater(ChangeFeed.Source source) {
-    CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
-        .execute(() -> poll(source));
-  }
-
-  private void offer(ChangeFeed.Source source, ChangeFeed.Page page) {
-    long bytes = 0;
-    for (Change change : page.changes()) {
-      bytes +=
-          eventBytes
-              + Json.encodedSize(change.getKey())
-              + Json.encodedSize(change.getAfter().getValue());
-    }
-    if (call.request.memory().tryAdd(bytes)) {
-      arrivals.add(new Arrival(source, page, bytes));
-      arrived.complete(true);
-    } else {
-      pollLater(source);
-    }
+  private void offer(Arrival arrival) {
+    arrivals.add(arrival);
+    arrived.complete(true);
   }
 }

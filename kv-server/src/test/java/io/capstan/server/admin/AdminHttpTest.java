@@ -24,6 +24,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -76,6 +77,13 @@ class AdminHttpTest {
     notLive = Optional.of("no entry applied for 60 s");
     assertPage("/health", 503, "{\"status\":\"down\",\"because\":\"no entry applied for 60 s\"}\n");
     assertPage("/ready", 200, "{\"status\":\"up\"}\n");
+  }
+
+  @Test
+  void aDrainingNodeIsLiveButNotReady() throws Exception {
+    assertTrue(admin.drain(Duration.ofSeconds(30)));
+    assertEquals(503, get("/ready").statusCode());
+    assertEquals(200, get("/health").statusCode());
   }
 
   @Test

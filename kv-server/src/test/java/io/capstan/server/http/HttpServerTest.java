@@ -119,6 +119,9 @@ class HttpServerTest {
     assertStatus(400, "GET /%zz HTTP/1.0\r\n\r\n");
     assertStatus(400, "POST / HTTP/1.1\r\nContent-Length: -1\r\n\r\n");
     assertStatus(400, "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n");
+    assertStatus(
+        400,
+        "PUT / HTTP/1.1\r\nConnection: close\r\nTransfer-Encoding: gzip, chunked\r\n\r\n0\r\n\r\n");
     assertStatus(431, "GET / HTTP/1.1\r\n" + "a:b\r\n".repeat(201) + "\r\n");
     assertStatus(200, "GET / HTTP/1.0\r\n" + "a:b\r\n".repeat(200) + "\r\n");
   }

@@ -111,6 +111,13 @@ class StreamingTest implements HttpServer.Handler, BodyStream {
   }
 
   @Test
+  void drainingDoesNotWaitForAStalledStream() throws IOException {
+    chunks.addAll(Collections.nCopies(100, Optional.of(ByteString.copyFrom(new byte[1 << 20]))));
+    openStream();
+    assertTrue(server.drain(Duration.ofSeconds(30)));
+  }
+
+  @Test
   void bodiesShareABudgetThatSmallRequestsDoNotNeed() throws IOException {
     Socket holder = post("/slow", BUDGET);
     Await.until("the server waits", () -> slow.getNumberOfDependents() > 0);
@@ -148,6 +155,11 @@ class StreamingTest implements HttpServer.Handler, BodyStream {
   @Override
   public CompletionStage<Optional<ByteString>> next() {
     return chunks.isEmpty() ? new CompletableFuture<>() : completedFuture(chunks.remove());
+  }
+
+  @Override
+  public boolean isEndless() {
+    return true;
   }
 
   @Override

@@ -1,31 +1,30 @@
 package io.capstan.server.rest;
 
-import java.util.Collections;
-import java.util.List;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.api.AfterAll;
-import java.net.http.HttpRequest;
-import java.io.IOException;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import java.util.stream.IntStream;
-import java.util.stream.Collectors;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.io.TempDir;
-import io.capstan.server.TestNode;
-import java.nio.file.Path;
-import java.util.ArrayList;
+
 import com.google.gson.JsonObject;
+import io.capstan.server.TestNode;
+import io.capstan.server.rest.ApiClient.Reply;
+import java.io.IOException;
+import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
-import org.junit.jupiter.api.Timeout;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import io.capstan.server.rest.ApiClient.Reply;
-import io.capstan.server.rest.ApiClient.Watch;
-import io.capstan.server.rest.ApiClient.Event;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Scans and batches, against a running node with several shards. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -37,11 +36,14 @@ class BulkRoutesTest {
   static void start(@TempDir Path directory) throws IOException {
     node = new TestNode(directory);
     node.start("--http-api=true", "--strong-shards=3");
-    api = ApiClient.of(node);ApiClient.createWithHistory(node, "tagged", 1000);
+    api = ApiClient.of(node);
+    ApiClient.createWithHistory(node, "tagged", 1000);
   }
 
   @AfterAll
-  static void stop() { node.close(); }
+  static void stop() {
+    node.close();
+  }
 
   @ParameterizedTest
   @ValueSource(strings = {"strong", "eventual"})
@@ -57,7 +59,8 @@ class BulkRoutesTest {
     Reply rows = api.batch(keyspace, batch("gets", keys.stream(), "{'key':'%s'}")).expect(200);
     assertEquals(keys, ApiClient.column(rows.json(), "rows", "value"));
 
-    String cursor = api.get(keyspace + "/keys?prefix=p/&limit=1").json().get("cursor").getAsString();
+    String cursor =
+        api.get(keyspace + "/keys?prefix=p/&limit=1").json().get("cursor").getAsString();
     api.get(keyspace + "/keys?cursor=" + cursor).expect(400, "same prefix");
   }
 
@@ -74,19 +77,23 @@ class BulkRoutesTest {
 
   @Test
   void aBatchIsAppliedCompletelyOrNotAtAll() {
-    String writes = """
+    String writes =
+        """
         {'writes':[{'op':'increment','key':'{t}n','by':9007199254740993},
                    {'op':'put','key':'{t}a','value_base64':'/w==','if_exists':false},
                    {'op':'put','key':'{t}b','value':'😀\\n'}]}
         """;
     Reply first = api.batch("tagged", "\uFEFF" + writes).expect(200, "9007199254740993");
     api.batch("tagged", writes).expect(412, "'index':1");
-    api.batch("tagged", "{'gets':[{'key':'{t}n'},{'key':'{t}a'},{'key':'{t}b'},{'key':'x'}]}").expect(200, "'9007199254740993'", "'value_base64':'/w=='", "'😀\\n'", "'found':false");
+    api.batch("tagged", "{'gets':[{'key':'{t}n'},{'key':'{t}a'},{'key':'{t}b'},{'key':'x'}]}")
+        .expect(200, "'9007199254740993'", "'value_base64':'/w=='", "'😀\\n'", "'found':false");
 
-    String deletes = """
+    String deletes =
+        """
         {'writes':[{'op':'delete','key':'{t}a','if_version':'%s'},
                    {'op':'delete','key':'{t}b','if_value':'😀\\n'},{'op':'delete','key':'{t}n'}]}
-        """.formatted(ApiClient.column(first.json(), "results", "version").get(1));
+        """
+            .formatted(ApiClient.column(first.json(), "results", "version").get(1));
     api.batch("tagged", deletes).expect(200);
     assertEquals(List.of(), scan("tagged/keys?prefix=%7Bt"));
   }
@@ -94,15 +101,25 @@ class BulkRoutesTest {
   @Test
   void theLimitsOfABatchAreEnforced() {
     String delete = "{'op':'delete','key':'%s'}";
-    api.batch("strong", batch("writes", IntStream.range(0, 512).boxed(), delete)).expect(422, "CROSS_SHARD");
-    api.batch("strong", batch("writes", IntStream.range(0, 513).boxed(), delete)).expect(413, "512");
+    api.batch("strong", batch("writes", IntStream.range(0, 512).boxed(), delete))
+        .expect(422, "CROSS_SHARD");
+    api.batch("strong", batch("writes", IntStream.range(0, 513).boxed(), delete))
+        .expect(413, "512");
     api.put("tagged/keys/large", "x".repeat(1 << 20)).expect(200);
-    api.batch("tagged", batch("gets", IntStream.range(0, 512).boxed(), "{'key':'large'}")).expect(413, "fewer keys");
-    api.send(api.request("POST strong/batch", BodyPublishers.ofString("{}", StandardCharsets.UTF_16))).expect(400, "not UTF-8");
+    api.batch("tagged", batch("gets", IntStream.range(0, 512).boxed(), "{'key':'large'}"))
+        .expect(413, "fewer keys");
+    api.send(
+            api.request(
+                "POST strong/batch", BodyPublishers.ofString("{}", StandardCharsets.UTF_16)))
+        .expect(400, "not UTF-8");
   }
 
   @ParameterizedTest
-  @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
           ``                                                      | one array
           {'gets':[]}                                             | is empty
           {'gets':[{'key':'a'}                                    | not valid JSON at line 1
@@ -119,16 +136,22 @@ class BulkRoutesTest {
           {'writes':[{'op':'increment','key':'a','by':1.5}]}      | expected an integer
           {'writes':[{'op':'increment','key':'a','if_value':''}]} | does not take [if_value]
           """)
-  void aMalformedBatchIsRefused(String body, String message) { api.batch("strong", body).expect(400, message); }
+  void aMalformedBatchIsRefused(String body, String message) {
+    api.batch("strong", body).expect(400, message);
+  }
 
   @Test
   void moreReadsThanPermitsAllSucceed() {
     HttpRequest scan = api.request("GET strong/keys", BodyPublishers.noBody()).build();
-    var replies = Stream.generate(() -> api.http().sendAsync(scan, BodyHandlers.ofString())).limit(30).toList();
+    var replies =
+        Stream.generate(() -> api.http().sendAsync(scan, BodyHandlers.ofString()))
+            .limit(30)
+            .toList();
     replies.forEach(reply -> assertEquals(200, reply.join().statusCode(), reply.join().body()));
   }
 
   private static String batch(String kind, Stream<?> keys, String item) {
-    return keys.map(key -> item.replace("%s", key.toString())).collect(Collectors.joining(",", "{'" + kind + "':[", "]}"));
+    return keys.map(key -> item.replace("%s", key.toString()))
+        .collect(Collectors.joining(",", "{'" + kind + "':[", "]}"));
   }
 }

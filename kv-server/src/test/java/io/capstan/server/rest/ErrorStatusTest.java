@@ -1,64 +1,90 @@
 package io.capstan.server.rest;
 
-import java.util.Set;
-import java.util.List;
-import java.time.Duration;
-import io.capstan.error.Failure;
-import io.capstan.server.admin.AdminHttp;
-import org.junit.jupiter.params.provider.CsvSource;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import org.junit.jupiter.api.AfterEach;
-import io.capstan.error.CapstanException;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import io.capstan.server.config.ServerConfig;
-import io.capstan.v1.OutcomeHeader;
-import org.junit.jupiter.params.provider.EnumSource;
-import io.capstan.server.gateway.Gateways;
-import io.capstan.v1.Outcome;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import io.capstan.server.replication.Await;
-import io.capstan.server.admin.playground.Playgrounds;
-import java.time.InstantSource;
-import java.util.function.Supplier;
-import io.capstan.server.security.Access;
-import io.capstan.server.config.HostPort;
-import io.capstan.server.membership.ClusterState;
-import org.junit.jupiter.params.ParameterizedTest;
-import io.capstan.v1.GetNodeStatusResponse;
-import io.capstan.server.coordinator.OneNode;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.CompletableFuture;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
 import io.capstan.runtime.Ticker;
+import io.capstan.server.admin.AdminHttp;
 import io.capstan.server.admin.AdminPages;
 import io.capstan.server.admin.ConsoleApi;
-import io.capstan.server.gateway.LocalOperations;
-import io.capstan.server.security.Caller;
-import java.util.ArrayList;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.Test;
-import java.util.EnumSet;
-import java.util.Optional;
-import io.capstan.server.rest.ApiClient.Reply;
+import io.capstan.server.admin.playground.Playgrounds;
+import io.capstan.server.config.HostPort;
+import io.capstan.server.config.ServerConfig;
+import io.capstan.server.coordinator.OneNode;
 import io.capstan.server.coordinator.Request;
 import io.capstan.server.coordinator.Response;
+import io.capstan.server.gateway.Gateways;
+import io.capstan.server.gateway.LocalOperations;
+import io.capstan.server.membership.ClusterState;
+import io.capstan.server.replication.Await;
+import io.capstan.server.rest.ApiClient.Reply;
+import io.capstan.server.security.Access;
+import io.capstan.server.security.Caller;
+import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.Level;
+import io.capstan.v1.Outcome;
+import io.capstan.v1.OutcomeHeader;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** The admin port in front of a coordinator that fails on demand. */
 @Timeout(60)
 class ErrorStatusTest implements LocalOperations {
+  private static final Response EMPTY =
+      new Response(OutcomeHeader.getDefaultInstance(), Outcome.getDefaultInstance());
+
   private final List<AdminHttp> servers = new ArrayList<>();
   private final CompletableFuture<Response> outcome = new CompletableFuture<>();
 
   @AfterEach
-  void stop() { servers.forEach(AdminHttp::close); }
+  void stop() {
+    servers.forEach(AdminHttp::close);
+  }
 
   @ParameterizedTest
-  @CsvSource({"TOKEN_FOREIGN,400,refused", "UNAUTHENTICATED,401,refused", "PERMISSION_DENIED,403,refused", "KEYSPACE_GONE,404,refused", "VERSION_UNSUPPORTED,409,refused", "LIMIT_EXCEEDED,413,refused", "OPERATION_UNSUPPORTED,422,refused", "OVERLOADED,429,refused", "CORRUPT_ROW,500,refused", "INTERNAL,500,unknown", "NOT_LEADER,503,refused", "DEADLINE_EXCEEDED,504,unknown", "DISK_FULL,507,refused"})
-  void aFailureHasItsDocumentedStatusInEveryOperation(Failure failure, int status, String certainty) {
+  @CsvSource({
+    "TOKEN_FOREIGN,400,refused",
+    "UNAUTHENTICATED,401,refused",
+    "PERMISSION_DENIED,403,refused",
+    "KEYSPACE_GONE,404,refused",
+    "VERSION_UNSUPPORTED,409,refused",
+    "LIMIT_EXCEEDED,413,refused",
+    "OPERATION_UNSUPPORTED,422,refused",
+    "OVERLOADED,429,refused",
+    "CORRUPT_ROW,500,refused",
+    "INTERNAL,500,unknown",
+    "NOT_LEADER,503,refused",
+    "DEADLINE_EXCEEDED,504,unknown",
+    "DISK_FULL,507,refused"
+  })
+  void aFailureHasItsDocumentedStatusInEveryOperation(
+      Failure failure, int status, String certainty) {
     ApiClient api = start("--http-api=true");
     failWith(failure);
     Route first = failure == Failure.DISK_FULL ? Route.PUT : Route.SCAN;
     for (Route route : EnumSet.range(first, Route.BATCH)) {
-      Reply reply = api.send(OpenApiTest.line(route), OpenApiTest.body(route), "Capstan-Forward", "never");
+      Reply reply =
+          api.send(OpenApiTest.line(route), OpenApiTest.body(route), "Capstan-Forward", "never");
       reply.expect(status, route == Route.HEAD ? "" : "'outcome':'" + certainty);
       assertEquals(status == 429 || status == 503 ? "2" : "", reply.header("Retry-After"));
     }
@@ -66,7 +92,9 @@ class ErrorStatusTest implements LocalOperations {
 
   @ParameterizedTest
   @EnumSource
-  void onlyStatuses500And504LeaveTheOutcomeOpen(Failure failure) { assertTrue(failure.definite() || Set.of(500, 504).contains(Errors.status(failure))); }
+  void onlyStatuses500And504LeaveTheOutcomeOpen(Failure failure) {
+    assertTrue(failure.definite() || Set.of(500, 504).contains(Errors.status(failure)));
+  }
 
   @Test
   void anUnknownOutcomeIsRetryableOnlyIfARepeatIsHarmless() {
@@ -91,27 +119,73 @@ class ErrorStatusTest implements LocalOperations {
     var inFlight = CompletableFuture.supplyAsync(() -> api.put("strong/keys/k", ""));
     Await.until("the write is in flight", () -> outcome.getNumberOfDependents() > 0);
     assertFalse(servers.get(0).drain(Duration.ofMillis(10)));
-    for (Route route : Route.values()) { api.send(OpenApiTest.line(route), OpenApiTest.body(route)).expect(503); }
-    outcome.complete(new Response(OutcomeHeader.getDefaultInstance(), Outcome.getDefaultInstance()));
+    for (Route route : Route.values()) {
+      api.send(OpenApiTest.line(route), OpenApiTest.body(route)).expect(503);
+    }
+    outcome.complete(EMPTY);
     assertEquals("close", inFlight.join().expect(200).header("Connection"));
+  }
+
+  @Test
+  void scansThatWaitForALeaderDoNotBlockOtherLevels() {
+    ApiClient api = start("--http-api=true");
+    HttpRequest stuck =
+        api.request("GET strong/keys?level=strong&timeout=30s", HttpRequest.BodyPublishers.noBody())
+            .build();
+    for (int i = 0; i < 4; i++) {
+      var unused = api.http().sendAsync(stuck, HttpResponse.BodyHandlers.discarding());
+    }
+    Await.until("the scans hold all permits", () -> outcome.getNumberOfDependents() == 4);
+    api.get("strong/keys?level=strong&timeout=50ms").expect(429, "too many scans");
+    api.get("strong/keys?level=eventual").expect(200);
   }
 
   @Override
   public void check(Caller caller, Request request) {}
 
   @Override
-  public CompletionStage<Response> execute(Request request, long arrivedNanos) { return outcome; }
+  public CompletionStage<Response> execute(Request request, long arrivedNanos) {
+    return request.header().getLevel() == Level.LEVEL_EVENTUAL ? completedFuture(EMPTY) : outcome;
+  }
 
-  private void failWith(Failure failure) { outcome.complete(Response.refused(CapstanException.of(failure, "injected").withRetryAfterMillis(1500).error())); }
+  private void failWith(Failure failure) {
+    outcome.complete(
+        Response.refused(
+            CapstanException.of(failure, "injected").withRetryAfterMillis(1500).error()));
+  }
 
   private ApiClient start(String flag) {
-    ServerConfig config = ServerConfig.ofFlags(List.of("--node-id=n1", "--cluster-id=demo", "--initial-nodes=n1=h:1", flag));
+    ServerConfig config =
+        ServerConfig.ofFlags(
+            List.of("--node-id=n1", "--cluster-id=demo", "--initial-nodes=n1=h:1", flag));
     Supplier<ClusterState> cluster = new OneNode()::state;
     Ticker ticker = Ticker.system();
-    Backend backend = new Backend(Gateways.isolated(cluster, this, Runnable::run, ticker), cluster, new Access(cluster, InstantSource.system()), (node, read) -> new CompletableFuture<>(), ticker);
-    ConsoleApi console = new ConsoleApi("n1", cluster, read -> GetNodeStatusResponse.getDefaultInstance(), (node, read) -> new CompletableFuture<>(), Runnable::run, ticker);
-    AdminPages pages = new AdminPages(() -> "", Optional::empty, Optional::empty, console, Playgrounds.off(), new RestApi(config, backend));
-    AdminHttp server = AdminHttp.start(new HostPort("127.0.0.1", 0), 1, AdminHttp.limits(config), Optional.empty(), pages);
+    Backend backend =
+        new Backend(
+            Gateways.isolated(cluster, this, Runnable::run, ticker),
+            cluster,
+            new Access(cluster, InstantSource.system()),
+            (node, read) -> new CompletableFuture<>(),
+            ticker);
+    ConsoleApi console =
+        new ConsoleApi(
+            "n1",
+            cluster,
+            read -> GetNodeStatusResponse.getDefaultInstance(),
+            (node, read) -> new CompletableFuture<>(),
+            Runnable::run,
+            ticker);
+    AdminPages pages =
+        new AdminPages(
+            () -> "",
+            Optional::empty,
+            Optional::empty,
+            console,
+            Playgrounds.off(),
+            new RestApi(config, backend));
+    AdminHttp server =
+        AdminHttp.start(
+            new HostPort("127.0.0.1", 0), 1, AdminHttp.limits(config), Optional.empty(), pages);
     servers.add(server);
     return ApiClient.at(server.port());
   }

@@ -1,20 +1,20 @@
 package io.capstan.server.rest;
 
-import java.util.Set;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import io.capstan.server.ThreeNodes;
 import io.capstan.server.replication.Await;
-import java.util.List;
-import org.junit.jupiter.params.provider.ValueSource;
-import java.nio.file.Path;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.HashSet;
-import java.io.IOException;
-import org.junit.jupiter.api.io.TempDir;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.capstan.server.rest.ApiClient.Watch;
-import io.capstan.server.rest.ApiClient.Event;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Watches in a cluster of three nodes, one of which stops. */
 @Tag("slow")
@@ -22,7 +22,8 @@ import io.capstan.server.rest.ApiClient.Event;
 class HttpWatchFailoverTest {
   @ParameterizedTest
   @ValueSource(strings = {"config", "eventual"})
-  void aWatchOutlivesTheLeaderAndResumesAtAnotherNode(String keyspace, @TempDir Path directory) throws IOException {
+  void aWatchOutlivesTheLeaderAndResumesAtAnotherNode(String keyspace, @TempDir Path directory)
+      throws IOException {
     try (ThreeNodes cluster = new ThreeNodes(directory, "--http-api=true")) {
       int leader = start(cluster);
       ApiClient watched = ApiClient.of(cluster.node(leader % 3 + 1));
@@ -40,7 +41,9 @@ class HttpWatchFailoverTest {
       try (Watch watch = other.watch(keyspace + "/watch", "Last-Event-ID", id)) {
         watch.next("ready");
         Set<String> keys = new HashSet<>();
-        while (keys.size() < 2) { keys.addAll(watch.next("change").keys()); }
+        while (keys.size() < 2) {
+          keys.addAll(watch.next("change").keys());
+        }
         assertEquals(Set.of("a", "b"), keys);
       }
     }
@@ -53,9 +56,14 @@ class HttpWatchFailoverTest {
     ApiClient.createWithHistory(cluster.node(1), "config", 1000);
     for (int i = 1; i <= 3; i++) {
       ApiClient api = ApiClient.of(cluster.node(i));
-      Await.until("the keyspace is served", () -> api.get("config/keys?level=strong").status() == 200);
+      Await.until(
+          "the keyspace is served", () -> api.get("config/keys?level=strong").status() == 200);
     }
-    String receipt = ApiClient.of(cluster.node(1)).put("strong/keys/k", "").expect(200).header("Capstan-Receipt");
+    String receipt =
+        ApiClient.of(cluster.node(1))
+            .put("strong/keys/k", "")
+            .expect(200)
+            .header("Capstan-Receipt");
     return Integer.parseInt(OpenApi.parse(receipt).get("served_by").getAsString().substring(1));
   }
 }

@@ -1,32 +1,31 @@
 package io.capstan.server.rest;
 
-import io.capstan.session.SessionToken;
-import org.junit.jupiter.params.provider.ValueSource;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import org.junit.jupiter.params.provider.CsvSource;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import org.junit.jupiter.api.AfterAll;
-import io.capstan.limits.Limits;
-import java.net.http.HttpRequest;
-import java.io.IOException;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import java.io.ByteArrayInputStream;
-import io.capstan.server.http.RawClients;
-import java.util.Random;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.api.io.TempDir;
-import io.capstan.server.TestNode;
-import java.time.Instant;
-import java.nio.file.Path;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
-import java.net.http.HttpRequest.BodyPublishers;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.Test;
-import java.util.Optional;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.limits.Limits;
+import io.capstan.server.TestNode;
+import io.capstan.server.http.RawClients;
 import io.capstan.server.rest.ApiClient.Reply;
-import io.capstan.server.rest.ApiClient.Watch;
-import io.capstan.server.rest.ApiClient.Event;
+import io.capstan.session.SessionToken;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.Random;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Single keys and malformed requests, against a running node. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -42,7 +41,9 @@ class KeyRoutesTest {
   }
 
   @AfterAll
-  static void stop() { node.close(); }
+  static void stop() {
+    node.close();
+  }
 
   @ParameterizedTest
   @ValueSource(strings = {"strong", "eventual"})
@@ -64,7 +65,17 @@ class KeyRoutesTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"a/b//,a%2Fb%2F%2F", "a+b,a%2Bb", "a%20b,a+b", "%00%FF%0A,%00%ff%0a", "..,..", "x/../y,x/../y", "%2541,%2541", "-,-", "a;b=c,a;b=c"})
+  @CsvSource({
+    "a/b//,a%2Fb%2F%2F",
+    "a+b,a%2Bb",
+    "a%20b,a+b",
+    "%00%FF%0A,%00%ff%0a",
+    "..,..",
+    "x/../y,x/../y",
+    "%2541,%2541",
+    "-,-",
+    "a;b=c,a;b=c"
+  })
   void aKeyIsTheSameInThePathAndTheQuery(String inPath, String inQuery) {
     api.put("strong/keys/" + inPath, inPath, "If-None-Match", "*").expect(200);
     assertEquals(inPath, api.get("strong/keys/-?key=" + inQuery).expect(200).text());
@@ -74,7 +85,10 @@ class KeyRoutesTest {
   void theLargestKeysAndSessionFit() {
     String session = "";
     for (int i = 0; i <= SessionToken.KEYS_MAX; i++) {
-      session = api.put("eventual/keys/s" + i + "?quorum=one", "", "Capstan-Session", session).expect(200).header("Capstan-Session");
+      session =
+          api.put("eventual/keys/s" + i + "?quorum=one", "", "Capstan-Session", session)
+              .expect(200)
+              .header("Capstan-Session");
     }
     String key = "%FE".repeat(Limits.KEY_BYTES_MAX);
     api.put("eventual/keys/" + key, "v", "Capstan-Session", session).expect(200);
@@ -96,7 +110,8 @@ class KeyRoutesTest {
     api.put(path, "x", "If-Match", "\"nonsense\"").expect(412);
     api.get(path, "If-Match", first).expect(412);
     api.send("DELETE " + path, "", "If-Match", first).expect(412);
-    assertNotEquals("", api.get(path, "If-None-Match", first).expect(200, "2").header("Capstan-Expires-At"));
+    assertNotEquals(
+        "", api.get(path, "If-None-Match", first).expect(200, "2").header("Capstan-Expires-At"));
     api.send("DELETE " + path, "", "If-Match", second.replace("\"", "")).expect(200);
     api.get(path).expect(404);
     api.put("eventual/keys/k", "", "If-None-Match", "*").expect(422, "STRONG keyspace");
@@ -123,11 +138,16 @@ class KeyRoutesTest {
   }
 
   private static HttpRequest.Builder chunked(byte[] value) {
-    return api.request("PUT strong/keys/large", BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(value)));
+    return api.request(
+        "PUT strong/keys/large",
+        BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(value)));
   }
 
   @ParameterizedTest
-  @CsvSource(delimiter = '|', textBlock = """
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
           PUT strong/keys/k?tll=1s                        | 400 | parameter 'tll'
           PUT strong/keys/k?ttl=1s&ttl=2s                 | 400 | appears twice
           PUT strong/keys/k?ttl=30                        | 400 | with a unit
@@ -148,20 +168,44 @@ class KeyRoutesTest {
           GET strong/key/k                                | 404 | PATH_UNKNOWN
           GET /api/playground/v1/keyspaces                | 403 | playground=true
           """)
-  void aMistakeIsNamed(String line, int status, String message) { api.send(line, "").expect(status, message, "'outcome':'refused','retryable':false"); }
+  void aMistakeIsNamed(String line, int status, String message) {
+    api.send(line, "").expect(status, message, "'outcome':'refused','retryable':false");
+  }
 
   @ParameterizedTest
-  @CsvSource({"If-Match,'',400", "If-Match,'a,b',400", "If-Match,W/a,400", "If-None-Match,a,400", "Idempotency-Key,'',400", "Capstan-Session,?,400", "Capstan-Session,AAAA,400", "Capstan-Forward,no,400", "Content-Range,bytes 0-0/9,400", "Content-Encoding,gzip,415", "Origin,http://other.example,403", "Origin,null,403"})
+  @CsvSource({
+    "If-Match,'',400",
+    "If-Match,'a,b',400",
+    "If-Match,W/a,400",
+    "If-None-Match,a,400",
+    "Idempotency-Key,'',400",
+    "Capstan-Session,?,400",
+    "Capstan-Session,AAAA,400",
+    "Capstan-Forward,no,400",
+    "Content-Range,bytes 0-0/9,400",
+    "Content-Encoding,gzip,415",
+    "Origin,http://other.example,403",
+    "Origin,null,403"
+  })
   void aBadHeaderPreventsTheWrite(String name, String value, int status) {
     api.put("strong/keys/unwritten", "v", name, value).expect(status);
     api.get("strong/keys/unwritten").expect(404);
   }
 
   @ParameterizedTest
-  @CsvSource({"LB.example.:443,{a}|é,ROW_ABSENT", "capstan.prod.svc,k,ROW_ABSENT", "[::1]:7600,k,ROW_ABSENT", "localhost,100%,INVALID_ARGUMENT", "xlb.example,k,http-allowed-hosts", "notsvc,k,http-allowed-hosts"})
-  void hostsAndUnencodedPathsAreChecked(String host, String key, String expected) throws IOException {
+  @CsvSource({
+    "LB.example.:443,{a}|é,ROW_ABSENT",
+    "capstan.prod.svc,k,ROW_ABSENT",
+    "[::1]:7600,k,ROW_ABSENT",
+    "localhost,100%,INVALID_ARGUMENT",
+    "xlb.example,k,http-allowed-hosts",
+    "notsvc,k,http-allowed-hosts"
+  })
+  void hostsAndUnencodedPathsAreChecked(String host, String key, String expected)
+      throws IOException {
     try (RawClients clients = new RawClients()) {
-      String request = "GET /v1/keyspaces/strong/keys/" + key + " HTTP/1.0\r\nHost: " + host + "\r\n\r\n";
+      String request =
+          "GET /v1/keyspaces/strong/keys/" + key + " HTTP/1.0\r\nHost: " + host + "\r\n\r\n";
       String response = RawClients.rest(clients.send(api.port(), Optional.empty(), request));
       assertTrue(response.contains(expected), response);
     }

@@ -1,29 +1,31 @@
 package io.capstan.server.rest;
 
-import org.junit.jupiter.api.AfterAll;
-import java.util.Set;
-import io.capstan.server.replication.Await;
-import io.capstan.server.TestNode;
-import java.util.List;
-import java.nio.file.Path;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+
 import com.google.gson.JsonObject;
+import io.capstan.server.TestNode;
+import io.capstan.server.replication.Await;
+import io.capstan.server.rest.ApiClient.Watch;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import java.io.IOException;
-import org.junit.jupiter.api.Test;
-import java.util.Locale;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.io.TempDir;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import io.capstan.server.rest.ApiClient.Reply;
-import io.capstan.server.rest.ApiClient.Watch;
-import io.capstan.server.rest.ApiClient.Event;
 
-/** The agreement of the OpenAPI document with a running node. {@link ApiClient} checks the responses of all other tests as well. */
+/**
+ * The agreement of the OpenAPI document with a running node. {@link ApiClient} checks the responses
+ * of all other tests as well.
+ */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class OpenApiTest {
   private static TestNode node;
@@ -37,23 +39,36 @@ class OpenApiTest {
   }
 
   @AfterAll
-  static void stop() { node.close(); }
+  static void stop() {
+    node.close();
+  }
 
   @Test
   void theServedDocumentListsExactlyTheRoutes() {
     JsonObject paths = OpenApi.at(api.get("/v1/openapi.json").expect(200).json(), "paths");
-    assertEquals(Stream.of(Route.values()).map(route -> route.template).collect(Collectors.toSet()), paths.keySet());
+    assertEquals(
+        Stream.of(Route.values()).map(route -> route.template).collect(Collectors.toSet()),
+        paths.keySet());
     for (String template : paths.keySet()) {
       String allowed = api.send("PATCH " + path(template), "").expect(405).header("Allow");
-      assertEquals(OpenApi.at(paths, template).keySet(), Set.of(allowed.toLowerCase(Locale.ROOT).split(", ", -1)));
+      assertEquals(
+          OpenApi.at(paths, template).keySet(),
+          Set.of(allowed.toLowerCase(Locale.ROOT).split(", ", -1)));
     }
-    assertEquals(Set.copyOf(BatchItem.FIELDS), OpenApi.at(OpenApi.DOCUMENT, "components", "schemas", "Write", "properties").keySet());
+    assertEquals(
+        Set.copyOf(BatchItem.FIELDS),
+        OpenApi.at(OpenApi.DOCUMENT, "components", "schemas", "Write", "properties").keySet());
   }
 
   @ParameterizedTest
   @EnumSource
   void anOperationTakesExactlyItsDocumentedParameters(Route route) {
-    Set<String> documented = OpenApi.elements(OpenApi.operation(route).get("parameters")).map(OpenApi::at).filter(parameter -> parameter.get("in").getAsString().equals("query")).map(parameter -> parameter.get("name").getAsString()).collect(Collectors.toSet());
+    Set<String> documented =
+        OpenApi.elements(OpenApi.operation(route).get("parameters"))
+            .map(OpenApi::at)
+            .filter(parameter -> parameter.get("in").getAsString().equals("query"))
+            .map(parameter -> parameter.get("name").getAsString())
+            .collect(Collectors.toSet());
     assertEquals(documented, Set.copyOf(route.parameters()));
     api.send(line(route) + "?undocumented=1", body(route)).expect(400);
     api.send(line(route), body(route), "Origin", "null").expect(403);
@@ -79,14 +94,21 @@ class OpenApiTest {
 
   @Test
   void theCheckerRejectsWhatTheDocumentDoesNotAllow() {
-    for (String page : List.of("{}", "{rows:[],more:1}", "{rows:[{key:1}]}", "{rows:[{version:x}]}")) {
+    for (String page :
+        List.of("{}", "{rows:[],more:1}", "{rows:[{key:1}]}", "{rows:[{version:x}]}")) {
       assertThrows(AssertionError.class, () -> OpenApi.check("Page", page));
     }
   }
 
-  static String line(Route route) { return route.method + " " + path(route.template); }
+  static String line(Route route) {
+    return route.method + " " + path(route.template);
+  }
 
-  static String body(Route route) { return route == Route.BATCH ? "{\"writes\":[{\"op\":\"delete\",\"key\":\"k\"}]}" : ""; }
+  static String body(Route route) {
+    return route == Route.BATCH ? "{\"writes\":[{\"op\":\"delete\",\"key\":\"k\"}]}" : "";
+  }
 
-  private static String path(String template) { return template.replace("{keyspace}", "strong").replace("{key}", "k"); }
+  private static String path(String template) {
+    return template.replace("{keyspace}", "strong").replace("{key}", "k");
+  }
 }

@@ -6,10 +6,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** The configuration file of one node of a local cluster. */
 final class NodeSettings {
+  private static final Pattern OFF = Pattern.compile("(?i)\\W*(false|no|off|0)");
+
   private NodeSettings() {}
 
   /**
@@ -41,7 +44,9 @@ final class NodeSettings {
     if (cluster.strongShards() > 0) {
       settings.put("strong-shards", Integer.toString(cluster.strongShards()));
     }
-    settings.put("http-api", "true");
+    // A user who turned the playground off does not expect rows on the admin port.
+    String playground = cluster.settings().getOrDefault("playground", "true");
+    settings.put("http-api", Boolean.toString(!OFF.matcher(playground).lookingAt()));
     settings.put("playground", "true");
     settings.put("playground-nodes", members(cluster.nodes(), LocalNode::adminAddress));
     settings.putAll(cluster.settings());

@@ -57,12 +57,14 @@ class ClusterFileTest {
   void theConsolesOfALocalClusterHaveAPlaygroundUnlessTheUserSaysNo() {
     Map<String, String> usual = NodeSettings.of(CLUSTER, CLUSTER.node("n1"), directory, false);
     assertEquals("true", usual.get("playground"));
-assertEquals("true", usual.get("http-api"));
+    assertEquals("true", usual.get("http-api"));
     assertEquals(
         "n1=127.0.0.1:7600,n2=127.0.0.1:7601,n3=127.0.0.1:7602", usual.get("playground-nodes"));
     LocalCluster without = CLUSTER.with("768m", Map.of("playground", "false"));
     assertEquals(
         "false", NodeSettings.of(without, without.node("n1"), directory, false).get("playground"));
+    assertEquals(
+        "false", NodeSettings.of(without, without.node("n1"), directory, false).get("http-api"));
   }
 
   @Test

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.limits.Limits;
 import io.capstan.server.config.HostPort;
 import io.capstan.server.http.Request;
 import io.capstan.server.http.Response;
@@ -38,6 +39,9 @@ import org.jspecify.annotations.Nullable;
 final class ConsoleProxy {
   /** The HTTP timeout, which is longer than a node's deadline for a playground request. */
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+  /** The timeout of a relayed request that sets none, so that a refusal arrives in time. */
+  private static final String DEFAULT_TIMEOUT = "&timeout=3s";
 
   /** The end-to-end headers of the HTTP API, in both directions. */
   private static final Pattern RELAYED_HEADER =
@@ -86,22 +90,32 @@ final class ConsoleProxy {
 
   /** Relays a request to the playground's part of another node's HTTP API. Never fails. */
   CompletableFuture<Response> relay(String node, HostPort address, String path, Request request) {
-    return CompletableFuture.supplyAsync(() -> outbound(address, path, request), workers)
-        .thenCompose(
-            outbound ->
-                http()
-                    .sendAsync(outbound, BodyHandlers.ofByteArray())
-                    .exceptionally(
-                        failure -> {
-                          throw toError(node, failure);
-                        }))
-        .thenApply(answer -> inbound(answer, request))
+    CompletionStage<Response> relayed =
+        CompletableFuture.supplyAsync(() -> outbound(address, path, request), workers)
+            .thenCompose(
+                outbound ->
+                    http()
+                        .sendAsync(outbound, BodyHandlers.ofByteArray())
+                        .exceptionally(
+                            failure -> {
+                              throw toError(node, failure);
+                            }))
+            .thenApply(ConsoleProxy::inbound);
+    return request
+        .memory()
+        .holdUntil(relayed)
         .exceptionally(failure -> Errors.of(failure, request.method().equals("GET")))
-        .thenApply(response -> response.withHeaders(RestApi.INERT));
+        .thenApply(response -> response.withHeaders(RestApi.INERT))
+        .toCompletableFuture();
   }
 
   private HttpRequest outbound(HostPort address, String path, Request request) {
-    String target = RestApi.PLAYGROUND + path + "?" + request.query();
+    // Covers the copy of the request's value, or the response's value and its copy.
+    if (!request.memory().tryAdd(2L * Limits.VALUE_BYTES_MAX)) {
+      throw Errors.memoryExhausted();
+    }
+    String timeout = ("&" + request.query()).contains("&timeout=") ? "" : DEFAULT_TIMEOUT;
+    String target = RestApi.PLAYGROUND + path + "?" + request.query() + timeout;
     try {
       HttpRequest.Builder outbound =
           request(tls.isPresent() ? "https" : "http", address, target)
@@ -114,10 +128,7 @@ final class ConsoleProxy {
     }
   }
 
-  private static Response inbound(HttpResponse<byte[]> answer, Request request) {
-    if (request.method().equals("GET") && !request.memory().tryAdd(answer.body().length)) {
-      throw Errors.memoryExhausted();
-    }
+  private static Response inbound(HttpResponse<byte[]> answer) {
     Map<String, String> headers = new HashMap<>();
     copyHeaders(answer.headers().map(), headers::put);
     return new Response(answer.statusCode(), headers, ByteString.copyFrom(answer.body()));

@@ -11,7 +11,6 @@ import io.capstan.server.gateway.LocalOperations;
 import io.capstan.server.http.Admission;
 import io.capstan.server.http.Request;
 import io.capstan.server.http.SameOriginGuard;
-import io.capstan.server.membership.ClusterState;
 import io.capstan.server.rest.Backend;
 import io.capstan.server.rest.Errors;
 import io.capstan.server.rest.Json;
@@ -59,7 +58,7 @@ public final class Playground {
 
   private final String self;
   private final ConsoleConfig config;
-  private final Supplier<ClusterState> cluster;
+  private final Backend backend;
   private final boolean httpApi;
   private final Authenticator callers;
   private final SameOriginGuard sameOrigin;
@@ -83,13 +82,14 @@ public final class Playground {
       Executor workers) {
     this.self = config.node().id();
     this.config = config.console();
-    this.cluster = backend.cluster();
+    this.backend = backend;
     this.httpApi = config.http().api();
     this.callers = new Authenticator(backend.access(), config.security());
     this.sameOrigin = SameOriginGuard.of(config.http().hosts());
     this.rows = new Rows(self, backend, operations);
     this.proxy = new ConsoleProxy(tls, workers);
-    this.links = new Links(self, config.console().links(), proxy, cluster, backend.access());
+    this.links =
+        new Links(self, config.console().links(), proxy, backend.cluster(), backend.access());
     this.workers = workers;
   }
 
@@ -127,12 +127,13 @@ public final class Playground {
   /** Decides on an API request for another node, or returns empty if the path is not one. */
   public Optional<Admission> admitRelayed(Request head) {
     Matcher path = RELAYED.matcher(head.rawPath());
-    if (!path.matches()) {
+    if (!path.matches() || head.method().equals("HEAD")) {
       return Optional.empty();
     }
     try {
       checkEnabled();
       sameOrigin.check(head);
+      var unusedState = backend.state(); // A node that knows no users must not reject tokens.
       var unused =
           callers.authenticate(head.header("Authorization"), List.of(), head.address(), NODES);
       String node = path.group(1);
@@ -204,7 +205,7 @@ public final class Playground {
     json.writeBooleanField("links", config.links().isPresent());
     Json.texts(json, "nodes", config.nodes().keySet());
     json.writeArrayFieldStart("keyspaces");
-    List<Keyspace> keyspaces = cluster.get().metadata().getKeyspacesList();
+    List<Keyspace> keyspaces = backend.cluster().get().metadata().getKeyspacesList();
     for (Keyspace keyspace : keyspaces) {
       json.writeStartObject();
       json.writeStringField("name", keyspace.getName());

@@ -60,11 +60,22 @@ public final class MergeFeeds {
     ReadMergesResponse page = feed.page(request);
     long left = endNanos - ticker.nanos();
     if (page.getChangesCount() > 0 || page.getGap() || !request.hasFrom() || left <= 0) {
-      return CompletableFuture.completedFuture(page);
+      return CompletableFuture.completedFuture(withinMaxBytes(page, request));
     }
     ReadMergesRequest rest = request.toBuilder().setFrom(page.getNext()).build();
     return feed.await(page.getNext().getNext(), left)
         .thenComposeAsync(woken -> read(feed, rest, endNanos), readers);
+  }
+
+  private static ReadMergesResponse withinMaxBytes(
+      ReadMergesResponse page, ReadMergesRequest read) {
+    boolean tooLarge =
+        read.getMaxBytes() > 0
+            && page.getChangesCount() > 0
+            && page.getSerializedSize() > read.getMaxBytes();
+    return tooLarge
+        ? page.toBuilder().clearChanges().setNext(read.getFrom()).setWithheld(true).build()
+        : page;
   }
 
   /** Publishes a batch's rows. Purged rows are skipped, because they were deleted long before. */
