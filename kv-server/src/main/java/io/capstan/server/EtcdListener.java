@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.ServiceLoader;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 
 /** The server for the etcd API. */
@@ -26,6 +27,7 @@ record EtcdListener(
     HttpService http,
     EtcdProvider.Services services,
     CallTracker calls,
+    AtomicBoolean stopping,
     Duration drainTimeout,
     Ticker ticker)
     implements AutoCloseable {
@@ -49,9 +51,11 @@ record EtcdListener(
   static EtcdListener start(NodeComponents parts, Gateway gateway, CallTracker calls) {
     ServerConfig config = parts.config;
     EtcdProvider provider = provider();
+    var stopping = new AtomicBoolean();
     SharedPort port = parts.connections.etcdPort();
     EtcdProvider.Services services =
-        provider.open(settings(parts), backend(parts, gateway), describe(parts, port, calls));
+        provider.open(
+            settings(parts), backend(parts, gateway), describe(parts, port, calls, stopping));
     var http = new HttpService(HTTP_LIMITS, services.http());
     try {
       RunningServer server =
@@ -59,7 +63,13 @@ record EtcdListener(
               new HostPort(config.listen().host(), config.etcd().port()), services.all(), http);
       parts.readiness.listen(server::setServing);
       return new EtcdListener(
-          server, http, services, calls, config.timeouts().drain(), parts.runtime.ticker());
+          server,
+          http,
+          services,
+          calls,
+          stopping,
+          config.timeouts().drain(),
+          parts.runtime.ticker());
     } catch (RuntimeException e) {
       services.close().run();
       throw e;
@@ -91,7 +101,7 @@ record EtcdListener(
   }
 
   private static EtcdProvider.Port describe(
-      NodeComponents parts, SharedPort port, CallTracker calls) {
+      NodeComponents parts, SharedPort port, CallTracker calls, AtomicBoolean stopping) {
     // The readiness check takes locks of the Raft groups, so probes report its latest result.
     var notReady = new AtomicReference<>(Optional.of("the node is starting"));
     parts.readiness.listen(
@@ -104,8 +114,11 @@ record EtcdListener(
         () ->
             new NodeHealth(
                 parts.liveness.notLive(),
-                Objects.requireNonNull(notReady.get()),
-                !parts.disk.writesAllowed()));
+                stopping.get()
+                    ? Optional.of("the node is stopping")
+                    : Objects.requireNonNull(notReady.get()),
+                !parts.disk.writesAllowed(),
+                stopping.get()));
   }
 
   /**
@@ -113,6 +126,7 @@ record EtcdListener(
    */
   @Override
   public void close() {
+    stopping.set(true);
     try {
       long deadline = ticker.nanos() + drainTimeout.toNanos();
       server.drain(Duration.ZERO); // Stops accepting connections of either protocol.

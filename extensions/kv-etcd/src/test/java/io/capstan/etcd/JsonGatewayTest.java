@@ -105,10 +105,20 @@ class JsonGatewayTest {
     json.post("/v3/lease/grant", "{'ID':2,'TTL':600}");
     assertContains("200 {'key'", json.post("/v3/lock/lock", "{'name':'BAAA','lease':1}"));
     String queue = "{'key':'BAAA','range_end':'BAAB','count_only':true}";
-    try (Socket waiter = json.begin("/v3/lock/lock", "{'name':'BAAA','lease':2}", 0)) {
-      await(() -> json.post("/v3/kv/range", queue).equals("200 {'count':'2'}"));
+    for (String pipelined : List.of("", "GET /livez HTTP/1.1\r\nHost: etcd\r\n\r\n")) {
+      try (Socket waiter = json.begin("/v3/lock/lock", "{'name':'BAAA','lease':2}", 0)) {
+        await(() -> json.post("/v3/kv/range", queue).equals("200 {'count':'2'}"));
+        waiter.getOutputStream().write(pipelined.getBytes(UTF_8));
+      }
+      await(() -> json.post("/v3/kv/range", queue).equals("200 {'count':'1'}"));
     }
-    await(() -> json.post("/v3/kv/range", queue).equals("200 {'count':'1'}"));
+  }
+
+  @Test
+  void aWatchCannotHoldALargeBody() {
+    assertEquals(
+        error(400, 3, "etcdserver: request is too large"),
+        json.post("/v3/watch", " ".repeat(20_000)));
   }
 
   @Test
@@ -174,8 +184,15 @@ class JsonGatewayTest {
         Stream<String> watch =
             JsonClient.of(server).lines("/v3/watch", "{'create_request':{'key':'AAAB'}}");
         Socket put = JsonClient.of(server).begin("/v3/kv/put", "{'key':'AAAA'}", 1)) {
+      JsonClient writer = JsonClient.of(server);
+      JsonClient probe = JsonClient.of(server);
+      assertEquals(writer.get("/livez"), probe.get("/livez")); // Both connections stay open.
       Thread stopping = Threads.start("stop", server.node::close);
       assertContains("etcdserver: server stopped", watch.toList().get(1));
+      assertEquals(
+          error(503, 14, "etcdserver: server stopped"),
+          writer.post("/v3/kv/put", "{'key':'AAAA'}"));
+      assertContains("503 [-]ready failed: the node is stopping", probe.get("/readyz"));
       put.getOutputStream().write('}');
       assertContains("\"revision\":\"2\"", new String(put.getInputStream().readAllBytes(), UTF_8));
       stopping.join();

@@ -14,13 +14,20 @@ import io.capstan.transport.TlsFiles;
 import io.capstan.v1.AdminGrpc;
 import io.capstan.v1.Role;
 import io.capstan.v1.SetUserRequest;
+import io.etcd.jetcd.api.AuthGrpc;
+import io.etcd.jetcd.api.ClusterGrpc;
 import io.etcd.jetcd.api.KVGrpc;
+import io.etcd.jetcd.api.MemberListRequest;
 import io.etcd.jetcd.api.PutRequest;
+import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
+import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -40,6 +47,7 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** TLS, certificates and tokens on the etcd port, through gRPC and JSON. */
@@ -218,6 +226,39 @@ class SecuredPortTest {
             return false;
           }
         });
+  }
+
+  @Test
+  void callsWithoutCredentialsAreLimitedInSizeNumberAndTime() throws Exception {
+    ManagedChannel channel = channel("", node.etcdAddress);
+    var health = HealthGrpc.newBlockingStub(channel);
+    var large = HealthCheckRequest.newBuilder().setService("x".repeat(100_000)).build();
+    for (var stub : List.of(health, health.withCompression("gzip"))) {
+      assertReset(() -> stub.watch(large).forEachRemaining(update -> {}));
+    }
+    var oldest = health.watch(HealthCheckRequest.getDefaultInstance());
+    oldest.next();
+    var login =
+        AuthGrpc.getAuthenticateMethod().toBuilder()
+            .setType(MethodDescriptor.MethodType.BIDI_STREAMING)
+            .build();
+    var unfinished = ClientCalls.blockingBidiStreamingCall(channel, login, CallOptions.DEFAULT);
+    assertReset(unfinished::read);
+    for (int i = 0; i < 1024; i++) {
+      var unused = health.watch(HealthCheckRequest.getDefaultInstance());
+    }
+    assertReset(() -> oldest.forEachRemaining(update -> {}));
+    assertEquals(
+        1,
+        ClusterGrpc.newBlockingStub(channel)
+            .memberList(MemberListRequest.getDefaultInstance())
+            .getMembersCount());
+    channel.shutdownNow();
+  }
+
+  private static void assertReset(Executable call) {
+    assertEquals(
+        Status.Code.CANCELLED, Status.fromThrowable(assertThrows(Exception.class, call)).getCode());
   }
 
   private static String logIn(String name, String password) {

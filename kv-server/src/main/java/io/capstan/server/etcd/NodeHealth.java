@@ -8,5 +8,7 @@ import java.util.Optional;
  * @param notLive why the process should be restarted, or empty
  * @param notReady why the node should receive no requests, or empty
  * @param diskFull whether the node refuses writes for lack of space
+ * @param stopping whether the port is draining
  */
-public record NodeHealth(Optional<String> notLive, Optional<String> notReady, boolean diskFull) {}
+public record NodeHealth(
+    Optional<String> notLive, Optional<String> notReady, boolean diskFull, boolean stopping) {}

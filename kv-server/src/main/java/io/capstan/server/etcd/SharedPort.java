@@ -16,8 +16,10 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 
@@ -29,6 +31,11 @@ import java.util.function.Consumer;
  * gRPC synchronous. Thread-safe.
  */
 public final class SharedPort {
+  /** The number of connections of unknown protocol at which a new one displaces the oldest. */
+  private static final int UNDECIDED_MAX = 1024;
+
+  // Oldest first. Confined to the event loop.
+  private final Set<Channel> undecided = new LinkedHashSet<>();
   private final Optional<PortTls> tls;
   private final Consumer<Channel> accepted;
   private final EventLoopGroup eventLoop =
@@ -71,7 +78,11 @@ public final class SharedPort {
             .addStreamTracerFactory(new CallAbort())
             // A fixed window saves the ping with which gRPC probes the bandwidth after a request.
             .flowControlWindow(NettyServerBuilder.DEFAULT_FLOW_CONTROL_WINDOW);
-    tls.ifPresent(builder::addTransportFilter);
+    tls.ifPresent(
+        layer ->
+            builder
+                .addTransportFilter(layer)
+                .addStreamTracerFactory(new AnonymousCalls(eventLoop)));
     return NettyServers.serve(
         builder, services, eventLoop, e -> Listener.ETCD.cannotListen(address, e));
   }
@@ -82,6 +93,7 @@ public final class SharedPort {
     var unused = eventLoop.register(connection);
     tls.ifPresent(layer -> layer.secure(connection));
     accepted.accept(connection);
+    addUndecided(connection);
     connection
         .pipeline()
         .addLast(
@@ -89,13 +101,25 @@ public final class SharedPort {
                 () -> passToGrpc(listening, connection), () -> passToHttp(http, connection)));
   }
 
-  private static void passToHttp(HttpService http, Channel connection) {
+  private void addUndecided(Channel connection) {
+    if (undecided.size() >= UNDECIDED_MAX) {
+      Channel oldest = undecided.iterator().next();
+      undecided.remove(oldest);
+      var unused = oldest.close();
+    }
+    undecided.add(connection);
+    var unused = connection.closeFuture().addListener(closed -> undecided.remove(connection));
+  }
+
+  private void passToHttp(HttpService http, Channel connection) {
+    undecided.remove(connection);
     http.serve(connection);
     // As in etcd, the end of the client's input cancels its call. A lock wait has no other end.
     connection.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
   }
 
-  private static void passToGrpc(ChannelHandlerContext listening, Channel connection) {
+  private void passToGrpc(ChannelHandlerContext listening, Channel connection) {
+    undecided.remove(connection);
     if (listening.channel().isOpen()) {
       listening.fireChannelRead(connection);
     } else {

@@ -21,6 +21,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -121,14 +122,14 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   @Override
   protected void channelRead0(ChannelHandlerContext context, HttpObject part) {
     if (inputEnded || !channel.isActive()) {
-      channel.config().setAutoRead(false); // The codec keeps state for every request it decodes.
+      pauseInput(); // The codec keeps state for every request it decodes.
       return;
     }
     if (part instanceof HttpRequest head) {
       begin(head);
     }
     Exchange exchange = receiving;
-    if (exchange != null && exchange.add(part)) {
+    if (exchange != null && channel.isActive() && exchange.add(part)) {
       receiving = null;
       enqueue(exchange);
     }
@@ -164,7 +165,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
             handler);
     receiving = exchange;
     if (!unanswered.isEmpty()) {
-      channel.config().setAutoRead(false); // Backpressure for pipelined requests.
+      pauseInput(); // Backpressure for pipelined requests.
       return;
     }
     if (reused) {
@@ -174,6 +175,15 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
       var unused =
           channel.writeAndFlush(
               new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
+    }
+  }
+
+  /** Stops reading, or aborts if a request has no deadline and its client could leave unnoticed. */
+  private void pauseInput() {
+    channel.config().setAutoRead(false);
+    if (Stream.concat(unanswered.stream(), Stream.ofNullable(receiving))
+        .anyMatch(Exchange::waitsIndefinitely)) {
+      abort();
     }
   }
 

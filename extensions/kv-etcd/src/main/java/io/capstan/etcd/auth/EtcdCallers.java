@@ -2,6 +2,7 @@ package io.capstan.etcd.auth;
 
 import io.capstan.error.CapstanException;
 import io.capstan.etcd.store.EtcdError;
+import io.capstan.server.etcd.AnonymousCalls;
 import io.capstan.server.etcd.PortTls;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.security.Access;
@@ -9,8 +10,6 @@ import io.capstan.server.security.Authenticator;
 import io.capstan.server.security.Caller;
 import io.capstan.server.security.CallerInterceptor;
 import io.capstan.server.security.Need;
-import io.etcd.jetcd.api.AuthGrpc;
-import io.etcd.jetcd.api.ClusterGrpc;
 import io.grpc.Attributes;
 import io.grpc.BindableService;
 import io.grpc.Contexts;
@@ -25,7 +24,6 @@ import io.grpc.StatusRuntimeException;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.Supplier;
 
 /**
@@ -39,15 +37,6 @@ public final class EtcdCallers implements ServerInterceptor {
 
   private static final Metadata.Key<String> AUTHORIZATION =
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
-
-  /**
-   * The methods that ignore credentials. Clients may send an expired token with Authenticate, and
-   * Patroni lists the members before it authenticates.
-   */
-  private static final Set<String> OPEN =
-      Set.of(
-          AuthGrpc.getAuthenticateMethod().getFullMethodName(),
-          ClusterGrpc.getMemberListMethod().getFullMethodName());
 
   private final Authenticator authenticator;
   private final Access access;
@@ -92,7 +81,7 @@ public final class EtcdCallers implements ServerInterceptor {
       // The users are not known yet. Clients retry this error, but give up after a rejected login.
       throw EtcdError.NO_LEADER.exception();
     }
-    if (OPEN.contains(method)) {
+    if (AnonymousCalls.ETCD_METHODS.contains(method)) {
       return authenticator.identify("", List.of(), address, method);
     }
     Caller caller;

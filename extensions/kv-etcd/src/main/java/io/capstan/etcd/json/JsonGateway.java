@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.capstan.error.CapstanException;
 import io.capstan.etcd.auth.EtcdCallers;
 import io.capstan.etcd.store.EtcdError;
+import io.capstan.server.etcd.AnonymousCalls;
 import io.capstan.server.http.Admission;
 import io.capstan.server.http.HttpServer;
 import io.capstan.server.http.Request;
@@ -28,8 +29,10 @@ public final class JsonGateway implements HttpServer.Handler {
   /** The largest request of 1.5 MiB in base64, with room for names and white space. */
   private static final int BODY_BYTES_MAX = 3 << 20;
 
-  /** The limit for methods that need no credentials, so that strangers cannot use up the budget. */
-  private static final int OPEN_BODY_BYTES_MAX = 8 << 10;
+  /** The limit for calls that stay open, whose bodies would otherwise occupy the shared budget. */
+  private static final int LONG_LIVED_BODY_BYTES_MAX = 16 << 10;
+
+  private static final Set<String> LONG_LIVED = Set.of("Watch", "Observe", "Lock");
 
   private final Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
   private final EtcdCallers callers;
@@ -63,6 +66,9 @@ public final class JsonGateway implements HttpServer.Handler {
     if (!head.method().equals("POST")) {
       return new Admission.Refused(wrongMethod("POST"));
     }
+    if (probes.isStopping()) {
+      return new Admission.Refused(JsonResponses.error(JsonResponses.STOPPED));
+    }
     try {
       refuseBrowsers(head);
       return admit(head, name.get());
@@ -80,7 +86,7 @@ public final class JsonGateway implements HttpServer.Handler {
     }
     String fullName = method.getMethodDescriptor().getFullMethodName();
     Caller caller = callers.caller(fullName, token(head), head.certificates(), head.address());
-    int limit = caller.proof() == Caller.Proof.NONE ? OPEN_BODY_BYTES_MAX : BODY_BYTES_MAX;
+    int limit = bodyLimit(caller, name);
     return new Admission.Accepted(
         limit,
         request ->
@@ -88,6 +94,13 @@ public final class JsonGateway implements HttpServer.Handler {
                 ? completedFuture(JsonResponses.error(EtcdError.REQUEST_TOO_LARGE.status()))
                 : new JsonCall<>(method, caller, eventLoop)
                     .start(metadata(request), request.body()));
+  }
+
+  private static int bodyLimit(Caller caller, String method) {
+    if (caller.proof() == Caller.Proof.NONE) {
+      return AnonymousCalls.REQUEST_BYTES_MAX;
+    }
+    return LONG_LIVED.contains(method) ? LONG_LIVED_BODY_BYTES_MAX : BODY_BYTES_MAX;
   }
 
   /**

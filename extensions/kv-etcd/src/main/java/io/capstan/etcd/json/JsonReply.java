@@ -149,8 +149,7 @@ final class JsonReply implements BodyStream {
   /** Returns an error, so that a client cannot take a partial snapshot for a complete one. */
   @Override
   public ByteString interruption() {
-    return JsonResponses.errorLine(
-        Status.UNAVAILABLE.withDescription("etcdserver: server stopped"));
+    return JsonResponses.errorLine(JsonResponses.STOPPED);
   }
 
   @Override

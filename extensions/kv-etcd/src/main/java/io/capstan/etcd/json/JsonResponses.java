@@ -14,6 +14,7 @@ final class JsonResponses {
   static final Map<String, String> HEADERS =
       Map.of("Content-Type", "application/json", "X-Content-Type-Options", "nosniff");
 
+  static final Status STOPPED = Status.UNAVAILABLE.withDescription("etcdserver: server stopped");
   static final ByteString NEWLINE = copyFromUtf8("\n");
 
   private JsonResponses() {}

@@ -19,6 +19,10 @@ public final class Probes {
     this.health = health;
   }
 
+  boolean isStopping() {
+    return health.get().stopping();
+  }
+
   /** Returns the page at a path, or empty if there is none. */
   Optional<Response> get(String path, String query) {
     List<String> parameters = List.of(query.split("&", -1));
