@@ -14,19 +14,28 @@ final class ConsoleFiles {
 
   private static final String ROOT = "/console";
   private static final String SCRIPT = "text/javascript; charset=utf-8";
+  private static final String STYLE = "text/css; charset=utf-8";
   private static final Map<String, String> TYPES =
       Map.ofEntries(
           Map.entry("console.html", "text/html; charset=utf-8"),
-          Map.entry("console.css", "text/css; charset=utf-8"),
+          Map.entry("console.css", STYLE),
+          Map.entry("keys.css", STYLE),
           Map.entry("icon.svg", "image/svg+xml"),
+          Map.entry("api.js", SCRIPT),
+          Map.entry("bytes.js", SCRIPT),
           Map.entry("charts.js", SCRIPT),
           Map.entry("console.js", SCRIPT),
+          Map.entry("data.js", SCRIPT),
           Map.entry("dom.js", SCRIPT),
+          Map.entry("keys.js", SCRIPT),
+          Map.entry("links.js", SCRIPT),
+          Map.entry("overview.js", SCRIPT),
           Map.entry("picture.js", SCRIPT),
           Map.entry("playground.js", SCRIPT),
           Map.entry("ring.js", SCRIPT),
           Map.entry("tables.js", SCRIPT),
           Map.entry("traffic.js", SCRIPT),
+          Map.entry("value.js", SCRIPT),
           Map.entry("words.js", SCRIPT));
 
   private ConsoleFiles() {}

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -16,17 +15,28 @@ import org.junit.jupiter.api.Test;
 class ConsoleFilesTest {
   private static final Pattern REFERENCE = Pattern.compile("[\"'](?:/console/|\\./)([a-z.]+)[\"']");
 
-  private static final List<String> SCRIPTS =
-      List.of(
-          "charts",
-          "console",
-          "dom",
-          "picture",
-          "playground",
-          "ring",
-          "tables",
-          "traffic",
-          "words");
+  private static final Set<String> FILES =
+      Set.of(
+          "api.js",
+          "bytes.js",
+          "charts.js",
+          "console.css",
+          "console.html",
+          "console.js",
+          "data.js",
+          "dom.js",
+          "icon.svg",
+          "keys.css",
+          "keys.js",
+          "links.js",
+          "overview.js",
+          "picture.js",
+          "playground.js",
+          "ring.js",
+          "tables.js",
+          "traffic.js",
+          "value.js",
+          "words.js");
 
   @Test
   void everyFileThatThePageNeedsIsServedAndNoOther() {
@@ -38,36 +48,22 @@ class ConsoleFilesTest {
         REFERENCE.matcher(text(name)).results().forEach(match -> open.add(match.group(1)));
       }
     }
-    assertEquals(
-        Set.of(
-            "charts.js",
-            "console.css",
-            "console.html",
-            "console.js",
-            "dom.js",
-            "icon.svg",
-            "picture.js",
-            "playground.js",
-            "ring.js",
-            "tables.js",
-            "traffic.js",
-            "words.js"),
-        found);
+    assertEquals(FILES, found);
     for (String path : new String[] {"/console/", "/console/../AdminHttp.class", "/consoled"}) {
       assertEquals(Optional.empty(), ConsoleFiles.at(path), path);
     }
   }
 
-  /** What the Content-Security-Policy would keep from working, and what would get around it. */
+  /** Rejects content that the Content-Security-Policy blocks, and APIs that parse markup. */
   @Test
   void nothingIsInlineOrFromElsewhereOrMadeOfMarkup() {
     String page = text("console.html");
     assertFalse(Pattern.compile("<script>|<style|\\son[a-z]+=|\\sstyle=").matcher(page).find());
-    for (String name : new String[] {"console.html", "console.css"}) {
+    for (String name : new String[] {"console.html", "console.css", "keys.css"}) {
       assertFalse(text(name).contains("://"), name);
     }
-    for (String name : SCRIPTS) {
-      String script = text(name + ".js");
+    for (String name : FILES) {
+      String script = text(name);
       assertFalse(
           Pattern.compile("innerHTML|outerHTML|insertAdjacentHTML|eval\\(|document\\.write")
               .matcher(script)

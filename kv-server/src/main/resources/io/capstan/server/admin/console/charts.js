@@ -31,7 +31,7 @@ export class Chart {
     show(this.#top, top === 0 ? '' : this.#format(top));
     set(this.#svg, {viewBox: `0 -2 ${steps} ${HEIGHT + 4}`});
     each(this.#lines, lines, () => svg('path', {}), (path, line) => {
-      set(path, {class: `line ${line.colour}`, d: draw(line.values, top || 1)});
+      set(path, {class: `line ${line.color}`, d: draw(line.values, top || 1)});
     });
   }
 }

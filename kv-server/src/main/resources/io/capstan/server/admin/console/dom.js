@@ -1,7 +1,7 @@
 // DOM helpers. Data from the cluster is always inserted as text, never as markup.
 
 const SVG = 'http://www.w3.org/2000/svg';
-const COLOURS = 30;
+const COLORS = 30;
 const BACKWARDS_FROM = 9;
 
 /** Creates an HTML element with the given class and children. */
@@ -40,12 +40,12 @@ export function show(element, text) {
 }
 
 /** Shows a name after its color swatch. */
-export function showName(element, name, colour) {
+export function showName(element, name, color) {
   if (!element.firstElementChild) {
     element.replaceChildren(html('span', 'name', html('span'), html('span')));
   }
   const [swatch, text] = element.firstElementChild.children;
-  set(swatch, {class: `swatch ${colour}`});
+  set(swatch, {class: `swatch ${color}`});
   show(text, name);
 }
 
@@ -60,8 +60,21 @@ export function each(parent, items, make, update) {
   });
 }
 
+/** Sets a select's options from [value, label] pairs, keeping the selection if it still exists. */
+export function showOptions(select, choices) {
+  const chosen = select.value;
+  each(select, choices, () => html('option'), (option, [value, label]) => {
+    set(option, {value});
+    show(option, label);
+  });
+  const index = Math.max(0, choices.findIndex(([value]) => value === chosen));
+  if (select.selectedIndex !== index) {
+    select.selectedIndex = index;
+  }
+}
+
 /** An assignment of colors to names that is stable while the page is open. */
-export class Colours {
+export class Colors {
   #given = new Map();
   #backwards;
 
@@ -72,10 +85,10 @@ export class Colours {
   /** Returns the CSS class of the name's color. */
   of(name) {
     if (!this.#given.has(name)) {
-      this.#given.set(name, this.#given.size % COLOURS);
+      this.#given.set(name, this.#given.size % COLORS);
     }
     const number = this.#given.get(name);
     const backwards = this.#backwards && number <= BACKWARDS_FROM;
-    return `colour-${backwards ? BACKWARDS_FROM - number : number}`;
+    return `color-${backwards ? BACKWARDS_FROM - number : number}`;
   }
 }

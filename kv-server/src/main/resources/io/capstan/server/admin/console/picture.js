@@ -7,69 +7,69 @@ const WIDTH = 360;
 const TOP = 34;
 const BOTTOM = 128;
 const RADIUS = 15;
-const LETTER = 6.6;
-const ABREAST = 4;
+const CHARACTER_WIDTH = 6.6;
+const SINGLE_ROW_MAX = 4;
 
 export class Picture {
-  #colours;
+  #colors;
   #svg = svg('svg', {viewBox: `0 0 ${WIDTH} 190`, role: 'img'});
   #others = svg('g', {});
   #served = svg('g', {class: 'served'});
-  #you = svg('text', {class: 'you'});
+  #client = svg('text', {class: 'client'});
   #parent;
 
-  constructor(parent, colours) {
+  constructor(parent, colors) {
     this.#parent = parent;
-    this.#colours = colours;
-    const way = svg('g', {class: 'counted'});
-    way.append(svg('path', {d: `M36 ${TOP}H${WIDTH / 2 - RADIUS - 6}m-7 -5l7 5l-7 5`}));
+    this.#colors = colors;
+    const arrow = svg('g', {class: 'counted'});
+    arrow.append(svg('path', {d: `M44 ${TOP}H${WIDTH / 2 - RADIUS - 6}m-7 -5l7 5l-7 5`}));
     this.#served.append(
       svg('circle', {cx: WIDTH / 2, cy: TOP, r: RADIUS}),
       svg('text', {x: WIDTH / 2 + RADIUS + 8, y: TOP - 2}),
       svg('text', {x: WIDTH / 2 + RADIUS + 8, y: TOP + 12, class: 'note'}),
-      way);
-    this.#you.textContent = 'you';
-    this.#svg.append(this.#others, this.#served, this.#you);
+      arrow);
+    this.#client.textContent = 'client';
+    this.#svg.append(this.#others, this.#served, this.#client);
   }
 
   /** Shows how a request was served. */
   update(answer, links) {
     const others = answer.holders
-      .filter(node => node !== answer.asked)
+      .filter(node => node !== answer.node)
       .sort()
       .map(node => ({node, ...part(node, answer, links)}));
     const [circle, name, note] = this.#served.children;
-    set(circle, {class: this.#colours.of(answer.asked)});
-    show(name, answer.asked + role(answer));
+    set(circle, {class: this.#colors.of(answer.node)});
+    show(name, answer.node + role(answer));
     show(note, noteOf(answer));
     set(this.#served, {visibility: 'visible'});
-    set(this.#you, {x: 20, y: TOP + 4});
-    this.#draw(others, `${answer.asked}${role(answer)} was asked`);
+    set(this.#client, {x: 20, y: TOP + 4});
+    this.#draw(others, `${answer.node}${role(answer)} received the request`);
   }
 
   /** Shows the responses of several nodes that were queried separately. */
   compare(answers) {
     set(this.#served, {visibility: 'hidden'});
-    set(this.#you, {x: WIDTH / 2, y: TOP - 8});
+    set(this.#client, {x: WIDTH / 2, y: TOP - 8});
     this.#draw(answers.map(answer => {
-      const words = answer.found === false ? 'no row' : outcome(answer);
+      const words = answer.found === false ? 'not found' : outcome(answer);
       return answer.error
-        ? {node: answer.asked, kind: 'missed', words: 'refused'}
-        : {node: answer.asked, kind: 'counted', words};
-    }), 'Each node was asked');
+        ? {node: answer.node, kind: 'missed', words: answer.error.outcome === 'refused' ? 'refused' : 'no response'}
+        : {node: answer.node, kind: 'counted', words};
+    }), 'Each node received the request');
   }
 
   #draw(nodes, title) {
     // With many nodes, labels alternate between two rows so that they do not overlap.
-    const lines = nodes.length > ABREAST ? 2 : 1;
+    const lines = nodes.length > SINGLE_ROW_MAX ? 2 : 1;
     each(this.#others, nodes, () => other(), (group, {node, kind, words}) => {
       const number = nodes.findIndex(each => each.node === node);
       const at = (number + 0.5) * (WIDTH / nodes.length);
       const room = Math.min((lines * WIDTH) / nodes.length, 2 * at, 2 * (WIDTH - at));
-      const letters = Math.floor(room / LETTER);
+      const letters = Math.floor(room / CHARACTER_WIDTH);
       this.#place(group, at, number % lines, kind);
       const [, , circle, id, below] = group.children;
-      set(circle, {class: this.#colours.of(node)});
+      set(circle, {class: this.#colors.of(node)});
       show(id, node);
       show(below, words.length > letters ? `${words.slice(0, letters - 1)}…` : words);
     });
@@ -107,12 +107,12 @@ function role({mode, receipt}) {
   if (mode !== 'strong' || !receipt) {
     return '';
   }
-  return receipt.by_leader ? ', the leader' : ', a follower';
+  return receipt.by_leader ? ' (leader)' : ' (follower)';
 }
 
 function noteOf({error, receipt}) {
   if (error || !receipt) {
-    return 'did not serve it';
+    return 'request failed';
   }
   if (receipt.path === 'local') {
     const millis = receipt.staleness_bound_millis;
@@ -122,9 +122,9 @@ function noteOf({error, receipt}) {
 }
 
 /** Returns a replica's part in the response, as far as it is known. */
-function part(node, {asked, request, error, receipt}, links) {
-  if (links && (links.cut.includes(node) || links.cut.includes(asked))) {
-    return {kind: 'cut', words: 'cut off'};
+function part(node, {node: server, request, error, receipt}, links) {
+  if (links && (links.cut.includes(node) || links.cut.includes(server))) {
+    return {kind: 'cut', words: 'partitioned'};
   }
   if (links?.paused.includes(node)) {
     return {kind: 'missed', words: 'paused'};
@@ -136,11 +136,11 @@ function part(node, {asked, request, error, receipt}, links) {
     return {kind: 'missed', words: 'hint stored'};
   }
   if (receipt.replicas.includes(node)) {
-    return {kind: 'counted', words: request.verb === 'get' ? 'answered' : 'stored it'};
+    return {kind: 'counted', words: request.verb === 'get' ? 'responded' : 'acknowledged'};
   }
   if (receipt.path === 'log') {
-    return {kind: 'sent', words: 'gets the log'};
+    return {kind: 'sent', words: 'replicates the log'};
   }
   return request.verb === 'get'
-    ? {kind: 'idle', words: 'not needed'} : {kind: 'sent', words: 'not waited for'};
+    ? {kind: 'idle', words: 'not needed'} : {kind: 'sent', words: 'asynchronous'};
 }

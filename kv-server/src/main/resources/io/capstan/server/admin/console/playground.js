@@ -1,14 +1,12 @@
-// The playground: puts and gets rows through any node, and cuts nodes off where that is possible.
+// The playground: puts, gets and deletes rows through any node, and explains each response.
 
-import {each, html, set, show, showName} from './dom.js';
+import {each, set, show, showName, showOptions} from './dom.js';
+import {Links} from './links.js';
 import {Picture} from './picture.js';
 import {row, titlesOf} from './tables.js';
-import {agreement, asked, basis, comparison, outcome, situation, why} from './words.js';
+import {agreement, basis, comparison, describeRequest, explain, outcome} from './words.js';
 
-const PATH = '/api/playground';
-const TIMEOUT_MILLIS = 10_000;
 const ANSWERS = 8;
-const HOPS = 3;
 
 const EACH = '*';
 const LEVELS = {
@@ -18,20 +16,25 @@ const QUORUMS = {'': 'default', one: 'one', majority: 'majority', all: 'all'};
 
 export class Playground {
   #section;
-  #colours;
+  #colors;
   #picture;
   #form;
-  #offer = null;
-  #links = null;
-  #wasCut = false;
+  #api;
+  #onWrite;
+  #links;
+  #features = null;
   #nodes = [];
   #session = '';
   #answers = [];
 
-  constructor(section, colours) {
+  /** Creates the playground, which calls `onWrite` with the keyspace after each put or delete. */
+  constructor(section, api, colors, onWrite) {
     this.#section = section;
-    this.#colours = colours;
-    this.#picture = new Picture(this.#find('#picture'), colours);
+    this.#api = api;
+    this.#onWrite = onWrite;
+    this.#links = new Links(this.#find('#links'), this.#find('#situation'), api, colors);
+    this.#colors = colors;
+    this.#picture = new Picture(this.#find('#picture'), colors);
     this.#form = this.#find('#row');
     this.#form.addEventListener('submit', event => {
       event.preventDefault();
@@ -43,9 +46,7 @@ export class Playground {
         this.#form.requestSubmit(this.#form.querySelector('[value=put]'));
       }
     });
-    this.#form.elements.keyspace.addEventListener('change', () => this.#choices());
-    this.#find('#token input').addEventListener('input', () => this.#explain());
-    this.#find('#heal').addEventListener('click', () => this.#change('heal', ''));
+    this.#form.elements.keyspace.addEventListener('change', () => this.#showChoices());
     this.#find('#forget').addEventListener('click', () => {
       this.#session = '';
       show(this.#find('#outcome'), 'Started a new session.');
@@ -56,75 +57,37 @@ export class Playground {
     return this.#section.querySelector(selector);
   }
 
-  /** Records the cluster's current nodes. */
-  update(nodes) {
-    this.#nodes = nodes.map(node => node.id);
-  }
-
-  /** Fetches the playground's capabilities. Stops asking once it is known to be disabled. */
-  async refresh() {
-    if (this.#offer?.on === false) {
-      return;
-    }
-    this.#offer = await this.#fetch(PATH);
-    this.#section.hidden = !this.#offer.on;
-    if (this.#offer.on) {
-      this.#choices();
-      if (this.#offer.links) {
-        this.#showLinks(await this.#fetch(`${PATH}/links`));
-      }
-      this.#explain();
+  /** Applies the response of /api/playground. `locked` means that the user has yet to sign in. */
+  async refresh(features, nodes, locked) {
+    this.#features = features;
+    this.#nodes = nodes;
+    this.#showChoices();
+    this.#form.firstElementChild.disabled = locked;
+    if (locked) {
+      show(this.#find('#situation'), 'Sign in above to use the playground.');
+    } else {
+      await this.#links.refresh(features, nodes);
     }
   }
 
-  #choices() {
+  #showChoices() {
     const {keyspace, node, level, quorum} = this.#form.elements;
-    options(keyspace, Object.fromEntries(this.#offer.keyspaces.map(({name}) => [name, name])));
-    const others = this.#offer.nodes.length === 0 ? [this.#offer.asked] : this.#offer.nodes;
-    options(node, {
-      '': 'any node', ...Object.fromEntries(others.map(id => [id, `${id} only`])),
-      ...(others.length > 1 ? {[EACH]: 'each node in turn'} : {}),
-    });
+    showOptions(keyspace, this.#features.keyspaces.map(({name}) => [name, name]));
+    const targets = this.#features.nodes.length === 0 ? [this.#features.asked] : this.#features.nodes;
+    showOptions(node, [
+      ['', 'any node'], ...targets.map(id => [id, `${id} only`]),
+      ...(targets.length > 1 ? [[EACH, 'each node in turn']] : []),
+    ]);
     const eventual = this.#mode() === 'eventual';
     const {strong, ...weaker} = LEVELS;
-    options(level, eventual ? weaker : LEVELS);
-    options(quorum, eventual ? QUORUMS : {'': 'EVENTUAL only'});
+    showOptions(level, Object.entries(eventual ? weaker : LEVELS));
+    showOptions(quorum, Object.entries(eventual ? QUORUMS : {'': 'EVENTUAL only'}));
     quorum.disabled = !eventual;
   }
 
   #mode() {
     const chosen = this.#form.elements.keyspace.value;
-    return this.#offer.keyspaces.find(({name}) => name === chosen)?.mode;
-  }
-
-  #explain() {
-    const wants = this.#offer.needs_token;
-    this.#find('#token').hidden = !wants;
-    const readOnly = wants && !this.#token();
-    this.#form.firstElementChild.disabled = readOnly;
-    show(this.#find('#situation'), readOnly
-      ? 'This cluster requires a token to read or write rows. An administrator can create one with'
-        + ' kv user token NAME. The token is kept only until you close this page.'
-      : situation(this.#nodes, this.#links, this.#wasCut));
-  }
-
-  #token() {
-    return this.#find('#token input').value.trim();
-  }
-
-  async #fetch(path, body) {
-    const headers = {};
-    if (body && this.#token() && location.protocol === 'https:') {
-      headers.Authorization = `Bearer ${this.#token()}`;
-    }
-    if (body) {
-      headers['Content-Type'] = 'application/json';
-    }
-    const response = await fetch(path, {
-      method: body ? 'POST' : 'GET', headers, body: body && JSON.stringify(body),
-      signal: AbortSignal.timeout(TIMEOUT_MILLIS),
-    });
-    return response.json();
+    return this.#features.keyspaces.find(({name}) => name === chosen)?.mode;
   }
 
   async #send(verb) {
@@ -137,52 +100,48 @@ export class Playground {
     }
     set(this.#section, {'aria-busy': true});
     if (node.value === EACH) {
-      // A comparison does not advance the session, which would make lagging nodes reject the read.
-      const answers = [];
-      for (const id of this.#offer.nodes) {
-        answers.push(await this.#ask(id, request));
-        this.#add(answers.at(-1));
-      }
-      show(this.#find('#outcome'), comparison(answers));
-      set(this.#find('#outcome'), {class: null});
-      show(this.#find('#why'), agreement(answers));
-      this.#picture.compare(answers);
+      await this.#compare(request);
     } else {
-      const answer = node.value
-        ? await this.#ask(node.value, request) : await this.#follow(request);
+      const answer = await this.#execute(node.value, request);
       this.#session = answer.error?.code.startsWith('TOKEN_') ? '' : answer.session ?? this.#session;
       this.#add(answer);
     }
     set(this.#section, {'aria-busy': null});
+    if (verb !== 'get') {
+      this.#onWrite(request.keyspace);
+    }
   }
 
-  /** Sends a request and follows redirects, as a client does. */
-  async #follow(request) {
-    const hops = [];
-    let answer = await this.#ask(this.#offer.asked, request);
-    while (this.#offer.nodes.includes(answer.error?.try_node) && hops.length < HOPS) {
-      hops.push(answer.asked);
-      answer = await this.#ask(answer.error.try_node, request);
+  /** Queries each node without advancing the session, which would make lagging nodes reject reads. */
+  async #compare(request) {
+    const answers = [];
+    for (const id of this.#features.nodes) {
+      answers.push(await this.#execute(id, request));
+      this.#add(answers.at(-1));
     }
-    return {...answer, hops};
+    show(this.#find('#outcome'), comparison(answers));
+    set(this.#find('#outcome'), {class: null});
+    show(this.#find('#why'), agreement(answers));
+    this.#picture.compare(answers);
   }
 
-  async #ask(node, request) {
-    const path = node === this.#offer.asked ? PATH : `${PATH}/nodes/${encodeURIComponent(node)}`;
-    try {
-      const answer = await this.#fetch(path, {...request, session: this.#session});
-      return {holders: [], hops: [], ...answer, asked: node, request};
-    } catch (failure) {
-      const error = {code: 'UNAVAILABLE', message: `${node} is not responding`, definite: false};
-      return {holders: [], hops: [], asked: node, request, error};
-    }
+  /** Sends a request that only `target` may serve, or any node if `target` is empty. */
+  async #execute(target, request) {
+    const self = this.#features.asked;
+    const receivedBy = target || self;
+    const mode = this.#mode();
+    const started = performance.now();
+    const result = await this.#api.execute(
+      request, {session: this.#session, forward: !target, proxyTo: receivedBy === self ? '' : target});
+    const node = result.receipt?.served_by || receivedBy;
+    return {...result, request, mode, receivedBy, node, millis: performance.now() - started};
   }
 
   #add(answer) {
     show(this.#find('#outcome'), outcome(answer));
     set(this.#find('#outcome'), {class: answer.error ? 'bad' : null});
-    show(this.#find('#why'), why(answer, this.#nodes));
-    this.#picture.update(answer, this.#links);
+    show(this.#find('#why'), explain(answer, this.#nodes));
+    this.#picture.update(answer, this.#links.state);
     this.#answers = [answer, ...this.#answers].slice(0, ANSWERS);
     const table = this.#find('#answers');
     table.hidden = false;
@@ -190,74 +149,10 @@ export class Playground {
     const titles = titlesOf(body);
     each(body, this.#answers, () => row(titles), (line, each) => {
       const [node, request, answered, base] = line.children;
-      showName(node, each.asked, this.#colours.of(each.asked));
-      show(request, asked(each.request));
+      showName(node, each.node, this.#colors.of(each.node));
+      show(request, describeRequest(each.request));
       show(answered, outcome(each));
       show(base, basis(each));
     });
-  }
-
-  async #change(action, node) {
-    try {
-      const changed = await this.#fetch(`${PATH}/links`, {action, node});
-      if (changed.error) {
-        show(this.#find('#situation'), changed.error.message);
-        return;
-      }
-      this.#showLinks(changed);
-      this.#explain();
-    } catch (failure) {
-      show(this.#find('#situation'), 'This node did not respond; the change may not have been applied.');
-    }
-  }
-
-  #showLinks(links) {
-    if (!links.cut) {
-      return; // The link controller did not respond; the next refresh retries.
-    }
-    this.#wasCut ||= links.cut.length > 0;
-    this.#links = links;
-    const panel = this.#find('#links');
-    panel.hidden = false;
-    this.#find('#heal').disabled = links.cut.length === 0;
-    each(panel.querySelector('ul'), this.#nodes, () => this.#linkRow(), (item, node) => {
-      const [name, state, cut, pause] = item.children;
-      const isCut = links.cut.includes(node);
-      const isPaused = links.paused.includes(node);
-      item.dataset.node = node;
-      set(item, {class: isCut || isPaused ? 'bad' : null});
-      showName(name, node, this.#colours.of(node));
-      show(state, [isCut && 'cut off', isPaused && 'paused'].filter(Boolean).join(', ') || 'connected');
-      set(cut, {'aria-label': `Cut off ${node}`});
-      cut.disabled = isCut;
-      show(pause, isPaused ? 'Resume' : 'Pause');
-      set(pause, {'aria-label': `${pause.textContent} ${node}`});
-      pause.dataset.action = isPaused ? 'resume' : 'pause';
-      pause.disabled = node === this.#offer.asked;
-      pause.title = pause.disabled ? 'This node serves the page; pause it from the console of another node' : '';
-    });
-  }
-
-  #linkRow() {
-    const item = html('li', '', html('span'), html('span', 'state'), html('button', '', 'Cut off'), html('button'));
-    const [, , cut, pause] = item.children;
-    cut.type = 'button';
-    pause.type = 'button';
-    cut.addEventListener('click', () => this.#change('cut', item.dataset.node));
-    pause.addEventListener('click', () => this.#change(pause.dataset.action, item.dataset.node));
-    return item;
-  }
-}
-
-/** Replaces the options of a select, keeping the selection if possible and otherwise the first. */
-function options(select, choices) {
-  const chosen = select.value;
-  each(select, Object.entries(choices), () => html('option'), (option, [value, text]) => {
-    set(option, {value});
-    show(option, text);
-  });
-  const kept = Object.hasOwn(choices, chosen) ? chosen : Object.keys(choices)[0];
-  if (select.value !== kept) {
-    select.value = kept;
   }
 }

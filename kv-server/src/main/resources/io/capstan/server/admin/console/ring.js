@@ -7,7 +7,7 @@ const OUTER = 92;
 const MARK = 98;
 
 export class Ring {
-  #colours;
+  #colors;
   #readout;
   #holders;
   #svg = svg('svg', {
@@ -20,8 +20,8 @@ export class Ring {
   #node = null;
 
   /** Takes the elements for the ring, the description of the selected slice, and the legend. */
-  constructor(parent, readout, holders, colours) {
-    this.#colours = colours;
+  constructor(parent, readout, holders, colors) {
+    this.#colors = colors;
     this.#readout = readout;
     this.#holders = holders;
     this.middle = svg('text', {class: 'middle', y: -2});
@@ -44,18 +44,18 @@ export class Ring {
       this.#build(slices.length);
     }
     this.#shown = slices;
-    slices.forEach((slice, i) => this.#colour(this.#slices[i], slice));
+    slices.forEach((slice, i) => this.#color(this.#slices[i], slice));
     show(this.middle, slices.length === 0 ? 'no slices yet' : `${slices.length} slices`);
-    show(this.below, movesLeft === 0 ? 'no moves left' : `${movesLeft} moves left`);
+    show(this.below, movesLeft === 0 ? 'no pending moves' : `pending moves: ${movesLeft}`);
     const count = new Map();
     slices.forEach(slice => count.set(slice.replicas[0], (count.get(slice.replicas[0]) ?? 0) + 1));
     each(this.#holders, nodes, () => this.#holder(), (item, node) => {
       const button = item.firstElementChild;
       button.dataset.node = node.id;
       set(button, {'aria-pressed': this.#node === node.id});
-      showName(button, `${node.id}: ${count.get(node.id) ?? 0}`, this.#colours.of(node.id));
+      showName(button, `${node.id}: ${count.get(node.id) ?? 0}`, this.#colors.of(node.id));
     });
-    this.#tell();
+    this.#showReadout();
   }
 
   #build(count) {
@@ -72,10 +72,10 @@ export class Ring {
     });
   }
 
-  #colour({group, area, mark}, slice) {
+  #color({group, area, mark}, slice) {
     const held = [...slice.replicas, ...slice.next_replicas].includes(this.#node);
     const dim = this.#node !== null && !held ? ' dim' : '';
-    set(area, {class: `slice ${this.#colours.of(slice.replicas[0])}${dim}`});
+    set(area, {class: `slice ${this.#colors.of(slice.replicas[0])}${dim}`});
     set(mark, {visibility: moves(slice) ? 'visible' : 'hidden'});
     set(group, {'aria-label': describe(slice, this.#shown.indexOf(slice))});
   }
@@ -86,7 +86,7 @@ export class Ring {
     button.title = 'Shows only the slices that have a replica on this node';
     button.addEventListener('click', () => {
       this.#node = this.#node === button.dataset.node ? null : button.dataset.node;
-      this.#shown.forEach((slice, i) => this.#colour(this.#slices[i], slice));
+      this.#shown.forEach((slice, i) => this.#color(this.#slices[i], slice));
       for (const other of this.#holders.querySelectorAll('button')) {
         set(other, {'aria-pressed': this.#node === other.dataset.node});
       }
@@ -117,15 +117,15 @@ export class Ring {
       set(this.#svg, {'aria-activedescendant': group.id});
       this.#svg.append(group); // Drawn last, so that its neighbors do not cover its outline.
     }
-    this.#tell();
+    this.#showReadout();
   }
 
-  #tell() {
+  #showReadout() {
     const slice = this.#shown[this.#chosen];
     const marks = this.#shown.some(moves) ? ' Marked slices have a pending move.' : '';
     show(this.#readout, slice
       ? `${describe(slice, this.#chosen)}.`
-      : `The color shows which node has the first replica. Point at a slice to see all its replicas.${marks}`);
+      : `The color shows which node has the first replica. Select a slice to see all its replicas.${marks}`);
   }
 }
 

@@ -5,33 +5,33 @@ import {each, html, set, show, showName} from './dom.js';
 const UNITS = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
 
 /** Renders one row per node. */
-export function showNodes(body, nodes, colours) {
+export function showNodes(body, nodes, colors) {
   const titles = titlesOf(body);
   each(body, nodes, () => row(titles), (line, node) => {
     const [id, state, zone, weight, address, disk, copied, hints] = line.children;
-    const well = node.answers && node.ready;
-    set(line, {class: well ? null : 'bad'});
-    showName(id, node.id, colours.of(node.id));
+    const healthy = node.answers && node.ready;
+    set(line, {class: healthy ? null : 'bad'});
+    showName(id, node.id, colors.of(node.id));
     show(state, stateOf(node));
     set(state, {title: node.silent_because || null});
     show(zone, node.zone || '–');
     show(weight, String(node.weight));
     show(address, node.address);
-    show(disk, node.answers ? diskOf(node) : '?');
-    show(copied, node.answers ? bytes(node.copied_bytes) : '?');
-    show(hints, node.answers ? hintsOf(node) : '?');
+    show(disk, node.answers ? diskOf(node) : '–');
+    show(copied, node.answers ? bytes(node.copied_bytes) : '–');
+    show(hints, node.answers ? hintsOf(node) : '–');
   });
 }
 
 /** Renders one row per shard. */
-export function showShards(body, shards, colours) {
+export function showShards(body, shards, colors) {
   const titles = titlesOf(body);
   each(body, shards, () => row(titles), (line, shard) => {
     const [id, leader, replicas] = line.children;
     set(line, {class: shard.leader ? null : 'bad'});
     show(id, shard.name);
     if (shard.leader) {
-      showName(leader, shard.leader, colours.of(shard.leader));
+      showName(leader, shard.leader, colors.of(shard.leader));
     } else {
       show(leader, 'none');
     }
@@ -65,15 +65,15 @@ function stateOfReplica(replica) {
   if (replica.copied_bytes !== undefined) {
     return `receiving a snapshot, ${bytes(replica.copied_bytes)} so far`;
   }
-  return replica.lag_entries?.toLocaleString('en') ?? '?';
+  return replica.lag_entries?.toLocaleString('en') ?? 'unknown';
 }
 
 function moveOf(replica, shard) {
   const end = shard.planned_replicas.length > 0 ? shard.planned_replicas : shard.next_replicas;
   if (end.length > 0 && !end.includes(replica.node)) {
-    return ' (leaves)';
+    return ' (leaving)';
   }
-  return replica.placed === false ? ' (comes)' : '';
+  return replica.placed === false ? ' (joining)' : '';
 }
 
 function stateOf(node) {
@@ -111,6 +111,9 @@ export function row(titles) {
 
 /** Formats a size in human-readable units. */
 export function bytes(count) {
+  if (count === 1) {
+    return '1 byte';
+  }
   const unit = count < 1 ? 0 : Math.min(UNITS.length - 1, Math.floor(Math.log2(count) / 10));
   const value = count / 1024 ** unit;
   return `${value.toFixed(unit === 0 || value >= 100 ? 0 : 1)} ${UNITS[unit]}`;

@@ -1,13 +1,17 @@
 // Pure functions that explain the playground's responses in words.
 
+import {truncate} from './bytes.js';
+
+const VALUE_LENGTH_MAX = 300;
+
 const list = names => new Intl.ListFormat('en', {type: 'conjunction'}).format(names);
 const verb = (names, one, more) => `${list(names)} ${names.length === 1 ? one : more}`;
 const count = number => number.toLocaleString('en');
 
 /** Describes a request. */
-export function asked({verb: what, keyspace, key, value, level, quorum}) {
+export function describeRequest({verb: what, keyspace, key, value, level, quorum}) {
   const terms = [level && `level ${level}`, quorum && `quorum ${quorum}`].filter(Boolean);
-  const sent = what === 'put' ? ` = ${value}` : '';
+  const sent = what === 'put' ? ` = ${truncate(value, VALUE_LENGTH_MAX)}` : '';
   return `${what} ${key}${sent}\nin ${keyspace}${terms.length > 0 ? `, ${terms.join(', ')}` : ''}`;
 }
 
@@ -15,10 +19,10 @@ export function asked({verb: what, keyspace, key, value, level, quorum}) {
 export function outcome({request, error, found, value, escaped, superseded}) {
   if (error) {
     const unknown = request.verb === 'get' ? 'No response' : 'Outcome unknown';
-    return `${error.definite ? 'Refused' : unknown}: ${error.code}`;
+    return `${error.outcome === 'refused' ? 'Refused' : unknown}: ${error.code}`;
   }
   if (request.verb === 'get') {
-    return found ? `${value}${escaped ? ' (bytes, escaped)' : ''}` : 'Row not found.';
+    return found ? `${truncate(value, VALUE_LENGTH_MAX)}${escaped ? ' (binary, escaped)' : ''}` : 'Row not found.';
   }
   if (superseded) {
     return 'Superseded: the row already has a newer write.';
@@ -28,17 +32,24 @@ export function outcome({request, error, found, value, escaped, superseded}) {
 
 /** Groups several nodes by their response for the same row. */
 export function comparison(answers) {
-  const saying = new Map();
-  answers.forEach(answer => {
-    const words = outcome(answer);
-    saying.set(words, [...saying.get(words) ?? [], answer.asked]);
-  });
-  return [...saying].map(([words, nodes]) => `${list(nodes)} returned: ${words}`).join('\n');
+  return groupByResult(answers)
+    .map(group => `${list(group.map(answer => answer.node))} returned: ${outcome(group[0])}`)
+    .join('\n');
+}
+
+/** Groups responses by their outcome and their whole value, which outcome() may truncate. */
+function groupByResult(answers) {
+  const groups = new Map();
+  for (const answer of answers) {
+    const result = JSON.stringify([outcome(answer), answer.value]);
+    groups.set(result, [...groups.get(result) ?? [], answer]);
+  }
+  return [...groups.values()];
 }
 
 /** Explains whether the nodes' responses agree. */
 export function agreement(answers) {
-  return new Set(answers.map(outcome)).size === 1
+  return groupByResult(answers).length === 1
     ? 'All nodes agree.'
     : 'The nodes disagree. Weak levels and small quorums allow this until the replicas converge.';
 }
@@ -61,18 +72,18 @@ function age({staleness_bound_millis: millis}) {
 }
 
 /** Explains a response in detail. */
-export function why(answer, nodes) {
-  const {error, hops, receipt, holders, micros} = answer;
-  const way = hops.length > 0
-    ? `${list(hops)} could not serve this request and redirected it to ${answer.asked}. ` : '';
-  const what = error ? refusal(answer) : grounds(answer);
-  const without = nodes.filter(node => !holders.includes(node));
-  const rest = receipt && without.length > 0 ? ` ${verb(without, 'has', 'have')} no replica of this row.` : '';
-  const time = micros === undefined ? '' : ` It took ${count(Math.max(1, Math.round(micros / 1000)))} ms.`;
-  return way + what + rest + time;
+export function explain(answer, nodes) {
+  const {error, receivedBy, node, receipt, holders, millis} = answer;
+  const others = nodes.filter(id => !holders.includes(id));
+  return [
+    receivedBy !== node && `${receivedBy} forwarded the request to ${node}.`,
+    error ? explainError(answer) : receipt && explainReceipt(answer),
+    receipt && others.length > 0 && `${verb(others, 'has', 'have')} no replica of this row.`,
+    `The round trip took ${count(Math.max(1, Math.round(millis)))} ms.`,
+  ].filter(Boolean).join(' ');
 }
 
-function grounds({request, receipt, holders}) {
+function explainReceipt({request, receipt, holders}) {
   const {served_by: node, replicas, replicas_needed: needed, hinted} = receipt;
   switch (receipt.path) {
     case 'log':
@@ -101,23 +112,23 @@ function quorum(request, node, replicas, needed, hinted, holders) {
   return `${of}, and ${list(replicas)} stored it.${kept}${alone}`;
 }
 
-const LESSONS = {
+const ADVICE = {
   OUTCOME_UNKNOWN: 'The write was sent and may still be applied. Read the row before writing it again.',
   NOT_CAUGHT_UP: 'This session has seen newer data on another node, so the read fails instead of returning older data. A new session can read it.',
   BOUND_NOT_MET: 'The node cannot prove that its data is within the staleness bound, so it rejects the read.',
 };
 
-function refusal({request, error, mode, holders, asked: node}) {
+function explainError({request, error, mode, holders, node}) {
   const leaderless = mode === 'strong' && ['NOT_LEADER', 'UNAVAILABLE'].includes(error.code);
-  const lesson = leaderless ? strongLesson(error) : LESSONS[error.code];
-  const none = request.verb !== 'get' && error.definite ? ' Nothing was written.' : '';
-  return [`${holders.length > 0 ? `${node} says: ` : ''}${sentence(error.message)}${none}`, lesson].filter(Boolean).join(' ');
+  const advice = leaderless ? leaderAdvice(error) : ADVICE[error.code];
+  const none = request.verb !== 'get' && error.outcome === 'refused' ? ' Nothing was written.' : '';
+  return [`${holders.length > 0 ? `${node} responded: ` : ''}${sentence(error.message)}${none}`, advice].filter(Boolean).join(' ');
 }
 
-function strongLesson({try_node: leader}) {
+function leaderAdvice({try_node: leader}) {
   return leader
     ? `Only the leader, ${leader}, serves puts and strong gets.`
-    : 'Consistent, not available: without a majority there is no leader, so puts and strong gets fail. Reads at weaker levels still succeed.';
+    : 'Without a majority there is no leader, so puts and strong gets fail. Reads at weaker levels still succeed.';
 }
 
 function sentence(message) {
@@ -127,7 +138,7 @@ function sentence(message) {
 /** Describes the state of the links and suggests what to try next. */
 export function situation(nodes, links, wasCut) {
   if (!links) {
-    return 'Put a row and get it through each node, at each level. The picture shows which nodes were contacted and which responded.'
+    return 'Put a row and get it through each node, at each level. The diagram shows which nodes were contacted and which responded.'
       + ' To isolate nodes from this page, start a cluster with kv demo --console.';
   }
   const texts = [];
@@ -135,19 +146,19 @@ export function situation(nodes, links, wasCut) {
     const left = nodes.filter(node => !links.cut.includes(node));
     const majority = left.length > nodes.length / 2;
     texts.push(
-      `${verb(links.cut, 'is', 'are')} cut off from the other nodes, but this page can still reach every node.`,
+      `${verb(links.cut, 'is', 'are')} isolated from the other nodes, but this page can still reach every node.`,
       majority
         ? `STRONG keyspaces choose consistency: ${verb(left, 'stays', 'stay')} available, after a leader election of a few seconds if necessary, and ${verb(links.cut, 'refuses', 'refuse')} puts.`
         : 'STRONG keyspaces choose consistency: no side has a majority, so no node accepts puts.',
       'EVENTUAL keyspaces let you choose: at quorum one both sides respond and may diverge; at majority only a side with a majority responds.');
   }
   if (links.paused.length > 0) {
-    texts.push(`${verb(links.paused, 'is', 'are')} paused. The other nodes cannot distinguish this from a cut link or a slow node.`);
+    texts.push(`${verb(links.paused, 'is', 'are')} paused. The other nodes cannot distinguish this from a network partition or a slow node.`);
   }
   if (texts.length > 0) {
     return texts.join(' ');
   }
   return wasCut
     ? 'All nodes are connected again and are converging. Get the row through each node: the later of two EVENTUAL writes wins.'
-    : 'All nodes are connected. Put a row, cut a node off, put another value through a node on each side, and get the row through each node.';
+    : 'All nodes are connected. Put a row, isolate a node, put another value through a node on each side, and get the row through each node.';
 }
