@@ -65,7 +65,7 @@ public final class ShardHistory implements HistoryOperations {
 
   /**
    * Runs a transaction under the limits of the etcd API, {@link Limits#LARGE_VALUE_BYTES_MAX} and
-   * {@link Limits#LARGE_TRANSACTION_ROWS_MAX}. Fails while an upgrade from release 2 is unfinished.
+   * {@link Limits#LARGE_RANGE_BYTES_MAX}. Fails while an upgrade from release 2 is unfinished.
    */
   public CompletionStage<HistoryResult> transactLarge(Transaction transaction) {
     return write(HistoryWrite.newBuilder().setTransaction(transaction).setLarge(true));

@@ -61,8 +61,12 @@ public final class Limits {
   /** The maximum value size in bytes in a large history write, which the etcd API uses. */
   public static final int LARGE_VALUE_BYTES_MAX = 3 << 19;
 
-  /** The counterpart of {@link #TRANSACTION_ROWS_MAX} for a large history write. */
-  public static final int LARGE_TRANSACTION_ROWS_MAX = 1_000_000;
+  /**
+   * The maximum size of the keys that a large history write may compare or delete through ranges,
+   * with 40 bytes added per key. It bounds the native memory that every replica needs for the
+   * write.
+   */
+  public static final int LARGE_RANGE_BYTES_MAX = 64 << 20;
 
   /** The maximum nesting depth of transactions. */
   public static final int TRANSACTION_DEPTH_MAX = 16;
@@ -139,10 +143,10 @@ public final class Limits {
     checkAtMost("value bytes", bytes, "LARGE_VALUE_BYTES_MAX", LARGE_VALUE_BYTES_MAX);
   }
 
-  /** Checks the accumulated number of rows in the ranges of a large history write. */
-  public static void checkLargeTransactionRows(int rows) {
+  /** Checks the accumulated size of the keys in the ranges of a large history write. */
+  public static void checkLargeRanges(int bytes) {
     // Transactions store this message in replicated state, so its text must not change.
-    checkAtMost("rows in ranges", rows, "LARGE_TRANSACTION_ROWS_MAX", LARGE_TRANSACTION_ROWS_MAX);
+    checkAtMost("key bytes in ranges", bytes, "LARGE_RANGE_BYTES_MAX", LARGE_RANGE_BYTES_MAX);
   }
 
   public static void checkTransactionDepth(int depth) {

@@ -10,6 +10,7 @@ import io.capstan.etcd.store.MemoryAccount;
 import io.capstan.etcd.store.Store;
 import io.capstan.etcd.store.Stores;
 import io.capstan.server.EtcdProvider.Backend;
+import io.capstan.server.etcd.CallAbort;
 import io.capstan.server.security.Caller;
 import io.capstan.server.security.Need;
 import io.capstan.v1.GetNodeStatusRequest;
@@ -215,7 +216,7 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
     var answers = (ServerCallStreamObserver<SnapshotResponse>) answer;
     Caller caller = Caller.current();
     Need need = administrator("take an etcd snapshot");
-    MemoryAccount account = stores.budget().open(() -> {}); // a snapshot may take long
+    MemoryAccount account = stores.budget().open(CallAbort.ofCurrentCall());
     var readiness = new SnapshotCall.Readiness(answers, account);
     stores.answer(
         answer,

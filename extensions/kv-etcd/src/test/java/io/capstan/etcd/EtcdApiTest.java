@@ -9,11 +9,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.etcd.kv.KvService;
 import io.capstan.etcd.lease.LeaseService;
+import io.capstan.etcd.lock.LockService;
+import io.capstan.etcd.store.EtcdError;
 import io.capstan.etcd.store.Stores;
 import io.capstan.etcd.watch.WatchService;
 import io.capstan.runtime.Threads;
 import io.capstan.server.coordinator.Response;
+import io.capstan.v1.Operation;
 import io.etcd.jetcd.api.CompactionRequest;
 import io.etcd.jetcd.api.DeleteRangeRequest;
 import io.etcd.jetcd.api.Event;
@@ -24,6 +28,7 @@ import io.etcd.jetcd.api.LeaseKeepAliveRequest;
 import io.etcd.jetcd.api.LeaseKeepAliveResponse;
 import io.etcd.jetcd.api.MaintenanceGrpc;
 import io.etcd.jetcd.api.PutRequest;
+import io.etcd.jetcd.api.PutResponse;
 import io.etcd.jetcd.api.RangeRequest;
 import io.etcd.jetcd.api.RangeResponse;
 import io.etcd.jetcd.api.SnapshotRequest;
@@ -37,10 +42,14 @@ import io.etcd.jetcd.api.lock.LockGrpc;
 import io.etcd.jetcd.api.lock.LockRequest;
 import io.etcd.jetcd.api.lock.LockResponse;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.BlockingClientCall;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Set;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
@@ -202,6 +211,40 @@ class EtcdApiTest {
         RangeRequest.newBuilder().setRevision(second.getHeader().getRevision());
     assertEquals(0, kv.range(row.setKey(first.getKey()).build()).getCount());
     assertEquals(1, kv.range(row.setKey(second.getKey()).build()).getCount());
+  }
+
+  @Test
+  void aLostResponseFailsAPutAsTimedOutButNeitherALockNorARenewal() throws Exception {
+    long lease = lease(60);
+    Set<Operation> seen = ConcurrentHashMap.newKeySet();
+    Response lost = Response.refused(CapstanException.of(Failure.OUTCOME_UNKNOWN, "").error());
+    Stores stores =
+        node.stores(
+            64 << 20,
+            (caller, header, operation, timeout) ->
+                node.backend
+                    .gateway()
+                    .execute(caller, header, operation, timeout)
+                    .thenApply(
+                        response ->
+                            operation.hasHistoryWrite() && seen.add(operation) ? lost : response));
+    SlowReader<PutResponse> put = new SlowReader<>();
+    SlowReader<LockResponse> locked = new SlowReader<>();
+    SlowReader<LeaseKeepAliveResponse> renewed = new SlowReader<>();
+
+    new KvService(stores).put(putOf("lost", "v").build(), put);
+    new LockService(stores)
+        .lock(
+            LockRequest.newBuilder().setName(copyFromUtf8("lost")).setLease(lease).build(), locked);
+    new LeaseService(stores)
+        .leaseKeepAlive(renewed)
+        .onNext(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
+
+    assertEquals(
+        EtcdError.TIMED_OUT.status(),
+        Status.fromThrowable(assertThrows(CompletionException.class, put::next)));
+    assertEquals("lost/" + Long.toHexString(lease), locked.next().getKey().toStringUtf8());
+    assertEquals(60, renewed.next().getTTL());
   }
 
   @Test

@@ -22,6 +22,7 @@ import io.capstan.server.coordinator.Response;
 import io.etcd.jetcd.api.KVGrpc;
 import io.etcd.jetcd.api.RangeRequest;
 import io.etcd.jetcd.api.RangeResponse;
+import io.etcd.jetcd.api.RequestOp;
 import io.etcd.jetcd.api.TxnRequest;
 import io.etcd.jetcd.api.TxnResponse;
 import io.grpc.Status;
@@ -219,6 +220,31 @@ class LargeRequestsTest {
     assertThrows(CompletionException.class, reader::next);
     assertEquals(2, pages.get());
     assertEquals(0, stores.budget().reservedBytes());
+  }
+
+  @Test
+  void aReadOfTheCurrentRowsSurvivesACompactionBetweenItsPages() throws Exception {
+    AtomicInteger pages = new AtomicInteger();
+    Response compacted =
+        Response.refused(CapstanException.of(Failure.REVISION_COMPACTED, "").error());
+    var service =
+        new KvService(
+            node.stores(
+                64 << 20,
+                (caller, header, operation, timeout) ->
+                    pages.incrementAndGet() == 2
+                        ? completedFuture(compacted)
+                        : node.backend.gateway().execute(caller, header, operation, timeout)));
+    assertEquals(160, read(service, range("wide/")).getKvsCount());
+
+    pages.set(0);
+    SlowReader<TxnResponse> reader = new SlowReader<>();
+    service.txn(
+        TxnRequest.newBuilder()
+            .addSuccess(RequestOp.newBuilder().setRequestRange(range("wide/")))
+            .build(),
+        reader);
+    assertEquals(160, reader.next().getResponses(0).getResponseRange().getKvsCount());
   }
 
   private Stores counting(AtomicLong examined) {

@@ -17,6 +17,7 @@ import io.capstan.v1.Retention;
 import io.etcd.jetcd.api.KVGrpc;
 import io.etcd.jetcd.api.MaintenanceGrpc;
 import io.etcd.jetcd.api.StatusRequest;
+import io.etcd.jetcd.api.WatchCancelRequest;
 import io.etcd.jetcd.api.WatchProgressRequest;
 import io.etcd.jetcd.api.WatchRequest;
 import io.etcd.jetcd.api.WatchResponse;
@@ -186,6 +187,36 @@ class WatchTest {
       assertTrue(end.getCanceled() && end.getCompactRevision() > before, end.toString());
       assertTrue(
           kv.put(put("other", 1).build()).getHeader().getRevision() > end.getCompactRevision());
+    }
+  }
+
+  @Test
+  void cancelingAWatcherDoesNotReleaseItsUnsentResponse() throws Exception {
+    try (var client = new Client(node.stores(64 << 20, node.backend.gateway()), 2)) {
+      client.create(watch("unsent/", create -> {}));
+      kv.put(put("unsent/k", 1 << 20).build());
+      assertEquals(1, client.reader.next().getEventsCount());
+
+      client.requests.onNext(
+          WatchRequest.newBuilder()
+              .setCancelRequest(WatchCancelRequest.getDefaultInstance())
+              .build());
+
+      assertTrue(client.reader.next().getCanceled());
+      assertTrue(client.watching.submit(client.stores.budget()::reservedBytes).get() > 1 << 20);
+    }
+  }
+
+  @Test
+  void aRevisionBeyondTheBudgetMakesTheClientListAgain() throws Exception {
+    fill(kv, "beyond/", 7, 1 << 20, 0);
+    try (var client = new Client(node.stores(8 << 20, node.backend.gateway()), 100)) {
+      client.create(watch("beyond/", create -> create.setPrevKv(true)));
+      kv.put(put("other", 1).build());
+
+      long revision = kv.deleteRange(delete("beyond/").build()).getHeader().getRevision();
+
+      assertEquals(revision + 1, client.reader.next().getCompactRevision());
     }
   }
 

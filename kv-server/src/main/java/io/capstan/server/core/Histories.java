@@ -56,6 +56,16 @@ final class Histories {
     return false;
   }
 
+  /** Returns true if the last entry made a bulk deletion, which may have taken seconds. */
+  boolean stalled() {
+    for (HistoryHead head : heads.values()) {
+      if (head.getStalled()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   long highestRevision() {
     return heads.values().stream().mapToLong(HistoryHead::getRevision).max().orElse(0);
   }
@@ -70,7 +80,7 @@ final class Histories {
     budget = new Budget();
     heads.forEach(
         (keyspace, head) -> {
-          if (History.dueMillis(head) <= leaseTimeMillis) {
+          if (head.getStalled() || History.dueMillis(head) <= leaseTimeMillis) {
             history(keyspace, rows).expireLeases(latest(keyspace, new LogVersion(index, 0), rows));
           }
         });

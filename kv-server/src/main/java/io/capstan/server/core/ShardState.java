@@ -159,7 +159,11 @@ public final class ShardState {
           "%d commands in entry %d, limit ENTRY_COMMANDS_MAX = %d"
               .formatted(entry.getCommandsCount(), index, SessionTable.ENTRY_COMMANDS_MAX));
     }
-    time = time.advance(entry, histories.hasLeases());
+    boolean hasLeases = histories.hasLeases();
+    time =
+        hasLeases && histories.stalled()
+            ? time.advanceWithLeasesPaused(entry)
+            : time.advance(entry, hasLeases);
     sessions.expire(time.millis());
     int expiredMax = expiredRowsMax(entry);
     rows.expire(time.millis(), expiredMax);

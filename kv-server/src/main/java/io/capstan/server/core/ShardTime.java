@@ -35,6 +35,12 @@ public record ShardTime(long millis, long offsetMillis, long leasePauseMillis) {
     return new ShardTime(now, offsetMillis, leasePauseMillis + leaderless);
   }
 
+  /** Returns the time as of an entry, with the lease time of the previous one. */
+  ShardTime advanceWithLeasesPaused(ShardEntry entry) {
+    long now = advance(entry, false).millis;
+    return new ShardTime(now, offsetMillis, leasePauseMillis + now - millis);
+  }
+
   /** Returns the same shard time, rebased to keep advancing with a wall clock that is behind it. */
   ShardTime reset(long wallMillis) {
     return new ShardTime(millis, Math.max(0, millis - wallMillis), leasePauseMillis);

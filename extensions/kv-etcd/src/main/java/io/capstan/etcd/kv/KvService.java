@@ -9,6 +9,7 @@ import io.capstan.etcd.store.GatewayHistory;
 import io.capstan.etcd.store.MemoryAccount;
 import io.capstan.etcd.store.Store;
 import io.capstan.etcd.store.Stores;
+import io.capstan.v1.Range;
 import io.capstan.v1.Transaction;
 import io.etcd.jetcd.api.CompactionRequest;
 import io.etcd.jetcd.api.CompactionResponse;
@@ -26,6 +27,7 @@ import io.etcd.jetcd.api.TxnResponse;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** etcd's KV service. Every write is executed as a transaction. */
 public final class KvService extends KVGrpc.KVImplBase {
@@ -50,25 +52,27 @@ public final class KvService extends KVGrpc.KVImplBase {
                   request.getSerializable() ? store.local() : store.history(),
                   account,
                   counts);
-          return account.assemble(() -> range(reads, request, 0));
+          Range first = RangeCall.firstPage(request, store.keys());
+          int restarts = request.getRangeEnd().isEmpty() || first.hasRevision() ? 0 : RESTARTS_MAX;
+          return account.assemble(
+              () -> restarting(account, restarts, () -> new RangeCall(reads, request).read(first)));
         });
   }
 
-  private static CompletionStage<RangeResponse> range(
-      Reads reads, RangeRequest request, int restarts) {
-    var response =
-        new RangeCall(reads, request).read(RangeCall.firstPage(request, reads.store().keys()));
-    if (request.getRangeEnd().isEmpty() || request.getRevision() > 0 || restarts == RESTARTS_MAX) {
-      return response;
+  private static <T> CompletionStage<T> restarting(
+      MemoryAccount account, int restarts, Supplier<CompletionStage<T>> read) {
+    if (restarts == 0) {
+      return read.get();
     }
-    return response.exceptionallyCompose(
-        failure -> {
-          if (!Calls.is(failure, Failure.REVISION_COMPACTED)) {
-            return failedFuture(failure);
-          }
-          reads.account().refund(reads.account().charged());
-          return range(reads, request, restarts + 1);
-        });
+    return read.get()
+        .exceptionallyCompose(
+            failure -> {
+              if (!Calls.is(failure, Failure.REVISION_COMPACTED)) {
+                return failedFuture(failure);
+              }
+              account.refund(account.charged());
+              return restarting(account, restarts - 1, read);
+            });
   }
 
   @Override
@@ -143,7 +147,16 @@ public final class KvService extends KVGrpc.KVImplBase {
             && !TxnRequests.hasOnlyRanges(request, range -> false);
     GatewayHistory history = serializable ? store.local() : store.history();
     Reads reads = new Reads(store, history, account, counts);
-    return (readOnly ? history.evaluate(transaction) : history.transact(transaction))
-        .thenCompose(done -> new TxnResponses(reads, done).to(request));
+    if (!readOnly) {
+      return history
+          .transact(transaction)
+          .thenCompose(done -> new TxnResponses(reads, done).to(request));
+    }
+    Supplier<CompletionStage<TxnResponse>> read =
+        () ->
+            history
+                .evaluate(transaction)
+                .thenCompose(done -> new TxnResponses(reads, done).attempt(request));
+    return account.assemble(() -> restarting(account, RESTARTS_MAX, read));
   }
 }

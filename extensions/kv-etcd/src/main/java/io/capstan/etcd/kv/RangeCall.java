@@ -78,6 +78,7 @@ final class RangeCall {
     boolean reserved =
         !request.getRangeEnd().isEmpty()
             && !request.getCountOnly()
+            && !reads.account().isContended()
             && reads.account().tryCharge(MemoryAccount.PAGE_BYTES);
     fetch(first, reserved ? MemoryAccount.PAGE_BYTES : 0);
     return response;

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.capstan.etcd.store.EtcdError;
 import io.capstan.etcd.store.MemoryAccount;
+import io.capstan.server.core.history.TransactionResults;
 import io.capstan.v1.Change;
 import io.capstan.v1.HistoryResult;
 import io.capstan.v1.Position;
@@ -54,21 +55,8 @@ final class TxnResponses {
     this.reads = reads;
     this.header = reads.store().header(done.getRevision());
     this.withRows = result.getRowsMissing().isEmpty() ? result : null;
-    this.withoutRows = withoutRows(result);
+    this.withoutRows = TransactionResults.withoutRows(result);
     this.wrote = wrote(result);
-  }
-
-  private static TransactionResult withoutRows(TransactionResult result) {
-    var outline = TransactionResult.newBuilder().setSucceeded(result.getSucceeded());
-    for (TransactionResult.Step step : result.getStepsList()) {
-      var copy = TransactionResult.Step.newBuilder();
-      outline.addSteps(
-          step.hasNested()
-              ? copy.setNested(withoutRows(step.getNested()))
-              : copy.setWritten(
-                  TransactionResult.Written.newBuilder().setRows(step.getWritten().getRows())));
-    }
-    return outline.build();
   }
 
   private static boolean wrote(TransactionResult result) {
@@ -85,7 +73,8 @@ final class TxnResponses {
     return wrote ? response.exceptionallyCompose(this::appliedButUnreadable) : response;
   }
 
-  private CompletionStage<TxnResponse> attempt(TxnRequest request) {
+  /** Makes one attempt to build the response, which fails if memory is short. */
+  CompletionStage<TxnResponse> attempt(TxnRequest request) {
     TransactionResult result = withRows == null ? withoutRows : withRows;
     rowsIncluded = withRows != null;
     withRows = null;

@@ -42,15 +42,15 @@ public final class GatewayHistory implements HistoryOperations {
 
   private final Store store;
   private final OperationHeader header;
-  private final boolean deduplicated;
+  private final boolean coordinates;
 
   /** The identity under which long polls are shared. It omits the caller's address. */
   private record Scope(OperationHeader header, String user, Caller.Proof proof, ByteString token) {}
 
-  GatewayHistory(Store store, OperationHeader header, boolean deduplicated) {
+  GatewayHistory(Store store, OperationHeader header, boolean coordinates) {
     this.store = store;
     this.header = header;
-    this.deduplicated = deduplicated;
+    this.coordinates = coordinates;
   }
 
   @Override
@@ -132,7 +132,7 @@ public final class GatewayHistory implements HistoryOperations {
   private CompletionStage<HistoryResult> write(HistoryWrite.Builder write) {
     write.setShard(store.binding.shard()).setLarge(store.isUpgraded());
     return submit(
-        deduplicated ? withIdempotencyKey() : store.binding.strong(),
+        coordinates && store.isUpgraded() ? withIdempotencyKey() : store.binding.strong(),
         Operation.newBuilder().setHistoryWrite(write),
         Outcome::getHistoryWrite);
   }
@@ -203,10 +203,24 @@ public final class GatewayHistory implements HistoryOperations {
       }
     }
 
+    /**
+     * Returns true for the put that joins a wait queue. It can be repeated without deduplication,
+     * and giving up would leave a row that blocks the queue.
+     */
+    private boolean isJoin() {
+      Transaction transaction = operation.getHistoryWrite().getTransaction();
+      return coordinates
+          && transaction.getComparisonsCount() == 0
+          && transaction.getThenCount() == 1
+          && transaction.getThen(0).hasPut();
+    }
+
     private boolean shouldRepeat(Failure failure) {
       // The leader may learn a moment after this node that the upgrade is finished.
       boolean leaderLags = failure == Failure.VERSION_UNSUPPORTED && store.isUpgraded();
-      return (failure == Failure.OVERLOADED || leaderLags)
+      return (failure == Failure.OVERLOADED
+              || leaderLags
+              || (failure == Failure.OUTCOME_UNKNOWN && isJoin()))
           && attempts < OVERLOAD_ATTEMPTS
           && timeout().toMillis() > 2 * OVERLOAD_PAUSE_MILLIS;
     }

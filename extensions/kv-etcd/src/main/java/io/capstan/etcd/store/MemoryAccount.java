@@ -136,6 +136,11 @@ public final class MemoryAccount implements AutoCloseable {
     charged -= bytes;
   }
 
+  /** Returns true if other responses are waiting for memory. */
+  public boolean isContended() {
+    return budget.hasWaiters();
+  }
+
   public synchronized long charged() {
     return charged;
   }

@@ -2,6 +2,8 @@ package io.capstan.etcd.store;
 
 import io.grpc.netty.shaded.io.netty.util.internal.PlatformDependent;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -11,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The node-wide limit on memory for etcd responses, from their first page until their last byte is
@@ -22,7 +25,7 @@ import java.util.function.Consumer;
  * Large waiters resume one at a time, each time with more memory, so there is no livelock. A
  * quarter of the budget is kept for small responses.
  *
- * <p>If others need memory, a call whose response stays unsent for half the maximum wait is
+ * <p>While others wait for memory, a call whose response stays unsent for half the maximum wait is
  * aborted.
  */
 public final class MemoryBudget {
@@ -43,7 +46,9 @@ public final class MemoryBudget {
   private final Map<Reservation, Waiter> largeWaiters = new LinkedHashMap<>();
   private final Set<Reservation> growingLarge = new HashSet<>();
   private final Set<Reservation> unsent = new HashSet<>();
-  private boolean evictionScheduled;
+  private final Set<Reservation> stalled = new HashSet<>();
+  private @Nullable Reservation evicted;
+  private boolean checkScheduled;
   private long smallBytes;
   private long largeBytes;
 
@@ -89,6 +94,10 @@ public final class MemoryBudget {
     return smallBytes + largeBytes;
   }
 
+  synchronized boolean hasWaiters() {
+    return !smallWaiters.isEmpty() || !largeWaiters.isEmpty();
+  }
+
   long responseBytesMax() {
     return largeBytesMax;
   }
@@ -123,6 +132,7 @@ public final class MemoryBudget {
       unsent.add(reservation);
     } else {
       unsent.remove(reservation);
+      stalled.remove(reservation);
     }
     resumeWaiters();
   }
@@ -149,37 +159,48 @@ public final class MemoryBudget {
   }
 
   private void resumeWaiters() {
-    // A large waiter that does not fit is skipped, because a stalled client may hold what it needs.
+    if (!hasWaiters()) {
+      return;
+    }
+    // A waiter that does not fit is skipped, because a stalled client may hold what it needs.
     var large = largeWaiters.entrySet().iterator();
     while (growingLarge.isEmpty() && large.hasNext()) {
       if (resume(large.next())) {
         large.remove();
       }
     }
-    var small = smallWaiters.entrySet().iterator();
-    while (small.hasNext() && resume(small.next())) {
-      small.remove();
-    }
-    if (!evictionScheduled && !unsent.isEmpty() && smallWaiters.size() + largeWaiters.size() > 0) {
-      scheduleEviction();
+    smallWaiters.entrySet().removeIf(this::resume);
+    if (!smallWaiters.isEmpty() || (growingLarge.isEmpty() && !largeWaiters.isEmpty())) {
+      evictOne();
+      scheduleStallCheck();
     }
   }
 
-  private void scheduleEviction() {
-    evictionScheduled = true;
-    List<Reservation> suspects = List.copyOf(unsent);
-    var unused =
-        Calls.pause(waitMax.toMillis() / 2)
-            .thenRunAsync(
-                () -> takeStalled(suspects).forEach(stalled -> stalled.abort.run()), resuming);
+  /** Aborts the largest stalled response, unless the last one aborted still has its memory. */
+  private void evictOne() {
+    if (!stalled.isEmpty() && (evicted == null || evicted.bytes == 0)) {
+      evicted = Collections.max(stalled, Comparator.comparingLong(each -> each.bytes));
+      resuming.execute(evicted.abort);
+    }
   }
 
-  private synchronized List<Reservation> takeStalled(List<Reservation> suspects) {
-    List<Reservation> stalled = suspects.stream().filter(unsent::contains).toList();
-    stalled.forEach(unsent::remove);
-    evictionScheduled = false;
+  private void scheduleStallCheck() {
+    if (!checkScheduled && !unsent.isEmpty()) {
+      checkScheduled = true;
+      List<Reservation> suspects = List.copyOf(unsent);
+      var unused =
+          Calls.pause(waitMax.toMillis() / 2).thenRunAsync(() -> markStalled(suspects), resuming);
+    }
+  }
+
+  private synchronized void markStalled(List<Reservation> suspects) {
+    for (Reservation suspect : suspects) {
+      if (unsent.remove(suspect)) {
+        stalled.add(suspect);
+      }
+    }
+    checkScheduled = false;
     resumeWaiters();
-    return stalled;
   }
 
   private boolean resume(Map.Entry<Reservation, Waiter> waiting) {

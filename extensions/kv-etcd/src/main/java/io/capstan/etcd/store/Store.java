@@ -49,8 +49,7 @@ public final class Store {
    * leader change, and ignore the call's deadline, so that a waiter can clean up after it.
    */
   public GatewayHistory coordination() {
-    return new GatewayHistory(
-        new Store(stores, binding, caller, null), binding.strong(), isUpgraded());
+    return new GatewayHistory(new Store(stores, binding, caller, null), binding.strong(), true);
   }
 
   public Keys keys() {

@@ -17,6 +17,7 @@ import io.etcd.jetcd.api.WatchResponse;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletionStage;
+import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 
 /**
@@ -38,10 +39,17 @@ final class EventBatch {
   private final WatchCreateRequest request;
   private final MemoryAccount account;
   private final Queue<Event> events = new ArrayDeque<>();
+  private final LongConsumer partialRevision;
   private long through;
   private long latest;
 
-  EventBatch(Store store, WatchCreateRequest request, MemoryAccount account) {
+  /** Creates a batch that reports each revision that needs another page. */
+  EventBatch(
+      Store store,
+      WatchCreateRequest request,
+      MemoryAccount account,
+      LongConsumer partialRevision) {
+    this.partialRevision = partialRevision;
     this.store = store;
     this.request = request;
     this.account = account;
@@ -65,6 +73,9 @@ final class EventBatch {
   }
 
   private void add(ChangesResult page) {
+    if (page.getNext().getChange() != 0) {
+      partialRevision.accept(page.getNext().getRevision());
+    }
     long bytes = 0;
     for (Change change : page.getChangesList()) {
       if (!request

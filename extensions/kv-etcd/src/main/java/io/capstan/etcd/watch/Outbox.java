@@ -52,10 +52,10 @@ final class Outbox {
     drain();
   }
 
-  /** Adds events to the backlog, or returns false if it is full. */
-  boolean tryAdmit(long bytes) {
-    boolean fits = backlog < BACKLOG_BYTES_MAX;
-    backlog += fits ? bytes : 0;
+  /** Raises a watcher's part of the backlog, or returns false if other watchers have filled it. */
+  boolean tryAdmit(long admitted, long bytes) {
+    boolean fits = backlog - admitted < BACKLOG_BYTES_MAX;
+    backlog += fits ? bytes - admitted : 0;
     return fits;
   }
 
@@ -87,7 +87,7 @@ final class Outbox {
         releaseSent();
         if (!untilReady.isEmpty()) {
           untilReady.remove().run();
-        } else if (!untilRoom.isEmpty() && tryAdmit(untilRoom.element().bytes())) {
+        } else if (!untilRoom.isEmpty() && tryAdmit(0, untilRoom.element().bytes())) {
           untilRoom.remove().admitted().run();
         } else {
           return;

@@ -1,5 +1,7 @@
 package io.capstan.etcd.watch;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.etcd.store.Calls;
@@ -189,8 +191,11 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     }
   }
 
-  /** Reads the revisions of the current incarnation of the keyspace. */
+  /** Reads the revisions of the current incarnation of the keyspace, without creating one. */
   CompletionStage<HistoryResult> revisions() {
+    if (!stores.backend().view().get().hasKeyspace(stores.keyspace())) {
+      return completedFuture(HistoryResult.getDefaultInstance());
+    }
     return stores.with(caller, store -> store.history().revisions());
   }
 

@@ -13,6 +13,8 @@ import io.capstan.v1.KeyRange;
 import io.capstan.v1.Position;
 import io.capstan.v1.ReadChanges;
 import io.etcd.jetcd.api.WatchCreateRequest;
+import io.etcd.jetcd.api.WatchResponse;
+import io.grpc.Status;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +46,9 @@ final class Watcher {
 
   /** This watcher's part of the stream's backlog. */
   private long admittedBytes;
+
+  /** The revision within which the last page ended. Written by the reading thread. */
+  private volatile long reading;
 
   private int quietPolls;
   private boolean running;
@@ -90,10 +95,8 @@ final class Watcher {
 
   void stop() {
     stopped = true;
-    if (batch == null) {
-      account.close();
-    }
     releaseBatch();
+    account.close();
   }
 
   /** Reads the next batch once the client can accept more data. */
@@ -111,7 +114,8 @@ final class Watcher {
     boolean wasRunning = running;
     account = own;
     then(
-        own.assemble(() -> new EventBatch(store, request, own).read(poll, wasRunning)),
+        own.assemble(
+            () -> new EventBatch(store, request, own, at -> reading = at).read(poll, wasRunning)),
         this::arrived,
         failure -> failed(poll.getFrom(), failure));
     catchUp();
@@ -126,10 +130,11 @@ final class Watcher {
   private void arrived(EventBatch read) {
     running = true;
     long bytes = account.charged();
-    if (bytes > 0 && admittedBytes == 0) {
-      if (!outbox.tryAdmit(bytes)) {
+    if (bytes > admittedBytes) {
+      if (!outbox.tryAdmit(admittedBytes, bytes)) {
         account.close(); // the events stay in the history, and are read again
         outbox.admitLater(bytes, () -> admitted(bytes));
+        releaseBatch();
         return;
       }
       admittedBytes = bytes;
@@ -182,8 +187,10 @@ final class Watcher {
     long bytes = admittedBytes;
     admittedBytes = 0;
     if (batch != null) {
+      MemoryAccount sent = account;
+      account = stream.openAccount();
       batch = null;
-      outbox.closeWhenSent(account);
+      outbox.closeWhenSent(sent);
     }
     outbox.leave(bytes);
   }
@@ -229,6 +236,10 @@ final class Watcher {
     } else if (Calls.is(failure, Failure.REVISION_COMPACTED)
         || Calls.is(failure, Failure.KEYSPACE_GONE)) {
       then(stream.revisions(), now -> historyLost(now, failure), this::retryOrCancel);
+    } else if (!Calls.isTransient(failure)
+        && EtcdError.of(failure).getCode() == Status.Code.RESOURCE_EXHAUSTED) {
+      // The revision is too large for any watcher. A compaction makes the client list again.
+      stream.cancel(cancellation(failure).setCompactRevision(Math.max(revision + 1, reading) + 1));
     } else {
       retryOrCancel(failure);
     }
@@ -253,10 +264,13 @@ final class Watcher {
   }
 
   private void cancel(Throwable failure) {
-    stream.cancel(
-        stream
-            .response(id, outbox.highestRevision())
-            .setCancelReason(String.valueOf(EtcdError.of(failure).getDescription())));
+    stream.cancel(cancellation(failure));
+  }
+
+  private WatchResponse.Builder cancellation(Throwable failure) {
+    return stream
+        .response(id, outbox.highestRevision())
+        .setCancelReason(String.valueOf(EtcdError.of(failure).getDescription()));
   }
 
   /** Continues on the watch thread, unless the watcher has stopped and its id may be reused. */

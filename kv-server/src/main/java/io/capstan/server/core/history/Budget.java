@@ -14,8 +14,11 @@ public final class Budget {
   /** The key bytes that count as one extra row, because a change stores its key several times. */
   private static final int KEY_BYTES = 128;
 
+  /** The cost of a row in a large write, apart from its key. */
+  static final int ROW_BYTES = 40;
+
   private int remaining = 2 * Limits.TRANSACTION_ROWS_MAX;
-  private int remainingLarge = Limits.LARGE_TRANSACTION_ROWS_MAX;
+  private int remainingLarge = Limits.LARGE_RANGE_BYTES_MAX;
   private int spentByCommand;
   private boolean sealed;
 
@@ -23,6 +26,11 @@ public final class Budget {
 
   static int rowsOf(ByteString key) {
     return 1 + key.size() / KEY_BYTES;
+  }
+
+  /** Returns the cost of a row in a large write. */
+  static int bytesOf(ByteString key) {
+    return ROW_BYTES + key.size();
   }
 
   void beginCommand() {
@@ -43,14 +51,14 @@ public final class Budget {
     }
   }
 
-  /** Like {@link #spend}, for rows that a large transaction examines without holding them. */
-  void spendLarge(int rows) {
-    spentByCommand += rows;
-    Limits.checkLargeTransactionRows(spentByCommand);
-    if (rows > remainingLarge) {
+  /** Like {@link #spend}, for the bytes that a large transaction examines without holding them. */
+  void spendLarge(int bytes) {
+    spentByCommand += bytes;
+    Limits.checkLargeRanges(spentByCommand);
+    if (bytes > remainingLarge) {
       throw usedUp();
     }
-    remainingLarge -= rows;
+    remainingLarge -= bytes;
   }
 
   /** Ends the entry's access to rows, because reads would not see a bulk deletion. */

@@ -159,7 +159,7 @@ public final class History {
     if (orNever(head.getTrimDueMillis()) <= timeMillis && !revisions.hasDeferred()) {
       revisions.trim();
     }
-    HistoryHead finished = head.build();
+    HistoryHead finished = head.setStalled(revisions.hasDeferred()).build();
     records.put(HistoryKeys.HEAD, finished);
     return finished;
   }

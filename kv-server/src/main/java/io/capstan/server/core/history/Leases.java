@@ -114,9 +114,7 @@ final class Leases {
     if (budget.isSealed()) {
       return Removed.NOTHING;
     }
-    Extent extent =
-        extent(
-            id, lease.getLarge() ? Limits.LARGE_TRANSACTION_ROWS_MAX : Limits.TRANSACTION_ROWS_MAX);
+    Extent extent = extent(id, lease.getLarge());
     HistoryView view = revisions.view();
     Iterable<Edit> deletions = Sequences.map(keys(id), key -> Edit.delete(key, view.latest(key)));
     if (lease.getLarge() && extent.rows() > Limits.TRANSACTION_ROWS_MAX) {
@@ -139,14 +137,16 @@ final class Leases {
    */
   private record Extent(int keys, int rows, boolean complete) {}
 
-  private Extent extent(long id, int rowsMax) {
+  private Extent extent(long id, boolean large) {
+    int bytes = 0;
     int keys = 0;
     int rows = 0;
     for (ByteString key : keys(id)) {
-      if (rows >= rowsMax) {
+      if (large ? bytes >= Limits.LARGE_RANGE_BYTES_MAX : rows >= Limits.TRANSACTION_ROWS_MAX) {
         return new Extent(keys, rows, false);
       }
       keys++;
+      bytes += Budget.bytesOf(key);
       rows += Budget.rowsOf(key);
     }
     return new Extent(keys, rows, true);

@@ -1,6 +1,7 @@
 package io.capstan.server.core.history;
 
 import com.google.protobuf.ByteString;
+import io.capstan.limits.Limits;
 import io.capstan.log.v1.ChangeRecord;
 import io.capstan.log.v1.EmptyRecord;
 import io.capstan.log.v1.HistoryHead;
@@ -20,6 +21,12 @@ final class Revisions {
 
   private static final long TRIM_EVERY_MILLIS = 1_000;
   private static final int TRIMMED_AT_ONCE = 1_000;
+
+  /**
+   * The change index from which trimming records its place, so that it does not step over its own
+   * tombstones. No revision of release 2 is this large, so its replicas keep the same state.
+   */
+  private static final int RESUMED_CHANGE_MIN = 2 * Limits.TRANSACTION_ROWS_MAX;
 
   private final Records.Writable records;
   private final HistoryHead.Builder head;
@@ -139,7 +146,8 @@ final class Revisions {
     int removed = 0;
     long due = 0;
     for (Keyed<ChangeRecord> stored :
-        ChangeReads.from(view(), HistoryKeys.position(head.getTrimmed(), 0))) {
+        ChangeReads.from(
+            view(), HistoryKeys.position(head.getTrimmed(), head.getTrimmedChange()))) {
       Position at = HistoryKeys.positionOfChange(stored.key());
       long keptUntil = keptUntil(at.getRevision(), stored.value());
       if (keptUntil > timeMillis) {
@@ -172,6 +180,7 @@ final class Revisions {
   /** Removes a change and the value that it replaced. */
   private void remove(Position at, ChangeRecord change) {
     head.setTrimmed(at.getRevision())
+        .setTrimmedChange(at.getChange() < RESUMED_CHANGE_MIN ? 0 : at.getChange())
         .setCompacted(Math.max(head.getCompacted(), at.getRevision() + 1));
     records.delete(HistoryKeys.change(at));
     records.delete(HistoryKeys.changeOf(change.getKey(), at));

@@ -174,20 +174,21 @@ final class TransactionPlan {
 
   private ByteString value(ByteString key, RowState row) {
     ByteString value = view.value(key, row);
-    spend(value.size() / ROW_BYTES);
+    int rows = value.size() / ROW_BYTES;
+    spend(rows, rows * Budget.ROW_BYTES);
     return value;
   }
 
   /** Charges a row that a range selects, and returns its cost. A single key costs nothing. */
   private int charge(KeyRange keys, Keyed<RowState> row) {
     int cost = KeyRanges.isOne(keys) ? 0 : Budget.rowsOf(HistoryKeys.row(row.key()));
-    spend(cost);
+    spend(cost, cost == 0 ? 0 : Budget.bytesOf(row.key()));
     return cost;
   }
 
-  private void spend(int rows) {
+  private void spend(int rows, int bytes) {
     if (large) {
-      budget.spendLarge(rows);
+      budget.spendLarge(bytes);
     } else {
       budget.spend(rows);
     }

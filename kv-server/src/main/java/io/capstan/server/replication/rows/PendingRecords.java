@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.capstan.ring.KeyRanges;
-import io.capstan.server.coordinator.PackedPutsResponse.Deferred;
 import io.capstan.server.core.history.Records;
 import io.capstan.server.storage.RecordCodec;
 import io.capstan.server.storage.RowStore;

@@ -145,6 +145,37 @@ class HistoryLimitsTest {
   }
 
   @Test
+  void theTimeOfABulkDeletionDoesNotCountAgainstLeases() {
+    history.write(
+        HistoryWrite.newBuilder().setGrant(Lease.newBuilder().setId(LEASE).setTtlMillis(2_000)));
+    put(LONG, 700, 0);
+    history.write(delete("k").setLarge(true));
+    history.restart();
+    HistoryWrite.Builder renewal = HistoryWrite.newBuilder().setKeepAlive(LEASE);
+
+    history.nowMillis += 10_000;
+    assertEquals("", history.write(renewal).getMessage());
+    history.nowMillis += 2_000;
+    assertEquals(Failure.LEASE_UNKNOWN.proto(), history.write(renewal).getError());
+  }
+
+  @Test
+  @Tag("slow")
+  void trimmingResumesWithinABulkRevisionAndRemovesAllOfIt() {
+    put("k", 23_000, 0);
+    history.write(delete("k").setLarge(true));
+    put("z", 1, 0);
+    history.write(HistoryWrite.newBuilder().setCompact(4));
+
+    while (history.replica.applier.expiryDue(history.nowMillis)) {
+      history.apply();
+    }
+
+    assertEquals(22_999, history.head().getTrimmedChange());
+    assertEquals(5, records()); // the head and one put
+  }
+
+  @Test
   void aPageEndsWithinARevisionOnlyWhenThatIsTooLarge() {
     put("a", 600, 0);
     put("b", 600, 0);
