@@ -16,6 +16,7 @@ import io.capstan.server.coordinator.PackedResponse;
 import io.capstan.server.coordinator.Request;
 import io.capstan.server.coordinator.Response;
 import io.capstan.server.coordinator.Scans;
+import io.capstan.server.core.history.TransactionResults;
 import io.capstan.server.security.Caller;
 import io.capstan.server.security.ForwardedCallers;
 import io.capstan.v1.Error;
@@ -51,6 +52,9 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
 
   /** The size of the response backlog above which reads are rejected. */
   static final int ANSWER_BYTES_MAX = 16 << 20;
+
+  /** The size up to which a finished response is queued regardless of the backlog. */
+  private static final int SMALL_ANSWER_BYTES = 4 << 10;
 
   private final Coordinator coordinator;
   private final Caller sender;
@@ -236,6 +240,10 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
       RequestFrame frame, RequestFrame.Item packed, PackedResponse done, long arrivedNanos) {
     ResponseFrame.Item item = PackedItems.answered(packed, done);
     int answered = PackedItems.operations(item);
+    if (overflows(item)) {
+      answer(PackedItems.answered(packed, PackedResponse.refused(backlogged().error())));
+      return;
+    }
     if (answered > 0) {
       answer(item);
     }
@@ -263,8 +271,12 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
   /** Replaces an unsendable response with an error. An oversized one would fail the stream. */
   private ResponseFrame.Item sendable(Operation operation, ResponseFrame.Item item) {
     try {
-      if (operation.hasReadChanges()) { // one write can wake many already admitted watches
+      if (operation.hasReadChanges() || overflows(item)) {
         checkBacklog(operation);
+        if (operation.getHistoryWrite().getLarge()
+            && item.getOutcome().getHistoryWrite().hasTransaction()) {
+          return withoutRows(item);
+        }
       }
       Limits.checkAnswer(item.getSerializedSize());
       return item;
@@ -274,15 +286,36 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     }
   }
 
+  /**
+   * Returns true if a response must not join the backlog. The check on admission is not enough,
+   * because one read point or one write can complete many admitted operations.
+   */
+  private boolean overflows(ResponseFrame.Item item) {
+    return answerBytes.get() > ANSWER_BYTES_MAX && item.getSerializedSize() > SMALL_ANSWER_BYTES;
+  }
+
+  /** Drops the rows of an applied transaction. The etcd API then reads them from the history. */
+  private ResponseFrame.Item withoutRows(ResponseFrame.Item item) {
+    ResponseFrame.Item.Builder reduced = item.toBuilder();
+    var result = reduced.getOutcomeBuilder().getHistoryWriteBuilder();
+    result.setTransaction(
+        TransactionResults.withoutRows(result.getTransaction()).toBuilder()
+            .setRowsMissing(backlogged().error().getMessage()));
+    return reduced.build();
+  }
+
   private void checkBacklog(Operation operation) {
-    long waiting = answerBytes.get();
-    if (waiting > ANSWER_BYTES_MAX && isRead(operation)) {
-      throw CapstanException.of(
-              Failure.OVERLOADED,
-              "unread response bytes on this pipeline: %d, at most %d"
-                  .formatted(waiting, ANSWER_BYTES_MAX))
-          .withRetryAfterMillis(RETRY_AFTER_MILLIS);
+    if (answerBytes.get() > ANSWER_BYTES_MAX && isRead(operation)) {
+      throw backlogged();
     }
+  }
+
+  private CapstanException backlogged() {
+    return CapstanException.of(
+            Failure.OVERLOADED,
+            "unread response bytes on this pipeline: %d, at most %d"
+                .formatted(answerBytes.get(), ANSWER_BYTES_MAX))
+        .withRetryAfterMillis(RETRY_AFTER_MILLIS);
   }
 
   private static boolean isRead(Operation operation) {

@@ -26,7 +26,7 @@ public record PackedResponse(
     return new PackedResponse(header, results, null);
   }
 
-  static PackedResponse refused(Error error) {
+  public static PackedResponse refused(Error error) {
     return new PackedResponse(OutcomeHeader.getDefaultInstance(), List.of(), error);
   }
 

@@ -451,6 +451,29 @@ class DataServiceTest {
   }
 
   @Test
+  void readsThatShareAReadPointCannotOverfillTheBacklog() {
+    node.row("k", new byte[1 << 20]);
+    CompletableFuture<Void> gate = new CompletableFuture<>();
+    node.shard.readsWaitFor(gate);
+    Client client = new Client();
+    ClientCall<RequestFrame, ResponseFrame> call = open(client);
+    for (int i = 0; i < UNANSWERED_MAX / FRAME_ITEMS; i++) {
+      call.sendMessage(frame(i * FRAME_ITEMS).build());
+    }
+    call.halfClose();
+    Await.until("all reads wait", () -> asked() == UNANSWERED_MAX);
+
+    gate.complete(null);
+    awaitQueuedWork();
+
+    call.request(UNANSWERED_MAX);
+    assertEquals(Status.Code.OK, Await.result(client.closed).getCode());
+    assertEquals(ids(UNANSWERED_MAX), client.answered());
+    long bytes = client.frames.stream().mapToLong(ResponseFrame::getSerializedSize).sum();
+    assertTrue(bytes < 2L * PipelineStream.ANSWER_BYTES_MAX, bytes + " bytes were queued");
+  }
+
+  @Test
   void aReadIsRefusedWhileTooManyBytesWaitForTheClientToReadThem() {
     node.row("k", new byte[1 << 20]);
     Client client = new Client();
