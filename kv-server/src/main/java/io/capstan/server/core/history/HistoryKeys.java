@@ -73,16 +73,15 @@ final class HistoryKeys {
 
   /** Returns the prefix shared by all changes of a key. */
   static ByteString changesOf(ByteString key) {
-    ByteString.Output escaped = ByteString.newOutput(key.size() + 2);
-    for (int i = 0; i < key.size(); i++) {
-      escaped.write(key.byteAt(i));
-      if (key.byteAt(i) == 0) {
-        escaped.write(1);
+    byte[] escaped = new byte[2 * key.size() + 2];
+    int size = 0;
+    for (byte next : key.toByteArray()) {
+      escaped[size++] = next;
+      if (next == 0) {
+        escaped[size++] = 1;
       }
     }
-    escaped.write(0);
-    escaped.write(0);
-    return BY_KEY.concat(escaped.toByteString());
+    return BY_KEY.concat(ByteString.copyFrom(escaped, 0, size + 2)); // ends with two zero bytes
   }
 
   static ByteString changeOf(ByteString key, Position position) {

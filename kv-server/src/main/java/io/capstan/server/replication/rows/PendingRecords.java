@@ -3,11 +3,13 @@ package io.capstan.server.replication.rows;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
+import com.google.protobuf.UnsafeByteOperations;
 import io.capstan.ring.KeyRanges;
 import io.capstan.server.core.history.Records;
 import io.capstan.server.storage.RecordCodec;
 import io.capstan.server.storage.RowStore;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -25,8 +27,9 @@ import org.jspecify.annotations.Nullable;
 final class PendingRecords implements Records.Writable {
   private final StoredRecords stored;
 
-  /** An empty value marks a deletion. */
-  private final TreeMap<ByteString, Optional<MessageLite>> changes = new TreeMap<>(KeyRanges.ORDER);
+  /** An empty value marks a deletion. The keys are arrays, which compare much faster. */
+  private final TreeMap<byte[], Optional<MessageLite>> changes =
+      new TreeMap<>(Arrays::compareUnsigned);
 
   private final List<Deferred> deferred = new ArrayList<>();
 
@@ -36,7 +39,7 @@ final class PendingRecords implements Records.Writable {
 
   @Override
   public <M extends MessageLite> @Nullable M get(ByteString key, Parser<M> parser) {
-    Optional<MessageLite> changed = changes.get(key);
+    Optional<MessageLite> changed = changes.get(key.toByteArray());
     return changed == null ? stored.get(key, parser) : PendingRecords.<M>value(changed);
   }
 
@@ -54,18 +57,18 @@ final class PendingRecords implements Records.Writable {
 
   @Override
   public void put(ByteString key, MessageLite value) {
-    changes.put(key, Optional.of(value));
+    changes.put(key.toByteArray(), Optional.of(value));
   }
 
   @Override
   public void delete(ByteString key) {
-    changes.put(key, Optional.empty());
+    changes.put(key.toByteArray(), Optional.empty());
   }
 
   void addTo(RowStore.Batch batch) {
     changes.forEach(
         (key, value) -> {
-          byte[] diskKey = stored.diskKey(key);
+          byte[] diskKey = stored.diskKey(UnsafeByteOperations.unsafeWrap(key));
           if (value.isPresent()) {
             batch.put(diskKey, RecordCodec.encode(diskKey, value.get()));
           } else {
@@ -127,9 +130,9 @@ final class PendingRecords implements Records.Writable {
         if (nextStored == null && fromStore.hasNext()) {
           nextStored = fromStore.next();
         }
-        Map.Entry<ByteString, Optional<MessageLite>> changed = changes.ceilingEntry(from);
+        Map.Entry<byte[], Optional<MessageLite>> changed = changes.ceilingEntry(from.toByteArray());
         if (changed != null && comesFirst(changed.getKey())) {
-          takeChanged(changed.getKey(), changed.getValue());
+          takeChanged(UnsafeByteOperations.unsafeWrap(changed.getKey()), changed.getValue());
         } else if (nextStored == null) {
           return false;
         } else {
@@ -141,10 +144,10 @@ final class PendingRecords implements Records.Writable {
       return true;
     }
 
-    private boolean comesFirst(ByteString changed) {
+    private boolean comesFirst(byte[] changed) {
       return nextStored == null
-          ? KeyRanges.ORDER.compare(changed, to) < 0
-          : KeyRanges.ORDER.compare(changed, nextStored.key()) <= 0;
+          ? Arrays.compareUnsigned(changed, to.toByteArray()) < 0
+          : Arrays.compareUnsigned(changed, nextStored.key().toByteArray()) <= 0;
     }
 
     private void takeChanged(ByteString key, Optional<MessageLite> changed) {
