@@ -37,7 +37,7 @@ jobs:
           java-version: |
             25
             17
-      - if: contains(fromJSON('["operations", "kubernetes", "scripts"]'), matrix.part)
+      - if: contains(fromJSON('["operations", "kubernetes", "etcd", "scripts"]'), matrix.part)
         uses: mamba-org/setup-micromamba@v2
       - name: Run the part as root, with the next three broken servers
         env:

@@ -61,6 +61,11 @@ public final class Gateway {
     this.pendingBytesMax = pendingBytesMax;
   }
 
+  /** Returns this node's metadata, or throws UNAVAILABLE while the node is starting. */
+  public ClusterState cluster() {
+    return environment.cluster().get();
+  }
+
   /** Validates, authorizes and executes an operation. */
   public CompletionStage<Response> execute(
       Caller caller, OperationHeader header, Operation operation, Duration timeout) {
@@ -165,7 +170,7 @@ public final class Gateway {
   }
 
   private ClusterState formedCluster() {
-    ClusterState state = environment.cluster().get();
+    ClusterState state = cluster();
     if (!state.formed()) {
       throw CapstanException.of(
           Failure.UNAVAILABLE, "this node has not formed or joined a cluster yet; try again");

@@ -27,7 +27,7 @@ record Rows(String self, Backend backend, LocalOperations operations) {
 
   /** Executes a request, or throws if it is malformed or not permitted. */
   CompletionStage<Reply> answer(Caller caller, RowRequest rowRequest) {
-    ClusterState state = backend.cluster().get();
+    ClusterState state = backend.gateway().cluster();
     SessionToken seen = state.session(rowRequest.session());
     long began = backend.ticker().nanos();
     Request request =
