@@ -1,5 +1,6 @@
 package io.capstan.etcd.store;
 
+import io.capstan.v1.Level;
 import com.google.protobuf.ByteString;
 import io.capstan.client.HistoryOperations;
 import io.capstan.error.CapstanException;
@@ -145,10 +146,18 @@ public final class GatewayHistory implements HistoryOperations {
   }
 
   private CompletionStage<HistoryResult> read(HistoryRead.Builder read) {
-    return submit(
-        header,
-        Operation.newBuilder().setHistoryRead(read.setShard(store.binding.shard())),
-        Outcome::getHistoryRead);
+    var operation = Operation.newBuilder().setHistoryRead(read.setShard(store.binding.shard()));
+    if (header.getLevel() == Level.LEVEL_STRONG || !store.stores.hasReplica()) {
+      return submit(header, operation, Outcome::getHistoryRead);
+    }
+    return store.stores.acknowledged.applied(this::awaitSession)
+        .thenCompose(applied -> submit(header, operation, Outcome::getHistoryRead));
+  }
+
+  private CompletionStage<Response> awaitSession(ByteString token) {
+    var session = header.toBuilder().setLevel(Level.LEVEL_SESSION).setSession(token);
+    var revisions = Operation.newBuilder().setHistoryRead(HistoryRead.newBuilder().setShard(store.binding.shard()));
+    return store.stores.backend().gateway().executeLocally(store.caller, session.build(), revisions.build(), TIMEOUT);
   }
 
   private <T> CompletionStage<T> submit(
@@ -194,6 +203,9 @@ public final class GatewayHistory implements HistoryOperations {
 
     private void answered(Response response) {
       Outcome outcome = response.outcome();
+      if (outcome.hasHistoryWrite()) {
+        store.stores.acknowledged.add(store.incarnation(), outcome.getHistoryWrite().getRevision(), response.header().getSession());
+      }
       if (!outcome.hasError()) {
         result.complete(extract.apply(outcome));
       } else if (shouldRepeat(Failure.of(outcome.getError().getCode()))) {

@@ -36,6 +36,7 @@ public final class Stores {
   private static final int CREATION_ATTEMPTS = 25;
   private static final long PAUSE_MILLIS = 200;
 
+  final AcknowledgedWrites acknowledged = new AcknowledgedWrites();
   final SharedPolls polls = new SharedPolls(Calls::pause);
   private final Backend backend;
   private final MemoryBudget budget;
