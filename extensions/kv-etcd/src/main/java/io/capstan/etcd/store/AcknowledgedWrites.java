@@ -10,6 +10,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+
 /**
  * The latest write that this node has acknowledged but may not have applied. An etcd member applies
  * a write before it responds, so its serializable reads see that write. A Capstan follower responds
@@ -44,7 +45,8 @@ final class AcknowledgedWrites {
         .thenAccept(
             response -> {
               Outcome outcome = response.outcome();
-              if (!outcome.hasError() || outcome.getError().getCode() == Failure.NOT_CAUGHT_UP.proto()) {
+              if (!outcome.hasError()
+                  || outcome.getError().getCode() == Failure.NOT_CAUGHT_UP.proto()) {
                 latest.compareAndSet(write, null);
               }
             });

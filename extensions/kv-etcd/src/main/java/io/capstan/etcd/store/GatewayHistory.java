@@ -1,6 +1,5 @@
 package io.capstan.etcd.store;
 
-import io.capstan.v1.Level;
 import com.google.protobuf.ByteString;
 import io.capstan.client.HistoryOperations;
 import io.capstan.error.CapstanException;
@@ -13,6 +12,7 @@ import io.capstan.v1.HistoryRead;
 import io.capstan.v1.HistoryResult;
 import io.capstan.v1.HistoryWrite;
 import io.capstan.v1.Lease;
+import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Outcome;
@@ -150,14 +150,23 @@ public final class GatewayHistory implements HistoryOperations {
     if (header.getLevel() == Level.LEVEL_STRONG || !store.stores.hasReplica()) {
       return submit(header, operation, Outcome::getHistoryRead);
     }
-    return store.stores.acknowledged.applied(this::awaitSession)
+    return store
+        .stores
+        .acknowledged
+        .applied(this::awaitSession)
         .thenCompose(applied -> submit(header, operation, Outcome::getHistoryRead));
   }
 
   private CompletionStage<Response> awaitSession(ByteString token) {
     var session = header.toBuilder().setLevel(Level.LEVEL_SESSION).setSession(token);
-    var revisions = Operation.newBuilder().setHistoryRead(HistoryRead.newBuilder().setShard(store.binding.shard()));
-    return store.stores.backend().gateway().executeLocally(store.caller, session.build(), revisions.build(), TIMEOUT);
+    var revisions =
+        Operation.newBuilder()
+            .setHistoryRead(HistoryRead.newBuilder().setShard(store.binding.shard()));
+    return store
+        .stores
+        .backend()
+        .gateway()
+        .executeLocally(store.caller, session.build(), revisions.build(), TIMEOUT);
   }
 
   private <T> CompletionStage<T> submit(
@@ -204,7 +213,10 @@ public final class GatewayHistory implements HistoryOperations {
     private void answered(Response response) {
       Outcome outcome = response.outcome();
       if (outcome.hasHistoryWrite()) {
-        store.stores.acknowledged.add(store.incarnation(), outcome.getHistoryWrite().getRevision(), response.header().getSession());
+        store.stores.acknowledged.add(
+            store.incarnation(),
+            outcome.getHistoryWrite().getRevision(),
+            response.header().getSession());
       }
       if (!outcome.hasError()) {
         result.complete(extract.apply(outcome));

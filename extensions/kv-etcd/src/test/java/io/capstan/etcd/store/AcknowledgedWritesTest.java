@@ -1,5 +1,10 @@
 package io.capstan.etcd.store;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
@@ -10,13 +15,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import static java.util.concurrent.CompletableFuture.completedFuture;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+
 /** The writes for which a serializable read waits. */
 class AcknowledgedWritesTest {
-  private static final Response SUCCESS = new Response(OutcomeHeader.getDefaultInstance(), Outcome.getDefaultInstance());
+  private static final Response SUCCESS =
+      new Response(OutcomeHeader.getDefaultInstance(), Outcome.getDefaultInstance());
 
   private final AcknowledgedWrites writes = new AcknowledgedWrites();
   private final List<String> awaited = new ArrayList<>();
@@ -38,7 +41,8 @@ class AcknowledgedWritesTest {
   @Test
   void anIsolatedReplicaIsAwaitedOnce() {
     writes.add(1, 2, ByteString.copyFromUtf8("put"));
-    for (Failure failure : List.of(Failure.PERMISSION_DENIED, Failure.NOT_CAUGHT_UP, Failure.NOT_CAUGHT_UP)) {
+    for (Failure failure :
+        List.of(Failure.PERMISSION_DENIED, Failure.NOT_CAUGHT_UP, Failure.NOT_CAUGHT_UP)) {
       assertTrue(read(completedFuture(Response.refused(CapstanException.of(failure, "").error()))));
     }
     assertEquals(List.of("put", "put"), awaited);
@@ -46,6 +50,13 @@ class AcknowledgedWritesTest {
 
   /** Returns true if the read may proceed. */
   private boolean read(CompletableFuture<Response> replica) {
-    return writes.applied(token -> { awaited.add(token.toStringUtf8()); return replica; }).toCompletableFuture().isDone();
+    return writes
+        .applied(
+            token -> {
+              awaited.add(token.toStringUtf8());
+              return replica;
+            })
+        .toCompletableFuture()
+        .isDone();
   }
 }
