@@ -403,6 +403,26 @@ public enum Failure {
     return certainty == NEVER_HAPPENS;
   }
 
+  /**
+   * Returns whether the failure is the outcome recorded in the shard's log for the request id or
+   * idempotency key, rather than that of a single attempt. If so, no attempt had an effect.
+   */
+  public boolean recorded() {
+    return switch (this) {
+      case NOT_A_NUMBER,
+          NUMBER_OVERFLOW,
+          OLD_VALUE_TOO_LARGE,
+          REVISION_COMPACTED,
+          REVISION_AHEAD,
+          LEASE_UNKNOWN,
+          LEASE_EXISTS,
+          ROW_ABSENT,
+          FENCED ->
+          true;
+      default -> false;
+    };
+  }
+
   /** Returns true if the request may be retried with the same id, on this or another node. */
   public boolean retryable() {
     return retry == RETRYABLE;

@@ -96,8 +96,7 @@ record EtcdListener(
         parts.view,
         parts.metadata,
         parts.status,
-        parts.threads.workers(),
-        parts.runtime.random());
+        parts.threads.workers());
   }
 
   private static EtcdProvider.Port describe(

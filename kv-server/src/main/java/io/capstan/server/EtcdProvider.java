@@ -19,7 +19,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
-import java.util.random.RandomGenerator;
 
 /**
  * Service provider interface for the etcd API. The etcd services use recipes of the client, and the
@@ -63,8 +62,7 @@ public interface EtcdProvider {
       MembershipView view,
       MetadataGroup metadata,
       AdminService.LocalNode node,
-      Executor workers,
-      RandomGenerator random) {}
+      Executor workers) {}
 
   /**
    * The port on which the services run.

@@ -25,8 +25,10 @@ import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.ListUsersRequest;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthCheckResponse;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.stub.ClientCalls;
 import java.io.IOException;
@@ -88,6 +90,22 @@ class TlsNodeTest {
     if (node != null) {
       node.close();
     }
+  }
+
+  @Test
+  void aHealthCheckNeedsNoRoleAndIsThereforeLimitedInSize() {
+    var health = HealthGrpc.newBlockingStub(as("admin"));
+    var large = HealthCheckRequest.newBuilder().setService("x".repeat(1 << 20)).build();
+    Await.until(
+        "the node serves",
+        () ->
+            health.check(HealthCheckRequest.getDefaultInstance()).getStatus()
+                == HealthCheckResponse.ServingStatus.SERVING);
+    assertEquals(
+        Status.Code.CANCELLED,
+        assertThrows(StatusRuntimeException.class, () -> health.check(large))
+            .getStatus()
+            .getCode());
   }
 
   @Test

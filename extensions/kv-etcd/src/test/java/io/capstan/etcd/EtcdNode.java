@@ -66,8 +66,7 @@ final class EtcdNode implements AutoCloseable {
             backend.view(),
             backend.metadata(),
             backend.node(),
-            backend.workers(),
-            backend.random()),
+            backend.workers()),
         new MemoryBudget(budgetBytes, Duration.ofSeconds(30), backend.workers()));
   }
 

@@ -7,26 +7,6 @@ import io.capstan.error.Failure;
 final class FinalFailures {
   private FinalFailures() {}
 
-  /**
-   * Returns whether the failure is the outcome recorded in the shard's log for the request id,
-   * rather than that of a single attempt. If so, no attempt had an effect.
-   */
-  static boolean isOutcomeOfTheId(Failure failure) {
-    return switch (failure) {
-      case NOT_A_NUMBER,
-          NUMBER_OVERFLOW,
-          OLD_VALUE_TOO_LARGE,
-          REVISION_COMPACTED,
-          REVISION_AHEAD,
-          LEASE_UNKNOWN,
-          LEASE_EXISTS,
-          ROW_ABSENT,
-          FENCED ->
-          true;
-      default -> false;
-    };
-  }
-
   /** Returns whether retrying with the same request id could still reveal the outcome. */
   static boolean isResolvableByRetry(Failure failure) {
     return switch (failure) {

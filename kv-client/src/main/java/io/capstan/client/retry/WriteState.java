@@ -86,7 +86,7 @@ final class WriteState {
    */
   CapstanException failed(CapstanException cause, Function<Identity, String> requestId) {
     Identity sentUnder = identity;
-    if (!mayHaveHappened || FinalFailures.isOutcomeOfTheId(cause.failure()) || sentUnder == null) {
+    if (!mayHaveHappened || cause.failure().recorded() || sentUnder == null) {
       releaseIdentity();
       return cause;
     }

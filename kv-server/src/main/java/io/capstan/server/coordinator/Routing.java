@@ -120,6 +120,7 @@ final class Routing {
       case BATCH_GET -> shardOfAll(state, keyspace, operation.getBatchGet().getKeysList());
       case BATCH_WRITE -> shardOfAll(state, keyspace, StrongWrites.keys(operation.getBatchWrite()));
       case SCAN, REVERSE_SCAN -> state.shard(Scans.of(operation).getShard());
+      case OPEN_SESSION -> state.shard(operation.getOpenSession().getShard());
       case DELETE_RANGE -> state.shard(operation.getDeleteRange().getShard());
       case HISTORY_WRITE ->
           named(state, keyspace, operation, operation.getHistoryWrite().getShard());

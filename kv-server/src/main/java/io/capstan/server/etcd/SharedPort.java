@@ -4,6 +4,7 @@ import io.capstan.runtime.Threads;
 import io.capstan.server.config.HostPort;
 import io.capstan.server.config.Listener;
 import io.capstan.server.http.HttpService;
+import io.capstan.server.transport.AnonymousCalls;
 import io.capstan.server.transport.NettyServers;
 import io.capstan.server.transport.RunningServer;
 import io.grpc.BindableService;

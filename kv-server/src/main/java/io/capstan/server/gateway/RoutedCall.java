@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  * The attempts of one request, until a node serves it or the time for retries ends.
  *
  * <p>A round tries each candidate node once. A write is sent again only if every earlier attempt
- * definitely had no effect, or if it has an idempotency key. After an attempt with an unknown
- * outcome, only a recorded error is reported as definite (protocols.md R7).
+ * definitely had no effect, or if it has an idempotency key or a request id. After an attempt with
+ * an unknown outcome, only a recorded error is reported as definite (protocols.md R7).
  *
  * <p>Thread safety: each attempt starts after the previous one has completed.
  */
@@ -46,10 +46,6 @@ final class RoutedCall {
           Failure.NOT_CAUGHT_UP,
           Failure.BOUND_NOT_MET,
           Failure.REPLICA_FAILED);
-
-  /** The errors that a shard records under an idempotency key, and so hold for every attempt. */
-  private static final Set<Failure> RECORDED =
-      Set.of(Failure.NOT_A_NUMBER, Failure.NUMBER_OVERFLOW, Failure.OLD_VALUE_TOO_LARGE);
 
   /**
    * The collaborators that all calls share.
@@ -134,7 +130,16 @@ final class RoutedCall {
   private boolean suitsOlderNodes() {
     Operation operation = request.operation();
     return caller.proof() == Caller.Proof.NOT_NEEDED
-        && (!Coordinator.isWrite(operation) || (operation.hasHistoryWrite() && !hasKey()));
+        && (!Coordinator.isWrite(operation)
+            || operation.hasOpenSession()
+            || (operation.hasHistoryWrite() && !hasKey()));
+  }
+
+  /** Returns true if a second attempt is harmless. A session that is opened twice just expires. */
+  private boolean isDeduplicated() {
+    return hasKey()
+        || request.header().getRequestId().getSession() != 0
+        || request.operation().hasOpenSession();
   }
 
   private boolean hasKey() {
@@ -204,11 +209,11 @@ final class RoutedCall {
     Error error = response.outcome().getError();
     Failure failure = Failure.of(error.getCode());
     boolean isWrite = Coordinator.isWrite(request.operation());
-    boolean repeatable = failure == Failure.OUTCOME_UNKNOWN && (!isWrite || hasKey());
+    boolean repeatable = failure == Failure.OUTCOME_UNKNOWN && (!isWrite || isDeduplicated());
     if (isWrite && !failure.definite()) {
       mayHaveHappened = true;
       pinKeyspace(destination);
-    } else if (RECORDED.contains(failure)) {
+    } else if (failure.recorded()) {
       mayHaveHappened = false;
     }
     lastError = error;

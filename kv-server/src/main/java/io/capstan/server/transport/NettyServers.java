@@ -83,6 +83,9 @@ public final class NettyServers implements ServerFactory {
         new MultiThreadIoEventLoopGroup(
             threads, Threads.daemon("capstan-server"), NioIoHandler.newFactory());
     NettyServerBuilder builder = builder(address, credentials, eventLoops, this::accept);
+    if (!(credentials instanceof InsecureServerCredentials)) {
+      builder.addStreamTracerFactory(new AnonymousCalls(eventLoops));
+    }
     // gRPC invokes interceptors in reverse order of registration.
     for (int i = interceptors.size() - 1; i >= 0; i--) {
       builder.intercept(interceptors.get(i));

@@ -56,6 +56,13 @@ class GatewayTest {
   private volatile ClusterState state = Gateways.cluster(9);
 
   @Test
+  void aWriteWithARequestIdIsRepeated() {
+    header.getRequestIdBuilder().setSession(7).setSequence(1);
+    assertNull(failureOf(INCREMENT, OUTCOME_UNKNOWN));
+    assertEquals(OUTCOME_UNKNOWN, failureOf(INCREMENT, OUTCOME_UNKNOWN, Failure.SESSION_EXPIRED));
+  }
+
+  @Test
   void aWriteGoesStraightToTheLeaderAndASessionReadStaysLocal() {
     assertNull(failureOf(INCREMENT));
     assertNull(failureOf(GET));

@@ -2,7 +2,6 @@ package io.capstan.etcd.auth;
 
 import io.capstan.error.CapstanException;
 import io.capstan.etcd.store.EtcdError;
-import io.capstan.server.etcd.AnonymousCalls;
 import io.capstan.server.etcd.PortTls;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.security.Access;
@@ -10,6 +9,7 @@ import io.capstan.server.security.Authenticator;
 import io.capstan.server.security.Caller;
 import io.capstan.server.security.CallerInterceptor;
 import io.capstan.server.security.Need;
+import io.capstan.server.transport.AnonymousCalls;
 import io.grpc.Attributes;
 import io.grpc.BindableService;
 import io.grpc.Contexts;

@@ -5,6 +5,7 @@ import io.capstan.client.HistoryOperations;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.history.SharedPolls;
+import io.capstan.server.EtcdProvider.Operations;
 import io.capstan.server.coordinator.Response;
 import io.capstan.server.security.Caller;
 import io.capstan.v1.ChangesResult;
@@ -20,12 +21,10 @@ import io.capstan.v1.Range;
 import io.capstan.v1.ReadChanges;
 import io.capstan.v1.Transaction;
 import java.time.Duration;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.random.RandomGenerator;
 
 /**
  * The history operations of one caller, executed by the node's gateway. Stages fail with {@link
@@ -133,16 +132,9 @@ public final class GatewayHistory implements HistoryOperations {
   private CompletionStage<HistoryResult> write(HistoryWrite.Builder write) {
     write.setShard(store.binding.shard()).setLarge(store.isUpgraded());
     return submit(
-        coordinates && store.isUpgraded() ? withIdempotencyKey() : store.binding.strong(),
+        store.binding.strong(),
         Operation.newBuilder().setHistoryWrite(write),
         Outcome::getHistoryWrite);
-  }
-
-  private OperationHeader withIdempotencyKey() {
-    RandomGenerator random = store.stores.backend().random();
-    return header.toBuilder()
-        .setIdempotencyKey(new UUID(random.nextLong(), random.nextLong()).toString())
-        .build();
   }
 
   private CompletionStage<HistoryResult> read(HistoryRead.Builder read) {
@@ -166,7 +158,7 @@ public final class GatewayHistory implements HistoryOperations {
         .stores
         .backend()
         .gateway()
-        .executeLocally(store.caller, session.build(), revisions.build(), TIMEOUT);
+        .execute(store.caller, session.setNoForwarding(true).build(), revisions.build(), TIMEOUT);
   }
 
   private <T> CompletionStage<T> submit(
@@ -176,7 +168,7 @@ public final class GatewayHistory implements HistoryOperations {
     return submission.result;
   }
 
-  /** One operation, which is repeated for a short time while the node refuses it as overloaded. */
+  /** One operation, which is repeated for a short time while the node refuses it transiently. */
   private final class Submission<T> {
     private final CompletableFuture<T> result = new CompletableFuture<>();
     private final OperationHeader sent;
@@ -192,13 +184,12 @@ public final class GatewayHistory implements HistoryOperations {
 
     void send() {
       attempts++;
+      Operations gateway =
+          operation.hasHistoryWrite()
+              ? store.stores.sessions::execute
+              : store.stores.backend().gateway();
       var unused =
-          store
-              .stores
-              .backend()
-              .gateway()
-              .execute(store.caller, sent, operation, timeout())
-              .thenAccept(this::answered);
+          gateway.execute(store.caller, sent, operation, timeout()).thenAccept(this::answered);
     }
 
     private Duration timeout() {
@@ -243,6 +234,7 @@ public final class GatewayHistory implements HistoryOperations {
       // The leader may learn a moment after this node that the upgrade is finished.
       boolean leaderLags = failure == Failure.VERSION_UNSUPPORTED && store.isUpgraded();
       return (failure == Failure.OVERLOADED
+              || failure == Failure.SESSION_EXPIRED
               || leaderLags
               || (failure == Failure.OUTCOME_UNKNOWN && isJoin()))
           && attempts < OVERLOAD_ATTEMPTS

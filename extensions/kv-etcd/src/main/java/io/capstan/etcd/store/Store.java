@@ -45,8 +45,8 @@ public final class Store {
   }
 
   /**
-   * Returns the shard for locks and leases. Its writes are deduplicated, so that they survive a
-   * leader change, and ignore the call's deadline, so that a waiter can clean up after it.
+   * Returns the shard for locks and leases. Its writes ignore the call's deadline, so that a waiter
+   * can clean up after it.
    */
   public GatewayHistory coordination() {
     return new GatewayHistory(new Store(stores, binding, caller, null), binding.strong(), true);
@@ -61,7 +61,7 @@ public final class Store {
     return binding.strong().getKeyspaceIncarnation();
   }
 
-  /** Returns true if no node can run release 2, which lacks large writes and idempotency keys. */
+  /** Returns true if no node can run release 2, which lacks large writes. */
   public boolean isUpgraded() {
     return binding.cluster().hasFormat9();
   }

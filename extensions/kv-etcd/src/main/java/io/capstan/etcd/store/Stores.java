@@ -37,6 +37,7 @@ public final class Stores {
   private static final long PAUSE_MILLIS = 200;
 
   final AcknowledgedWrites acknowledged = new AcknowledgedWrites();
+  final WriteSessions sessions;
   final SharedPolls polls = new SharedPolls(Calls::pause);
   private final Backend backend;
   private final MemoryBudget budget;
@@ -50,6 +51,7 @@ public final class Stores {
 
   public Stores(Settings settings, Backend backend, MemoryBudget budget) {
     this.backend = backend;
+    this.sessions = new WriteSessions(backend.gateway());
     this.budget = budget;
     this.keyspace = settings.keyspace();
     this.nodeId = settings.nodeId();

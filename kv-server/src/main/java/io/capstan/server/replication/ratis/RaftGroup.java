@@ -206,9 +206,11 @@ public final class RaftGroup implements EntryLog {
     }
     DivisionInfo info = division.getInfo();
     if (!info.isLeader()) {
+      String leader = leaderNodeId();
+      String instead = leader.isEmpty() ? "no leader is known" : "the leader is " + leader;
       return CapstanException.of(
-              Failure.NOT_LEADER, "node " + nodeId() + " does not lead group " + lineage)
-          .withTryNode(leaderNodeId());
+              Failure.NOT_LEADER, "node " + nodeId() + " is a follower, and " + instead)
+          .withTryNode(leader);
     }
     return info.isLeaderReady()
         ? null

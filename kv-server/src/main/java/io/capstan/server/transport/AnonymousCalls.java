@@ -1,10 +1,12 @@
-package io.capstan.server.etcd;
+package io.capstan.server.transport;
 
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
+import java.util.Collections;
 import java.util.LinkedHashSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -14,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Limits on the size, duration and number of the gRPC calls that need no credentials. A call beyond
  * a limit is reset. Unlike an interceptor, a stream tracer also sees the bytes of an incomplete
- * message. Confined to the event loop.
+ * message. Thread-safe.
  */
 public final class AnonymousCalls extends ServerStreamTracer.Factory {
   /**
@@ -34,9 +36,9 @@ public final class AnonymousCalls extends ServerStreamTracer.Factory {
   private static final ServerStreamTracer UNLIMITED = new ServerStreamTracer() {};
 
   private final ScheduledExecutorService eventLoop;
-  private final Set<Limited> open = new LinkedHashSet<>();
+  private final Set<Limited> open = Collections.synchronizedSet(new LinkedHashSet<>());
 
-  AnonymousCalls(ScheduledExecutorService eventLoop) {
+  public AnonymousCalls(ScheduledExecutorService eventLoop) {
     this.eventLoop = eventLoop;
   }
 
@@ -46,9 +48,15 @@ public final class AnonymousCalls extends ServerStreamTracer.Factory {
     return etcd || method.startsWith(STANDARD_SERVICES) ? new Limited(etcd) : UNLIMITED;
   }
 
+  private Optional<Limited> oldestIfFull() {
+    synchronized (open) {
+      return open.size() < CALLS_MAX ? Optional.empty() : Optional.of(open.iterator().next());
+    }
+  }
+
   private final class Limited extends ServerStreamTracer {
     private final boolean timed;
-    private Context.@Nullable CancellableContext context;
+    private volatile Context.@Nullable CancellableContext context;
     private long wireBytes;
     private long uncompressedBytes;
 
@@ -58,14 +66,12 @@ public final class AnonymousCalls extends ServerStreamTracer.Factory {
 
     @Override
     public Context filterContext(Context parent) {
-      if (open.size() == CALLS_MAX) {
-        open.iterator().next().reset(); // Refusing the new call would lock out every login.
-      }
-      open.add(this);
+      oldestIfFull().ifPresent(Limited::reset); // Refusing the new call would lock out every login.
       context =
           timed
               ? parent.withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS, eventLoop)
               : parent.withCancellation();
+      open.add(this);
       return context;
     }
 

@@ -1,0 +1,111 @@
+package io.capstan.etcd.store;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.capstan.error.Failure;
+import io.capstan.server.EtcdProvider.Operations;
+import io.capstan.server.coordinator.Response;
+import io.capstan.server.security.Caller;
+import io.capstan.v1.OpenSession;
+import io.capstan.v1.Operation;
+import io.capstan.v1.OperationHeader;
+import io.capstan.v1.Outcome;
+import io.capstan.v1.RequestId;
+import java.time.Duration;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The deduplication sessions of this node's etcd users (protocols.md R6). etcd clients do not retry
+ * writes, so each write gets a request id, with which the gateway can repeat it at the next leader.
+ * Unlike an idempotency key, an id costs no record of its own. Thread-safe.
+ */
+final class WriteSessions {
+  private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(5);
+
+  private final Operations gateway;
+  private final Map<String, CompletableFuture<Session>> byUser = new ConcurrentHashMap<>();
+
+  WriteSessions(Operations gateway) {
+    this.gateway = gateway;
+  }
+
+  /** Executes a history write. After SESSION_EXPIRED or OVERLOADED, the caller should repeat it. */
+  CompletionStage<Response> execute(
+      Caller caller, OperationHeader header, Operation write, Duration timeout) {
+    int shard = write.getHistoryWrite().getShard();
+    var opened = byUser.computeIfAbsent(caller.name(), user -> open(caller, header, shard));
+    return opened.thenCompose(
+        session -> {
+          if (session.opening.hasError()) {
+            byUser.remove(caller.name(), opened);
+            return completedFuture(notOpened(session.opening));
+          }
+          RequestId id = session.take();
+          return gateway
+              .execute(
+                  caller,
+                  header.toBuilder().setShard(shard).setRequestId(id).build(),
+                  write,
+                  timeout)
+              .thenApply(
+                  response -> {
+                    session.release(id);
+                    if (response.outcome().getError().getCode()
+                        == Failure.SESSION_EXPIRED.proto()) {
+                      byUser.remove(caller.name(), opened);
+                    }
+                    return response;
+                  });
+        });
+  }
+
+  private CompletableFuture<Session> open(Caller caller, OperationHeader header, int shard) {
+    var open = Operation.newBuilder().setOpenSession(OpenSession.newBuilder().setShard(shard));
+    return gateway
+        .execute(caller, header, open.build(), OPEN_TIMEOUT)
+        .thenApply(response -> new Session(response.outcome()))
+        .toCompletableFuture();
+  }
+
+  /** Returns a definite error, because the write itself was not sent. */
+  private static Response notOpened(Outcome opening) {
+    boolean definite = Failure.of(opening.getError().getCode()).definite();
+    return Response.refused(
+        definite
+            ? opening.getError()
+            : opening.getError().toBuilder().setCode(Failure.UNAVAILABLE.proto()).build());
+  }
+
+  private static final class Session {
+    final Outcome opening;
+    private final NavigableSet<Long> inFlight = new TreeSet<>();
+    private long next = 1;
+
+    Session(Outcome opening) {
+      this.opening = opening;
+    }
+
+    /** Returns the next id. If the window is full, returns the empty id, which disables retries. */
+    synchronized RequestId take() {
+      long first = inFlight.isEmpty() ? next : inFlight.first();
+      if (next - first >= opening.getOpenSession().getWindow()) {
+        return RequestId.getDefaultInstance();
+      }
+      inFlight.add(next);
+      return RequestId.newBuilder()
+          .setSession(opening.getOpenSession().getSession())
+          .setSequence(next++)
+          .setFirstIncomplete(first)
+          .build();
+    }
+
+    synchronized void release(RequestId id) {
+      inFlight.remove(id.getSequence());
+    }
+  }
+}

@@ -1,0 +1,90 @@
+package io.capstan.etcd.store;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.server.coordinator.Response;
+import io.capstan.server.security.Caller;
+import io.capstan.v1.OpenSessionResult;
+import io.capstan.v1.Operation;
+import io.capstan.v1.OperationHeader;
+import io.capstan.v1.Outcome;
+import io.capstan.v1.OutcomeHeader;
+import io.capstan.v1.RequestId;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Test;
+
+/** The request ids of etcd writes, in sessions with a window of two. */
+class WriteSessionsTest {
+  private static final Response SUCCESS =
+      new Response(OutcomeHeader.getDefaultInstance(), Outcome.getDefaultInstance());
+
+  private final WriteSessions sessions =
+      new WriteSessions(
+          (caller, header, operation, timeout) -> serve(header.getRequestId(), operation));
+  private final List<String> ids = new ArrayList<>();
+  private final List<CompletableFuture<Response>> writes = new ArrayList<>();
+  private int opened;
+  private boolean leaderless;
+
+  @Test
+  void idsStayWithinTheWindowOfTheirUser() {
+    write("ann");
+    write("ann");
+    write("ann");
+    writes.get(0).complete(SUCCESS);
+    write("ann");
+    write("bob");
+    assertEquals(
+        List.of("1:1 from 1", "1:2 from 1", "0:0 from 0", "1:3 from 2", "2:1 from 1"), ids);
+  }
+
+  @Test
+  void aSessionIsOpenedAgainAfterAFailureAndAfterItExpires() {
+    leaderless = true;
+    assertEquals(Failure.UNAVAILABLE.proto(), write("ann").outcome().getError().getCode());
+    leaderless = false;
+    write("ann");
+    writes.get(0).complete(refusal(Failure.SESSION_EXPIRED));
+    write("ann");
+    assertEquals(List.of("1:1 from 1", "2:1 from 1"), ids);
+  }
+
+  /** Starts a write, and returns its response if it is immediate. */
+  private Response write(String user) {
+    Caller caller = new Caller(user, Caller.Proof.CERTIFICATE, ByteString.EMPTY, "");
+    return sessions
+        .execute(
+            caller,
+            OperationHeader.getDefaultInstance(),
+            Operation.getDefaultInstance(),
+            Duration.ofSeconds(1))
+        .toCompletableFuture()
+        .getNow(SUCCESS);
+  }
+
+  private CompletionStage<Response> serve(RequestId id, Operation operation) {
+    if (leaderless) {
+      return completedFuture(refusal(Failure.OUTCOME_UNKNOWN));
+    }
+    if (operation.hasOpenSession()) {
+      var session = OpenSessionResult.newBuilder().setSession(++opened).setWindow(2);
+      return completedFuture(
+          new Response(SUCCESS.header(), Outcome.newBuilder().setOpenSession(session).build()));
+    }
+    ids.add("%d:%d from %d".formatted(id.getSession(), id.getSequence(), id.getFirstIncomplete()));
+    writes.add(new CompletableFuture<>());
+    return writes.get(writes.size() - 1);
+  }
+
+  private static Response refusal(Failure failure) {
+    return Response.refused(CapstanException.of(failure, "").error());
+  }
+}
