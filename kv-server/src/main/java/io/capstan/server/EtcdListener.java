@@ -1,11 +1,13 @@
 package io.capstan.server;
 
 import io.capstan.limits.Limits;
+import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.config.ConfigException;
 import io.capstan.server.config.EtcdConfig;
 import io.capstan.server.config.HostPort;
 import io.capstan.server.config.ServerConfig;
+import io.capstan.server.coordinator.InboundQueue;
 import io.capstan.server.etcd.CallTracker;
 import io.capstan.server.etcd.NodeHealth;
 import io.capstan.server.etcd.SharedPort;
@@ -18,6 +20,8 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.ServiceLoader;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 
@@ -55,7 +59,9 @@ record EtcdListener(
     SharedPort port = parts.connections.etcdPort();
     EtcdProvider.Services services =
         provider.open(
-            settings(parts), backend(parts, gateway), describe(parts, port, calls, stopping));
+            settings(parts),
+            backend(parts, batched(gateway, port)),
+            describe(parts, port, calls, stopping));
     var http = new HttpService(HTTP_LIMITS, services.http());
     try {
       RunningServer server =
@@ -89,14 +95,23 @@ record EtcdListener(
         parts.self.getId(), parts.self.getAddress(), etcd.port(), etcd.keyspace());
   }
 
-  private static EtcdProvider.Backend backend(NodeComponents parts, Gateway gateway) {
+  /**
+   * Starts and completes operations in batches on the port's event loop. The requests of one turn
+   * then share a frame or a task, and their responses share a write to the socket.
+   */
+  private static EtcdProvider.Operations batched(Gateway gateway, SharedPort port) {
+    InboundQueue queue = new InboundQueue(Flushes.afterEach(port::execute));
+    Executor batches = task -> queue.add(1, task);
+    return (caller, header, operation, timeout) ->
+        CompletableFuture.completedFuture(operation)
+            .thenComposeAsync(next -> gateway.execute(caller, header, next, timeout), batches)
+            .thenApplyAsync(response -> response, batches);
+  }
+
+  private static EtcdProvider.Backend backend(
+      NodeComponents parts, EtcdProvider.Operations gateway) {
     return new EtcdProvider.Backend(
-        gateway::execute,
-        parts.access,
-        parts.view,
-        parts.metadata,
-        parts.status,
-        parts.threads.workers());
+        gateway, parts.access, parts.view, parts.metadata, parts.status, parts.threads.workers());
   }
 
   private static EtcdProvider.Port describe(

@@ -17,12 +17,14 @@ import io.capstan.v1.HistoryResult;
 import io.capstan.v1.KeyRange;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.Position;
+import io.capstan.v1.Range;
 import io.capstan.v1.ReadChanges;
 import io.capstan.v1.Transaction;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 /**
  * Reads of one keyspace's history on the local replica, performed after the consistency level is
@@ -44,7 +46,11 @@ record HistoryReads(
 
   HistoryResult read(HistoryRead request, long nowMillis) {
     long leaseTime = request.hasLease() || request.hasLeases() ? history.leaseTime(nowMillis) : 0;
-    return history.read(keyspace, view -> read(view, request, leaseTime));
+    Range range = request.getRange();
+    boolean isCurrentRow =
+        KeyRanges.isOne(range.getKeys()) && range.getAtCase() == Range.AtCase.AT_NOT_SET;
+    Function<HistoryView, HistoryResult> reading = view -> read(view, request, leaseTime);
+    return isCurrentRow ? history.lookUp(keyspace, reading) : history.read(keyspace, reading);
   }
 
   private static HistoryResult read(HistoryView view, HistoryRead request, long nowMillis) {

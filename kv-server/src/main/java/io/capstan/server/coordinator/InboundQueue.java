@@ -1,5 +1,6 @@
 package io.capstan.server.coordinator;
 
+import io.capstan.runtime.Flushes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -24,6 +25,8 @@ public final class InboundQueue {
   private final Queue<Frame> waiting = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean taskScheduled = new AtomicBoolean();
 
+  private final Runnable schedule = this::scheduleTask;
+
   private record Frame(int operations, Runnable serve) {}
 
   public InboundQueue(Executor workers) {
@@ -32,7 +35,7 @@ public final class InboundQueue {
 
   public void add(int operations, Runnable serve) {
     waiting.add(new Frame(operations, serve));
-    scheduleTask();
+    Flushes.soon(schedule);
   }
 
   private void scheduleTask() {

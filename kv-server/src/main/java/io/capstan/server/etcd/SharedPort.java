@@ -41,7 +41,7 @@ public final class SharedPort {
   private final Consumer<Channel> accepted;
   private final EventLoopGroup eventLoop =
       new MultiThreadIoEventLoopGroup(
-          1, Threads.daemon("capstan-etcd"), NioIoHandler.newFactory()) {
+          1, Threads.unblocked("capstan-etcd"), NioIoHandler.newFactory()) {
         @Override
         public ChannelFuture register(Channel channel) {
           // gRPC registers every connection that it receives, and Netty rejects a second attempt.

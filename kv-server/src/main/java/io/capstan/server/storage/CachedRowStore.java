@@ -1,6 +1,8 @@
 package io.capstan.server.storage;
 
+import io.capstan.log.v1.Batch;
 import io.capstan.server.storage.RowKey.Kind;
+import io.capstan.v1.Change;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -12,8 +14,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store whose point lookups of user rows and of applied positions go through a {@link RowCache}.
- * Snapshots read the underlying store.
+ * A store whose point lookups of user rows, history records and applied positions go through a
+ * {@link RowCache}. Snapshots read the underlying store.
  *
  * <p>The cache is not observable: a lookup never returns an older value than an earlier lookup or
  * snapshot did. A batch marks its keys as being written until both the store and the cache have the
@@ -48,7 +50,7 @@ public final class CachedRowStore implements RowStore {
   }
 
   private static boolean isCached(byte[] key) {
-    return Kind.ROW.isKindOf(key) || Kind.APPLIED.isKindOf(key);
+    return Kind.ROW.isKindOf(key) || Kind.APPLIED.isKindOf(key) || Kind.HISTORY.isKindOf(key);
   }
 
   private static int mark(byte[] key) {
@@ -82,9 +84,10 @@ public final class CachedRowStore implements RowStore {
     }
   }
 
-  /** Returns true unless the range starts after the last kind of key that is cached. */
+  /** Returns true if the range overlaps a kind of key that is cached. */
   private static boolean mayBeCached(Change.DeleteRange range) {
-    return !Kind.APPLIED.sortsBefore(range.from());
+    return !Kind.APPLIED.sortsBefore(range.from())
+        || (!Kind.HISTORY.sortsBefore(range.from()) && Kind.HINT_TOTAL.sortsBefore(range.to()));
   }
 
   private static byte @Nullable [] cachedKey(Change change) {

@@ -6,6 +6,7 @@ import io.capstan.error.GrpcErrors;
 import io.capstan.limits.Limits;
 import io.capstan.peer.v1.ClockRequest;
 import io.capstan.peer.v1.PeerGrpc;
+import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.KeyValueGrpc;
 import io.capstan.v1.RequestContext;
@@ -69,6 +70,7 @@ final class ForwardingStream implements ClientResponseObserver<RequestFrame, Res
 
   private final PeerConnection connection;
   private final Environment environment;
+  private final Runnable wakeWriter = this::scheduleFlush;
   private volatile boolean open;
   private volatile @Nullable String brokenBy;
 
@@ -139,11 +141,15 @@ final class ForwardingStream implements ClientResponseObserver<RequestFrame, Res
     }
     queued.add(pending);
     scheduleSweep();
+    Flushes.soon(wakeWriter);
+    return pending.result();
+  }
+
+  private synchronized void scheduleFlush() {
     if (!flushScheduled) {
       flushScheduled = true;
       environment.writer().execute(this::flush);
     }
-    return pending.result();
   }
 
   private synchronized void flush() {
@@ -182,15 +188,17 @@ final class ForwardingStream implements ClientResponseObserver<RequestFrame, Res
 
   @Override
   public void onNext(ResponseFrame frame) {
-    for (ResponseFrame.Item item : frame.getItemsList()) {
-      Pending pending;
-      synchronized (this) {
-        silentMillis = 0;
-        pending = sent.remove(item.getId());
-      }
-      if (pending != null) {
-        pending.result().complete(item);
-      }
+    Flushes.after(() -> frame.getItemsList().forEach(this::complete));
+  }
+
+  private void complete(ResponseFrame.Item item) {
+    Pending pending;
+    synchronized (this) {
+      silentMillis = 0;
+      pending = sent.remove(item.getId());
+    }
+    if (pending != null) {
+      pending.result().complete(item);
     }
   }
 

@@ -36,12 +36,19 @@ class CachedRowStoreTest {
   private final HookedStore disk = new HookedStore();
   private final RowStore store = new CachedRowStore(disk, cache);
 
+  /** Returns the key of a row in keyspace 1, or of a history record in any other. */
+  private static RowKey key(int keyspace, ByteString rest) {
+    return keyspace == 1
+        ? new ShardKeys(0).row(keyspace, rest)
+        : new ShardKeys(0).history(keyspace, rest);
+  }
+
   private static byte[] row(int keyspace, int number) {
-    return new ShardKeys(0).row(keyspace, ByteString.copyFromUtf8("k" + number)).toBytes();
+    return key(keyspace, ByteString.copyFromUtf8("k" + number)).toBytes();
   }
 
   private static Batch drop(int keyspace) {
-    RowKey prefix = new ShardKeys(0).row(keyspace, ByteString.EMPTY);
+    RowKey prefix = key(keyspace, ByteString.EMPTY);
     return new Batch().deleteRange(prefix.toBytes(), prefix.toPrefixEndBytes());
   }
 

@@ -13,6 +13,11 @@ public interface HistoryReader {
    */
   <T> T read(int keyspaceIncarnation, Function<HistoryView, T> reading);
 
+  /**
+   * Performs {@link #read} through the row cache, for a few lookups. The function may run twice.
+   */
+  <T> T lookUp(int keyspaceIncarnation, Function<HistoryView, T> reading);
+
   /** Converts a wall-clock time to the shard's lease time. */
   long leaseTime(long wallMillis);
 

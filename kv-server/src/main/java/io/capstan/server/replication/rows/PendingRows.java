@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The {@link ExpiryIndex} is updated together with the rows. Confined to the apply thread.
  */
-final class PendingRows implements Rows, AutoCloseable {
+final class PendingRows implements Rows {
   /**
    * The per-row byte budget of a range deletion. Rows are read before they are deleted, so fewer
    * large rows are deleted at a time.
@@ -44,7 +44,6 @@ final class PendingRows implements Rows, AutoCloseable {
   private final List<RowKey> droppedPrefixes = new ArrayList<>();
   // Histories and idempotency keys, by key prefix.
   private final Map<RowKey, PendingRecords> records = new HashMap<>();
-  private RowStore.@Nullable View before;
 
   PendingRows(RowStore store, ShardKeys keys, ExpiryIndex index) {
     this.store = store;
@@ -157,22 +156,7 @@ final class PendingRows implements Rows, AutoCloseable {
 
   private PendingRecords records(RowKey prefix) {
     return records.computeIfAbsent(
-        prefix, unused -> new PendingRecords(new StoredRecords(before(), prefix)));
-  }
-
-  /** Returns a snapshot of the store from before the entry. */
-  private RowStore.View before() {
-    if (before == null) {
-      before = store.snapshot();
-    }
-    return before;
-  }
-
-  @Override
-  public void close() {
-    if (before != null) {
-      before.close();
-    }
+        prefix, unused -> new PendingRecords(new StoredRecords(new LiveView(store), prefix)));
   }
 
   /** Drops a keyspace. It must not be accessed afterward, because the store still has its rows. */
@@ -190,7 +174,7 @@ final class PendingRows implements Rows, AutoCloseable {
 
   private void dropRecords(RowKey prefix) {
     records.remove(prefix);
-    if (before().entries(prefix, PageLimit.FIRST).iterator().hasNext()) {
+    if (new LiveView(store).entries(prefix, PageLimit.FIRST).iterator().hasNext()) {
       droppedPrefixes.add(prefix);
     }
   }

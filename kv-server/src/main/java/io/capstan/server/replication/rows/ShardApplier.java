@@ -118,15 +118,12 @@ public final class ShardApplier implements LogApplier {
     }
     ShardEntry commands = EntryCodec.decode(entry);
     PendingRows rows = new PendingRows(store, keys, expiries);
-    List<WriteOutcome> outcomes;
-    try (rows) {
-      outcomes = state.apply(commands, at.index(), rows);
-      if (commands.getCommandsList().stream().anyMatch(Command::hasDropKeyspace)) {
-        // publish first, so that readers see the drop rather than missing rows
-        dropped = state.droppedKeyspaces();
-      }
-      store.write(batch(rows, at));
+    List<WriteOutcome> outcomes = state.apply(commands, at.index(), rows);
+    if (commands.getCommandsList().stream().anyMatch(Command::hasDropKeyspace)) {
+      // publish first, so that readers see the drop rather than missing rows
+      dropped = state.droppedKeyspaces();
     }
+    store.write(batch(rows, at));
     health = Health.RUNNING;
     recorded = at;
     position = at;

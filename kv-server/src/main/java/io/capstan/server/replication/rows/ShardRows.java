@@ -9,6 +9,11 @@ import io.capstan.server.core.Row;
 import io.capstan.server.core.ShardTime;
 import io.capstan.server.core.history.HistoryView;
 import io.capstan.server.replication.LogPosition;
+import io.capstan.server.replication.rows.RowReader.At;
+import io.capstan.server.replication.rows.RowReader.KeyedRow;
+import io.capstan.server.replication.rows.RowReader.Page;
+import io.capstan.server.replication.rows.RowReader.ScanLimit;
+import io.capstan.server.replication.rows.RowReader.ScanRange;
 import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
@@ -124,6 +129,25 @@ public final class ShardRows implements RowReader, HistoryReader {
       requireReadable(keyspaceIncarnation); // if this passes, the view predates any drop
       return reading.apply(HistoryView.of(new StoredRecords(view, keys, keyspaceIncarnation)));
     }
+  }
+
+  @Override
+  public <T> T lookUp(int keyspaceIncarnation, Function<HistoryView, T> reading) {
+    // Every entry rewrites the applied record. If that is unchanged, the lookups saw one state.
+    byte[] appliedKey = keys.applied().toBytes();
+    byte[] before = store.get(appliedKey);
+    try {
+      T result =
+          reading.apply(
+              HistoryView.of(new StoredRecords(new LiveView(store), keys, keyspaceIncarnation)));
+      if (Arrays.equals(before, store.get(appliedKey))) {
+        requireReadable(keyspaceIncarnation);
+        return result;
+      }
+    } catch (IllegalStateException torn) {
+      // A concurrent entry has removed a value. If it is really missing, the snapshot reports that.
+    }
+    return read(keyspaceIncarnation, reading);
   }
 
   @Override

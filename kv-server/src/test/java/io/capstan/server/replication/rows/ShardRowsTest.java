@@ -45,6 +45,24 @@ class ShardRowsTest {
   private final Replica replica = new Replica(store);
 
   @Test
+  void historyLookupsUseASnapshotOnlyIfAnEntryInterferes() {
+    List<Boolean> usedSnapshot = new ArrayList<>();
+    assertTrue(replica.rows.<Boolean>lookUp(KEYSPACE, view -> store.openViews() == 0));
+
+    int attempts =
+        replica.rows.lookUp(
+            KEYSPACE,
+            view -> {
+              usedSnapshot.add(store.openViews() > 0);
+              replica.apply(in(KEYSPACE, put("k", "v")));
+              return usedSnapshot.size();
+            });
+
+    assertEquals(2, attempts);
+    assertEquals(List.of(false, true), usedSnapshot);
+  }
+
+  @Test
   void aRowIsReadWithItsVersion() {
     replica.apply(in(KEYSPACE, put("k", "v")));
 
@@ -101,6 +119,7 @@ class ShardRowsTest {
         List.of(
             () -> rows.get(KEYSPACE, text("k")),
             () -> rows.getAll(KEYSPACE, List.of(text("k"))),
+            () -> rows.lookUp(KEYSPACE, view -> view.head()),
             () -> rows.scan(all, ALL));
     for (Executable read : reads) {
       assertEquals(Failure.KEYSPACE_GONE, assertThrows(CapstanException.class, read).failure());
