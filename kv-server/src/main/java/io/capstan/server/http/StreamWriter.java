@@ -14,7 +14,9 @@ import java.util.function.Consumer;
 
 /** The writer of one streamed body, with one chunk in flight. Confined to the event loop. */
 final class StreamWriter {
-  /** How long an endless stream that should finish may still wait for its client to read. */
+  /**
+   * The time for which an endless stream that should finish may still wait for its client to read.
+   */
   private static final int FINISH_SECONDS = 1;
 
   private final Channel channel;
@@ -25,7 +27,7 @@ final class StreamWriter {
   private boolean finishing;
   private boolean closed;
 
-  /** Creates a writer. {@code onEnd} is told once whether the body was terminated properly. */
+  /** Creates a writer. {@code onEnd} is notified once whether the body was terminated properly. */
   StreamWriter(Channel channel, BodyStream source, Duration writeTimeout, Consumer<Boolean> onEnd) {
     this.channel = channel;
     this.source = source;

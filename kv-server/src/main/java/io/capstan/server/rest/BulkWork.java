@@ -30,7 +30,7 @@ final class BulkWork implements AutoCloseable {
   private static final Duration FIRST_TURN = Duration.ofSeconds(1);
 
   /**
-   * What a read depends on. Each has its own permits, so that an outage of one spares the others.
+   * The dependency of a read. Each has its own permits, so that an outage of one spares the others.
    */
   private enum Dependency {
     LEADER,

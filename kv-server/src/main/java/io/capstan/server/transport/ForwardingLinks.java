@@ -115,7 +115,7 @@ public final class ForwardingLinks implements Forwarder {
       return stream;
     }
 
-    /** Also reconnects in the background, so that a node that has recovered is used again. */
+    /** Returns true while the node is unreachable, and reconnects in the background. */
     synchronized boolean isSuspected() {
       return !stream(false).isOpen() && failed;
     }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
+import io.capstan.server.config.Listener;
 import io.capstan.server.etcd.CallAbort;
 import io.capstan.server.http.Response;
 import io.capstan.server.security.Caller;
@@ -102,7 +103,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements JsonReply.Progres
     later(() -> reply.add(withAllFields((Message) message)));
   }
 
-  /** Gives names to the fields that jetcd's classes lack. */
+  /** Names the fields that jetcd's classes lack. */
   private Message withAllFields(Message message) {
     try {
       return message.getUnknownFields().isEmpty()

@@ -31,7 +31,10 @@ import java.util.function.Supplier;
 
 /** etcd's KV service. Every write is executed as a transaction. */
 public final class KvService extends KVGrpc.KVImplBase {
-  /** How often a read of the current rows starts again because a compaction overtook its pages. */
+  /**
+   * The number of times that a read of the current rows starts again because a compaction overtook
+   * its pages.
+   */
   private static final int RESTARTS_MAX = 3;
 
   private final Stores stores;

@@ -2,10 +2,9 @@ package io.capstan.etcd.store;
 
 import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
-import io.capstan.server.coordinator.Response;
-import io.capstan.v1.Outcome;
 import java.util.Comparator;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -35,20 +34,20 @@ final class AcknowledgedWrites {
    *
    * @param sessionRead reads the local replica at level SESSION, with the given token
    */
-  CompletionStage<?> applied(Function<ByteString, CompletionStage<Response>> sessionRead) {
+  CompletionStage<?> applied(Function<ByteString, CompletionStage<?>> sessionRead) {
     Write write = latest.get();
     if (write == null) {
       return CompletableFuture.completedFuture(true);
     }
     return sessionRead
         .apply(write.sessionToken())
-        .thenAccept(
-            response -> {
-              Outcome outcome = response.outcome();
-              if (!outcome.hasError()
-                  || outcome.getError().getCode() == Failure.NOT_CAUGHT_UP.proto()) {
-                latest.compareAndSet(write, null);
+        .handle(
+            (result, failure) -> {
+              if (Calls.is(failure, Failure.OVERLOADED)) {
+                throw new CompletionException(Calls.unwrap(failure));
               }
+              boolean waited = failure == null || Calls.is(failure, Failure.NOT_CAUGHT_UP);
+              return waited && latest.compareAndSet(write, null);
             });
   }
 }

@@ -5,7 +5,7 @@ import io.capstan.client.HistoryOperations;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.history.SharedPolls;
-import io.capstan.server.EtcdProvider.Operations;
+import io.capstan.runtime.Randoms;
 import io.capstan.server.coordinator.Response;
 import io.capstan.server.security.Caller;
 import io.capstan.v1.ChangesResult;
@@ -21,10 +21,12 @@ import io.capstan.v1.Range;
 import io.capstan.v1.ReadChanges;
 import io.capstan.v1.Transaction;
 import java.time.Duration;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.random.RandomGenerator;
 
 /**
  * The history operations of one caller, executed by the node's gateway. Stages fail with {@link
@@ -132,9 +134,17 @@ public final class GatewayHistory implements HistoryOperations {
   private CompletionStage<HistoryResult> write(HistoryWrite.Builder write) {
     write.setShard(store.binding.shard()).setLarge(store.isUpgraded());
     return submit(
-        store.binding.strong(),
+        coordinates && store.isUpgraded() ? withIdempotencyKey() : store.binding.strong(),
         Operation.newBuilder().setHistoryWrite(write),
         Outcome::getHistoryWrite);
+  }
+
+  /** Adds a key, which unlike a request id stays the same when a {@link Submission} repeats. */
+  private OperationHeader withIdempotencyKey() {
+    RandomGenerator random = Randoms.system();
+    return header.toBuilder()
+        .setIdempotencyKey(new UUID(random.nextLong(), random.nextLong()).toString())
+        .build();
   }
 
   private CompletionStage<HistoryResult> read(HistoryRead.Builder read) {
@@ -149,16 +159,12 @@ public final class GatewayHistory implements HistoryOperations {
         .thenCompose(applied -> submit(header, operation, Outcome::getHistoryRead));
   }
 
-  private CompletionStage<Response> awaitSession(ByteString token) {
+  private CompletionStage<?> awaitSession(ByteString token) {
     var session = header.toBuilder().setLevel(Level.LEVEL_SESSION).setSession(token);
     var revisions =
         Operation.newBuilder()
             .setHistoryRead(HistoryRead.newBuilder().setShard(store.binding.shard()));
-    return store
-        .stores
-        .backend()
-        .gateway()
-        .execute(store.caller, session.setNoForwarding(true).build(), revisions.build(), TIMEOUT);
+    return submit(session.setNoForwarding(true).build(), revisions, Outcome::getHistoryRead);
   }
 
   private <T> CompletionStage<T> submit(
@@ -175,6 +181,7 @@ public final class GatewayHistory implements HistoryOperations {
     private final Operation operation;
     private final Function<Outcome, T> extract;
     private int attempts;
+    private boolean mayHaveHappened;
 
     Submission(OperationHeader sent, Operation operation, Function<Outcome, T> extract) {
       this.sent = sent;
@@ -184,12 +191,11 @@ public final class GatewayHistory implements HistoryOperations {
 
     void send() {
       attempts++;
-      Operations gateway =
-          operation.hasHistoryWrite()
-              ? store.stores.sessions::execute
-              : store.stores.backend().gateway();
-      var unused =
-          gateway.execute(store.caller, sent, operation, timeout()).thenAccept(this::answered);
+      var response =
+          operation.hasHistoryWrite() && sent.getIdempotencyKey().isEmpty()
+              ? store.stores.sessions.execute(store.caller, sent, operation, this::timeout)
+              : store.stores.backend().gateway().execute(store.caller, sent, operation, timeout());
+      var unused = response.thenAccept(this::answered);
     }
 
     private Duration timeout() {
@@ -211,10 +217,19 @@ public final class GatewayHistory implements HistoryOperations {
       }
       if (!outcome.hasError()) {
         result.complete(extract.apply(outcome));
-      } else if (shouldRepeat(Failure.of(outcome.getError().getCode()))) {
+      } else {
+        failed(response, Failure.of(outcome.getError().getCode()));
+      }
+    }
+
+    private void failed(Response response, Failure failure) {
+      mayHaveHappened |= !failure.definite();
+      if (shouldRepeat(failure)) {
         var unused = Calls.pause(OVERLOAD_PAUSE_MILLIS).thenRun(this::send);
       } else {
-        result.completeExceptionally(CapstanException.from(outcome.getError()));
+        Response last =
+            mayHaveHappened && !failure.recorded() ? response.afterEarlierAttempt() : response;
+        result.completeExceptionally(CapstanException.from(last.outcome().getError()));
       }
     }
 
@@ -236,7 +251,7 @@ public final class GatewayHistory implements HistoryOperations {
       return (failure == Failure.OVERLOADED
               || failure == Failure.SESSION_EXPIRED
               || leaderLags
-              || (failure == Failure.OUTCOME_UNKNOWN && isJoin()))
+              || (mayHaveHappened && failure.retryable() && isJoin()))
           && attempts < OVERLOAD_ATTEMPTS
           && timeout().toMillis() > 2 * OVERLOAD_PAUSE_MILLIS;
     }

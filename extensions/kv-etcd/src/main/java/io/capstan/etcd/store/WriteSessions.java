@@ -2,6 +2,7 @@ package io.capstan.etcd.store;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.EtcdProvider.Operations;
 import io.capstan.server.coordinator.Response;
@@ -18,6 +19,8 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
 
 /**
  * The deduplication sessions of this node's etcd users (protocols.md R6). etcd clients do not retry
@@ -26,7 +29,10 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class WriteSessions {
   private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(5);
+  private static final int WAITING_BYTES_MAX = 4 << 20;
+  private static final int WRITE_BYTES_MIN = 1 << 10;
 
+  private final Semaphore waitingBytes = new Semaphore(WAITING_BYTES_MAX);
   private final Operations gateway;
   private final Map<String, CompletableFuture<Session>> byUser = new ConcurrentHashMap<>();
 
@@ -36,32 +42,52 @@ final class WriteSessions {
 
   /** Executes a history write. After SESSION_EXPIRED or OVERLOADED, the caller should repeat it. */
   CompletionStage<Response> execute(
-      Caller caller, OperationHeader header, Operation write, Duration timeout) {
+      Caller caller, OperationHeader header, Operation write, Supplier<Duration> timeLeft) {
     int shard = write.getHistoryWrite().getShard();
     var opened = byUser.computeIfAbsent(caller.name(), user -> open(caller, header, shard));
+    if (!opened.isDone() && !mayWait(write, opened)) {
+      return gateway.execute(caller, header, write, timeLeft.get());
+    }
     return opened.thenCompose(
-        session -> {
-          if (session.opening.hasError()) {
-            byUser.remove(caller.name(), opened);
-            return completedFuture(notOpened(session.opening));
-          }
-          RequestId id = session.take();
-          return gateway
-              .execute(
-                  caller,
-                  header.toBuilder().setShard(shard).setRequestId(id).build(),
-                  write,
-                  timeout)
-              .thenApply(
-                  response -> {
-                    session.release(id);
-                    if (response.outcome().getError().getCode()
-                        == Failure.SESSION_EXPIRED.proto()) {
-                      byUser.remove(caller.name(), opened);
-                    }
-                    return response;
-                  });
-        });
+        session ->
+            send(session, caller, header.toBuilder().setShard(shard), write, timeLeft.get())
+                .thenApply(
+                    response -> {
+                      if (session.endsWith(response.outcome())) {
+                        byUser.remove(caller.name(), opened);
+                      }
+                      return response;
+                    }));
+  }
+
+  /** Bounds the writes that wait for a session, which the gateway's limit does not cover. */
+  private boolean mayWait(Operation write, CompletionStage<Session> opened) {
+    int bytes = Math.max(WRITE_BYTES_MIN, write.getSerializedSize());
+    boolean admitted = waitingBytes.tryAcquire(bytes);
+    if (admitted) {
+      var unused = opened.thenRun(() -> waitingBytes.release(bytes));
+    }
+    return admitted;
+  }
+
+  private CompletionStage<Response> send(
+      Session session,
+      Caller caller,
+      OperationHeader.Builder header,
+      Operation write,
+      Duration timeout) {
+    if (session.opening.hasError()) {
+      return completedFuture(notOpened(session.opening));
+    }
+    if (timeout.toMillis() == 0) {
+      return completedFuture(
+          Response.refused(
+              CapstanException.of(Failure.DEADLINE_EXCEEDED, "the deadline passed").error()));
+    }
+    RequestId id = session.take();
+    return gateway
+        .execute(caller, header.setRequestId(id).build(), write, timeout)
+        .whenComplete((response, failure) -> session.release(id));
   }
 
   private CompletableFuture<Session> open(Caller caller, OperationHeader header, int shard) {
@@ -88,6 +114,10 @@ final class WriteSessions {
 
     Session(Outcome opening) {
       this.opening = opening;
+    }
+
+    boolean endsWith(Outcome outcome) {
+      return opening.hasError() || outcome.getError().getCode() == Failure.SESSION_EXPIRED.proto();
     }
 
     /** Returns the next id. If the window is full, returns the empty id, which disables retries. */

@@ -31,8 +31,16 @@ class WriteSessionsTest {
           (caller, header, operation, timeout) -> serve(header.getRequestId(), operation));
   private final List<String> ids = new ArrayList<>();
   private final List<CompletableFuture<Response>> writes = new ArrayList<>();
+  private Duration timeLeft = Duration.ofSeconds(1);
   private int opened;
   private boolean leaderless;
+
+  @Test
+  void aWriteIsNotSentAfterItsDeadline() {
+    timeLeft = Duration.ofNanos(1);
+    assertEquals(Failure.DEADLINE_EXCEEDED.proto(), write("ann").outcome().getError().getCode());
+    assertEquals(List.of(), ids);
+  }
 
   @Test
   void idsStayWithinTheWindowOfTheirUser() {
@@ -65,7 +73,7 @@ class WriteSessionsTest {
             caller,
             OperationHeader.getDefaultInstance(),
             Operation.getDefaultInstance(),
-            Duration.ofSeconds(1))
+            () -> timeLeft)
         .toCompletableFuture()
         .getNow(SUCCESS);
   }
