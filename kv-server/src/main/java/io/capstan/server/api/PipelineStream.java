@@ -3,7 +3,6 @@ package io.capstan.server.api;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
-import io.capstan.limits.Limits;
 import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.config.Timeouts;
@@ -15,12 +14,9 @@ import io.capstan.server.coordinator.PackedPutsResponse.Deferred;
 import io.capstan.server.coordinator.PackedResponse;
 import io.capstan.server.coordinator.Request;
 import io.capstan.server.coordinator.Response;
-import io.capstan.server.coordinator.Scans;
-import io.capstan.server.core.history.TransactionResults;
 import io.capstan.server.security.Caller;
 import io.capstan.server.security.ForwardedCallers;
 import io.capstan.v1.Error;
-import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.RequestContext;
 import io.capstan.v1.RequestFrame;
@@ -30,7 +26,6 @@ import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
@@ -42,20 +37,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Backpressure bounds memory when a client does not read its responses. The next frame is
  * requested only while fewer than {@code operationsMax} operations are in flight, and reads are
- * rejected with OVERLOADED while more than {@link #ANSWER_BYTES_MAX} bytes of responses are queued.
+ * rejected with OVERLOADED while the {@link ResponseBacklog} is full.
  *
  * <p>Thread safety: gRPC serializes its callbacks; operations may complete on any thread.
  */
 final class PipelineStream implements StreamObserver<RequestFrame> {
   static final int FORMAT = 1;
-  private static final int RETRY_AFTER_MILLIS = 50;
-
-  /** The size of the response backlog above which reads are rejected. */
-  static final int ANSWER_BYTES_MAX = 16 << 20;
-
-  /** The size up to which a finished response is queued regardless of the backlog. */
-  private static final int SMALL_ANSWER_BYTES = 4 << 10;
-
   private final Coordinator coordinator;
   private final Caller sender;
   private final BiConsumer<RequestContext, RequestFrame.Item> authorizer;
@@ -70,7 +57,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
 
   private final ResponseFramer<ResponseFrame.Item, ResponseFrame> frames;
   private final AtomicInteger inFlight = new AtomicInteger();
-  private final AtomicLong answerBytes = new AtomicLong();
+  private final ResponseBacklog backlog = new ResponseBacklog();
   private final AtomicInteger framesToRequest = new AtomicInteger();
   private volatile @Nullable CapstanException refusal;
   private volatile boolean halfClosed;
@@ -190,7 +177,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
   private void check(RequestFrame frame, RequestFrame.Item item) {
     Validation.check(item.getHeader(), item.getOperation());
     authorizer.accept(frame.getContext(), item);
-    checkBacklog(item.getOperation());
+    backlog.admit(item.getOperation());
   }
 
   /** Starts a packed item. Permissions are per keyspace, so its first operation stands for all. */
@@ -240,8 +227,8 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
       RequestFrame frame, RequestFrame.Item packed, PackedResponse done, long arrivedNanos) {
     ResponseFrame.Item item = PackedItems.answered(packed, done);
     int answered = PackedItems.operations(item);
-    if (overflows(item)) {
-      answer(PackedItems.answered(packed, PackedResponse.refused(backlogged().error())));
+    if (backlog.overflows(item)) {
+      answer(PackedItems.answered(packed, PackedResponse.refused(backlog.refusal().error())));
       return;
     }
     if (answered > 0) {
@@ -265,65 +252,8 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
         coordinator
             .execute(request(frame.getContext(), item, arrivedNanos), arrivedNanos)
             .thenAccept(
-                done -> answer(sendable(item.getOperation(), answered(item.getId(), done))));
-  }
-
-  /** Replaces an unsendable response with an error. An oversized one would fail the stream. */
-  private ResponseFrame.Item sendable(Operation operation, ResponseFrame.Item item) {
-    try {
-      if (operation.hasReadChanges() || overflows(item)) {
-        checkBacklog(operation);
-        if (operation.getHistoryWrite().getLarge()
-            && item.getOutcome().getHistoryWrite().hasTransaction()) {
-          return withoutRows(item);
-        }
-      }
-      Limits.checkAnswer(item.getSerializedSize());
-      return item;
-    } catch (CapstanException refusal) {
-      Response error = Response.refused(refusal.error());
-      return answered(item.getId(), isRead(operation) ? error : error.afterEarlierAttempt());
-    }
-  }
-
-  /**
-   * Returns true if a response must not join the backlog. The check on admission is not enough,
-   * because one read point or one write can complete many admitted operations.
-   */
-  private boolean overflows(ResponseFrame.Item item) {
-    return answerBytes.get() > ANSWER_BYTES_MAX && item.getSerializedSize() > SMALL_ANSWER_BYTES;
-  }
-
-  /** Drops the rows of an applied transaction. The etcd API then reads them from the history. */
-  private ResponseFrame.Item withoutRows(ResponseFrame.Item item) {
-    ResponseFrame.Item.Builder reduced = item.toBuilder();
-    var result = reduced.getOutcomeBuilder().getHistoryWriteBuilder();
-    result.setTransaction(
-        TransactionResults.withoutRows(result.getTransaction()).toBuilder()
-            .setRowsMissing(backlogged().error().getMessage()));
-    return reduced.build();
-  }
-
-  private void checkBacklog(Operation operation) {
-    if (answerBytes.get() > ANSWER_BYTES_MAX && isRead(operation)) {
-      throw backlogged();
-    }
-  }
-
-  private CapstanException backlogged() {
-    return CapstanException.of(
-            Failure.OVERLOADED,
-            "unread response bytes on this pipeline: %d, at most %d"
-                .formatted(answerBytes.get(), ANSWER_BYTES_MAX))
-        .withRetryAfterMillis(RETRY_AFTER_MILLIS);
-  }
-
-  private static boolean isRead(Operation operation) {
-    return operation.hasGet()
-        || operation.hasBatchGet()
-        || Scans.isScan(operation)
-        || operation.hasHistoryRead()
-        || operation.hasReadChanges();
+                done ->
+                    answer(backlog.sendable(item.getOperation(), answered(item.getId(), done))));
   }
 
   private Request request(RequestContext context, RequestFrame.Item item, long arrivedNanos) {
@@ -349,7 +279,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
   }
 
   private void answer(ResponseFrame.Item item) {
-    answerBytes.addAndGet(item.getSerializedSize());
+    backlog.queued(item.getSerializedSize());
     frames.add(item);
   }
 
@@ -362,7 +292,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     @Override
     public ResponseFrame frame(List<ResponseFrame.Item> items, int bytes) {
       items.forEach(item -> inFlight.addAndGet(-PackedItems.operations(item)));
-      answerBytes.addAndGet(-bytes);
+      backlog.sent(bytes);
       return ResponseFrame.newBuilder()
           .setFormat(FORMAT)
           .setEpoch(coordinator.epoch())

@@ -470,7 +470,7 @@ class DataServiceTest {
     assertEquals(Status.Code.OK, Await.result(client.closed).getCode());
     assertEquals(ids(UNANSWERED_MAX), client.answered());
     long bytes = client.frames.stream().mapToLong(ResponseFrame::getSerializedSize).sum();
-    assertTrue(bytes < 2L * PipelineStream.ANSWER_BYTES_MAX, bytes + " bytes were queued");
+    assertTrue(bytes < 2L * ResponseBacklog.ANSWER_BYTES_MAX, bytes + " bytes were queued");
   }
 
   @Test
@@ -482,7 +482,7 @@ class DataServiceTest {
       call.sendMessage(frame(i * FRAME_ITEMS).build());
     }
     call.halfClose();
-    Await.until("the bound is reached", () -> asked() >= PipelineStream.ANSWER_BYTES_MAX >> 20);
+    Await.until("the bound is reached", () -> asked() >= ResponseBacklog.ANSWER_BYTES_MAX >> 20);
     for (int frame = 0; frame <= UNANSWERED_MAX / FRAME_ITEMS; frame++) {
       awaitQueuedWork(); // handling one frame can queue the next
     }

@@ -201,6 +201,7 @@ class MetricsTest {
     metrics.count(Metric.ACCESS_REFUSED, () -> 1);
     metrics.count(Metric.COPIED, () -> 1);
     metrics.count(Metric.REQUEST_OVER_RATE, () -> 1);
+    metrics.count(Metric.REQUEST_FORWARDED, () -> 1);
     metrics.count(Metric.REQUEST_COALESCED, () -> 1);
     metrics.count(Metric.ROW_CACHE_LOOKUPS, () -> 1);
     metrics.count(Metric.ROW_CACHE_MISSES, () -> 1);
