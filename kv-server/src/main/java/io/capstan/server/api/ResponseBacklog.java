@@ -7,9 +7,7 @@ import io.capstan.server.coordinator.Response;
 import io.capstan.server.coordinator.Scans;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
-import io.capstan.v1.RangeResult;
 import io.capstan.v1.ResponseFrame;
-import io.capstan.v1.TransactionResult;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** The bound on the responses that one pipeline has not sent yet. Thread-safe. */
@@ -39,7 +37,10 @@ final class ResponseBacklog {
         admit(operation);
         if (operation.getHistoryWrite().getLarge()
             && item.getOutcome().getHistoryWrite().hasTransaction()) {
-          return withoutRows(item);
+          Response applied = new Response(item.getHeader(), item.getOutcome());
+          return item.toBuilder()
+              .setOutcome(applied.withoutRows(refusal().error().getMessage()).outcome())
+              .build();
         }
       }
       Limits.checkAnswer(item.getSerializedSize());
@@ -57,31 +58,6 @@ final class ResponseBacklog {
    */
   boolean overflows(ResponseFrame.Item item) {
     return answerBytes.get() > ANSWER_BYTES_MAX && item.getSerializedSize() > SMALL_ANSWER_BYTES;
-  }
-
-  /** Drops the rows of an applied transaction. The etcd API then reads them from the history. */
-  private ResponseFrame.Item withoutRows(ResponseFrame.Item item) {
-    ResponseFrame.Item.Builder reduced = item.toBuilder();
-    var result = reduced.getOutcomeBuilder().getHistoryWriteBuilder();
-    result.setTransaction(
-        withoutRows(result.getTransaction()).toBuilder()
-            .setRowsMissing(refusal().error().getMessage()));
-    return reduced.build();
-  }
-
-  /** Returns a result with only its branches and its numbers of changed rows. */
-  private static TransactionResult withoutRows(TransactionResult result) {
-    var outline = TransactionResult.newBuilder().setSucceeded(result.getSucceeded());
-    for (TransactionResult.Step step : result.getStepsList()) {
-      var copy = TransactionResult.Step.newBuilder();
-      outline.addSteps(
-          switch (step.getKindCase()) {
-            case NESTED -> copy.setNested(withoutRows(step.getNested()));
-            case WRITTEN -> copy.setWritten(step.getWritten().toBuilder().clearBefore());
-            case RANGE, KIND_NOT_SET -> copy.setRange(RangeResult.getDefaultInstance());
-          });
-    }
-    return outline.build();
   }
 
   /** Rejects a read while the backlog is full. */

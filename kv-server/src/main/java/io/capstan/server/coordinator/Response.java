@@ -1,6 +1,7 @@
 package io.capstan.server.coordinator;
 
 import io.capstan.error.CapstanException;
+import io.capstan.server.core.history.TransactionResults;
 import io.capstan.v1.Error;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.OutcomeHeader;
@@ -10,6 +11,15 @@ public record Response(OutcomeHeader header, Outcome outcome) {
   public static Response refused(Error error) {
     return new Response(
         OutcomeHeader.getDefaultInstance(), Outcome.newBuilder().setError(error).build());
+  }
+
+  /** Drops the rows of an applied transaction. The etcd API then reads them from the history. */
+  public Response withoutRows(String reason) {
+    Outcome.Builder reduced = outcome.toBuilder();
+    var result = reduced.getHistoryWriteBuilder();
+    result.setTransaction(
+        TransactionResults.withoutRows(result.getTransaction()).toBuilder().setRowsMissing(reason));
+    return new Response(header, reduced.build());
   }
 
   /** Returns this response to a write that an earlier attempt may have stored. */

@@ -64,6 +64,21 @@ public final class TransactionResults {
     return new TransactionResults(outcome, null).of(transaction);
   }
 
+  /** Returns a result with only its branches and its numbers of changed rows. */
+  public static TransactionResult withoutRows(TransactionResult result) {
+    var outline = TransactionResult.newBuilder().setSucceeded(result.getSucceeded());
+    for (TransactionResult.Step step : result.getStepsList()) {
+      var copy = TransactionResult.Step.newBuilder();
+      outline.addSteps(
+          switch (step.getKindCase()) {
+            case NESTED -> copy.setNested(withoutRows(step.getNested()));
+            case WRITTEN -> copy.setWritten(step.getWritten().toBuilder().clearBefore());
+            case RANGE, KIND_NOT_SET -> copy.setRange(RangeResult.getDefaultInstance());
+          });
+    }
+    return outline.build();
+  }
+
   /**
    * Returns the result with rows.
    *
