@@ -96,16 +96,15 @@ record EtcdListener(
   }
 
   /**
-   * Starts and completes operations in batches on the port's event loop. The requests of one turn
-   * then share a frame or a task, and their responses share a write to the socket.
+   * Starts the operations of one turn of the event loop together, so that they share a frame or a
+   * task. Responses must not be queued like this, because the memory budget would see them late.
    */
   private static EtcdProvider.Operations batched(Gateway gateway, SharedPort port) {
     InboundQueue queue = new InboundQueue(Flushes.afterEach(port::execute));
     Executor batches = task -> queue.add(1, task);
     return (caller, header, operation, timeout) ->
         CompletableFuture.completedFuture(operation)
-            .thenComposeAsync(next -> gateway.execute(caller, header, next, timeout), batches)
-            .thenApplyAsync(response -> response, batches);
+            .thenComposeAsync(next -> gateway.execute(caller, header, next, timeout), batches);
   }
 
   private static EtcdProvider.Backend backend(
