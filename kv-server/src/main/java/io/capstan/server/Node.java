@@ -2,6 +2,7 @@ package io.capstan.server;
 
 import io.capstan.error.CapstanException;
 import io.capstan.server.config.ServerConfig;
+import io.capstan.server.config.Timeouts;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.MetadataApplier;
 import io.capstan.server.membership.MetadataFollower;
@@ -68,8 +69,9 @@ public final class Node implements AutoCloseable {
         .requireLatest(StaleDiskCheck.ask(parts.view.get(), parts.self, parts.peers));
     RunningServer listening = listeners.startGrpc(() -> recovering.getAsBoolean());
     parts.strong.raft().start();
+    startFreshnessProbes();
     parts.view.listen(this::follow);
-    parts.strong.freshness().start(parts.config.timeouts().freshnessInterval());
+
     repeat(this::runHousekeeping);
     parts.liveness.beat(); // From here on, liveness requires the periodic tasks to run.
     repeat(parts.liveness::beat);
@@ -86,6 +88,12 @@ public final class Node implements AutoCloseable {
         parts.self.getId(),
         parts.greeting.clusterId(),
         parts.self.getAddress());
+  }
+
+  private void startFreshnessProbes() {
+    Timeouts timeouts = parts.config.timeouts();
+    parts.shards.onFreshnessDemand(parts.strong.freshness()::wake);
+    parts.strong.freshness().start(timeouts.freshnessInterval(), timeouts.freshnessContinuous());
   }
 
   private void repeat(Runnable task) {

@@ -2,6 +2,7 @@ package io.capstan.jepsen.e2e;
 
 import static io.capstan.jepsen.e2e.Lab.measured;
 import static io.capstan.v1.Level.LEVEL_BOUNDED;
+import static io.capstan.v1.Level.LEVEL_EVENTUAL;
 import static io.capstan.v1.Level.LEVEL_STRONG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -155,6 +156,16 @@ final class Partition {
       put(before, REGISTER, "before", Quorum.ALL);
     }
     Lab.awaitAgreement(everywhere);
+    try (NodeCalls node = NodeCalls.to(cluster, cutOff)) {
+      // A replica has a staleness bound only once a read has needed one.
+      Lab.AWAIT.until(() -> "the replica has a bound", Lab.LONGEST, () -> hasBound(node));
+    }
+  }
+
+  private static boolean hasBound(NodeCalls node) {
+    GetRequest.Builder read = strongRead().toBuilder();
+    read.getHeaderBuilder().setLevel(LEVEL_EVENTUAL).setWantReceipt(true);
+    return node.data().get(read.build()).getHeader().getReceipt().hasStalenessBoundMillis();
   }
 
   private String canaries() {

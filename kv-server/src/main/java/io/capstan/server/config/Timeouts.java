@@ -10,6 +10,7 @@ import java.util.List;
  * @param sessionWaitMax how long a SESSION or BOUNDED read waits for the replica to catch up
  * @param termCheck timeout of one leadership confirmation for STRONG reads
  * @param freshnessInterval how often a follower asks the leader for its staleness bound
+ * @param freshnessContinuous whether followers also ask while no read needs the bound
  * @param peerHello timeout of the handshake between nodes
  * @param peerCall timeout of other calls between nodes
  * @param join timeout of one attempt to join a cluster
@@ -21,6 +22,7 @@ public record Timeouts(
     Duration sessionWaitMax,
     Duration termCheck,
     Duration freshnessInterval,
+    boolean freshnessContinuous,
     Duration peerHello,
     Duration peerCall,
     Duration join,
@@ -55,9 +57,18 @@ public record Timeouts(
           "interval-freshness",
           ValueTypes.duration("10ms", "1min"),
           "200ms",
-          "how often a follower asks the leader how up to date it is",
+          "how often a follower asks the leader how up to date it is, while reads need to know",
           "the smallest staleness bound that followers can meet; a shorter interval would put"
               + " more load on the leader");
+
+  static final Setting<Boolean> FRESHNESS_CONTINUOUS =
+      Setting.of(
+          "freshness-continuous",
+          ValueTypes.bool(),
+          "false",
+          "whether replicas track their staleness at all times, rather than for 10 seconds after a"
+              + " BOUNDED read or a read with a receipt",
+          "idle shards use less CPU; the first such read after idleness needs the leader");
 
   static final Setting<Duration> PEER_HELLO =
       Setting.of(
@@ -107,6 +118,7 @@ public record Timeouts(
               SESSION_WAIT_MAX,
               TERM_CHECK,
               FRESHNESS_INTERVAL,
+              FRESHNESS_CONTINUOUS,
               PEER_HELLO,
               PEER_CALL,
               JOIN,
@@ -134,6 +146,7 @@ public record Timeouts(
         values.get(SESSION_WAIT_MAX),
         values.get(TERM_CHECK),
         values.get(FRESHNESS_INTERVAL),
+        values.get(FRESHNESS_CONTINUOUS),
         values.get(PEER_HELLO),
         values.get(PEER_CALL),
         values.get(JOIN),

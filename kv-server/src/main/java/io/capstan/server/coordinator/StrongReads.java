@@ -175,13 +175,26 @@ public final class StrongReads {
     /** Obtains the read point and then reads, on the calling thread if there was no wait. */
     <T> CompletionStage<T> afterReadPoint(Function<ReadPoint, CompletionStage<T>> read) {
       RequestSpans.noteLevel(request.span(), given);
-      long boundMillis = request.header().getMaxStalenessMillis();
-      CompletionStage<ReadPoint> point =
-          replica.log().readPoint(given, floor, boundMillis, request.deadlineNanos());
+      boolean reportsBound = request.header().getWantReceipt() && given != Level.LEVEL_STRONG;
+      CompletionStage<ReadPoint> point = reportsBound ? readPointWithBound() : readPoint();
       return point.toCompletableFuture().isDone()
           ? point.thenCompose(read)
           : point.thenComposeAsync(
               read, isSingleRow(request.operation()) ? Flushes.hereOr(readers) : readers);
+    }
+
+    private CompletionStage<ReadPoint> readPoint() {
+      long boundMillis = request.header().getMaxStalenessMillis();
+      return replica.log().readPoint(given, floor, boundMillis, request.deadlineNanos());
+    }
+
+    private CompletionStage<ReadPoint> readPointWithBound() {
+      return replica
+          .log()
+          .refreshStalenessBound(request.deadlineNanos())
+          .thenCompose(
+              micros ->
+                  readPoint().thenApply(at -> at.withWaitedMicros(micros + at.waitedMicros())));
     }
 
     /** Returns the response to packed gets, all of whose rows must have been read. */

@@ -134,6 +134,7 @@ public final class StoreCheckpoints implements BackupService.Checkpoints, AutoCl
     for (int shard : wanted) {
       shards.apply(shard).ifPresent(replica -> replicas.put(shard, replica));
     }
+    replicas.values().forEach(StrongShard::requestFreshness);
     Poll poll = new Poll(ticker, STEP);
     boolean unused =
         poll.until(

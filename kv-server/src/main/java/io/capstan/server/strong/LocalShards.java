@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +48,7 @@ public final class LocalShards implements AutoCloseable {
   private final Map<Integer, LocalShard> shards = new ConcurrentSkipListMap<>();
   private final Map<Integer, String> unopened = new ConcurrentHashMap<>();
   private final Map<Long, StrongShard> byLineage = new ConcurrentHashMap<>();
+  private volatile Consumer<StrongShard> freshnessListener = shard -> {};
 
   /**
    * Creates an empty set of shards.
@@ -69,6 +71,11 @@ public final class LocalShards implements AutoCloseable {
     this.settings = settings;
     this.runtime = runtime;
     this.decorator = decorator;
+  }
+
+  /** Sets the listener that is called when a replica starts to need freshness probes. */
+  public void onFreshnessDemand(Consumer<StrongShard> listener) {
+    freshnessListener = listener;
   }
 
   /**
@@ -166,6 +173,7 @@ public final class LocalShards implements AutoCloseable {
   private void serve(ClusterState state, Shard shard, RaftGroup group) {
     ReplicaStates.Parts parts = states.parts(shard.getId());
     StrongShard log = StrongShard.start(group, peers, state.clusterId(), settings, runtime);
+    log.onFreshnessDemand(() -> freshnessListener.accept(log));
     byLineage.put(shard.getLineage(), log);
     LocalShard before =
         shards.put(

@@ -91,6 +91,7 @@ class DefaultsTest {
             Duration.ofSeconds(1),
             Duration.ofMillis(500),
             Duration.ofMillis(200),
+            false,
             Duration.ofSeconds(2),
             Duration.ofSeconds(5),
             Duration.ofSeconds(10),

@@ -238,7 +238,8 @@ class GrpcPeerClientTest {
 
   private PeerClient client(Duration timeout) {
     Timeouts timeouts =
-        new Timeouts(timeout, timeout, timeout, timeout, timeout, timeout, timeout, timeout, LONG);
+        new Timeouts(
+            timeout, timeout, timeout, timeout, false, timeout, timeout, timeout, timeout, LONG);
     return new GrpcPeerClient(
         channels,
         () -> Map.copyOf(members),

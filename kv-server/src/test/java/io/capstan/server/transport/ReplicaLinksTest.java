@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 class ReplicaLinksTest {
   private static final Duration LONG = Duration.ofSeconds(20);
   private static final Timeouts TIMEOUTS =
-      new Timeouts(LONG, LONG, LONG, LONG, LONG, LONG, LONG, LONG, LONG);
+      new Timeouts(LONG, LONG, LONG, LONG, false, LONG, LONG, LONG, LONG, LONG);
 
   @Test
   void aMemberToWhichNoChannelCanBeOpenedKeepsNoOtherOutOfReach() {

@@ -29,6 +29,11 @@ public abstract class ForwardingShardLog implements ShardLog {
   }
 
   @Override
+  public CompletionStage<Long> refreshStalenessBound(long deadlineNanos) {
+    return own.refreshStalenessBound(deadlineNanos);
+  }
+
+  @Override
   public long visibleIndex() {
     return own.visibleIndex();
   }

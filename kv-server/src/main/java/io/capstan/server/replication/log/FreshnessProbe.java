@@ -4,6 +4,7 @@ import io.capstan.peer.v1.FreshnessRequest;
 import io.capstan.peer.v1.FreshnessResponse;
 import io.capstan.peer.v1.FreshnessResponse.GroupIndex;
 import io.capstan.runtime.Flushes;
+import io.capstan.runtime.Sweeper;
 import io.capstan.server.replication.ReplicaRuntime;
 import java.time.Duration;
 import java.util.Collection;
@@ -12,24 +13,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * A periodic probe that maintains the staleness bounds of this node's replicas (protocols.md R10).
+ * The probe that maintains the staleness bounds of this node's replicas (protocols.md R10).
  *
- * <p>At a fixed interval, regardless of read traffic, it sends each leader one request covering all
- * shards that the leader leads. For shards led by this node, it confirms leadership directly.
- * Thread-safe.
+ * <p>A replica is probed as soon as its bound is in demand ({@link FreshnessDemand}), and then at a
+ * fixed interval until the demand ends. Each round sends each leader one request for all of its
+ * shards. For shards led by this node, it confirms leadership directly. Thread-safe.
  */
 public final class FreshnessProbe implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(FreshnessProbe.class);
+
   private static final long TIMEOUT_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final String nodeId;
@@ -37,8 +34,8 @@ public final class FreshnessProbe implements AutoCloseable {
   private final Supplier<? extends Collection<StrongShard>> shards;
   private final PeerFreshness peers;
   private final ReplicaRuntime runtime;
-  private final Set<String> probesInFlight = ConcurrentHashMap.newKeySet();
-  private @Nullable Future<?> timer;
+  private final Set<Target> probesInFlight = ConcurrentHashMap.newKeySet();
+  private volatile @Nullable Sweeper rounds;
 
   public FreshnessProbe(
       String nodeId,
@@ -53,41 +50,73 @@ public final class FreshnessProbe implements AutoCloseable {
     this.runtime = runtime;
   }
 
-  public synchronized void start(Duration interval) {
-    if (timer != null) {
+  /** Starts probing: all replicas if {@code continuous}, and otherwise those in demand. */
+  public synchronized void start(Duration interval, boolean continuous) {
+    if (rounds != null) {
       throw new IllegalStateException("already started");
     }
-    timer =
-        runtime
-            .timers()
-            .scheduleWithFixedDelay(this::probeSafely, 0, interval.toNanos(), TimeUnit.NANOSECONDS);
+    Sweeper sweeper =
+        new Sweeper(
+            runtime.timers(),
+            interval.toMillis(),
+            () -> rounds != null && (continuous || !inDemand().isEmpty()),
+            () -> round(continuous));
+    rounds = sweeper;
+    sweeper.soon();
+  }
+
+  /** Probes a replica whose bound has just come into demand, and resumes the rounds. */
+  public void wake(StrongShard shard) {
+    Sweeper sweeper = rounds;
+    if (sweeper != null) {
+      // The probe must not inherit the gRPC context, and thus the deadline, of the read.
+      runtime.replies().execute(() -> probe(List.of(shard)));
+      sweeper.soon();
+    }
   }
 
   @Override
   public synchronized void close() {
-    if (timer != null) {
-      timer.cancel(false);
-    }
+    rounds = null;
   }
 
-  /** Probes and logs any exception, which would otherwise cancel the periodic task. */
-  private void probeSafely() {
-    try {
+  private void round(boolean continuous) {
+    if (rounds == null) {
+      return;
+    }
+    if (continuous) {
+      shards
+          .get()
+          .forEach(StrongShard::requestFreshness); // so that no read waits for a first proof
       Flushes.after(this::probe);
-    } catch (RuntimeException e) {
-      LOG.error("A freshness probe failed", e);
+    } else {
+      shards.get().forEach(shard -> shard.demand().expire());
+      Flushes.after(() -> probe(inDemand()));
     }
   }
 
+  private List<StrongShard> inDemand() {
+    return shards.get().stream().filter(shard -> shard.demand().isActive()).toList();
+  }
+
+  /** Probes all replicas once, regardless of demand. */
   void probe() {
+    probe(shards.get());
+  }
+
+  private void probe(Collection<StrongShard> replicas) {
     Map<String, List<StrongShard>> byLeader =
-        shards.get().stream().collect(Collectors.groupingBy(shard -> shard.group().leaderNodeId()));
+        replicas.stream().collect(Collectors.groupingBy(shard -> shard.group().leaderNodeId()));
     byLeader.forEach(
         (leader, led) -> {
           if (leader.equals(nodeId)) {
             led.forEach(this::confirmSelf);
           } else if (!leader.isEmpty()) {
-            sendProbe(leader, led);
+            sendProbe(
+                leader,
+                led.stream()
+                    .filter(shard -> probesInFlight.add(new Target(leader, shard)))
+                    .toList());
           }
         });
   }
@@ -97,11 +126,11 @@ public final class FreshnessProbe implements AutoCloseable {
     shard
         .reads()
         .confirmByTerm(runtime.ticker().nanos() + TIMEOUT_NANOS)
-        .thenAccept(point -> shard.staleness().proved(mark));
+        .thenAccept(point -> shard.proved(mark));
   }
 
   private void sendProbe(String leader, List<StrongShard> led) {
-    if (!probesInFlight.add(leader)) {
+    if (led.isEmpty()) {
       return; // The previous probe is still in flight.
     }
     FreshnessRequest request =
@@ -119,7 +148,7 @@ public final class FreshnessProbe implements AutoCloseable {
         .freshness(leader, request)
         .whenComplete(
             (response, failure) -> {
-              probesInFlight.remove(leader);
+              led.forEach(shard -> probesInFlight.remove(new Target(leader, shard)));
               if (response != null && response.getNonce() == request.getNonce()) {
                 onResponse(response, marks::get);
               }
@@ -134,10 +163,12 @@ public final class FreshnessProbe implements AutoCloseable {
             .shard()
             .group()
             .awaitApplied(index.getIndex(), runtime.ticker().nanos() + TIMEOUT_NANOS)
-            .thenAccept(applied -> probed.shard().staleness().proved(probed.mark()));
+            .thenAccept(applied -> probed.shard().proved(probed.mark()));
       }
     }
   }
+
+  private record Target(String leader, StrongShard shard) {}
 
   private record Probed(StrongShard shard, Staleness.Mark mark) {}
 }

@@ -29,7 +29,7 @@ public record ReadPoint(
     replicas = List.copyOf(replicas);
   }
 
-  ReadPoint withWaitedMicros(long micros) {
+  public ReadPoint withWaitedMicros(long micros) {
     return new ReadPoint(index, term, byLeader, replicas, path, stalenessBoundMillis, micros);
   }
 

@@ -3,6 +3,7 @@ package io.capstan.server.replication.log;
 import io.capstan.log.v1.Command;
 import io.capstan.server.replication.ratis.RaftGroup;
 import io.capstan.v1.Level;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -33,6 +34,16 @@ public interface ShardLog {
    */
   CompletionStage<ReadPoint> readPoint(
       Level asked, long floorIndex, long boundMillis, long deadlineNanos);
+
+  /**
+   * Requests a current staleness bound for the receipt of a following read. Waits briefly for a
+   * probe if the replica has been idle.
+   *
+   * @return the time waited, in microseconds; never fails
+   */
+  default CompletionStage<Long> refreshStalenessBound(long deadlineNanos) {
+    return CompletableFuture.completedFuture(0L);
+  }
 
   /**
    * Advances shard time to the leader's clock, so that rows due by then expire (protocols.md R9).

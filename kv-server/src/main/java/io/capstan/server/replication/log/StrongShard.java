@@ -8,6 +8,7 @@ import io.capstan.server.replication.ShardSettings;
 import io.capstan.server.replication.ratis.GroupStatus;
 import io.capstan.server.replication.ratis.RaftGroup;
 import io.capstan.v1.Level;
+import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -23,10 +24,14 @@ import java.util.concurrent.CompletionStage;
 public final class StrongShard implements ShardLog, AutoCloseable {
   private static final long NANOS_PER_MICRO = 1000;
 
+  /** How long after idleness a read waits for a bound that only its receipt needs. */
+  private static final Duration RECEIPT_WAIT_MAX = Duration.ofMillis(250);
+
   private final RaftGroup group;
   private final WriteBatcher batcher;
   private final LeaderReads reads;
   private final Staleness staleness;
+  private final FreshnessDemand demand;
   private final ShardSettings settings;
   private final ReplicaRuntime runtime;
 
@@ -40,6 +45,7 @@ public final class StrongShard implements ShardLog, AutoCloseable {
     this.batcher = batcher;
     this.reads = reads;
     this.staleness = new Staleness(runtime.ticker(), runtime.clock());
+    this.demand = new FreshnessDemand(runtime.ticker(), runtime.timers(), runtime.replies());
     this.settings = settings;
     this.runtime = runtime;
   }
@@ -111,8 +117,21 @@ public final class StrongShard implements ShardLog, AutoCloseable {
   }
 
   private CompletionStage<ReadPoint> bounded(long boundMillis, long deadlineNanos) {
+    demand.request();
+    if (isWithin(stalenessBoundMillis(), boundMillis) || group.leads()) {
+      return boundedNow(boundMillis, deadlineNanos);
+    }
+    return awaitFirstProof(settings.sessionWaitMax(), deadlineNanos)
+        .thenCompose(waited -> boundedNow(boundMillis, deadlineNanos));
+  }
+
+  private static boolean isWithin(OptionalLong bound, long limitMillis) {
+    return bound.isPresent() && bound.getAsLong() <= limitMillis;
+  }
+
+  private CompletionStage<ReadPoint> boundedNow(long boundMillis, long deadlineNanos) {
     OptionalLong bound = stalenessBoundMillis();
-    if (bound.isPresent() && bound.getAsLong() <= boundMillis) {
+    if (isWithin(bound, boundMillis)) {
       return local();
     }
     if (group.leads()) {
@@ -141,7 +160,34 @@ public final class StrongShard implements ShardLog, AutoCloseable {
             0));
   }
 
-  /** Returns the maximum staleness of this replica's rows, or empty if not yet known. */
+  @Override
+  public CompletionStage<Long> refreshStalenessBound(long deadlineNanos) {
+    long start = runtime.ticker().nanos();
+    demand.request();
+    return awaitFirstProof(RECEIPT_WAIT_MAX, deadlineNanos)
+        .thenApply(waited -> (runtime.ticker().nanos() - start) / NANOS_PER_MICRO);
+  }
+
+  private CompletionStage<Void> awaitFirstProof(Duration limit, long deadlineNanos) {
+    return group.leaderNodeId().isEmpty()
+        ? CompletableFuture.completedFuture(null)
+        : demand.awaitFirstProof(limit, deadlineNanos);
+  }
+
+  /** Keeps {@link #stalenessBoundMillis} current for the next few seconds. */
+  public void requestFreshness() {
+    demand.request();
+  }
+
+  /** Sets the listener that is called when this replica starts to need freshness probes. */
+  public void onFreshnessDemand(Runnable listener) {
+    demand.onStart(listener);
+  }
+
+  /**
+   * Returns the maximum staleness of this replica's rows, or empty if not yet known. The bound of a
+   * healthy replica also grows unless it is {@linkplain #requestFreshness requested}.
+   */
   public OptionalLong stalenessBoundMillis() {
     return staleness.boundMillis();
   }
@@ -167,6 +213,16 @@ public final class StrongShard implements ShardLog, AutoCloseable {
   /** Returns the underlying Raft group, which is closed by its host. */
   public RaftGroup group() {
     return group;
+  }
+
+  FreshnessDemand demand() {
+    return demand;
+  }
+
+  /** Records that the rows are at least as recent as the mark. */
+  void proved(Staleness.Mark mark) {
+    staleness.proved(mark);
+    demand.proved();
   }
 
   Staleness staleness() {

@@ -159,12 +159,44 @@ class StrongShardTest {
 
   @Test
   void aBoundedReadAtAFollowerNeedsAProof() {
-    assertEquals(Failure.BOUND_NOT_MET, Await.code(read(follower, Level.LEVEL_BOUNDED, 0, 60_000)));
+    assertEquals(
+        Failure.BOUND_NOT_MET,
+        Await.code(follower.readPoint(Level.LEVEL_BOUNDED, 0, 60_000, cluster.inSeconds(1))));
     probe(follower);
     Await.until("the probe proved a bound", () -> follower.stalenessBoundMillis().isPresent());
     ReadPoint point = Await.result(read(follower, Level.LEVEL_BOUNDED, 0, 60_000));
     assertEquals(ReadPoint.Path.LOCAL, point.path());
     assertTrue(point.stalenessBoundMillis().orElseThrow() <= 60_000);
+  }
+
+  @Test
+  void theFirstBoundedReadAtAFollowerStartsAProbeAndIsServed() {
+    try (FreshnessProbe probe = probeOf(follower)) {
+      follower.onFreshnessDemand(() -> probe.wake(follower));
+      probe.start(Duration.ofHours(1), false);
+      Written written = Await.result(leader.write(ShardEntries.put("k"), cluster.inSeconds(30)));
+      ReadPoint point = Await.result(read(follower, Level.LEVEL_BOUNDED, 0, 60_000));
+      assertEquals(ReadPoint.Path.LOCAL, point.path());
+      assertTrue(point.index() >= written.position().index());
+    }
+  }
+
+  @Test
+  void otherReadsRequestProbesOnlyForAReceiptAndDoNotDependOnThem() {
+    Await.result(read(follower, Level.LEVEL_EVENTUAL, 0, 0));
+    Await.result(read(follower, Level.LEVEL_SESSION, 0, 0));
+    assertFalse(follower.demand().isActive());
+    Await.result(follower.refreshStalenessBound(cluster.inSeconds(30)));
+    assertTrue(follower.demand().isActive());
+    assertEquals(OptionalLong.empty(), follower.stalenessBoundMillis());
+  }
+
+  @Test
+  void continuousProbingNeedsNoRead() {
+    try (FreshnessProbe probe = probeOf(follower)) {
+      probe.start(Duration.ofMillis(10), true);
+      Await.until("a bound is proved", () -> follower.stalenessBoundMillis().isPresent());
+    }
   }
 
   @Test
@@ -258,14 +290,17 @@ class StrongShardTest {
   }
 
   private void probe(StrongShard shard) {
-    new FreshnessProbe(
-            shard.group().nodeId(),
-            RaftCluster.CLUSTER_ID,
-            () -> List.of(shard),
-            (node, request) ->
-                answerer(Optional.ofNullable(shards.get(node)).orElseThrow()).answer(request),
-            cluster.runtime())
-        .probe();
+    probeOf(shard).probe();
+  }
+
+  private FreshnessProbe probeOf(StrongShard shard) {
+    return new FreshnessProbe(
+        shard.group().nodeId(),
+        RaftCluster.CLUSTER_ID,
+        () -> List.of(shard),
+        (node, request) ->
+            answerer(Optional.ofNullable(shards.get(node)).orElseThrow()).answer(request),
+        cluster.runtime());
   }
 
   private FreshnessHandler answerer(StrongShard shard) {
