@@ -36,10 +36,6 @@
       <groupId>org.apache.ratis</groupId>
       <artifactId>ratis-server</artifactId>
     </dependency>
-    <dependency>
-      <groupId>org.apache.ratis</groupId>
-      <artifactId>ratis-grpc</artifactId>
-    </dependency>
     <!-- Implemented by NoRatisMetrics. -->
     <dependency>
       <groupId>org.apache.ratis</groupId>

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * InetAddress}. gRPC resolves a name again when a connection breaks, or after a delay if the lookup
  * failed.
  */
-final class SystemNameResolverProvider extends NameResolverProvider {
+public final class SystemNameResolverProvider extends NameResolverProvider {
   static final String SCHEME = "capstan-host";
 
   static {
@@ -33,7 +33,7 @@ final class SystemNameResolverProvider extends NameResolverProvider {
   private SystemNameResolverProvider() {}
 
   /** Returns the gRPC target for {@code host:port}, escaping brackets, which URI paths forbid. */
-  static String target(String hostPort) {
+  public static String target(String hostPort) {
     try {
       return new URI(isUriHost(hostPort) ? "dns" : SCHEME, "", "/" + hostPort, null).toString();
     } catch (URISyntaxException e) {

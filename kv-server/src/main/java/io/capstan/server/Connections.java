@@ -21,7 +21,9 @@ import io.capstan.server.transport.ServerFactory;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.transport.NettyChannels;
 import io.capstan.transport.PlaintextChannels;
+import io.grpc.ChannelCredentials;
 import io.grpc.InsecureServerCredentials;
+import io.grpc.ServerCredentials;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.TlsServerCredentials;
 import io.grpc.TlsServerCredentials.ClientAuth;
@@ -45,6 +47,22 @@ final class Connections {
   private record Tls(NodeCertificates certificates, OpenConnections open) {
     X509ExtendedKeyManager identity() {
       return certificates.store().identity().orElseThrow();
+    }
+
+    ChannelCredentials outbound(SecurityConfig config) {
+      return TlsChannelCredentials.newBuilder()
+          .keyManager(identity())
+          .trustManager(nodes(config))
+          .build();
+    }
+
+    /** A caller without a certificate is judged at its first call, where a refusal is audited. */
+    ServerCredentials inbound(AuditedTrust callers) {
+      return TlsServerCredentials.newBuilder()
+          .keyManager(identity())
+          .trustManager(callers)
+          .clientAuth(ClientAuth.OPTIONAL)
+          .build();
     }
 
     AuditedTrust hosts() {
@@ -81,21 +99,15 @@ final class Connections {
 
   /** Keeps Netty from resuming a session, which would skip the revocation check of the peer. */
   private static void disableOutboundResumption() {
-    for (String shaded : List.of("io.grpc.netty.shaded", "org.apache.ratis.thirdparty")) {
-      System.setProperty(shaded + ".io.netty.handler.ssl.openssl.sessionCacheClient", "false");
-    }
+    System.setProperty(
+        "io.grpc.netty.shaded.io.netty.handler.ssl.openssl.sessionCacheClient", "false");
   }
 
   ChannelFactory channels() {
     if (tls.isEmpty()) {
       return new PlaintextChannels(1);
     }
-    return new NettyChannels(
-        1,
-        TlsChannelCredentials.newBuilder()
-            .keyManager(tls.get().identity())
-            .trustManager(tls.get().nodes(config))
-            .build());
+    return new NettyChannels(1, tls.get().outbound(config));
   }
 
   ServerFactory servers(int threads, Access access) {
@@ -104,11 +116,7 @@ final class Connections {
       return new NettyServers(InsecureServerCredentials.create(), threads, List.of(), handshakes);
     }
     return new NettyServers(
-        TlsServerCredentials.newBuilder()
-            .keyManager(tls.get().identity())
-            .trustManager(tls.get().hosts())
-            .clientAuth(ClientAuth.OPTIONAL)
-            .build(),
+        tls.get().inbound(tls.get().hosts()),
         threads,
         List.of(new CallerInterceptor(new Authenticator(access, config))),
         handshakes);
@@ -124,8 +132,11 @@ final class Connections {
     if (tls.isEmpty()) {
       return RaftTransport.plaintext();
     }
-    return RaftTransport.secured(tls.get().identity(), tls.get().nodes(config))
-        .rejecting(tls.get().certificates().store()::revocation);
+    Tls own = tls.get();
+    return RaftTransport.of(
+        own.inbound(own.nodes(config)),
+        own.outbound(config),
+        new InboundHandshakes(Optional.of(own.open()), Ticker.system()));
   }
 
   /** Returns the TLS context of the admin port, or empty for plain HTTP. */

@@ -11,8 +11,8 @@ import io.capstan.server.replication.RaftSettings;
 import io.capstan.server.replication.ReplicaRuntime;
 import io.capstan.server.replication.log.FreshnessProbe;
 import io.capstan.server.replication.log.SharedTermChecks;
+import io.capstan.server.replication.log.TermCheckHandler;
 import io.capstan.server.replication.ratis.host.RaftHost;
-import io.capstan.server.replication.ratis.transport.VoterAddresses;
 import io.capstan.server.replication.rows.ShardSnapshots;
 import io.capstan.server.strong.LocalShards;
 import io.capstan.server.strong.MetadataRestore;
@@ -24,6 +24,7 @@ import io.capstan.server.strong.ShardCommands;
 import io.capstan.server.strong.ShardHousekeeping;
 import io.capstan.server.strong.ShardRestore;
 import io.capstan.server.strong.StagedSnapshots;
+import io.capstan.server.strong.StreamedTermChecks;
 import io.capstan.server.strong.StrongRows;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.server.upgrade.Upgrade;
@@ -74,8 +75,6 @@ record StrongShards(
     String cluster = config.cluster().clusterId();
     StrongRows rows = storage.strong();
     NodeDirectory directory = storage.directory();
-    VoterAddresses voters = new VoterAddresses(peerId -> RaftPeers.raftAddress(view, peerId));
-    view.listenToAddresses(voters::changed);
     ShardSnapshots snapshots =
         new ShardSnapshots(
             rows, seams.substitutes()::copiedPrefixes, runtime.ticker(), runtime.random());
@@ -102,14 +101,15 @@ record StrongShards(
             directory.raft(),
             settings,
             states,
-            connections.raft().to(voters),
+            connections.raft().withAddresses(peerId -> RaftPeers.raftAddress(view, peerId)),
             runtime);
+    raft.serveTermChecks(new TermCheckHandler(raft, cluster)::answer);
     LocalShards local =
         new LocalShards(
             id,
             raft,
             states,
-            new SharedTermChecks(peers::termCheck),
+            new SharedTermChecks(new StreamedTermChecks(raft, view, peers::termCheck)),
             settings.shard(),
             runtime,
             own -> seams.substitutes().strongReplica(upgrade.guard(own)));

@@ -75,6 +75,7 @@ final class Tuning {
     return defaults
         .withListenHost(server.listen().host())
         .withWaitersMax(server.limits().shardWaiters())
+        .withSpareDelay(config.spareFollowerDelay())
         .withElections(
             new RaftSettings.Elections(
                 config.electionTimeoutMin(),

@@ -24,6 +24,7 @@ import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.ListUsersRequest;
 import io.grpc.CallOptions;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -49,6 +50,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Handshakes, identities and revocation against a running node. */
 class TlsNodeTest {
+  /** The answer to {@link #callRaft} if the caller is admitted. */
+  private static final String RAFT_ANSWER = "the request is for another peer";
+
   @TempDir private static Path directory;
   private static CompanyCa ca;
   private static TestNode ports;
@@ -171,12 +175,14 @@ class TlsNodeTest {
             .watch(HealthCheckRequest.getDefaultInstance());
     stream.next();
     assertTrue(callPeerService(data));
-    assertFalse(failure(() -> callRaft(raft)).toString().contains("revoked"));
+    assertSays(RAFT_ANSWER, failure(() -> callRaft(raft)));
 
     ca.run("revoke issuing stolen");
 
     assertSays("UNAVAILABLE", failure(() -> stream.forEachRemaining(update -> {})));
-    assertSays("is revoked", failure(() -> callRaft(raft)));
+    Await.until(
+        "the Raft connection is closed", () -> raft.getState(false) != ConnectivityState.READY);
+    assertFalse(failure(() -> callRaft(raft)).toString().contains(RAFT_ANSWER));
     failure(() -> callPeerService(stolen.open("127.0.0.1:" + ports.port)));
     assertSays("as revoked", failure(() -> callPeerService(as("stolen"))));
     assertTrue(callPeerService(as("live")));

@@ -12,6 +12,8 @@ import java.util.List;
  * @param firstElectionTimeoutMax the upper bound until a newly started group has a leader
  * @param batchOperations maximum operations in one log entry
  * @param batchBytes maximum size of a log entry, unless a single operation is larger
+ * @param spareFollowerDelay how long entries may be held back from a follower outside the fastest
+ *     majority
  * @param readMode how STRONG reads are made linearizable
  * @param logFlushBytes the volume of log entries after which rows are flushed to disk
  * @param logBytesMax maximum log size retained for lagging replicas
@@ -24,6 +26,7 @@ public record RaftConfig(
     Duration firstElectionTimeoutMax,
     int batchOperations,
     int batchBytes,
+    Duration spareFollowerDelay,
     ReadMode readMode,
     long logFlushBytes,
     long logBytesMax,
@@ -88,6 +91,14 @@ public record RaftConfig(
           "maximum size of one log entry, unless a single operation is larger",
           "a tenth of the largest entry that the Raft log accepts");
 
+  static final Setting<Duration> SPARE_FOLLOWER_DELAY =
+      Setting.of(
+          "raft-spare-follower-delay",
+          ValueTypes.duration("0ms", "250ms"),
+          "50ms",
+          "how long a leader may collect entries for a follower that is outside the fastest majority"
+              + " and serves no reads; 0ms sends every entry to all followers at once",
+          "saves that follower a message and a sync per entry; commits still need a majority");
   static final Setting<ReadMode> READ_MODE =
       Setting.of(
           "raft-read-mode",
@@ -134,6 +145,7 @@ public record RaftConfig(
               FIRST_ELECTION_TIMEOUT_MAX,
               BATCH_OPERATIONS,
               BATCH_BYTES,
+              SPARE_FOLLOWER_DELAY,
               READ_MODE,
               LOG_FLUSH_BYTES,
               LOG_BYTES_MAX,
@@ -150,6 +162,7 @@ public record RaftConfig(
         values.get(FIRST_ELECTION_TIMEOUT_MAX),
         values.get(BATCH_OPERATIONS),
         Math.toIntExact(values.get(BATCH_BYTES)),
+        values.get(SPARE_FOLLOWER_DELAY),
         values.get(READ_MODE),
         values.get(LOG_FLUSH_BYTES),
         values.get(LOG_BYTES_MAX),

@@ -11,7 +11,6 @@ import ch.qos.logback.core.spi.FilterReply;
 import io.capstan.server.config.LogConfig;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,7 +27,6 @@ public final class Logging {
 
   private static final String OWN_LOGGERS = "io.capstan";
   private static final String SLOW_REQUESTS = OWN_LOGGERS + ".slow";
-  private static final String LOG_APPENDER = "org.apache.ratis.grpc.server.GrpcLogAppender";
   private static final String HANDOVER = "org.apache.ratis.server.impl.TransferLeadership";
 
   /**
@@ -38,12 +36,9 @@ public final class Logging {
   private static final java.util.logging.Logger TELEMETRY =
       java.util.logging.Logger.getLogger("io.opentelemetry");
 
-  /** The gRPC loggers that warn of every failed name lookup. The server logs a lost peer once. */
-  private static final List<java.util.logging.Logger> CHANNELS =
-      List.of(
-          java.util.logging.Logger.getLogger("io.grpc.internal.ManagedChannelImpl"),
-          java.util.logging.Logger.getLogger(
-              "org.apache.ratis.thirdparty.io.grpc.internal.ManagedChannelImpl"));
+  /** The gRPC logger that warns of every failed name lookup. The server logs a lost peer once. */
+  private static final java.util.logging.Logger CHANNELS =
+      java.util.logging.Logger.getLogger("io.grpc.internal.ManagedChannelImpl");
 
   private Logging() {}
 
@@ -62,7 +57,7 @@ public final class Logging {
         .addAppender(console(context, "System.err", Encoders.consoleText(context)));
     java.util.logging.Logger.getLogger("").setLevel(java.util.logging.Level.WARNING);
     TELEMETRY.setLevel(java.util.logging.Level.OFF);
-    CHANNELS.forEach(logger -> logger.setLevel(java.util.logging.Level.SEVERE));
+    CHANNELS.setLevel(java.util.logging.Level.SEVERE);
     Audit.startReportingCounts();
   }
 
@@ -72,8 +67,6 @@ public final class Logging {
     context.reset();
     var root = context.getLogger(Logger.ROOT_LOGGER_NAME);
     root.setLevel(Level.WARN);
-    // Ratis warns of an unresponsive follower four times per second; the server logs it once.
-    context.getLogger(LOG_APPENDER).setLevel(Level.ERROR);
     // Ratis warns if the target of a leadership transfer is also stopping; the server logs that
     // without a stack trace.
     context.getLogger(HANDOVER).setLevel(Level.ERROR);

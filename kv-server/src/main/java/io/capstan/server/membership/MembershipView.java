@@ -31,8 +31,6 @@ public final class MembershipView implements Supplier<ClusterState> {
   /** Members whose current addresses differ from those in the state, by ID. */
   private final Map<String, Node> moved = new ConcurrentHashMap<>();
 
-  private volatile Runnable addressesChanged = () -> {};
-
   private volatile LongFunction<CompletionStage<?>> fetch =
       epoch -> CompletableFuture.completedFuture(null);
 
@@ -63,17 +61,11 @@ public final class MembershipView implements Supplier<ClusterState> {
   /** Records a member's new addresses, until a later state changes them. */
   void moved(Node member) {
     moved.put(member.getId(), member);
-    addressesChanged.run();
   }
 
   /** Sets the function that fetches the metadata of a given epoch from other members. */
   public void fetchBy(LongFunction<CompletionStage<?>> fetcher) {
     fetch = fetcher;
-  }
-
-  /** Sets the single listener that is called when a member's addresses change. */
-  public void listenToAddresses(Runnable listener) {
-    addressesChanged = listener;
   }
 
   /** Returns each member's address as {@code host:port}, by node ID. */
@@ -97,7 +89,6 @@ public final class MembershipView implements Supplier<ClusterState> {
       }
       current = next;
     }
-    boolean anyMoved = false;
     for (Node node : next.state().nodes()) {
       boolean changed =
           before
@@ -107,11 +98,7 @@ public final class MembershipView implements Supplier<ClusterState> {
               .isPresent();
       if (changed) {
         moved.remove(node.getId());
-        anyMoved = true;
       }
-    }
-    if (anyMoved) {
-      addressesChanged.run();
     }
     before.next().complete(next);
   }

@@ -38,6 +38,14 @@ public interface LogApplier {
   LogPosition recorded();
 
   /**
+   * Returns true if a caller may be waiting for the next entry's effects, so that the leader should
+   * report commits promptly. May be called from any thread, and must not block.
+   */
+  default boolean isWatched() {
+    return true;
+  }
+
+  /**
    * Records a clean shutdown for {@link #isComplete}: no entry is applied until the next {@link
    * #restore}.
    */

@@ -7,6 +7,7 @@ import java.time.Duration;
  *
  * @param listenHost the local address to listen on; if empty, the host of the node's Raft address
  * @param requestTimeout the timeout of one RPC between peers
+ * @param spareDelay the interval between batches for a follower that no majority or reader needs
  * @param waitersMax the maximum number of requests per group that wait for an index to be applied
  * @param pauseMax the longest process pause before Ratis closes its server
  * @param shard the batching and queueing settings of shards
@@ -15,6 +16,7 @@ public record RaftSettings(
     String listenHost,
     Elections elections,
     Duration requestTimeout,
+    Duration spareDelay,
     Log log,
     int waitersMax,
     Duration pauseMax,
@@ -40,6 +42,7 @@ public record RaftSettings(
         "",
         Elections.defaults(),
         Duration.ofSeconds(3),
+        Duration.ofMillis(50),
         Log.defaults(),
         16_384,
         ANY_PAUSE,
@@ -48,29 +51,38 @@ public record RaftSettings(
 
   /** Returns a copy that listens on a local address other than the advertised one. */
   public RaftSettings withListenHost(String host) {
-    return new RaftSettings(host, elections, requestTimeout, log, waitersMax, pauseMax, shard);
+    return new RaftSettings(
+        host, elections, requestTimeout, spareDelay, log, waitersMax, pauseMax, shard);
   }
 
   public RaftSettings withElections(Elections other) {
-    return new RaftSettings(listenHost, other, requestTimeout, log, waitersMax, pauseMax, shard);
+    return new RaftSettings(
+        listenHost, other, requestTimeout, spareDelay, log, waitersMax, pauseMax, shard);
+  }
+
+  public RaftSettings withSpareDelay(Duration delay) {
+    return new RaftSettings(
+        listenHost, elections, requestTimeout, delay, log, waitersMax, pauseMax, shard);
   }
 
   public RaftSettings withWaitersMax(int max) {
-    return new RaftSettings(listenHost, elections, requestTimeout, log, max, pauseMax, shard);
+    return new RaftSettings(
+        listenHost, elections, requestTimeout, spareDelay, log, max, pauseMax, shard);
   }
 
   public RaftSettings withPauseMax(Duration max) {
-    return new RaftSettings(listenHost, elections, requestTimeout, log, waitersMax, max, shard);
+    return new RaftSettings(
+        listenHost, elections, requestTimeout, spareDelay, log, waitersMax, max, shard);
   }
 
   public RaftSettings withLog(Log other) {
     return new RaftSettings(
-        listenHost, elections, requestTimeout, other, waitersMax, pauseMax, shard);
+        listenHost, elections, requestTimeout, spareDelay, other, waitersMax, pauseMax, shard);
   }
 
   public RaftSettings withShard(ShardSettings other) {
     return new RaftSettings(
-        listenHost, elections, requestTimeout, log, waitersMax, pauseMax, other);
+        listenHost, elections, requestTimeout, spareDelay, log, waitersMax, pauseMax, other);
   }
 
   /**

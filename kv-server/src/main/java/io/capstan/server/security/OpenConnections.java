@@ -14,15 +14,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import javax.net.ssl.SSLEngine;
 
 /**
- * A registry of open TLS connections that ends those whose peer's certificate is revoked. It holds
- * inbound connections of the client ports and all outbound connections; the Raft port checks each
- * inbound message instead. Thread-safe.
+ * A registry of open TLS connections that ends those whose peer's certificate is revoked.
+ * Thread-safe.
  */
 public final class OpenConnections {
   private final CertificateStore store;
   private final Map<Channel, List<X509Certificate>> inbound = new ConcurrentHashMap<>();
 
-  /** Ratis exposes only the TLS engines of its connections, and does not report when they close. */
+  /** Only the TLS engines of outbound connections are visible, and not when they close. */
   private final Map<SSLEngine, List<X509Certificate>> outbound = new WeakHashMap<>();
 
   public OpenConnections(CertificateStore store) {

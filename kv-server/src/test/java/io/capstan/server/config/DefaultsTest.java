@@ -54,6 +54,7 @@ class DefaultsTest {
             Duration.ofMillis(600),
             512,
             512 << 10,
+            Duration.ofMillis(50),
             ReadMode.TERM_CHECK,
             16L * MIB,
             256L * MIB,

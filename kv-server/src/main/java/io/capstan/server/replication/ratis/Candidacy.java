@@ -25,9 +25,10 @@ public final class Candidacy {
    * Starts an election if the replica is a follower in the given term and no append is in progress.
    * Ratis requires the same conditions, and protocols.md R3 relies on them.
    *
+   * @return whether an election was started
    * @throws IllegalStateException if this version of Ratis does not support it
    */
-  public static void startElection(RaftServer.Division replica, long term) {
+  public static boolean startElection(RaftServer.Division replica, long term) {
     synchronized (replica) { // Ratis also holds this lock from the role check to the transition
       DivisionInfo info = replica.getInfo();
       if (info.getLifeCycleState() == LifeCycle.State.RUNNING
@@ -35,7 +36,9 @@ public final class Candidacy {
           && info.getCurrentTerm() == term
           && info.getRoleInfoProto().getFollowerInfo().getOutstandingOp() == 0) {
         RatisInternals.changeToCandidate(replica);
+        return true;
       }
+      return false;
     }
   }
 }

@@ -77,7 +77,7 @@ public final class Handover {
   }
 
   /** Makes a leader step down without naming a successor. Returns at once. */
-  static void stepDown(RaftServer.Division leader) {
+  public static void stepDown(RaftServer.Division leader) {
     RaftGroupId group = leader.getMemberId().getGroupId();
     try {
       var unused =

@@ -6,6 +6,7 @@ import io.capstan.runtime.Threads;
 import io.capstan.server.replication.EntryLog;
 import io.capstan.server.replication.LogPosition;
 import io.capstan.server.replication.LogSize;
+import io.capstan.server.replication.ratis.appender.GroupAppenders;
 import io.capstan.server.replication.ratis.storage.LogPurge;
 import io.capstan.server.replication.ratis.storage.RaftDirectory;
 import io.capstan.server.replication.ratis.transport.RaftPeerSpec;
@@ -50,6 +51,7 @@ public final class RaftGroup implements EntryLog {
   private final RaftServer.Division division;
   private final RatisStateMachine machine;
   private final RaftDirectory directory;
+  private final Readers readers;
   private final long deletedLogEnd;
   private final int entryBytesMax;
   private final RaftClientAsynchronousProtocol submitter;
@@ -64,12 +66,14 @@ public final class RaftGroup implements EntryLog {
       RaftServer.Division division,
       RatisStateMachine machine,
       RaftDirectory directory,
+      Readers readers,
       int entryBytesMax)
       throws IOException {
     this.lineage = lineage;
     this.deletedLogEnd = directory.deletedLogEnd(lineage);
     this.division = division;
     this.machine = machine;
+    this.readers = readers;
     this.directory = directory;
     this.entryBytesMax = entryBytesMax - ENTRY_OVERHEAD_BYTES;
     // A division handles requests on the caller's thread; the server would add two thread hops.
@@ -101,6 +105,20 @@ public final class RaftGroup implements EntryLog {
   public LogPosition lastEntry() {
     TermIndex last = division.getRaftLog().getLastEntryTermIndex();
     return last == null ? applied() : new LogPosition(last.getTerm(), last.getIndex());
+  }
+
+  /** Returns the last log index that is on disk. */
+  public long durableIndex() {
+    return machine.flushedIndex(division.getRaftLog());
+  }
+
+  public Readers readers() {
+    return readers;
+  }
+
+  /** Returns the log appenders, or empty if this replica has never led. */
+  public Optional<GroupAppenders> appenders() {
+    return machine.appenders();
   }
 
   /** See {@link RaftDirectory#deletedLogEnd}. */
@@ -144,6 +162,7 @@ public final class RaftGroup implements EntryLog {
    *     or UNAVAILABLE if the replica stops
    */
   public CompletionStage<LogPosition> awaitApplied(long index, long deadlineNanos) {
+    readers.recordRead();
     return machine.applied().await(index, deadlineNanos);
   }
 

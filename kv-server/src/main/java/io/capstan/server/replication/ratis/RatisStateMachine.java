@@ -9,6 +9,7 @@ import io.capstan.server.replication.LogDisk;
 import io.capstan.server.replication.LogPosition;
 import io.capstan.server.replication.ReplicaEvents;
 import io.capstan.server.replication.ReplicaRuntime;
+import io.capstan.server.replication.ratis.appender.GroupAppenders;
 import io.capstan.server.replication.ratis.storage.LogSegments;
 import io.capstan.server.replication.ratis.transport.RaftPeerSpec;
 import java.io.IOException;
@@ -19,9 +20,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
@@ -71,7 +70,7 @@ public final class RatisStateMachine extends BaseStateMachine {
   private final Truncations truncations = new Truncations();
   private final Submissions submissions;
   private final DurableRows rows;
-  private final Set<CommitAppender> appenders = ConcurrentHashMap.newKeySet();
+  private volatile @Nullable GroupAppenders appenders;
   private final Ticker ticker;
   private volatile long leaderSinceNanos;
   private volatile @Nullable CopyWanted snapshotRequest;
@@ -128,9 +127,21 @@ public final class RatisStateMachine extends BaseStateMachine {
     return submissions;
   }
 
-  /** Returns the live set of running log appenders, which is empty unless this replica leads. */
-  Set<CommitAppender> appenders() {
-    return appenders;
+  /** Returns the log appenders, or empty if this replica has never led. */
+  Optional<GroupAppenders> appenders() {
+    return Optional.ofNullable(appenders);
+  }
+
+  /** Returns the log appenders, creating them at first. The caller holds the division's lock. */
+  public GroupAppenders appenders(Supplier<GroupAppenders> factory) {
+    GroupAppenders current = appenders().orElseGet(factory);
+    appenders = current;
+    return current;
+  }
+
+  /** See {@link LogApplier#isWatched}. */
+  public boolean isWatched() {
+    return applier.isWatched();
   }
 
   /** Returns how long ago the current leader was elected or, if later, became ready. */
@@ -268,20 +279,11 @@ public final class RatisStateMachine extends BaseStateMachine {
     }
   }
 
-  /** Returns the last durable log index, or -1 if the group is not open. */
-  public long flushedIndex() {
+  /** Returns the last durable index of this replica's log. */
+  long flushedIndex(RaftLog log) {
     // Read the ceiling first: once it is lifted, the flush index is accurate.
     long ceiling = truncations.ceiling();
-    return log()
-        .map(log -> Math.min(ceiling, log.getFlushIndex()))
-        .orElse(RaftLog.INVALID_LOG_INDEX);
-  }
-
-  /** Returns an entry's term and index, or empty if it is uncommitted or not in the log. */
-  public Optional<TermIndex> committedEntry(long index) {
-    return log()
-        .filter(log -> index >= 0 && log.isOpened() && index <= log.getLastCommittedIndex())
-        .map(log -> log.getTermIndex(index));
+    return Math.min(ceiling, log.getFlushIndex());
   }
 
   /** Returns the group's log, or empty if the group is not open. */
@@ -396,7 +398,7 @@ public final class RatisStateMachine extends BaseStateMachine {
     if (log == null) {
       return false;
     }
-    long committed = Math.min(log.getLastCommittedIndex(), flushedIndex());
+    long committed = Math.min(log.getLastCommittedIndex(), flushedIndex(log));
     if (committed < leaderStartIndex) {
       return false;
     }

@@ -2,10 +2,10 @@ package io.capstan.server.replication.ratis;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.server.replication.ratis.appender.GroupAppenders;
 import io.capstan.server.replication.ratis.transport.RaftPeerSpec;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -37,9 +37,9 @@ import org.apache.ratis.server.RaftServer;
  */
 public final class Voters {
   private final RaftServer.Division leader;
-  private final Collection<CommitAppender> appenders;
+  private final Optional<GroupAppenders> appenders;
 
-  Voters(RaftServer.Division leader, Collection<CommitAppender> appenders) {
+  Voters(RaftServer.Division leader, Optional<GroupAppenders> appenders) {
     this.leader = leader;
     this.appenders = appenders;
   }
@@ -78,7 +78,7 @@ public final class Voters {
    * @param wanted tests the peer id of the new replica
    */
   public void superviseNewcomer(Predicate<String> wanted) {
-    appenders.forEach(appender -> appender.superviseNewcomer(wanted));
+    appenders.ifPresent(all -> all.superviseNewcomer(wanted));
   }
 
   /** Returns the followers that have not answered for an election timeout. */

@@ -14,6 +14,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
 /**
@@ -24,6 +25,8 @@ import java.util.stream.Stream;
  * number of waiters. Thread-safe.
  */
 public final class ChangeWaiters {
+  private final AtomicInteger count = new AtomicInteger();
+
   // Guarded by this.
   private final Map<Integer, OfKeyspace> keyspaces = new HashMap<>();
 
@@ -65,6 +68,7 @@ public final class ChangeWaiters {
               ? state.byKey.computeIfAbsent(keys.getStart(), unused -> new HashSet<>())
               : state.byRange.computeIfAbsent(keys, unused -> new HashSet<>());
       waiting.add(waiter);
+      count.incrementAndGet();
     }
     return waiter
         .ended
@@ -73,6 +77,7 @@ public final class ChangeWaiters {
   }
 
   private synchronized long leave(OfKeyspace state, KeyRange keys, Waiter waiter) {
+    count.decrementAndGet();
     if (waiter.wokenBy != 0) {
       return waiter.wokenBy;
     }
@@ -91,12 +96,8 @@ public final class ChangeWaiters {
     }
   }
 
-  public synchronized int count() {
-    return keyspaces.values().stream()
-        .flatMap(
-            state -> Stream.concat(state.byKey.values().stream(), state.byRange.values().stream()))
-        .mapToInt(Set::size)
-        .sum();
+  public int count() {
+    return count.get();
   }
 
   /** Wakes the waiters affected by an entry's changes. Called after the changes are stored. */

@@ -214,6 +214,11 @@ public final class ShardApplier implements LogApplier {
     return waiters;
   }
 
+  @Override
+  public boolean isWatched() {
+    return waiters.count() > 0;
+  }
+
   /** Returns the number of client sessions in the deduplication table. */
   public int sessions() {
     return sessions;

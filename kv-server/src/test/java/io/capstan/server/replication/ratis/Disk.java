@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: safe for use by several threads.
  */
 public final class Disk {
+  /** Whether the replica always asks for prompt commits. */
+  public volatile boolean watched = true;
+
   private final List<String> entries = new ArrayList<>();
   private final List<LogPosition> positions = new ArrayList<>();
   private LogPosition position = LogPosition.NOTHING;
@@ -85,6 +88,11 @@ public final class Disk {
   /** An applier over these rows whose result is made from the entry and its position. */
   public LogApplier applier(Applying result) {
     return new LogApplier() {
+      @Override
+      public boolean isWatched() {
+        return watched;
+      }
+
       @Override
       public String name() {
         return "shard 0";

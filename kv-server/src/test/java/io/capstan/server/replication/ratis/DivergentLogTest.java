@@ -9,10 +9,6 @@ import io.capstan.server.replication.Await;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.ConcurrentSkipListSet;
-import org.apache.ratis.grpc.server.GrpcServicesImpl;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -64,28 +60,9 @@ class DivergentLogTest {
 
   private static Set<Long> firstIndexesSentUntilCaughtUp(
       RaftCluster cluster, RaftCluster.Node follower) {
-    Set<Long> probed = new ConcurrentSkipListSet<>();
-    CodeInjectionForTesting.put(
-        GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST,
-        (local, remote, arguments) -> {
-          if (follower.host.isPresent()
-              && arguments[0] instanceof AppendEntriesRequestProto request
-              && request.getEntriesCount() > 0
-              && request
-                  .getServerRequest()
-                  .getReplyId()
-                  .toStringUtf8()
-                  .equals(follower.spec.peerId())) {
-            probed.add(request.getEntries(0).getIndex());
-          }
-          return false;
-        });
-    try {
-      cluster.start(follower.spec.nodeId());
-      Await.until("the follower has caught up", () -> follower.disk.entries().contains("last"));
-    } finally {
-      CodeInjectionForTesting.remove(GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST);
-    }
-    return probed;
+    ReceivedAppends received = ReceivedAppends.of(follower);
+    cluster.start(follower.spec.nodeId());
+    Await.until("the follower has caught up", () -> follower.disk.entries().contains("last"));
+    return Set.copyOf(received.firstIndexes());
   }
 }

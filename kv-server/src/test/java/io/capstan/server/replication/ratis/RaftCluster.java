@@ -78,6 +78,7 @@ public final class RaftCluster implements AutoCloseable {
     private final Map<Long, Disk> otherDisks = new ConcurrentHashMap<>();
     public volatile LogDisk logDisk = LogDisk.SYSTEM;
     public RaftSettings settings = SETTINGS;
+    public RaftTransport transport = RaftTransport.plaintext();
     public Optional<RaftHost> host = Optional.empty();
 
     Node(RaftPeerSpec spec, Path storage) {
@@ -188,7 +189,7 @@ public final class RaftCluster implements AutoCloseable {
         node.storage,
         settings,
         lineage -> appliers.apply(node.disk(lineage)),
-        RaftTransport.plaintext(),
+        node.transport,
         runtime(() -> node.logDisk.beforeSync()));
   }
 

@@ -6,28 +6,22 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
-import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
-import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
-import org.apache.ratis.thirdparty.io.grpc.Metadata;
-import org.apache.ratis.thirdparty.io.grpc.ServerCall;
-import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
-import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
-import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread safety: safe for use by several threads.
  */
-public final class RaftNetwork {
+public final class RaftNetwork implements RaftTransport.Interceptor {
   /** A configuration entry, with node ids. {@code previous} is empty unless the entry is joint. */
   public record Configuration(long term, long index, Set<String> voters, Set<String> previous) {
     /** Returns whether this entry has the same voters as another. */
@@ -99,22 +93,34 @@ public final class RaftNetwork {
 
   /** Returns the transport of a node on this network. */
   public RaftTransport transport() {
-    return new RaftTransport() {
-      @Override
-      public void customise(Parameters parameters) {}
+    return RaftTransport.plaintext().withInterceptor(this);
+  }
 
-      @Override
-      public ServerInterceptor around(ServerInterceptor own) {
-        return new ServerInterceptor() {
-          @Override
-          public <Q, P> ServerCall.Listener<Q> interceptCall(
-              ServerCall<Q, P> call, Metadata headers, ServerCallHandler<Q, P> next) {
-            Call<Q, P> faulty = new Call<>(call);
-            return faulty.listener(own.interceptCall(faulty, headers, next));
-          }
-        };
-      }
-    };
+  @Override
+  public <R> CompletableFuture<R> intercept(
+      Object request, Supplier<CompletableFuture<R>> delivery) {
+    Message message = observe(request);
+    if (message == null) {
+      return delivery.get();
+    }
+    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(delayMillis.applyAsLong(message)));
+    failIfDropped(message);
+    return delivery
+        .get()
+        .thenApply(
+            reply -> {
+              // The answer to a vote request is not a candidacy of its sender.
+              if (message.kind() != Kind.VOTE) {
+                failIfDropped(new Message(message.kind(), message.to(), message.from()));
+              }
+              return reply;
+            });
+  }
+
+  private void failIfDropped(Message message) {
+    if (drops(message)) {
+      throw new IllegalStateException("dropped by the test");
+    }
   }
 
   private @Nullable Message observe(Object request) {
@@ -156,73 +162,5 @@ public final class RaftNetwork {
         kind,
         RaftPeerSpec.nodeIdOf(header.getRequestorId().toStringUtf8()),
         RaftPeerSpec.nodeIdOf(header.getReplyId().toStringUtf8()));
-  }
-
-  /** A call that breaks, as its connection would, when one of its messages is dropped. */
-  private final class Call<Q, P> extends SimpleForwardingServerCall<Q, P> {
-    private volatile @Nullable Message last;
-    private volatile boolean ended;
-
-    Call(ServerCall<Q, P> call) {
-      super(call);
-    }
-
-    ServerCall.Listener<Q> listener(ServerCall.Listener<Q> receiver) {
-      return new SimpleForwardingServerCallListener<>(receiver) {
-        @Override
-        public void onMessage(Q request) {
-          Message message = observe(request);
-          last = message;
-          if (message != null) {
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(delayMillis.applyAsLong(message)));
-            breakIf(drops(message));
-          }
-          if (!ended) {
-            super.onMessage(request);
-          }
-        }
-
-        @Override
-        public void onHalfClose() {
-          if (!ended) {
-            super.onHalfClose();
-          }
-        }
-      };
-    }
-
-    private void breakIf(boolean lost) {
-      if (lost) {
-        close(Status.UNAVAILABLE.withDescription("dropped by the test"), new Metadata());
-      }
-    }
-
-    @Override
-    public synchronized void sendHeaders(Metadata headers) {
-      if (!ended) {
-        super.sendHeaders(headers);
-      }
-    }
-
-    @Override
-    public synchronized void sendMessage(P reply) {
-      Message request = last;
-      // The answer to a vote request is not a candidacy of its sender.
-      breakIf(
-          request != null
-              && request.kind() != Kind.VOTE
-              && drops(new Message(request.kind(), request.to(), request.from())));
-      if (!ended) {
-        super.sendMessage(reply);
-      }
-    }
-
-    @Override
-    public synchronized void close(Status status, Metadata trailers) {
-      if (!ended) {
-        ended = true;
-        super.close(status, trailers);
-      }
-    }
   }
 }

@@ -67,7 +67,7 @@ class TruncationTest {
     for (long index = first; index < first + 3; index++) {
       append(OLD_TERM, index);
     }
-    Await.until("all are on disk", () -> machine.flushedIndex() == first + 2);
+    Await.until("all are on disk", () -> machine.flushedIndex(log) == first + 2);
     hang();
     append(OLD_TERM, first + 3);
     hanging.await();
@@ -76,15 +76,15 @@ class TruncationTest {
 
     assertEquals(first + 2, log.getNextIndex());
     assertTrue(log.getFlushIndex() > first, "Ratis counts what is to be cut off");
-    assertEquals(first, machine.flushedIndex());
+    assertEquals(first, machine.flushedIndex(log));
     append(NEW_TERM, first + 2);
     append(NEWEST_TERM, first + 2);
-    assertEquals(first, machine.flushedIndex(), "the entry before those is not there either");
+    assertEquals(first, machine.flushedIndex(log), "the entry before those is not there either");
 
     released.countDown();
-    Await.until("the new entries are on disk", () -> machine.flushedIndex() == first + 2);
+    Await.until("the new entries are on disk", () -> machine.flushedIndex(log) == first + 2);
     assertEquals(NEWEST_TERM, log.getLastEntryTermIndex().getTerm());
     append(NEWEST_TERM, first + 3);
-    Await.until("the next is too", () -> machine.flushedIndex() == first + 3);
+    Await.until("the next is too", () -> machine.flushedIndex(log) == first + 3);
   }
 }

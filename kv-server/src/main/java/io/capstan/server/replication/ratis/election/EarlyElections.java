@@ -6,13 +6,13 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.replication.ratis.Candidacy;
 import io.capstan.server.replication.ratis.RaftGroup;
 import io.capstan.server.replication.ratis.transport.Endpoint;
-import io.capstan.server.replication.ratis.transport.PeerCalls;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,13 +39,13 @@ import org.slf4j.LoggerFactory;
  * predecessor, and the last one wins the others' votes. A majority must have detected the failure,
  * so a mistaken follower cannot depose a live leader. Thread-safe.
  */
-public final class EarlyElections implements PeerCalls.Listener {
+public final class EarlyElections {
   private static final Logger LOG = LoggerFactory.getLogger(EarlyElections.class);
 
   /** The time to wait for the port to close, which follows a dying process's connections. */
   private static final Duration CLOSING_MAX = Duration.ofMillis(500);
 
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
   private static final int CONNECT_MILLIS_MAX = 100;
 
   /** The delay before the next follower campaigns unprompted; much longer than an election. */
@@ -56,7 +56,6 @@ public final class EarlyElections implements PeerCalls.Listener {
   private final Supplier<Collection<RaftGroup>> groups;
   private final Function<String, Optional<String>> addresses;
   private final Set<RaftPeerId> suspects = ConcurrentHashMap.newKeySet();
-  private final Map<RaftGroupId, LeaderlessReplica> orphans = new ConcurrentHashMap<>();
   private final Map<RaftGroupId, Refusal> refusals = new ConcurrentHashMap<>();
   private final Ticker ticker = Ticker.system();
 
@@ -75,20 +74,33 @@ public final class EarlyElections implements PeerCalls.Listener {
     this.addresses = addresses;
   }
 
-  @Override
+  /** Checks in the background whether a leader whose stream has closed is dead. */
   public void leaderHungUp(RaftPeerId leader) {
     if (suspects.add(leader)) {
       var unused = Threads.start("lost-" + leader, () -> investigate(leader));
     }
   }
 
-  @Override
-  public void preVoteRefused(RaftGroupId group, RaftPeerId candidate) {
-    refusals.put(group, new Refusal(candidate, ticker.nanos()));
-    LeaderlessReplica orphan = orphans.get(group);
-    if (orphan != null && orphan.comesAfter(candidate)) {
-      campaign(orphan);
+  /**
+   * Reacts to this replica's rejection of a pre-vote. If the leader has been silent for the minimum
+   * election timeout, the candidate's log is too short, so this replica campaigns in its place.
+   */
+  public void preVoteRefused(RaftServer.Division replica, RaftPeerId candidate) {
+    refusals.put(replica.getMemberId().getGroupId(), new Refusal(candidate, ticker.nanos()));
+    RaftPeerId leader = replica.getInfo().getLeaderId();
+    if (leader != null && mayReplace(leader, replica) && isLeaderSilent(replica)) {
+      var unused = campaign(LeaderlessReplica.of(replica, leader));
     }
+  }
+
+  private static boolean isLeaderSilent(RaftServer.Division replica) {
+    return replica
+            .getInfo()
+            .getRoleInfoProto()
+            .getFollowerInfo()
+            .getLeaderInfo()
+            .getLastRpcElapsedTimeMs()
+        >= replica.properties().minRpcTimeoutMs();
   }
 
   private void investigate(RaftPeerId leader) {
@@ -147,45 +159,46 @@ public final class EarlyElections implements PeerCalls.Listener {
         "{} is down; starting early elections in {} Raft groups",
         leaderless.get(0).leader(),
         leaderless.size());
-    leaderless.forEach(orphan -> orphans.put(orphan.group(), orphan));
-    try {
+    Poll poll = new Poll(ticker, POLL_INTERVAL);
+    Set<LeaderlessReplica> due = new HashSet<>();
+    for (int turn = 0; turn < TURNS; turn++) {
       for (LeaderlessReplica orphan : leaderless) {
-        if (hasJustRejectedPredecessor(orphan)) {
-          campaign(orphan);
+        if (orphan.isItsTurn(turn)) {
+          due.add(orphan);
         }
       }
-      Poll turns = new Poll(ticker, TURN);
-      int turn = 0;
-      do {
-        for (LeaderlessReplica orphan : leaderless) {
-          if (orphan.isItsTurn(turn)) {
-            campaign(orphan);
-          }
-        }
-        turn++;
-      } while (turn < TURNS && turns.pause());
-    } finally {
-      leaderless.forEach(orphan -> orphans.remove(orphan.group(), orphan));
+      var unused = poll.until(TURN, () -> campaignWhereDue(leaderless, due));
     }
   }
 
-  private boolean hasJustRejectedPredecessor(LeaderlessReplica orphan) {
-    Refusal last = refusals.get(orphan.group());
+  /**
+   * Starts the campaigns that are due, and returns true if no replica needs one any more. A
+   * campaign stays due while the replica is busy with the dead leader's last append, or its own
+   * last campaign.
+   */
+  private boolean campaignWhereDue(List<LeaderlessReplica> leaderless, Set<LeaderlessReplica> due) {
+    leaderless.stream().filter(this::takeRejectionOfPredecessor).forEach(due::add);
+    due.removeIf(EarlyElections::campaign);
+    return leaderless.stream().noneMatch(LeaderlessReplica::waits);
+  }
+
+  private boolean takeRejectionOfPredecessor(LeaderlessReplica orphan) {
+    Refusal last = refusals.remove(orphan.group());
     return last != null
         && ticker.nanos() - last.nanos() < TURN.toNanos()
         && orphan.comesAfter(last.candidate());
   }
 
-  private static void campaign(LeaderlessReplica orphan) {
+  /** Starts an election unless one has succeeded. Returns false if the replica is busy. */
+  private static boolean campaign(LeaderlessReplica orphan) {
     try {
-      if (orphan.waits()) {
-        Candidacy.startElection(orphan.replica(), orphan.term());
-      }
+      return !orphan.waits() || Candidacy.startElection(orphan.replica(), orphan.term());
     } catch (IllegalStateException e) {
       LOG.warn(
           "Cannot start an early election to replace {}; waiting for the election timeout",
           orphan.leader(),
           e);
+      return true;
     }
   }
 }

@@ -6,25 +6,16 @@ import io.capstan.server.replication.ratis.RatisInternals;
 import io.capstan.server.replication.ratis.transport.VoterConnections;
 import java.util.Collection;
 import java.util.Optional;
-import java.util.function.Function;
 import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
-import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
-import org.apache.ratis.thirdparty.io.grpc.Metadata;
-import org.apache.ratis.thirdparty.io.grpc.ServerCall;
-import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
-import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
-import org.apache.ratis.thirdparty.io.grpc.Status;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The handler of vote requests that Ratis 3.3.0 decides incorrectly during a membership change
@@ -38,52 +29,11 @@ import org.jspecify.annotations.Nullable;
  * <p>It also enforces a rule that Ratis lacks: a replica that once left the group and deleted its
  * log does not vote until its new log is as long as the deleted one. Thread-safe.
  */
-public final class VoteRequests implements ServerInterceptor {
-  private final Function<RaftGroupId, Optional<RaftGroup>> groups;
-  private final ServerInterceptor inner;
-
-  public VoteRequests(Function<RaftGroupId, Optional<RaftGroup>> groups, ServerInterceptor inner) {
-    this.groups = groups;
-    this.inner = inner;
-  }
-
-  @Override
-  public <Q, P> ServerCall.Listener<Q> interceptCall(
-      ServerCall<Q, P> call, Metadata headers, ServerCallHandler<Q, P> next) {
-    return new SimpleForwardingServerCallListener<>(inner.interceptCall(call, headers, next)) {
-      private @Nullable RequestVoteRequestProto vote;
-
-      @Override
-      public void onMessage(Q request) {
-        vote = request instanceof RequestVoteRequestProto voteRequest ? voteRequest : null;
-        super.onMessage(request);
-      }
-
-      /** gRPC dispatches a unary request here, not in {@link #onMessage}. */
-      @Override
-      public void onHalfClose() {
-        Optional<RequestVoteReplyProto> reply =
-            Optional.ofNullable(vote).flatMap(VoteRequests.this::answer);
-        if (reply.isEmpty()) {
-          super.onHalfClose();
-          return;
-        }
-        @SuppressWarnings("unchecked") // the response type of the only call with such a request
-        P response = (P) reply.get();
-        call.sendHeaders(new Metadata());
-        call.sendMessage(response);
-        call.close(Status.OK, new Metadata());
-      }
-    };
-  }
+public final class VoteRequests {
+  private VoteRequests() {}
 
   /** Returns the reply, or empty if the request is for Ratis to decide. */
-  private Optional<RequestVoteReplyProto> answer(RequestVoteRequestProto request) {
-    RaftGroupId id = RaftGroupId.valueOf(request.getServerRequest().getRaftGroupId().getId());
-    return groups.apply(id).flatMap(group -> answer(group, request));
-  }
-
-  private static Optional<RequestVoteReplyProto> answer(
+  public static Optional<RequestVoteReplyProto> answer(
       RaftGroup group, RequestVoteRequestProto request) {
     RaftServer.Division replica = group.division();
     RaftPeerId candidate = RaftPeerId.valueOf(request.getServerRequest().getRequestorId());

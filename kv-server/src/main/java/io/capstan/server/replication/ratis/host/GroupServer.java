@@ -1,5 +1,7 @@
 package io.capstan.server.replication.ratis.host;
 
+import io.capstan.peer.v1.TermCheckRequest;
+import io.capstan.peer.v1.TermCheckResponse;
 import io.capstan.server.replication.LogAppliers;
 import io.capstan.server.replication.RaftSettings;
 import io.capstan.server.replication.ReplicaRuntime;
@@ -7,11 +9,16 @@ import io.capstan.server.replication.ratis.AppliedIndex;
 import io.capstan.server.replication.ratis.DivisionThreads;
 import io.capstan.server.replication.ratis.RaftGroup;
 import io.capstan.server.replication.ratis.RatisStateMachine;
+import io.capstan.server.replication.ratis.Readers;
+import io.capstan.server.replication.ratis.election.EarlyElections;
+import io.capstan.server.replication.ratis.inbound.PeerRequests;
 import io.capstan.server.replication.ratis.storage.LogPurge;
 import io.capstan.server.replication.ratis.storage.LogSegments;
 import io.capstan.server.replication.ratis.storage.RaftDirectory;
 import io.capstan.server.replication.ratis.storage.SnapshotInstall;
 import io.capstan.server.replication.ratis.transport.Endpoint;
+import io.capstan.server.replication.ratis.transport.RaftLinks;
+import io.capstan.server.replication.ratis.transport.RaftLoop;
 import io.capstan.server.replication.ratis.transport.RaftPeerSpec;
 import io.capstan.server.replication.ratis.transport.RaftTransport;
 import io.capstan.server.replication.ratis.transport.VoterConnections;
@@ -20,9 +27,11 @@ import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.protocol.RaftPeer;
@@ -35,8 +44,9 @@ import org.jspecify.annotations.Nullable;
  * A node's Ratis server and the Raft groups in it. A group's state machine is restored and its log
  * is validated before Ratis opens the group.
  *
- * <p>Thread safety: {@link #group}, {@link #groups} and {@link #hasStagedSnapshot} are safe for
- * concurrent use. The other methods require the lock of the {@link RaftHost}, which documents them.
+ * <p>Thread safety: {@link #group}, {@link #groups}, {@link #links} and {@link #hasStagedSnapshot}
+ * are safe for concurrent use. The other methods require the lock of the {@link RaftHost}, which
+ * documents them.
  */
 final class GroupServer {
   private final RaftPeerSpec self;
@@ -51,6 +61,9 @@ final class GroupServer {
   private final Map<RaftGroupId, RatisStateMachine> machines = new ConcurrentHashMap<>();
   private final GroupManagement management;
   private final VoterConnections connections;
+  private volatile @Nullable RatisRpc rpc;
+  private volatile Function<TermCheckRequest, TermCheckResponse> terms =
+      request -> TermCheckResponse.getDefaultInstance();
   private @Nullable RaftServer server;
   private boolean serving;
 
@@ -270,21 +283,60 @@ final class GroupServer {
     }
   }
 
+  /** Returns the connections of the current Ratis server, or empty before the first has started. */
+  Optional<RaftLinks> links() {
+    return Optional.ofNullable(rpc).map(RatisRpc::links);
+  }
+
+  void serveTermChecks(Function<TermCheckRequest, TermCheckResponse> handler) {
+    terms = handler;
+  }
+
   private RaftServer build(Endpoint listen) throws IOException {
-    return new GuardedServer(
+    RatisRpc created = newRpc(listen);
+    rpc = created;
+    try {
+      return RaftServer.newBuilder()
+          .setServerId(peerId())
+          .setProperties(RatisProperties.of(settings, directory.root()))
+          .setParameters(created.parameters())
+          .setStateMachineRegistry(
+              id ->
+                  Objects.requireNonNull(
+                      machines.get(id), () -> "the state of " + id + " was not restored"))
+          .build();
+    } catch (IOException | RuntimeException e) {
+      created.close();
+      throw e;
+    }
+  }
+
+  private RatisRpc newRpc(Endpoint listen) {
+    RaftLoop loop = new RaftLoop();
+    PeerRequests requests =
+        new PeerRequests(
             peerId(),
-            transport,
-            id -> group(id.getUuid().getLeastSignificantBits()),
-            id -> Optional.ofNullable(machines.get(id)))
-        .build(RatisProperties.of(settings, directory.root(), listen), this::groups);
+            id ->
+                group(id.getUuid().getLeastSignificantBits())
+                    .filter(group -> group.division().getMemberId().getGroupId().equals(id)),
+            request -> terms.apply(request),
+            new EarlyElections(this::groups, transport.addresses()),
+            transport.interceptor(),
+            loop.blocking());
+    RaftLinks links = new RaftLinks(transport, loop, settings.requestTimeout());
+    return new RatisRpc(transport, listen, links, requests, settings.spareDelay());
   }
 
   private RaftGroup adopt(RaftServer from, RaftGroupId id) throws IOException {
     RaftServer.Division division = from.getDivision(id);
     RatisStateMachine machine = (RatisStateMachine) division.getStateMachine();
     long lineage = id.getUuid().getLeastSignificantBits();
+    RatisRpc peers = (RatisRpc) from.getServerRpc();
+    Readers readers =
+        new Readers(runtime.ticker(), machine::isWatched, () -> peers.announceReaders(division));
     RaftGroup group =
-        new RaftGroup(lineage, division, machine, directory, settings.log().entryBytesMax());
+        new RaftGroup(
+            lineage, division, machine, directory, readers, settings.log().entryBytesMax());
     groups.put(lineage, group);
     return group;
   }

@@ -1,5 +1,7 @@
 package io.capstan.server.replication.ratis.host;
 
+import io.capstan.peer.v1.TermCheckRequest;
+import io.capstan.peer.v1.TermCheckResponse;
 import io.capstan.server.replication.LogAppliers;
 import io.capstan.server.replication.RaftSettings;
 import io.capstan.server.replication.ReplicaRuntime;
@@ -7,13 +9,19 @@ import io.capstan.server.replication.ratis.Handover;
 import io.capstan.server.replication.ratis.RaftGroup;
 import io.capstan.server.replication.ratis.storage.RaftDirectory;
 import io.capstan.server.replication.ratis.storage.SnapshotInstall;
+import io.capstan.server.replication.ratis.transport.Priority;
+import io.capstan.server.replication.ratis.transport.RaftMethod;
 import io.capstan.server.replication.ratis.transport.RaftPeerSpec;
+import io.capstan.server.replication.ratis.transport.RaftReply;
 import io.capstan.server.replication.ratis.transport.RaftTransport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
 /**
  * The host of all Raft groups of one node, in a single Ratis server on one port. This class is the
@@ -202,6 +210,20 @@ public final class RaftHost implements AutoCloseable {
     RaftGroup group = server.closeGroup(lineage);
     reopener.keepClosed(lineage);
     return group;
+  }
+
+  /** Sets the handler of the term checks that arrive on the Raft port. It must not block. */
+  public synchronized void serveTermChecks(Function<TermCheckRequest, TermCheckResponse> handler) {
+    server.serveTermChecks(handler);
+  }
+
+  /** Sends a term check to a node's Raft address. See {@link RaftLinks#callAddress}. */
+  public CompletionStage<TermCheckResponse> termCheck(String address, TermCheckRequest request) {
+    return server
+        .links()
+        .map(links -> links.callAddress(address, RaftMethod.TERM_CHECK, request, Priority.NORMAL))
+        .orElseGet(() -> CompletableFuture.failedFuture(new IOException("not started")))
+        .thenApply(RaftReply::body);
   }
 
   public Optional<RaftGroup> group(long lineage) {

@@ -1,14 +1,12 @@
 package io.capstan.server.replication.ratis.host;
 
 import io.capstan.server.replication.RaftSettings;
-import io.capstan.server.replication.ratis.transport.Endpoint;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.RaftProperties;
-import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
@@ -18,19 +16,18 @@ import org.apache.ratis.util.TimeDuration;
  * or to work around known bugs. Comments about Ratis describe version 3.3.0.
  */
 final class RatisProperties {
-  private static final SizeInBytes MESSAGE_BYTES_MAX = SizeInBytes.valueOf(8 << 20);
   private static final int BUFFER_SLACK_BYTES = 64 << 10;
 
   private RatisProperties() {}
 
-  static RaftProperties of(RaftSettings settings, Path storage, Endpoint listen) {
+  static RaftProperties of(RaftSettings settings, Path storage) {
     RaftProperties properties = new RaftProperties();
     // With a single storage directory, Ratis recreates a group, losing its vote, if it runs out of
     // file descriptors while listing the directory. With two it fails instead. The second one never
     // exists.
     RaftServerConfigKeys.setStorageDir(
         properties, List.of(storage.toFile(), storage.resolve("none").toFile()));
-    network(properties, settings, listen);
+    network(properties, settings);
     elections(properties, settings.elections());
     log(properties, settings.log());
     appender(properties, settings.log());
@@ -40,18 +37,8 @@ final class RatisProperties {
     return properties;
   }
 
-  private static void network(RaftProperties properties, RaftSettings settings, Endpoint listen) {
-    RaftConfigKeys.Rpc.setType(properties, new CommitRpc());
-    GrpcConfigKeys.Server.setHost(properties, listen.host());
-    GrpcConfigKeys.Server.setPort(properties, listen.port());
-    // The inbound message limit, which must be 1 MiB larger than the appender's buffer.
-    GrpcConfigKeys.setMessageSizeMax(properties, MESSAGE_BYTES_MAX);
-    // The limit on unread bytes in flight per connection. A larger entry costs round trips.
-    GrpcConfigKeys.setFlowControlWindow(properties, SizeInBytes.valueOf(4 << 20));
-    // Use a second connection per peer, so that heartbeats do not queue behind data.
-    GrpcConfigKeys.Server.setHeartbeatChannel(properties, true);
-    // The timeout of a vote request. An append that exceeds it counts as an error and is
-    // retransmitted by CommitAppender, not by Ratis.
+  private static void network(RaftProperties properties, RaftSettings settings) {
+    RaftConfigKeys.Rpc.setType(properties, new RatisRpc.Type());
     RaftServerConfigKeys.Rpc.setRequestTimeout(properties, duration(settings.requestTimeout()));
     // By default, Ratis closes the server after a process pause of one minute.
     RaftServerConfigKeys.setCloseThreshold(properties, duration(settings.pauseMax()));
@@ -105,16 +92,8 @@ final class RatisProperties {
   }
 
   private static void appender(RaftProperties properties, RaftSettings.Log limits) {
-    // Limits both the entries in one message and the largest entry read from disk. A log with a
-    // larger entry fails to open.
+    // Limits the size of an entry. A log with a larger entry fails to open.
     RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, bytes(limits.entryBytesMax()));
-    // The minimum delay between two messages to a follower.
-    RaftServerConfigKeys.Log.Appender.setWaitTimeMin(properties, TimeDuration.ZERO);
-    // Pairs of backoff delay and attempt count. The default takes up to 5 s to reach a peer that
-    // has returned. After the last attempt Ratis retries without delay and would spin, so the last
-    // count is effectively infinite.
-    RaftServerConfigKeys.Log.Appender.setRetryPolicy(
-        properties, "1ms,10, 100ms,50, 500ms,2000000000");
     // Ratis then only notifies the follower's state machine instead of sending snapshot files.
     RaftServerConfigKeys.Log.Appender.setInstallSnapshotEnabled(properties, false);
   }
@@ -138,15 +117,16 @@ final class RatisProperties {
     // Ratis's retry cache has no size limit and Capstan does not need it, so expire entries early.
     RaftServerConfigKeys.RetryCache.setExpiryTime(
         properties, TimeDuration.valueOf(10, TimeUnit.SECONDS));
-    // Limits on pending entries. WriteBatcher has one in flight, and the metadata group few.
+    // Limits on pending entries. WriteBatcher stays below them.
     RaftServerConfigKeys.Write.setElementLimit(properties, 64);
     RaftServerConfigKeys.Write.setByteLimit(properties, SizeInBytes.valueOf(32 << 20));
     // Per-group pools. A bounded cached pool would use only one thread, because it grows only when
     // its queue is full and the queue is unbounded.
     RaftServerConfigKeys.ThreadPool.setClientCached(properties, false);
     RaftServerConfigKeys.ThreadPool.setClientSize(properties, 4);
-    RaftServerConfigKeys.ThreadPool.setServerCached(properties, false);
-    RaftServerConfigKeys.ThreadPool.setServerSize(properties, 4);
+    // This pool builds a follower's replies, for which one thread suffices. It ends when idle.
+    RaftServerConfigKeys.ThreadPool.setServerCached(properties, true);
+    RaftServerConfigKeys.ThreadPool.setServerSize(properties, 1);
   }
 
   private static SizeInBytes bytes(int bytes) {

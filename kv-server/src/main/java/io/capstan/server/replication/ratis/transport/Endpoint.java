@@ -20,7 +20,7 @@ public record Endpoint(String host, int port) {
     throw new IllegalArgumentException("\"" + hostPort + "\" is not an address like host:6800");
   }
 
-  /** Checks that the port is free. Must precede starting Ratis, which exits if it cannot bind. */
+  /** Checks that the port is free. Ratis would otherwise open all groups before it fails. */
   public void requireFree() throws IOException {
     InetSocketAddress address = new InetSocketAddress(host, port);
     if (address.isUnresolved()) {

@@ -2,58 +2,27 @@ package io.capstan.server.replication.ratis.transport;
 
 import io.capstan.server.logging.Audit;
 import io.capstan.transport.PeerCertificates;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
 import java.net.InetSocketAddress;
-import java.util.EnumSet;
-import java.util.Optional;
-import org.apache.ratis.grpc.server.GrpcServices;
-import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
-import org.apache.ratis.thirdparty.io.grpc.Grpc;
-import org.apache.ratis.thirdparty.io.grpc.Metadata;
-import org.apache.ratis.thirdparty.io.grpc.ServerCall;
-import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
-import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
-import org.apache.ratis.thirdparty.io.grpc.Status;
-import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
-import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 
 /**
- * An interceptor that blocks Ratis's client and admin services on the Raft port, leaving only the
- * peer service.
+ * An interceptor that admits only nodes to the Raft port.
  *
- * <p>Those services would let anyone who can reach the port append entries and change the voters.
- * Capstan needs neither, because it calls the server in process.
+ * @param tls whether callers need a certificate, which the handshake has verified to be a node's
  */
-public final class PeersOnly implements GrpcServices.Customizer, ServerInterceptor {
-  private final Optional<SslContext> tls;
-  private final ServerInterceptor peers;
-
-  /**
-   * Creates the interceptor for one server.
-   *
-   * @param tls the TLS context; if present, peers must present a certificate
-   * @param peers the interceptor for accepted peer calls
-   */
-  public PeersOnly(Optional<SslContext> tls, ServerInterceptor peers) {
-    this.tls = tls;
-    this.peers = peers;
-  }
-
-  @Override
-  public NettyServerBuilder customize(
-      NettyServerBuilder builder, EnumSet<GrpcServices.Type> types) {
-    tls.ifPresent(builder::sslContext);
-    return builder.intercept(this);
-  }
-
+record PeersOnly(boolean tls) implements ServerInterceptor {
   @Override
   public <Q, P> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, P> call, Metadata headers, ServerCallHandler<Q, P> next) {
-    String service = call.getMethodDescriptor().getServiceName();
-    boolean served = RaftServerProtocolServiceGrpc.SERVICE_NAME.equals(service);
-    if (served && (tls.isEmpty() || hasCertificate(call))) {
-      return peers.interceptCall(call, headers, next);
+    if (!tls || hasCertificate(call)) {
+      return next.startCall(call, headers);
     }
-    String reason = served ? "only nodes may call this port" : service + " is not served";
+    String reason = "only nodes may call this port";
     Audit.refused(
         "an unauthenticated caller",
         address(call),
@@ -63,7 +32,7 @@ public final class PeersOnly implements GrpcServices.Customizer, ServerIntercept
     return new ServerCall.Listener<>() {};
   }
 
-  static String address(ServerCall<?, ?> call) {
+  private static String address(ServerCall<?, ?> call) {
     return call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)
             instanceof InetSocketAddress remote
         ? remote.getAddress().getHostAddress()

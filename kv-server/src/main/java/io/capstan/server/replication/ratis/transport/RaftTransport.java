@@ -1,100 +1,129 @@
 package io.capstan.server.replication.ratis.transport;
 
-import java.security.cert.X509Certificate;
-import java.util.List;
+import io.capstan.peer.v1.RaftGrpc;
+import io.capstan.transport.SystemNameResolverProvider;
+import io.grpc.ChannelCredentials;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.InsecureServerCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.Server;
+import io.grpc.ServerCredentials;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
+import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
-import javax.net.ssl.SSLException;
-import javax.net.ssl.X509ExtendedKeyManager;
-import javax.net.ssl.X509ExtendedTrustManager;
-import org.apache.ratis.conf.Parameters;
-import org.apache.ratis.grpc.GrpcConfigKeys;
-import org.apache.ratis.grpc.GrpcTlsConfig;
-import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
-import org.apache.ratis.thirdparty.io.grpc.netty.GrpcSslContexts;
-import org.apache.ratis.thirdparty.io.netty.handler.ssl.ClientAuth;
-import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
-import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContextBuilder;
+import java.util.function.Supplier;
 
 /**
- * The security configuration of Raft connections between nodes.
+ * The configuration of a node's Raft sockets.
  *
- * <p>Implementations set Ratis's TLS objects in {@link Parameters}, because its string properties
- * for TLS have no effect.
+ * @param accepted sees each inbound connection before gRPC does
+ * @param addresses maps a peer id to its current {@code host:port}, or to empty to use the address
+ *     in the group's log; must not block
  */
-@FunctionalInterface
-public interface RaftTransport {
-  /** The parameter key of the voter addresses, read by {@code CommitRpc}. */
-  String ADDRESSES = "capstan.voter-addresses";
+public record RaftTransport(
+    ServerCredentials inbound,
+    ChannelCredentials outbound,
+    Consumer<Channel> accepted,
+    Function<String, Optional<String>> addresses,
+    Interceptor interceptor) {
+  /** Holds a nearly full frame followed by the largest entry. */
+  private static final int MESSAGE_BYTES_MAX = 8 << 20;
 
-  void customise(Parameters parameters);
+  /** The limit on unread bytes per connection. A fixed window needs no pings to size it. */
+  private static final int WINDOW_BYTES = 8 << 20;
 
-  /** Returns the interceptor that calls from peers pass through, given the node's own. */
-  default ServerInterceptor around(ServerInterceptor own) {
-    return own;
-  }
+  /** The silence after which an inbound connection is pinged, to release those of dead peers. */
+  private static final int PING_SECONDS = 120;
 
-  /** The parameter key of the server's TLS context, read by {@link PeersOnly}. */
-  String SERVER_TLS = "capstan.server-tls";
+  /** A hook around the delivery of each request to Ratis, with which tests inject faults. */
+  public interface Interceptor {
+    Interceptor NONE = new Interceptor() {};
 
-  /** Returns a transport with mutual TLS, in which both ends must be nodes. */
-  static RaftTransport secured(X509ExtendedKeyManager identity, X509ExtendedTrustManager nodes) {
-    SslContext server;
-    try {
-      // Reject a client without a certificate at its first call instead, where it is audited.
-      server =
-          GrpcSslContexts.configure(SslContextBuilder.forServer(identity))
-              .trustManager(nodes)
-              .clientAuth(ClientAuth.OPTIONAL)
-              .build();
-    } catch (SSLException e) {
-      throw new IllegalStateException("this Java runtime does not support TLS", e);
+    /** Returns the reply to a request. May block. */
+    default <R> CompletableFuture<R> intercept(
+        Object request, Supplier<CompletableFuture<R>> delivery) {
+      return delivery.get();
     }
-    return parameters -> {
-      GrpcConfigKeys.TLS.setConf(parameters, new GrpcTlsConfig(identity, nodes, true));
-      parameters.put(SERVER_TLS, server, SslContext.class);
-    };
-  }
-
-  /** Returns a copy of this transport that resolves voter addresses through the address book. */
-  default RaftTransport to(VoterAddresses book) {
-    RaftTransport secured = this;
-    return new RaftTransport() {
-      @Override
-      public void customise(Parameters parameters) {
-        secured.customise(parameters);
-        parameters.put(ADDRESSES, book, VoterAddresses.class);
-      }
-
-      @Override
-      public ServerInterceptor around(ServerInterceptor own) {
-        return secured.around(own);
-      }
-    };
-  }
-
-  /**
-   * Returns a copy of this transport that rejects the messages of revoked peers.
-   *
-   * @param revocation describes the revocation of a chain, or returns empty if there is none
-   */
-  default RaftTransport rejecting(Function<List<X509Certificate>, Optional<String>> revocation) {
-    RaftTransport secured = this;
-    return new RaftTransport() {
-      @Override
-      public void customise(Parameters parameters) {
-        secured.customise(parameters);
-      }
-
-      @Override
-      public ServerInterceptor around(ServerInterceptor own) {
-        return new RevokedPeers(revocation, secured.around(own));
-      }
-    };
   }
 
   /** Returns a plaintext transport, for trusted networks only. */
-  static RaftTransport plaintext() {
-    return parameters -> {};
+  public static RaftTransport plaintext() {
+    return of(
+        InsecureServerCredentials.create(), InsecureChannelCredentials.create(), connection -> {});
+  }
+
+  public static RaftTransport of(
+      ServerCredentials inbound, ChannelCredentials outbound, Consumer<Channel> accepted) {
+    return new RaftTransport(
+        inbound, outbound, accepted, peerId -> Optional.empty(), Interceptor.NONE);
+  }
+
+  public RaftTransport withAddresses(Function<String, Optional<String>> other) {
+    return new RaftTransport(inbound, outbound, accepted, other, interceptor);
+  }
+
+  public RaftTransport withInterceptor(Interceptor other) {
+    return new RaftTransport(inbound, outbound, accepted, addresses, other);
+  }
+
+  /** Creates a channel whose callbacks run as tasks of the loop. */
+  ManagedChannel connect(String address, RaftLoop loop) {
+    return NettyChannelBuilder.forTarget(SystemNameResolverProvider.target(address), outbound)
+        .eventLoopGroup(loop.netty())
+        .channelType(NioSocketChannel.class)
+        .executor(loop)
+        .disableRetry()
+        .flowControlWindow(WINDOW_BYTES)
+        .build();
+  }
+
+  /** Starts a server for both the shared stream and the {@link LegacyProtocol}. */
+  public Server listen(Endpoint address, RaftHandler handler, RaftLoop loop) throws IOException {
+    return NettyServerBuilder.forAddress(
+            new InetSocketAddress(address.host(), address.port()), inbound)
+        .bossEventLoopGroup(loop.netty())
+        .workerEventLoopGroup(loop.netty())
+        .channelFactory(this::listeningChannel)
+        .directExecutor()
+        .maxInboundMessageSize(MESSAGE_BYTES_MAX)
+        .flowControlWindow(WINDOW_BYTES)
+        .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
+        .intercept(new PeersOnly(!(inbound instanceof InsecureServerCredentials)))
+        .addService(
+            ServerServiceDefinition.builder(RaftGrpc.SERVICE_NAME)
+                .addMethod(
+                    RaftGrpc.getExchangeMethod(),
+                    (call, headers) -> new InboundStream(call, handler, loop))
+                .build())
+        .addService(LegacyProtocol.service(handler, loop))
+        .build()
+        .start();
+  }
+
+  private NioServerSocketChannel listeningChannel() {
+    var listening = new NioServerSocketChannel();
+    listening
+        .pipeline()
+        .addLast(
+            new ChannelInboundHandlerAdapter() {
+              @Override
+              public void channelRead(ChannelHandlerContext context, Object connection) {
+                accepted.accept((Channel) connection);
+                context.fireChannelRead(connection);
+              }
+            });
+    return listening;
   }
 }

@@ -13,13 +13,12 @@ import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServerRpc;
-import org.apache.ratis.thirdparty.io.grpc.Status;
-import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.apache.ratis.util.ProtoUtils;
 
 /**
- * A warm-up of the connections to other voters. Ratis connects only when a candidate first requests
- * a vote, which can leave the group without a leader for an extra second on a busy machine.
+ * A warm-up of the connections to other voters. A follower otherwise connects only when it first
+ * requests a vote, which can leave the group without a leader for an extra second on a busy
+ * machine.
  *
  * <p>The warm-up request is a pre-vote at term 0, which the peer answers without changing state.
  * Thread-safe.
@@ -54,34 +53,25 @@ public final class VoterConnections {
     }
   }
 
+  /** Returns the header of a replica's request to a voter. */
+  public static RaftRpcRequestProto header(RaftGroupMemberId self, RaftPeerId voter) {
+    return RaftRpcRequestProto.newBuilder()
+        .setRequestorId(self.getPeerId().toByteString())
+        .setReplyId(voter.toByteString())
+        .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(self.getGroupId()))
+        .build();
+  }
+
   private void warmUp(RaftServerRpc rpc, RaftGroupMemberId self, RaftPeerId voter) {
-    RaftRpcRequestProto.Builder request =
-        RaftRpcRequestProto.newBuilder()
-            .setRequestorId(self.getPeerId().toByteString())
-            .setReplyId(voter.toByteString())
-            .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(self.getGroupId()));
     try {
       var unused =
           rpc.requestVote(
               RequestVoteRequestProto.newBuilder()
-                  .setServerRequest(request)
+                  .setServerRequest(header(self, voter))
                   .setPreVote(true)
                   .build());
     } catch (IOException | RuntimeException e) {
       dueNanos.put(voter, ticker.nanos() + RETRY_AFTER.toNanos());
-      if (isUnreachable(e)) { // reset the channel, or gRPC's reconnect backoff grows to minutes
-        rpc.handleException(voter, e, true);
-      }
     }
-  }
-
-  private static boolean isUnreachable(Throwable failure) {
-    for (Throwable each = failure; each != null; each = each.getCause()) {
-      if (each instanceof StatusRuntimeException status
-          && status.getStatus().getCode() == Status.Code.UNAVAILABLE) {
-        return true;
-      }
-    }
-    return false;
   }
 }

@@ -1,4 +1,4 @@
-/** Raft's gRPC transport: peer addresses, connections, and the interceptors for peer requests. */
+/** The transport that carries the messages of all Raft groups over one stream per peer. */
 @NullMarked
 package io.capstan.server.replication.ratis.transport;
 

@@ -376,7 +376,7 @@ class RaftHostTest {
                       AdminProtocolServiceGrpc.getGroupListMethod(),
                       CallOptions.DEFAULT,
                       GroupListRequestProto.getDefaultInstance()));
-      assertEquals(Status.Code.PERMISSION_DENIED, Status.fromThrowable(refusal).getCode());
+      assertEquals(Status.Code.UNIMPLEMENTED, Status.fromThrowable(refusal).getCode());
     } finally {
       channel.shutdownNow();
     }

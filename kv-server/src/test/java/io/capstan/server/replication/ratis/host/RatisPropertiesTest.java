@@ -9,16 +9,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.server.replication.Await;
 import io.capstan.server.replication.RaftSettings;
-import io.capstan.server.replication.ratis.transport.Endpoint;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.apache.ratis.conf.RaftProperties;
-import org.apache.ratis.retry.RetryPolicy;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.storage.RaftStorage.StartupOption;
 import org.apache.ratis.server.storage.StorageImplUtils;
@@ -33,8 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RatisPropertiesTest {
   private static final RaftSettings SETTINGS = RaftSettings.defaults();
 
-  private final RaftProperties properties =
-      RatisProperties.of(SETTINGS, Path.of("raft"), new Endpoint("127.0.0.1", 7401));
+  private final RaftProperties properties = RatisProperties.of(SETTINGS, Path.of("raft"));
 
   /** A setting that must be there, so that no other default of Ratis's can take its place. */
   private record Pinned(String key, @Nullable String value, String why) {}
@@ -112,7 +108,6 @@ class RatisPropertiesTest {
     int entry = SETTINGS.log().entryBytesMax();
     assertTrue(bytes("raft.server.log.write.buffer.size") >= entry + 8);
     assertEquals(entry, bytes("raft.server.log.appender.buffer.byte-limit"));
-    assertTrue(bytes("raft.grpc.message.size.max") >= entry + (1 << 20));
   }
 
   private long bytes(String key) {
@@ -121,21 +116,10 @@ class RatisPropertiesTest {
     return SizeInBytes.valueOf(value).getSize();
   }
 
-  @Test
-  void aLeaderNeverStopsPausingBetweenTheErrorsOfADeadFollower() {
-    RetryPolicy policy =
-        RetryPolicy.parse(RaftServerConfigKeys.Log.Appender.retryPolicy(properties));
-    for (int attempt : List.of(61, 1_060, 1_061, 1_000_000_000)) {
-      TimeDuration pause = policy.handleAttemptFailure(() -> attempt).getSleepTime();
-      assertTrue(pause.toLong(TimeUnit.MILLISECONDS) >= 250, attempt + ": " + pause);
-    }
-  }
-
   /** As when there are no file descriptors left to list a directory with. */
   @Test
   void aGroupWhoseFilesCannotBeListedIsNotMadeAnew(@TempDir Path directory) {
-    RaftProperties unlisted =
-        RatisProperties.of(SETTINGS, directory.resolve("gone"), new Endpoint("127.0.0.1", 7401));
+    RaftProperties unlisted = RatisProperties.of(SETTINGS, directory.resolve("gone"));
     IOException refusal =
         assertThrows(
             IOException.class,
@@ -144,10 +128,7 @@ class RatisPropertiesTest {
   }
 
   @Test
-  void aGroupAnswersFourRequestsAtOnce() {
-    assertRunsFourAtOnce(
-        RaftServerConfigKeys.ThreadPool.serverCached(properties),
-        RaftServerConfigKeys.ThreadPool.serverSize(properties));
+  void aGroupAnswersFourAdministrativeRequestsAtOnce() {
     assertRunsFourAtOnce(
         RaftServerConfigKeys.ThreadPool.clientCached(properties),
         RaftServerConfigKeys.ThreadPool.clientSize(properties));

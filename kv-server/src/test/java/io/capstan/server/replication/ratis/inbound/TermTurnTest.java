@@ -1,4 +1,4 @@
-package io.capstan.server.replication.ratis.transport;
+package io.capstan.server.replication.ratis.inbound;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -8,6 +8,7 @@ import io.capstan.server.replication.Await;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -32,11 +33,11 @@ class TermTurnTest {
 
   private void holdFirst() {
     CountDownLatch running = new CountDownLatch(1);
-    Runnable step =
+    Supplier<Boolean> step =
         () -> {
           running.countDown();
           await(released);
-          ended.add("first");
+          return ended.add("first");
         };
     Threads.daemon("first", () -> turn.run(1, step)).start();
     await(running);
@@ -72,7 +73,7 @@ class TermTurnTest {
 
   @Test
   void aStepThatFailsLetsTheNextOnePass() throws InterruptedException {
-    Runnable failing =
+    Supplier<Boolean> failing =
         () -> {
           throw new IllegalStateException();
         };

@@ -1,4 +1,4 @@
-package io.capstan.server.replication.ratis.transport;
+package io.capstan.server.replication.ratis.inbound;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -7,6 +7,7 @@ import io.capstan.server.replication.RaftSettings;
 import io.capstan.server.replication.ratis.PlayedVoter;
 import io.capstan.server.replication.ratis.RaftCluster;
 import io.capstan.server.replication.ratis.RaftGroup;
+import io.capstan.server.replication.ratis.transport.RaftPeerSpec;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

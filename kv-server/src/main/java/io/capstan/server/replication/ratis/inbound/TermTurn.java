@@ -1,7 +1,8 @@
-package io.capstan.server.replication.ratis.transport;
+package io.capstan.server.replication.ratis.inbound;
 
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 
 /**
  * A fair gate that runs steps of the same term concurrently, and steps of different terms
@@ -17,10 +18,10 @@ final class TermTurn {
   private int running;
 
   /** Runs a step once every earlier step has finished or is running in the same term. */
-  void run(long stepTerm, Runnable step) {
+  <T> T run(long stepTerm, Supplier<T> step) {
     enter(stepTerm);
     try {
-      step.run();
+      return step.get();
     } finally {
       leave();
     }

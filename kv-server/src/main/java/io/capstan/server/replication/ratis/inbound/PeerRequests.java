@@ -1,0 +1,202 @@
+package io.capstan.server.replication.ratis.inbound;
+
+import io.capstan.peer.v1.TermCheckRequest;
+import io.capstan.peer.v1.TermCheckResponse;
+import io.capstan.server.replication.ratis.RaftGroup;
+import io.capstan.server.replication.ratis.election.EarlyElections;
+import io.capstan.server.replication.ratis.election.VoteRequests;
+import io.capstan.server.replication.ratis.transport.RaftHandler;
+import io.capstan.server.replication.ratis.transport.RaftTransport;
+import io.capstan.server.replication.ratis.transport.VoterConnections;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.protocol.RaftServerAsynchronousProtocol;
+import org.apache.ratis.server.protocol.RaftServerProtocol;
+
+/**
+ * The only path by which a peer's request reaches a replica, whichever protocol carried it. It
+ * applies the guards and moves the request off the event loop. Thread-safe.
+ */
+public final class PeerRequests implements RaftHandler {
+  /** The term of a request that changes neither the replica's term nor its log. */
+  private static final long NO_TERM = -1;
+
+  private final RaftPeerId self;
+  private final Function<RaftGroupId, Optional<RaftGroup>> groups;
+  private final Function<TermCheckRequest, TermCheckResponse> terms;
+  private final EarlyElections elections;
+  private final RaftTransport.Interceptor interceptor;
+  private final Executor pool;
+
+  /** The inboxes by lineage. An inbox outlives the reopening of its group. */
+  private final Map<Long, GroupInbox> inboxes = new ConcurrentHashMap<>();
+
+  private interface Delivery<R> {
+    CompletableFuture<R> to(RaftGroup group) throws IOException;
+  }
+
+  /**
+   * Creates the handler of one server.
+   *
+   * @param groups looks up an open group without blocking
+   * @param terms answers a term check without blocking
+   * @param pool starts a thread whenever none is idle
+   */
+  public PeerRequests(
+      RaftPeerId self,
+      Function<RaftGroupId, Optional<RaftGroup>> groups,
+      Function<TermCheckRequest, TermCheckResponse> terms,
+      EarlyElections elections,
+      RaftTransport.Interceptor interceptor,
+      Executor pool) {
+    this.self = self;
+    this.groups = groups;
+    this.terms = terms;
+    this.elections = elections;
+    this.interceptor = interceptor;
+    this.pool = pool;
+  }
+
+  public Optional<RaftGroup> group(RaftGroupIdProto id) {
+    return groups.apply(RaftGroupId.valueOf(id.getId()));
+  }
+
+  @Override
+  public CompletableFuture<AppendEntriesReplyProto> appendEntries(
+      AppendEntriesRequestProto request) {
+    return deliver(
+        request,
+        request.getServerRequest(),
+        request.getLeaderTerm(),
+        group ->
+            ((RaftServerAsynchronousProtocol) group.division())
+                .appendEntriesAsync(RequestGuard.withPreviousEntry(group, request))
+                .thenApply(reply -> DurableAckGuard.check(reply, group.durableIndex())));
+  }
+
+  @Override
+  public CompletableFuture<RequestVoteReplyProto> requestVote(RequestVoteRequestProto request) {
+    long term = request.getPreVote() ? NO_TERM : request.getCandidateTerm();
+    return deliver(
+        request,
+        request.getServerRequest(),
+        term,
+        group -> CompletableFuture.completedFuture(vote(group, request)));
+  }
+
+  private RequestVoteReplyProto vote(RaftGroup group, RequestVoteRequestProto request)
+      throws IOException {
+    Optional<RequestVoteReplyProto> own = VoteRequests.answer(group, request);
+    RequestVoteReplyProto reply = own.isPresent() ? own.get() : ratis(group).requestVote(request);
+    if (request.getPreVote()
+        && !VoterConnections.isLocal(request)
+        && !reply.getServerReply().getSuccess()) {
+      elections.preVoteRefused(
+          group.division(), RaftPeerId.valueOf(request.getServerRequest().getRequestorId()));
+    }
+    return reply;
+  }
+
+  @Override
+  public CompletableFuture<InstallSnapshotReplyProto> installSnapshot(
+      InstallSnapshotRequestProto request) {
+    return deliver(
+        request,
+        request.getServerRequest(),
+        request.getLeaderTerm(),
+        group -> {
+          RequestGuard.requireCurrentTerm(group, request);
+          return CompletableFuture.completedFuture(ratis(group).installSnapshot(request));
+        });
+  }
+
+  @Override
+  public CompletableFuture<StartLeaderElectionReplyProto> startElection(
+      StartLeaderElectionRequestProto request) {
+    // The replica chooses the new term itself.
+    return deliver(
+        request,
+        request.getServerRequest(),
+        Long.MAX_VALUE,
+        group -> CompletableFuture.completedFuture(ratis(group).startLeaderElection(request)));
+  }
+
+  @Override
+  public CompletableFuture<TermCheckResponse> termCheck(TermCheckRequest request) {
+    return CompletableFuture.completedFuture(terms.apply(request));
+  }
+
+  @Override
+  public CompletableFuture<RaftRpcReplyProto> announceReaders(RaftRpcRequestProto request) {
+    addressee(request)
+        .appenders()
+        .ifPresent(all -> all.readersAnnounced(RaftPeerId.valueOf(request.getRequestorId())));
+    return CompletableFuture.completedFuture(RaftRpcReplyProto.getDefaultInstance());
+  }
+
+  @Override
+  public boolean hasReaders(RaftGroupIdProto id) {
+    return group(id).filter(group -> group.readers().arePresent()).isPresent();
+  }
+
+  @Override
+  public void leaderHungUp(RaftPeerId leader) {
+    elections.leaderHungUp(leader);
+  }
+
+  /** Queues a request that may move the replica into the given term. */
+  private <R> CompletableFuture<R> deliver(
+      Object request, RaftRpcRequestProto header, long term, Delivery<R> delivery) {
+    RaftGroup group = addressee(header);
+    GroupInbox inbox = inboxes.computeIfAbsent(group.lineage(), lineage -> GroupInbox.on(pool));
+    Supplier<CompletableFuture<R>> step = () -> run(delivery, group);
+    return inbox.submit(
+        executor(inbox, request),
+        () ->
+            interceptor.intercept(
+                request, term == NO_TERM ? step : () -> inbox.turn().run(term, step)));
+  }
+
+  private Executor executor(GroupInbox inbox, Object request) {
+    if (request instanceof AppendEntriesRequestProto append) {
+      return append.getEntriesCount() == 0 ? inbox.heartbeats() : inbox.entries();
+    }
+    return pool;
+  }
+
+  private static <R> CompletableFuture<R> run(Delivery<R> delivery, RaftGroup group) {
+    try {
+      return delivery.to(RequestGuard.requireStarted(Optional.of(group)));
+    } catch (IOException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private RaftGroup addressee(RaftRpcRequestProto header) {
+    RequestGuard.requireAddressee(self, header);
+    return RequestGuard.requireStarted(group(header.getRaftGroupId()));
+  }
+
+  private static RaftServerProtocol ratis(RaftGroup group) {
+    return (RaftServerProtocol) group.division();
+  }
+}

@@ -1,0 +1,40 @@
+package io.capstan.server.replication.ratis.transport;
+
+import io.capstan.peer.v1.RaftMessage;
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+
+/** A request that awaits its reply. */
+record RaftCall<Q, R>(
+    RaftMethod<Q, R> method,
+    Q request,
+    Priority priority,
+    long startNanos,
+    CompletableFuture<RaftReply<R>> reply) {
+
+  RaftMessage toMessage(long id) {
+    return RaftMessage.newBuilder()
+        .setId(id)
+        .setKind(method.kind())
+        .setBackground(priority == Priority.BACKGROUND)
+        .setBody(method.requests().encode(request))
+        .build();
+  }
+
+  void complete(RaftMessage message) {
+    if (message.hasError()) {
+      fail(new IOException(message.getError()));
+      return;
+    }
+    try {
+      reply.complete(
+          new RaftReply<>(method.replies().decode(message.getBody()), message.getHasReaders()));
+    } catch (IOException e) {
+      fail(e);
+    }
+  }
+
+  void fail(Throwable cause) {
+    reply.completeExceptionally(cause);
+  }
+}

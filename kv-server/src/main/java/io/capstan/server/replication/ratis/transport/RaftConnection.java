@@ -1,0 +1,166 @@
+package io.capstan.server.replication.ratis.transport;
+
+import io.capstan.peer.v1.RaftFrame;
+import io.capstan.peer.v1.RaftGrpc;
+import io.capstan.peer.v1.RaftMessage;
+import io.capstan.peer.v1.TermCheckRequest;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ConnectivityState;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An outbound connection with one stream for the requests of all groups. If the peer does not offer
+ * that stream, the requests go through a {@link LegacyClient}. A connection that has failed stays
+ * closed, so the protocol is negotiated again whenever a peer restarts. Confined to the {@link
+ * RaftLoop}.
+ */
+final class RaftConnection extends ClientCall.Listener<RaftFrame> {
+  private final ManagedChannel channel;
+  private final RaftLoop loop;
+  private final ClientCall<RaftFrame, RaftFrame> stream;
+  private final Outbox outbox;
+
+  /** The unanswered calls by message id, oldest first. */
+  private final Map<Long, RaftCall<?, ?>> pending = new LinkedHashMap<>();
+
+  private final RoundTrip roundTrip = new RoundTrip();
+  private boolean busySincePing;
+  private final long openedNanos;
+  private long usedNanos;
+  private long receivedNanos;
+  private long lastId;
+  private @Nullable LegacyClient legacy;
+  private @Nullable Throwable failure;
+
+  RaftConnection(ManagedChannel channel, RaftLoop loop) {
+    this.channel = channel;
+    this.loop = loop;
+    this.openedNanos = loop.nanos();
+    this.stream = channel.newCall(RaftGrpc.getExchangeMethod(), CallOptions.DEFAULT);
+    this.outbox = new Outbox(loop, stream::sendMessage);
+    stream.start(this, new Metadata());
+    stream.request(Integer.MAX_VALUE);
+  }
+
+  void send(RaftCall<?, ?> call) {
+    usedNanos = call.startNanos();
+    if (failure != null) {
+      call.fail(failure);
+      return;
+    }
+    busySincePing |= call.priority() == Priority.NORMAL;
+    pending.put(++lastId, call);
+    transmit(lastId, call);
+  }
+
+  private void transmit(long id, RaftCall<?, ?> call) {
+    if (legacy == null) {
+      outbox.send(call.toMessage(id));
+    } else if (LegacyProtocol.supports(call.method())) {
+      legacy.send(call.toMessage(id), call.request());
+    } else {
+      pending.remove(id);
+      call.fail(new UnsupportedOperationException("the peer runs release 1 or 2"));
+    }
+  }
+
+  @Override
+  public void onMessage(RaftFrame frame) {
+    frame.getMessagesList().forEach(this::receive);
+  }
+
+  private void receive(RaftMessage reply) {
+    receivedNanos = loop.nanos();
+    RaftCall<?, ?> call = pending.remove(reply.getId());
+    if (call != null) {
+      call.complete(reply);
+    }
+  }
+
+  @Override
+  public void onClose(Status status, Metadata trailers) {
+    outbox.close();
+    if (failure == null && status.getCode() == Status.Code.UNIMPLEMENTED) {
+      legacy = new LegacyClient(channel, this::receive);
+      channel.notifyWhenStateChanged(
+          ConnectivityState.READY, () -> close(new IOException("the connection was lost")));
+      new LinkedHashMap<>(pending).forEach(this::transmit);
+    } else {
+      close(status.asException());
+    }
+  }
+
+  /**
+   * Fails the calls that started before the given time. Closes the connection if the peer has been
+   * silent since then: after a partition, TCP's backoff would delay recovery. A legacy peer's
+   * connection is always closed, because one lost reply blocks its stream.
+   */
+  void expire(long startedBeforeNanos) {
+    List<RaftCall<?, ?>> expired =
+        pending.values().stream().filter(call -> call.startNanos() < startedBeforeNanos).toList();
+    if (expired.isEmpty()) {
+      return;
+    }
+    var timeout = new TimeoutException("the peer did not reply in time");
+    if (receivedNanos < startedBeforeNanos || legacy != null) {
+      close(timeout);
+    } else {
+      pending.values().removeIf(call -> call.startNanos() < startedBeforeNanos);
+      expired.forEach(call -> call.fail(timeout));
+    }
+  }
+
+  /** Measures the round trip with an empty term check, which the peer's event loop answers. */
+  void pingIfBusy() {
+    if (busySincePing) {
+      var ping =
+          new RaftCall<>(
+              RaftMethod.TERM_CHECK,
+              TermCheckRequest.getDefaultInstance(),
+              Priority.NORMAL,
+              loop.nanos(),
+              new CompletableFuture<>());
+      var unused = ping.reply().thenRun(() -> roundTrip.record(loop.nanos() - ping.startNanos()));
+      send(ping);
+      busySincePing = false;
+    }
+  }
+
+  long roundTripNanos() {
+    return roundTrip.nanos();
+  }
+
+  boolean isClosed() {
+    return failure != null;
+  }
+
+  long openedNanos() {
+    return openedNanos;
+  }
+
+  long usedNanos() {
+    return usedNanos;
+  }
+
+  /** Fails all current and later calls with the given cause. */
+  void close(Throwable cause) {
+    if (failure == null) {
+      failure = cause;
+      outbox.close();
+      channel.shutdownNow();
+      List<RaftCall<?, ?>> lost = List.copyOf(pending.values());
+      pending.clear();
+      lost.forEach(call -> call.fail(cause));
+    }
+  }
+}

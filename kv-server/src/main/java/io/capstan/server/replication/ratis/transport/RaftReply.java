@@ -1,0 +1,8 @@
+package io.capstan.server.replication.ratis.transport;
+
+/**
+ * A peer's reply.
+ *
+ * @param hasReaders for an append, whether the follower may be serving reads
+ */
+public record RaftReply<R>(R body, boolean hasReaders) {}

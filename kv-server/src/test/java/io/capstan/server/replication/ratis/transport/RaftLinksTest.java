@@ -1,0 +1,209 @@
+package io.capstan.server.replication.ratis.transport;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.peer.v1.RaftMessage;
+import io.capstan.peer.v1.TermCheckRequest;
+import io.capstan.server.replication.Await;
+import io.capstan.transport.UnusedPorts;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.InsecureServerCredentials;
+import io.grpc.Server;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class RaftLinksTest {
+  private static final RaftPeerId PEER = RaftPeerId.valueOf("n2.d1");
+
+  private final RaftLoop loop = new RaftLoop();
+  private final Endpoint logged = new Endpoint("127.0.0.1", UnusedPorts.one());
+  private final AtomicInteger connections = new AtomicInteger();
+  private final List<Server> servers = new ArrayList<>();
+  private final CompletableFuture<Object> hungUp = new CompletableFuture<>();
+  private volatile Optional<String> moved = Optional.empty();
+  private final RaftTransport transport =
+      RaftTransport.of(
+              InsecureServerCredentials.create(),
+              InsecureChannelCredentials.create(),
+              connection -> connections.incrementAndGet())
+          .withAddresses(peerId -> moved);
+  private RaftLinks links = links(Duration.ofMinutes(1));
+
+  private RaftLinks links(Duration timeout) {
+    RaftLinks created = new RaftLinks(transport, loop, timeout);
+    created.add(List.of(RaftPeer.newBuilder().setId(PEER).setAddress(logged.toString()).build()));
+    return created;
+  }
+
+  @AfterEach
+  void close() {
+    servers.forEach(Server::shutdownNow);
+    links.close();
+    loop.close();
+  }
+
+  @Test
+  void aFailedOrUnansweredRequestDoesNotAffectOthers() throws IOException {
+    listen(logged, 7);
+
+    var unanswered = append(Script.IGNORE);
+    var failed = append(Script.FAIL);
+
+    assertEquals(7, answeringTerm());
+    assertTrue(failure(failed).toString().contains("refused by the test"));
+    assertFalse(unanswered.isDone());
+    assertEquals(1, connections.get());
+  }
+
+  @Test
+  void aSilentConnectionIsReplaced() throws IOException {
+    listen(logged, 7);
+    links = links(Duration.ofMillis(1));
+
+    assertInstanceOf(TimeoutException.class, failure(append(Script.IGNORE)));
+
+    Await.until("a new connection is answered", () -> answeringTerm() == 7);
+  }
+
+  @Test
+  void requestsFollowAVoterThatMoves() throws IOException {
+    Endpoint other = new Endpoint("127.0.0.1", UnusedPorts.one());
+    listen(logged, 1);
+    listen(other, 2);
+    assertEquals(1, answeringTerm());
+
+    moved = Optional.of(other.toString());
+
+    Await.until("the new address answers", () -> answeringTerm() == 2);
+  }
+
+  @Test
+  void aPeerIsReachedBeforeAndAfterItsUpgrade() throws Exception {
+    Server old =
+        NettyServerBuilder.forAddress(new InetSocketAddress(logged.host(), logged.port()))
+            .executor(loop)
+            .addService(LegacyProtocol.service(handler(1), loop))
+            .build()
+            .start();
+    servers.add(old);
+    assertTrue(append(Script.ANSWER).join().hasReaders());
+    assertInstanceOf(
+        UnsupportedOperationException.class,
+        failure(
+            links.call(
+                PEER,
+                RaftMethod.TERM_CHECK,
+                TermCheckRequest.getDefaultInstance(),
+                Priority.NORMAL)));
+    assertTrue(failure(append(Script.FAIL)).toString().contains("refused by the test"));
+    assertEquals(1, answeringTerm());
+
+    old.shutdownNow().awaitTermination();
+    listen(logged, 2);
+
+    Await.until("the new server answers", () -> answeringTerm() == 2);
+    assertFalse(
+        append(Script.ANSWER).join().hasReaders(), "only the shared stream reports readers");
+  }
+
+  @Test
+  void closingFailsPendingCallsAndThePeerNotices() throws IOException {
+    listen(logged, 7);
+    var pending = append(Script.IGNORE);
+    assertEquals(7, answeringTerm());
+
+    links.close();
+
+    assertInstanceOf(IOException.class, failure(pending));
+    assertEquals(PEER, hungUp.join());
+  }
+
+  @Test
+  void theMessagesOfOneTurnShareAFrame() {
+    List<Runnable> tasks = new ArrayList<>();
+    List<Integer> frames = new ArrayList<>();
+    Outbox outbox = new Outbox(tasks::add, frame -> frames.add(frame.getMessagesCount()));
+
+    IntStream.range(0, 16).forEach(id -> outbox.send(RaftMessage.newBuilder().setId(id).build()));
+    tasks.forEach(Runnable::run);
+
+    assertEquals(List.of(16), frames);
+  }
+
+  /** The server's reaction to an append, which the append carries as its call id. */
+  private static final class Script {
+    static final int ANSWER = 1;
+    static final int FAIL = 2;
+    static final int IGNORE = 3;
+  }
+
+  private CompletableFuture<RaftReply<AppendEntriesReplyProto>> append(int script) {
+    var request = AppendEntriesRequestProto.newBuilder();
+    request.getServerRequestBuilder().setCallId(script).setRequestorId(PEER.toByteString());
+    return links.call(PEER, RaftMethod.APPEND_ENTRIES, request.build(), Priority.BACKGROUND);
+  }
+
+  private long answeringTerm() {
+    return append(Script.ANSWER)
+        .handle((reply, failure) -> failure == null ? reply.body().getTerm() : 0)
+        .join();
+  }
+
+  private static Throwable failure(CompletableFuture<?> reply) {
+    return Objects.requireNonNull(assertThrows(CompletionException.class, reply::join).getCause());
+  }
+
+  private void listen(Endpoint address, long term) throws IOException {
+    servers.add(transport.listen(address, handler(term), loop));
+  }
+
+  private RaftHandler handler(long term) {
+    return (RaftHandler)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {RaftHandler.class},
+            (proxy, method, arguments) ->
+                switch (method.getName()) {
+                  case "hasReaders" -> false;
+                  case "leaderHungUp" -> hungUp.complete(arguments[0]);
+                  default -> answer((AppendEntriesRequestProto) arguments[0], term);
+                });
+  }
+
+  private static CompletableFuture<AppendEntriesReplyProto> answer(
+      AppendEntriesRequestProto request, long term) {
+    long script = request.getServerRequest().getCallId();
+    if (script == Script.FAIL) {
+      throw new IllegalStateException("refused by the test");
+    }
+    var reply = AppendEntriesReplyProto.newBuilder().setTerm(term);
+    reply.getServerReplyBuilder().setCallId(script);
+    return script == Script.IGNORE
+        ? new CompletableFuture<>()
+        : CompletableFuture.completedFuture(reply.build());
+  }
+}
