@@ -124,7 +124,7 @@ public final class MetadataApplier implements LogApplier {
       throw new IllegalStateException("metadata entry " + position + " is corrupt", e);
     }
     MetadataResult result = MetadataTransition.apply(state, command);
-    keep(store, position, result.getMetadata());
+    keep(store, ROW, position, result.getMetadata());
     state = result.getMetadata();
     recorded = position;
     published.accept(state);
@@ -165,6 +165,8 @@ public final class MetadataApplier implements LogApplier {
   /** Durably stores a state as applied from the log at the given position. */
   public static void keep(RowStore store, LogPosition position, ClusterMetadata metadata) {
     keep(store, ROW, position, metadata);
+    // No Raft log can replay this state, and only table files report their corruption.
+    store.flush();
   }
 
   /** Durably stores a state received from a peer. */
@@ -180,9 +182,8 @@ public final class MetadataApplier implements LogApplier {
             .setIndex(position.index())
             .setMetadata(metadata)
             .build();
-    store.write(new RowStore.Batch().put(key, RecordCodec.encode(key, record)));
-    // Changes are rare, and after a crash the node verifies its peers against this state.
-    store.flush();
+    // After a crash, the node verifies its peers against this state.
+    store.putDurably(key, RecordCodec.encode(key, record));
   }
 
   private static byte format(ByteBuffer entry, LogPosition position) {

@@ -31,9 +31,9 @@ import org.slf4j.LoggerFactory;
  * metadata group (protocols.md Q6). The receiving node performs the steps in between; see {@link
  * SliceTransfers}.
  *
- * <p>Slices move in batches, because every metadata change makes all nodes flush their STRONG rows
- * and all clients refresh their view. Starting a new move as soon as each slice arrived would cost
- * several changes per slice.
+ * <p>Slices move in batches, because every metadata change makes all nodes sync their disks and all
+ * clients refresh their view. Starting a new move as soon as each slice arrived would cost several
+ * changes per slice.
  *
  * <p>While client requests are queuing, concurrency is reduced: Raft groups move first, and each
  * node sends the slices of a batch to only one other node. Thread-safe.

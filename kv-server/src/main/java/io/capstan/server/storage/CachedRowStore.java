@@ -132,6 +132,15 @@ public final class CachedRowStore implements RowStore {
   }
 
   @Override
+  public void putDurably(byte[] key, byte[] value) {
+    if (isCached(key)) {
+      changeInBulk(() -> store.putDurably(key, value));
+    } else {
+      store.putDurably(key, value);
+    }
+  }
+
+  @Override
   public void reopen() {
     changeInBulk(store::reopen);
   }

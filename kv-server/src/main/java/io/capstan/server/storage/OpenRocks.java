@@ -133,11 +133,26 @@ final class OpenRocks implements AutoCloseable {
   void makeDurable() throws RocksDBException, IOException {
     if (mark == null) {
       flushMemtables();
-      return;
+    } else {
+      syncLog();
     }
+  }
+
+  /**
+   * Writes an entry through the write-ahead log, even if other writes bypass it. RocksDB accepts
+   * the resulting gaps in the log's sequence numbers as long as log files are not recycled.
+   */
+  void putDurably(byte[] key, byte[] value) throws RocksDBException, IOException {
+    db.put(key, value);
+    syncLog(); // Unlike a synchronous put, this does not block other writers.
+  }
+
+  private void syncLog() throws RocksDBException, IOException {
     long last = db.getLatestSequenceNumber();
     db.flushWal(true);
-    mark.set(last);
+    if (mark != null) {
+      mark.set(last);
+    }
   }
 
   List<CompactionPlan.Table> tables() throws RocksDBException {

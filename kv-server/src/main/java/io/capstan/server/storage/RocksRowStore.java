@@ -115,6 +115,11 @@ public final class RocksRowStore implements RowStore {
   }
 
   @Override
+  public void putDurably(byte[] key, byte[] value) {
+    runWhileOpen(open -> open.putDurably(key, value));
+  }
+
+  @Override
   public View snapshot() {
     return view(true);
   }

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * An ordered map from byte keys to byte values. Keys are compared as unsigned bytes.
  *
  * <p>Batches are atomic and ordered, both for visibility and for durability. A crash may lose
- * unflushed batches, but always leaves the store at a batch boundary.
+ * unflushed batches, but always leaves the store at a batch boundary, apart from {@link
+ * #putDurably}.
  *
  * <p>Every method throws {@link StoreException} on a disk failure, {@link StoreCorruptException} on
  * corruption, and {@link IllegalStateException} after {@link #close}. Thread-safe.
@@ -23,6 +24,15 @@ public interface RowStore extends AutoCloseable {
   byte @Nullable [] get(byte[] key);
 
   void write(Batch batch);
+
+  /**
+   * Writes one entry and makes it durable. Earlier batches need not become durable, so the entry
+   * must not depend on them.
+   */
+  default void putDurably(byte[] key, byte[] value) {
+    write(new Batch().put(key, value));
+    flush();
+  }
 
   /** Returns a point-in-time view, which the caller must close. */
   View snapshot();
