@@ -14,6 +14,7 @@ import io.capstan.backup.v1.BackupManifest;
 import io.capstan.log.v1.CrdtState;
 import io.capstan.log.v1.HistoryHead;
 import io.capstan.log.v1.ShardEntry;
+import io.capstan.peer.v1.RaftFrame;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.v1.BeginCheckpointRequest;
 import io.capstan.v1.CrdtUpdate;
@@ -53,7 +54,8 @@ final class SchemaTest {
           HistoryWrite.getDescriptor().getFile(),
           HistoryHead.getDescriptor().getFile(),
           CrdtUpdate.getDescriptor().getFile(),
-          CrdtState.getDescriptor().getFile());
+          CrdtState.getDescriptor().getFile(),
+          RaftFrame.getDescriptor().getFile());
 
   private static final String INDENT = "  ";
 

@@ -131,6 +131,7 @@ public final class Handover {
   private static CompletableFuture<Void> transfer(RaftServer.Division replica, RaftPeerId to)
       throws IOException {
     RaftGroupId group = replica.getMemberId().getGroupId();
+    ((RatisStateMachine) replica.getStateMachine()).appenders().ifPresent(all -> all.hasten(to));
     TransferLeadershipRequest request =
         new TransferLeadershipRequest(
             ClientId.randomId(), replica.getId(), group, 0, to, TRANSFER_MAX.toMillis());

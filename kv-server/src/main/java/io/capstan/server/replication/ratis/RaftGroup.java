@@ -192,6 +192,7 @@ public final class RaftGroup implements EntryLog {
   }
 
   private CompletionStage<Object> handOver(byte[] entry) {
+    appenders().ifPresent(all -> all.submitted(entry.length));
     long callId = callIds.incrementAndGet();
     try {
       var reply = submitter.submitClientRequestAsync(request(callId, entry));

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 class FailoverTest {
   @TempDir Path directory;
 
+  private final RaftNetwork network = new RaftNetwork();
   private RaftCluster cluster;
 
   @BeforeEach
@@ -38,7 +39,10 @@ class FailoverTest {
                     // All are up by then: who fails to be elected does not try again for long.
                     Duration.ofMillis(600),
                     Duration.ofMillis(1800)));
-    List.of("n1", "n2", "n3").forEach(id -> cluster.node(id).settings = patient);
+    for (String id : List.of("n1", "n2", "n3")) {
+      cluster.node(id).settings = patient;
+      cluster.node(id).transport = network.transport();
+    }
     cluster.startAll();
     cluster.submit("before");
     Await.until(
@@ -58,6 +62,28 @@ class FailoverTest {
   private Stream<RaftServer.Division> followers() {
     RaftCluster.Node leader = cluster.awaitLeader();
     return cluster.running().filter(node -> node != leader).map(node -> node.group().division());
+  }
+
+  @Test
+  void aRejectedCandidateMakesTheLongerLogCampaignIfTheLeaderIsSilent() {
+    RaftCluster.Node leader = cluster.awaitLeader();
+    List<RaftCluster.Node> others = cluster.running().filter(node -> node != leader).toList();
+    RaftGroup behind = others.get(0).group();
+    RaftGroup ahead = others.get(1).group();
+    network.drop(
+        message ->
+            message.kind() == RaftNetwork.Kind.APPEND && message.to().equals(behind.nodeId()));
+    cluster.submit("only on one follower");
+    String silent = leader.spec.nodeId();
+    network.drop(message -> message.from().equals(silent) || message.to().equals(silent));
+    long term = ahead.term();
+
+    Await.until(
+        "the longer log is elected",
+        () -> {
+          Candidacy.startElection(behind.division(), term);
+          return ahead.division().getInfo().isLeader();
+        });
   }
 
   @Test

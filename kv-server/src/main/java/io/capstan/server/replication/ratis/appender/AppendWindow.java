@@ -12,9 +12,6 @@ final class AppendWindow {
   private static final int APPENDS_MAX = 16;
   private static final int BYTES_MAX = 2 << 20;
 
-  /** The size from which an append would noticeably delay the messages of other groups. */
-  private static final int BULK_BYTES = 256 << 10;
-
   /** The inverse of the weight of a new sample in the average latency. */
   private static final int SMOOTHING = 8;
 
@@ -45,8 +42,8 @@ final class AppendWindow {
   /**
    * Registers an append. One that follows a bulk append is bulk too, so that it cannot overtake.
    */
-  Append add(long first, int size, long now) {
-    boolean bulk = size >= BULK_BYTES || (!inFlight.isEmpty() && inFlight.getLast().bulk());
+  Append add(long first, int size, boolean congested, long now) {
+    boolean bulk = congested || (!inFlight.isEmpty() && inFlight.getLast().bulk());
     Append append = new Append(first, size, now, bulk);
     inFlight.add(append);
     bytes += size;
@@ -61,7 +58,12 @@ final class AppendWindow {
     long sample = now - append.sentNanos();
     latencyNanos += latencyNanos == 0 ? sample : (sample - latencyNanos) / SMOOTHING;
     probing = false;
+    clearBackoff();
+  }
+
+  void clearBackoff() {
     failures = 0;
+    retryNanos = 0;
   }
 
   /** Returns the first entry in flight, or {@code next} if there is none. */

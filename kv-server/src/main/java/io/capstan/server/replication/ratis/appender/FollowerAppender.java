@@ -44,14 +44,17 @@ final class FollowerAppender {
 
   private long attempt;
 
-  /** Whether the last request was answered. No entries are read for an unreachable follower. */
-  private boolean reachable = true;
+  /** The attempts in a row without any reply. No entries are read for an unreachable follower. */
+  private long unanswered;
 
   /** Whether this attempt is waiting for a disk read or a sign of life. */
   private boolean waiting;
 
-  /** Whether the last append reached the end of the log, so that later entries are in memory. */
+  /** Whether the last append reached the end of the log. */
   private boolean caughtUp;
+
+  /** Gives the size of the backlog, of which Ratis's cache is sure to hold only a small one. */
+  private long submittedAtLastAppend;
 
   private long appendedNanos;
   private long snapshotNoticeDueNanos;
@@ -100,6 +103,9 @@ final class FollowerAppender {
     if (abandoned && log.isNewcomer()) {
       return now + SNAPSHOT_NOTICE_NANOS;
     }
+    if (follower.getCommitIndex() < log.getServer().getRaftConf().getLogEntryIndex()) {
+      heartbeats.readersReported(now); // the next membership change waits for this commit
+    }
     long due = replicate(now, logEnd, spareUntil);
     if (now >= heartbeats.periodicDueNanos()) {
       sendHeartbeat(Priority.BACKGROUND);
@@ -109,13 +115,12 @@ final class FollowerAppender {
 
   private long replicate(long now, long logEnd, long spareUntil) {
     if (waiting || !window.hasRoom()) {
-      caughtUp &= window.overdueNanos() > now; // the backlog may leave Ratis's cache
       return NEVER;
     }
     if (now < window.retryNanos()) {
       return window.retryNanos();
     }
-    if (!reachable) {
+    if (unanswered > 0) {
       waiting = true;
       sendHeartbeat(Priority.NORMAL);
       return NEVER;
@@ -129,7 +134,10 @@ final class FollowerAppender {
 
   private long append(long now, long logEnd, long spareUntil) {
     long first = follower.getNextIndex();
-    if (!isCurrent()) {
+    long submitted = group.submittedBytes();
+    boolean cached = submitted - submittedAtLastAppend < BATCH_BYTES;
+    if (!isCurrent() || !cached) {
+      submittedAtLastAppend = submitted;
       int bytesMax = window.isProbing() ? 0 : BATCH_BYTES;
       offLoop(() -> log.append(first, bytesMax), request -> sendEntries(request, logEnd));
       return NEVER;
@@ -138,6 +146,7 @@ final class FollowerAppender {
     if (now < heldUntil && !heartbeats.hasReaders(now)) {
       return heldUntil;
     }
+    submittedAtLastAppend = submitted;
     sendEntries(log.append(first, BATCH_BYTES), logEnd);
     return caughtUp ? NEVER : now;
   }
@@ -154,12 +163,14 @@ final class FollowerAppender {
     caughtUp = next >= logEnd;
     appendedNanos = loop.nanos();
     notifiedCommit = request.getLeaderCommit();
-    AppendWindow.Append append = window.add(first, request.getSerializedSize(), appendedNanos);
+    int bytes = request.getSerializedSize();
+    boolean congested = group.links().isCongested(follower.getId(), bytes);
+    AppendWindow.Append append = window.add(first, bytes, congested, appendedNanos);
     send(request, append, append.bulk() ? Priority.BULK : Priority.NORMAL);
   }
 
   private long notifyOfCommit(long now) {
-    if (!window.isEmpty() || !reachable || notifiedCommit >= follower.getMatchIndex()) {
+    if (!window.isEmpty() || unanswered > 0 || notifiedCommit >= follower.getMatchIndex()) {
       return NEVER;
     }
     long due = heartbeats.commitNoticeDueNanos(window.latencyNanos(), now);
@@ -211,19 +222,30 @@ final class FollowerAppender {
 
   /** Continues the current attempt after a reply. {@code append} is null for a heartbeat. */
   private void proceed(AppendEntriesReplyProto reply, AppendWindow.@Nullable Append append) {
-    if (!reachable) {
-      reachable = true;
+    if (unanswered > 0) {
+      if (unanswered > 1) { // a heartbeat failed too, so the follower was down rather than stalled
+        window.clearBackoff();
+      }
+      unanswered = 0;
       waiting = false;
     }
     if (reply.getResult() == AppendResult.INCONSISTENCY) {
-      long first = append == null ? RaftLog.INVALID_LOG_INDEX : append.first();
-      rewind(log.nextAfterRejection(first, reply.getNextIndex()));
+      rejected(append, reply.getNextIndex());
     } else if (reply.getResult() != AppendResult.SUCCESS) {
       retry();
     } else if (append != null) {
       long now = loop.nanos();
       window.acknowledge(append, now);
       heartbeats.appendAcknowledged(append.sentNanos(), now);
+    }
+  }
+
+  private void rejected(AppendWindow.@Nullable Append append, long hint) {
+    if (append != null) {
+      rewind(log.nextAfterRejection(append.first(), hint));
+    } else if (!window.isProbing() || !log.hasAppendEntries()) {
+      // Otherwise a probe is pending, which learns more than a heartbeat and must not be postponed.
+      rewind(log.nextAfterRejection(RaftLog.INVALID_LOG_INDEX, hint));
     }
   }
 
@@ -286,7 +308,7 @@ final class FollowerAppender {
   private void failed(long sentIn, Throwable cause) {
     if (sentIn == attempt) {
       LOG.debug("A request of {} failed: {}", follower.getName(), cause.toString());
-      reachable = false;
+      unanswered++;
       retry();
     }
   }

@@ -11,6 +11,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -43,6 +44,7 @@ public final class GroupAppenders {
   private final long spareDelayNanos;
   private final Runnable stepDown;
   private final List<FollowerAppender> appenders = new CopyOnWriteArrayList<>();
+  private final AtomicLong submittedBytes = new AtomicLong();
   private final AtomicBoolean queued = new AtomicBoolean();
 
   // Written on the loop: the end of the log at the last advance, and whether a commit is awaited.
@@ -85,8 +87,12 @@ public final class GroupAppenders {
     }
   }
 
-  /** Brings a follower that has begun to serve reads up to date. Must be called on the loop. */
-  public void readersAnnounced(RaftPeerId follower) {
+  /** Brings a follower up to date at once, because it has begun to serve reads or is to lead. */
+  public void hasten(RaftPeerId follower) {
+    loop.execute(() -> reportReaders(follower));
+  }
+
+  private void reportReaders(RaftPeerId follower) {
     for (FollowerAppender appender : appenders) {
       if (appender.log().getFollowerId().equals(follower)) {
         appender.heartbeats().readersReported(loop.nanos());
@@ -102,6 +108,15 @@ public final class GroupAppenders {
 
   List<FollowerAppender> appenders() {
     return appenders;
+  }
+
+  /** Counts an entry that is about to be appended. */
+  public void submitted(int bytes) {
+    submittedBytes.addAndGet(bytes);
+  }
+
+  long submittedBytes() {
+    return submittedBytes.get();
   }
 
   RaftLinks links() {

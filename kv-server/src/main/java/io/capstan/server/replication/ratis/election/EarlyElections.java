@@ -35,9 +35,9 @@ import org.slf4j.LoggerFactory;
  * and is left to the election timeout.
  *
  * <p>A follower rejects pre-votes while it still trusts the old leader, which it does until it has
- * started an election itself. Followers therefore campaign in turn, each after rejecting its
- * predecessor, and the last one wins the others' votes. A majority must have detected the failure,
- * so a mistaken follower cannot depose a live leader. Thread-safe.
+ * started an election itself. Followers therefore campaign in turn, each after rejecting a
+ * candidate, until one with a long enough log wins. A majority must have detected the failure, so a
+ * mistaken follower cannot depose a live leader. Thread-safe.
  */
 public final class EarlyElections {
   private static final Logger LOG = LoggerFactory.getLogger(EarlyElections.class);
@@ -50,6 +50,9 @@ public final class EarlyElections {
 
   /** The delay before the next follower campaigns unprompted; much longer than an election. */
   private static final Duration TURN = Duration.ofMillis(500);
+
+  /** The delay between the campaigns of voters that rejected the same candidate. */
+  private static final Duration STAGGER = Duration.ofMillis(50);
 
   private static final int TURNS = 3;
 
@@ -84,12 +87,21 @@ public final class EarlyElections {
   /**
    * Reacts to this replica's rejection of a pre-vote. If the leader has been silent for the minimum
    * election timeout, the candidate's log is too short, so this replica campaigns in its place.
+   * Blocks while voters ahead in line have their chance.
    */
   public void preVoteRefused(RaftServer.Division replica, RaftPeerId candidate) {
     refusals.put(replica.getMemberId().getGroupId(), new Refusal(candidate, ticker.nanos()));
     RaftPeerId leader = replica.getInfo().getLeaderId();
     if (leader != null && mayReplace(leader, replica) && isLeaderSilent(replica)) {
-      var unused = campaign(LeaderlessReplica.of(replica, leader));
+      LeaderlessReplica orphan = LeaderlessReplica.of(replica, leader);
+      boolean resolved =
+          new Poll(ticker, POLL_INTERVAL)
+              .until(
+                  STAGGER.multipliedBy(orphan.placesAfter(candidate)),
+                  () -> !orphan.waits() || !isLeaderSilent(replica));
+      if (!resolved) {
+        var unused = campaign(orphan);
+      }
     }
   }
 
@@ -177,16 +189,21 @@ public final class EarlyElections {
    * last campaign.
    */
   private boolean campaignWhereDue(List<LeaderlessReplica> leaderless, Set<LeaderlessReplica> due) {
-    leaderless.stream().filter(this::takeRejectionOfPredecessor).forEach(due::add);
+    leaderless.stream().filter(this::takeRejection).forEach(due::add);
     due.removeIf(EarlyElections::campaign);
     return leaderless.stream().noneMatch(LeaderlessReplica::waits);
   }
 
-  private boolean takeRejectionOfPredecessor(LeaderlessReplica orphan) {
-    Refusal last = refusals.remove(orphan.group());
-    return last != null
-        && ticker.nanos() - last.nanos() < TURN.toNanos()
-        && orphan.comesAfter(last.candidate());
+  /** Consumes a recent rejection once the voters ahead in line have had their chance. */
+  private boolean takeRejection(LeaderlessReplica orphan) {
+    Refusal last = refusals.get(orphan.group());
+    if (last == null) {
+      return false;
+    }
+    long age = ticker.nanos() - last.nanos();
+    return age >= STAGGER.toNanos() * orphan.placesAfter(last.candidate())
+        && age < TURN.toNanos()
+        && refusals.remove(orphan.group(), last);
   }
 
   /** Starts an election unless one has succeeded. Returns false if the replica is busy. */

@@ -57,9 +57,9 @@ record LeaderlessReplica(
     return successors.get(next).equals(replica.getId());
   }
 
-  /** Returns true if this replica is next in line after the candidate. */
-  boolean comesAfter(RaftPeerId candidate) {
-    int next = (successors.indexOf(candidate) + 1) % successors.size();
-    return successors.get(next).equals(replica.getId());
+  /** Returns the number of voters that are in line between the candidate and this replica. */
+  int placesAfter(RaftPeerId candidate) {
+    return Math.floorMod(
+        successors.indexOf(replica.getId()) - successors.indexOf(candidate) - 1, successors.size());
   }
 }

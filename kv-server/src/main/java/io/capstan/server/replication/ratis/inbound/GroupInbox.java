@@ -33,7 +33,9 @@ record GroupInbox(Executor entries, Executor heartbeats, TermTurn turn, Semaphor
   <R> CompletableFuture<R> submit(Executor executor, Supplier<CompletableFuture<R>> request) {
     if (!slots.tryAcquire()) {
       return CompletableFuture.failedFuture(
-          Status.UNAVAILABLE.withDescription("the replica is not keeping up").asRuntimeException());
+          Status.RESOURCE_EXHAUSTED
+              .withDescription("the replica is not keeping up")
+              .asRuntimeException());
     }
     return CompletableFuture.completedFuture(request).thenComposeAsync(this::start, executor);
   }

@@ -110,8 +110,8 @@ public final class PeerRequests implements RaftHandler {
     if (request.getPreVote()
         && !VoterConnections.isLocal(request)
         && !reply.getServerReply().getSuccess()) {
-      elections.preVoteRefused(
-          group.division(), RaftPeerId.valueOf(request.getServerRequest().getRequestorId()));
+      RaftPeerId candidate = RaftPeerId.valueOf(request.getServerRequest().getRequestorId());
+      pool.execute(() -> elections.preVoteRefused(group.division(), candidate));
     }
     return reply;
   }
@@ -149,7 +149,7 @@ public final class PeerRequests implements RaftHandler {
   public CompletableFuture<RaftRpcReplyProto> announceReaders(RaftRpcRequestProto request) {
     addressee(request)
         .appenders()
-        .ifPresent(all -> all.readersAnnounced(RaftPeerId.valueOf(request.getRequestorId())));
+        .ifPresent(all -> all.hasten(RaftPeerId.valueOf(request.getRequestorId())));
     return CompletableFuture.completedFuture(RaftRpcReplyProto.getDefaultInstance());
   }
 

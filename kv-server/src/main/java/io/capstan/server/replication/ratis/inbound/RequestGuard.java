@@ -29,14 +29,15 @@ final class RequestGuard {
 
   /**
    * Rejects a request to a replica that is still starting, or has stopped. A snapshot notification
-   * would make a starting replica a follower, after which Ratis cannot start it.
+   * would make a starting replica a follower, after which Ratis cannot start it. The status is not
+   * UNAVAILABLE, on which release 2 resets the connections of all groups.
    */
   static RaftGroup requireStarted(Optional<RaftGroup> replica) {
     return replica
         .filter(group -> group.running() || group.isJoining())
         .orElseThrow(
             () ->
-                Status.UNAVAILABLE
+                Status.FAILED_PRECONDITION
                     .withDescription("the group is not running")
                     .asRuntimeException());
   }

@@ -39,11 +39,12 @@ final class InboundStream extends ServerCall.Listener<RaftFrame> {
     this.loop = loop;
     this.outbox = new Outbox(loop, call::sendMessage);
     call.sendHeaders(new Metadata());
-    call.request(Integer.MAX_VALUE);
+    call.request(Outbox.FRAMES_AHEAD);
   }
 
   @Override
   public void onMessage(RaftFrame frame) {
+    call.request(1);
     for (RaftMessage message : frame.getMessagesList()) {
       if (message.getBackground() && !collecting) {
         collecting = true;

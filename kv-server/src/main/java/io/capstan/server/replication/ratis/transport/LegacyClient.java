@@ -11,8 +11,10 @@ import io.grpc.Status;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
@@ -27,6 +29,7 @@ final class LegacyClient {
   private final ManagedChannel channel;
   private final Consumer<RaftMessage> replies;
   private final Map<StreamKey, Call> streams = new HashMap<>();
+  private final Set<Call> open = new HashSet<>();
 
   private record StreamKey(RaftGroupIdProto group, boolean heartbeats) {}
 
@@ -50,6 +53,16 @@ final class LegacyClient {
     }
   }
 
+  /** Ends the call that carried a message, because a lost reply would block those after it. */
+  void cancel(long messageId) {
+    for (Call call : open) {
+      if (call.unanswered.containsValue(messageId)) {
+        streams.values().remove(call);
+        call.stream.cancel("a request timed out", null);
+      }
+    }
+  }
+
   private final class Call extends ClientCall.Listener<ByteString> {
     private final Kind kind;
     private final ClientCall<ByteString, ByteString> stream;
@@ -60,8 +73,9 @@ final class LegacyClient {
     Call(Kind kind) {
       this.kind = kind;
       this.stream = channel.newCall(LegacyProtocol.method(kind), CallOptions.DEFAULT);
+      open.add(this);
       stream.start(this, new Metadata());
-      stream.request(Integer.MAX_VALUE);
+      stream.request(Outbox.FRAMES_AHEAD);
     }
 
     void send(long callId, RaftMessage message) {
@@ -71,6 +85,7 @@ final class LegacyClient {
 
     @Override
     public void onMessage(ByteString body) {
+      stream.request(1);
       Long id = unanswered.remove(kind == Kind.KIND_APPEND_ENTRIES ? callId(body) : 0);
       if (id != null) {
         // The peer cannot report its readers, so assume that it has some.
@@ -81,6 +96,7 @@ final class LegacyClient {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
+      open.remove(this);
       streams.values().remove(this);
       for (long id : unanswered.values()) {
         replies.accept(RaftMessage.newBuilder().setId(id).setError(status.toString()).build());

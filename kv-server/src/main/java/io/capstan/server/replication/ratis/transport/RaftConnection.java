@@ -4,6 +4,7 @@ import io.capstan.peer.v1.RaftFrame;
 import io.capstan.peer.v1.RaftGrpc;
 import io.capstan.peer.v1.RaftMessage;
 import io.capstan.peer.v1.TermCheckRequest;
+import io.capstan.runtime.Flushes;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ConnectivityState;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +41,10 @@ final class RaftConnection extends ClientCall.Listener<RaftFrame> {
   private long usedNanos;
   private long receivedNanos;
   private long lastId;
+
+  /** The highest id that was answered. The peer has received all messages before it. */
+  private long deliveredId;
+
   private @Nullable LegacyClient legacy;
   private @Nullable Throwable failure;
 
@@ -49,7 +55,7 @@ final class RaftConnection extends ClientCall.Listener<RaftFrame> {
     this.stream = channel.newCall(RaftGrpc.getExchangeMethod(), CallOptions.DEFAULT);
     this.outbox = new Outbox(loop, stream::sendMessage);
     stream.start(this, new Metadata());
-    stream.request(Integer.MAX_VALUE);
+    stream.request(Outbox.FRAMES_AHEAD);
   }
 
   void send(RaftCall<?, ?> call) {
@@ -76,11 +82,13 @@ final class RaftConnection extends ClientCall.Listener<RaftFrame> {
 
   @Override
   public void onMessage(RaftFrame frame) {
-    frame.getMessagesList().forEach(this::receive);
+    stream.request(1);
+    Flushes.after(() -> frame.getMessagesList().forEach(this::receive));
   }
 
   private void receive(RaftMessage reply) {
     receivedNanos = loop.nanos();
+    deliveredId = Math.max(deliveredId, reply.getId());
     RaftCall<?, ?> call = pending.remove(reply.getId());
     if (call != null) {
       call.complete(reply);
@@ -101,23 +109,38 @@ final class RaftConnection extends ClientCall.Listener<RaftFrame> {
   }
 
   /**
-   * Fails the calls that started before the given time. Closes the connection if the peer has been
-   * silent since then: after a partition, TCP's backoff would delay recovery. A legacy peer's
-   * connection is always closed, because one lost reply blocks its stream.
+   * Fails the calls that started before the given time, unless they are still queued on a slow
+   * link, where a retry would only add to the queue. Closes the connection if the peer has been
+   * silent since then: after a partition, TCP's backoff would delay recovery.
    */
   void expire(long startedBeforeNanos) {
-    List<RaftCall<?, ?>> expired =
-        pending.values().stream().filter(call -> call.startNanos() < startedBeforeNanos).toList();
-    if (expired.isEmpty()) {
-      return;
+    for (long id : List.copyOf(pending.keySet())) {
+      RaftCall<?, ?> call = pending.get(id);
+      if (call == null || call.startNanos() >= startedBeforeNanos) {
+        return;
+      }
+      if (receivedNanos < startedBeforeNanos) {
+        close(new TimeoutException("the peer is silent"));
+      } else if (id < deliveredId) {
+        pending.remove(id);
+        call.fail(new TimeoutException("the peer did not reply in time"));
+        if (legacy != null) {
+          legacy.cancel(id);
+        }
+      }
     }
-    var timeout = new TimeoutException("the peer did not reply in time");
-    if (receivedNanos < startedBeforeNanos || legacy != null) {
-      close(timeout);
-    } else {
-      pending.values().removeIf(call -> call.startNanos() < startedBeforeNanos);
-      expired.forEach(call -> call.fail(timeout));
+  }
+
+  /** Returns the size of the unanswered appends. */
+  long pendingBytes() {
+    long bytes = 0;
+    for (RaftCall<?, ?> call : pending.values()) {
+      bytes +=
+          call.request() instanceof AppendEntriesRequestProto append
+              ? append.getSerializedSize()
+              : 0;
     }
+    return bytes;
   }
 
   /** Measures the round trip with an empty term check, which the peer's event loop answers. */

@@ -23,6 +23,8 @@ public final class RaftLinks {
   private static final long RECONNECT_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
   private static final long IDLE_NANOS_MAX = TimeUnit.MINUTES.toNanos(3);
 
+  private static final int CONGESTED_BYTES = 512 << 10;
+
   /** The timeout of a bulk request, as a multiple of the usual one. */
   private static final int BULK_TIMEOUTS = 10;
 
@@ -64,6 +66,15 @@ public final class RaftLinks {
     return address == null
         ? CompletableFuture.failedFuture(new IOException("the address of " + peer + " is unknown"))
         : callAddress(address, method, request, priority);
+  }
+
+  /**
+   * Returns true if more entries for a voter would delay its heartbeats. Must be called on the
+   * loop.
+   */
+  public boolean isCongested(RaftPeerId peer, int moreBytes) {
+    RaftConnection connection = normal.get(address(peer));
+    return moreBytes + (connection == null ? 0 : connection.pendingBytes()) >= CONGESTED_BYTES;
   }
 
   private @Nullable String address(RaftPeerId peer) {

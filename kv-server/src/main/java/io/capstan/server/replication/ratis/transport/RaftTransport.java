@@ -14,6 +14,7 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import java.io.IOException;
@@ -43,6 +44,9 @@ public record RaftTransport(
 
   /** The limit on unread bytes per connection. A fixed window needs no pings to size it. */
   private static final int WINDOW_BYTES = 8 << 20;
+
+  /** Shorter than a request's timeout, so that a host's second address is tried too. */
+  private static final int CONNECT_MILLIS = 1500;
 
   /** The silence after which an inbound connection is pinged, to release those of dead peers. */
   private static final int PING_SECONDS = 120;
@@ -83,6 +87,7 @@ public record RaftTransport(
     return NettyChannelBuilder.forTarget(SystemNameResolverProvider.target(address), outbound)
         .eventLoopGroup(loop.netty())
         .channelType(NioSocketChannel.class)
+        .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
         .executor(loop)
         .disableRetry()
         .flowControlWindow(WINDOW_BYTES)

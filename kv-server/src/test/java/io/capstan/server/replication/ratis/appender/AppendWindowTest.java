@@ -12,13 +12,13 @@ class AppendWindowTest {
 
   @Test
   void oneAppendProbesAndLaterOnesArePipelinedUpToALimit() {
-    AppendWindow.Append probe = window.add(0, 1, 0);
+    AppendWindow.Append probe = window.add(0, 1, false, 0);
     assertFalse(window.hasRoom());
 
     window.acknowledge(probe, 1);
     int sent = 0;
     while (window.hasRoom()) {
-      var unused = window.add(++sent, 1, 1);
+      var unused = window.add(++sent, 1, false, 1);
     }
 
     assertEquals(16, sent);
@@ -26,9 +26,9 @@ class AppendWindowTest {
 
   @Test
   void acknowledgmentsMayArriveOutOfOrder() {
-    AppendWindow.Append first = window.add(1, 1, 0);
-    AppendWindow.Append second = window.add(2, 1, 0);
-    var unused = window.add(3, 1, 0);
+    AppendWindow.Append first = window.add(1, 1, false, 0);
+    AppendWindow.Append second = window.add(2, 1, false, 0);
+    var unused = window.add(3, 1, false, 0);
 
     window.acknowledge(second, 1);
     window.acknowledge(first, 1);
@@ -38,13 +38,13 @@ class AppendWindowTest {
 
   @Test
   void aSmallAppendDoesNotOvertakeALargeOne() {
-    assertTrue(window.add(1, 1 << 20, 0).bulk());
-    AppendWindow.Append small = window.add(2, 1, 0);
+    assertTrue(window.add(1, 1 << 20, true, 0).bulk());
+    AppendWindow.Append small = window.add(2, 1, false, 0);
     assertTrue(small.bulk());
 
     window.acknowledge(small, 1);
 
-    assertFalse(window.add(3, 1, 1).bulk());
+    assertFalse(window.add(3, 1, false, 1).bulk());
   }
 
   @Test
