@@ -18,6 +18,9 @@ import java.util.random.RandomGenerator;
  * @param events the listener for metrics
  * @param logDisk the hook that runs before each log sync
  * @param shardClock the wall clock, checked against the other nodes
+ * @param alarms the timeouts of batchers and confirmation rounds, which run on {@code timers}
+ * @param completions hands finished entries and rounds to {@code replies}
+ * @param submits runs log submissions, which can block
  */
 public record ReplicaRuntime(
     Ticker ticker,
@@ -27,7 +30,34 @@ public record ReplicaRuntime(
     RandomGenerator random,
     ReplicaEvents events,
     LogDisk logDisk,
-    ShardClock shardClock) {
+    ShardClock shardClock,
+    Alarms alarms,
+    Completions completions,
+    Executor submits) {
+  /** Creates the runtime of a node. */
+  public ReplicaRuntime(
+      Ticker ticker,
+      InstantSource clock,
+      ScheduledExecutorService timers,
+      Executor replies,
+      RandomGenerator random,
+      ReplicaEvents events,
+      LogDisk logDisk,
+      ShardClock shardClock) {
+    this(
+        ticker,
+        clock,
+        timers,
+        replies,
+        random,
+        events,
+        logDisk,
+        shardClock,
+        new Alarms(ticker, timers),
+        new Completions(replies),
+        SubmitExecutor.forNode());
+  }
+
   /** Creates a runtime whose shards trust the local clock. */
   public ReplicaRuntime(
       Ticker ticker,

@@ -5,95 +5,84 @@ import io.capstan.error.Failure;
 import io.capstan.server.replication.ShardSettings;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A FIFO queue of writes and barriers waiting for a shard's next log entry, bounded by count and
- * bytes. Thread-safe, with a single consumer that blocks in {@link #take}.
+ * A shard's unfinished writes and barriers: a FIFO queue, bounded by count and bytes, and the
+ * batches in flight. One lock covers both, so a request is either removed from the queue or
+ * submitted, never both. Thread-safe; never blocks.
  */
 final class BatchQueue {
   private final ShardSettings settings;
 
-  private final ReentrantLock lock = new ReentrantLock();
-  private final Condition notEmpty = lock.newCondition();
-  // The fields below are guarded by lock.
+  // Guarded by this.
   private final ArrayDeque<Pending> queue = new ArrayDeque<>();
+  private final Map<Long, Batch> inFlight = new LinkedHashMap<>();
   private int queuedBytes;
-  private boolean processing;
+  private long inFlightBytes;
+  private long batchCount;
+  private long lastTakenNanos;
+  private long commitNanos;
   private boolean closed;
+
+  /** The requests of one log entry. */
+  record Batch(long number, List<Pending> requests, int bytes, long takenNanos) {}
 
   BatchQueue(ShardSettings settings) {
     this.settings = settings;
   }
 
-  /** Enqueues a request and returns null, or returns the refusal. Call {@link #wake} afterward. */
-  @Nullable CapstanException offer(Pending pending) {
-    lock.lock();
-    try {
-      if (closed) {
-        return CapstanException.of(Failure.UNAVAILABLE, "the shard is closing");
-      }
-      if (queue.size() >= settings.queueMax()
-          || queuedBytes + (long) pending.bytes() > settings.queueBytesMax()) {
-        return full();
-      }
-      queue.addLast(pending);
-      queuedBytes += pending.bytes();
+  /** Enqueues a request and returns null, or returns the refusal. */
+  synchronized @Nullable CapstanException offer(Pending pending) {
+    if (closed) {
+      return CapstanException.of(Failure.UNAVAILABLE, "the shard is closing");
+    }
+    if (queue.size() >= settings.queueMax()
+        || queuedBytes + (long) pending.bytes() > settings.queueBytesMax()) {
+      return full();
+    }
+    queue.addLast(pending);
+    queuedBytes += pending.bytes();
+    return null;
+  }
+
+  synchronized int size() {
+    return queue.size();
+  }
+
+  /** Returns the time until the next batch is due, or {@link PipelinePolicy#NEVER}. */
+  synchronized long delayNanos(long nowNanos, long roundTripNanos) {
+    if (queue.isEmpty()) {
+      return PipelinePolicy.NEVER;
+    }
+    boolean full =
+        queue.size() >= settings.entryCommandsMax() || queuedBytes >= settings.entryBytesTarget();
+    return new PipelinePolicy(roundTripNanos, commitNanos)
+        .delayNanos(inFlight.size(), inFlightBytes, nowNanos - lastTakenNanos, full);
+  }
+
+  /** Returns the next batch, which is in flight until {@link #finish}, or null if none is due. */
+  synchronized @Nullable Batch take(long nowNanos, long roundTripNanos) {
+    if (delayNanos(nowNanos, roundTripNanos) > 0) {
       return null;
-    } finally {
-      lock.unlock();
     }
+    int bytesBefore = queuedBytes;
+    List<Pending> requests = poll();
+    Batch batch = new Batch(batchCount++, requests, bytesBefore - queuedBytes, nowNanos);
+    inFlight.put(batch.number(), batch);
+    inFlightBytes += batch.bytes();
+    lastTakenNanos = nowNanos;
+    return batch;
   }
 
-  /** Wakes the thread blocked in {@link #take}. */
-  void wake() {
-    lock.lock();
-    try {
-      notEmpty.signal();
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  /** Returns true if the queue is empty and the consumer is not processing a batch. */
-  boolean isIdle() {
-    lock.lock();
-    try {
-      return queue.isEmpty() && !processing;
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  int size() {
-    lock.lock();
-    try {
-      return queue.size();
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  /** Blocks for a request, then removes as many as fit in one entry. Empty only once closed. */
-  List<Pending> take() {
-    lock.lock();
-    try {
-      processing = false;
-      while (queue.isEmpty() && !closed) {
-        notEmpty.await();
-      }
-      processing = true;
-      return poll();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      closed = true;
-      return List.of();
-    } finally {
-      lock.unlock();
-    }
+  synchronized void finish(Batch batch, long nowNanos) {
+    inFlight.remove(batch.number());
+    inFlightBytes -= batch.bytes();
+    commitNanos = nowNanos - batch.takenNanos();
   }
 
   private List<Pending> poll() {
@@ -115,40 +104,44 @@ final class BatchQueue {
     return batch;
   }
 
-  boolean hasDuplicateOf(Pending pending) {
-    lock.lock();
-    try {
-      return queue.stream().anyMatch(pending::isDuplicateOf);
-    } finally {
-      lock.unlock();
-    }
+  /** Returns a copy of the requests in flight. */
+  synchronized List<Pending> submitted() {
+    List<Pending> requests = new ArrayList<>();
+    inFlight.values().forEach(batch -> requests.addAll(batch.requests()));
+    return requests;
   }
 
-  List<Pending> removeExpired(long nowNanos) {
-    lock.lock();
-    try {
-      List<Pending> expired = new ArrayList<>();
-      queue.removeIf(pending -> pending.deadlineNanos() - nowNanos <= 0 && expired.add(pending));
-      expired.forEach(pending -> queuedBytes -= pending.bytes());
-      return expired;
-    } finally {
-      lock.unlock();
-    }
+  /** Returns a copy of the requests that are queued or in flight. */
+  private List<Pending> unfinished() {
+    List<Pending> requests = submitted();
+    requests.addAll(queue);
+    return requests;
   }
 
-  /** Closes the queue, unblocks {@link #take}, and returns the requests that were still queued. */
-  List<Pending> close() {
-    lock.lock();
-    try {
-      closed = true;
-      List<Pending> remaining = List.copyOf(queue);
-      queue.clear();
-      queuedBytes = 0;
-      notEmpty.signal();
-      return remaining;
-    } finally {
-      lock.unlock();
-    }
+  /**
+   * The requests at one instant, divided by whether their deadlines have passed.
+   *
+   * @param queued the expired requests that were removed from the queue
+   * @param submitted the expired requests in flight
+   * @param unfinished all requests that are still queued or in flight
+   */
+  record Expired(List<Pending> queued, List<Pending> submitted, List<Pending> unfinished) {}
+
+  synchronized Expired removeExpired(long nowNanos) {
+    Predicate<Pending> isLate = pending -> pending.deadlineNanos() - nowNanos <= 0;
+    List<Pending> removed = queue.stream().filter(isLate).toList();
+    queue.removeIf(isLate);
+    removed.forEach(pending -> queuedBytes -= pending.bytes());
+    return new Expired(removed, submitted().stream().filter(isLate).toList(), unfinished());
+  }
+
+  /** Closes the queue, and expires all requests regardless of their deadlines. */
+  synchronized Expired close() {
+    closed = true;
+    List<Pending> removed = List.copyOf(queue);
+    queue.clear();
+    queuedBytes = 0;
+    return new Expired(removed, submitted(), unfinished());
   }
 
   private CapstanException full() {

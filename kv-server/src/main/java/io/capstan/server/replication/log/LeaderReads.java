@@ -2,6 +2,7 @@ package io.capstan.server.replication.log;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.runtime.Flushes;
 import io.capstan.server.replication.LogPosition;
 import io.capstan.server.replication.ReadMode;
@@ -16,7 +17,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -29,15 +30,18 @@ import org.jspecify.annotations.Nullable;
  * round times out while this replica still considers itself the leader, its reads are retried once
  * through the log (R2), within their deadlines.
  *
- * <p>Back-to-back rounds first contact only the majority that confirmed the previous round.
- * Thread-safe; never blocks.
+ * <p>A round first contacts only the majority that confirmed the previous round. Thread-safe; never
+ * blocks.
  */
 public final class LeaderReads {
   /** The number of a round's reads served by one task. Their responses are flushed together. */
   private static final int READS_PER_TASK = 64;
 
-  /** Once in this many rounds, all voters are contacted to rediscover the fastest ones. */
-  private static final int ROUNDS_PER_CHOICE = 32;
+  /**
+   * The first round of each such period contacts all voters to rediscover the fastest ones. All
+   * shards use the same periods, so they tend to choose the same voters and share requests.
+   */
+  private static final long CHOICE_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final RaftGroup group;
   private final WriteBatcher batcher;
@@ -45,12 +49,15 @@ public final class LeaderReads {
   private final String clusterId;
   private final ShardSettings settings;
   private final ReplicaRuntime runtime;
-  private final LongAdder rounds = new LongAdder();
 
   private final Object lock = new Object();
   // Guarded by lock: the reads for the next round, and whether a round is in flight.
   private List<Read> waiting = new ArrayList<>();
   private boolean roundInFlight;
+
+  // Confined to the thread that starts or finishes the round in flight.
+  private Set<String> preferred = Set.of();
+  private long choicePeriod;
 
   public LeaderReads(
       RaftGroup group,
@@ -113,23 +120,23 @@ public final class LeaderReads {
       roundInFlight = true;
     }
     if (first) {
-      Flushes.soon(() -> nextRound(Set.of()));
+      Flushes.soon(this::nextRound);
     }
   }
 
-  /**
-   * Starts the next round, contacting the given voters first, or all voters if the set is empty.
-   */
-  private void nextRound(Set<String> first) {
+  private void nextRound() {
     for (List<Read> reads = takeWaiting(); !reads.isEmpty(); reads = takeWaiting()) {
-      TermRound round = begin(reads, first);
+      TermRound round = begin(reads);
       if (round != null) {
         List<Read> roundReads = reads;
         // Finish on the executor: a single-voter round completes immediately and would recurse.
         round
             .confirmed()
             .thenAccept(
-                confirmed -> runtime.replies().execute(() -> finish(round, roundReads, confirmed)));
+                confirmed ->
+                    runtime
+                        .completions()
+                        .add(roundReads.size(), () -> finish(round, roundReads, confirmed)));
         return;
       }
     }
@@ -145,13 +152,15 @@ public final class LeaderReads {
   }
 
   /** Starts a round, or fails the reads and returns null if this replica is not the leader. */
-  private @Nullable TermRound begin(List<Read> reads, Set<String> first) {
+  private @Nullable TermRound begin(List<Read> reads) {
     try {
-      TermRound round =
-          new TermRound(group.lineage(), group.leadership(), runtime.random().nextLong());
-      rounds.increment();
-      round.ask(
-          group.peerId(), clusterId, first, peers, runtime, settings.termCheckTimeout().toNanos());
+      TermRound round = new TermRound(group.leadership(), newRequest(), peers, runtime.alarms());
+      long now = runtime.ticker().nanos();
+      if (now / CHOICE_PERIOD_NANOS != choicePeriod) {
+        choicePeriod = now / CHOICE_PERIOD_NANOS;
+        preferred = Set.of();
+      }
+      round.ask(group.peerId(), preferred, now, settings.termCheckTimeout().toNanos());
       return round;
     } catch (RuntimeException failure) {
       CapstanException refusal = CapstanException.from(failure);
@@ -160,15 +169,28 @@ public final class LeaderReads {
     }
   }
 
+  private TermCheckRequest newRequest() {
+    return TermCheckRequest.newBuilder()
+        .setClusterId(clusterId)
+        .setFrom(group.nodeId())
+        .setNonce(runtime.random().nextLong())
+        .addGroups(group.lineage())
+        .build();
+  }
+
   private void finish(TermRound round, List<Read> reads, boolean confirmed) {
     if (confirmed) {
       runtime.events().readsConfirmed(reads.size());
     } else {
       runtime.events().readsNotConfirmed(reads.size());
     }
-    boolean askAll = !confirmed || rounds.sum() % ROUNDS_PER_CHOICE == 0;
-    nextRound(askAll ? Set.of() : round.majority());
-    Flushes.now(); // overlap the next round with serving these reads
+    preferred = round.agreeing();
+    nextRound();
+    // Flushes run in order, so the next checks of this task's shards leave before the reads run.
+    Flushes.soon(() -> releaseInParts(round, reads, confirmed));
+  }
+
+  private void releaseInParts(TermRound round, List<Read> reads, boolean confirmed) {
     for (int from = READS_PER_TASK; from < reads.size(); from += READS_PER_TASK) {
       List<Read> part = reads.subList(from, Math.min(reads.size(), from + READS_PER_TASK));
       runtime.replies().execute(() -> release(round, part, confirmed));

@@ -3,7 +3,9 @@ package io.capstan.server.replication.log;
 import io.capstan.error.CapstanException;
 import io.capstan.log.v1.Command;
 import io.capstan.server.replication.LogPosition;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** A write or read barrier waiting for an entry in the shard's log. */
 sealed interface Pending {
@@ -15,28 +17,25 @@ sealed interface Pending {
   /** Fails the request unless it has already completed. */
   void fail(CapstanException failure);
 
-  /** Returns true if the other request is a duplicate of this write (same request id or key). */
-  default boolean isDuplicateOf(Pending other) {
-    return this instanceof Write one
-        && other instanceof Write another
-        && one.promise() != another.promise()
-        && haveSameId(one.command(), another.command());
-  }
-
-  private static boolean haveSameId(Command one, Command another) {
-    if (one.hasIdempotency()) {
-      return one.getKeyspaceIncarnation() == another.getKeyspaceIncarnation()
-          && one.getIdempotency().equals(another.getIdempotency());
-    }
-    return one.getSession() != 0
-        && one.getSession() == another.getSession()
-        && one.getSequence() == another.getSequence();
+  /** Returns a value that is equal for duplicates of a write, or null if the request has no id. */
+  default @Nullable Object requestId() {
+    return null;
   }
 
   record Write(Command command, int bytes, long deadlineNanos, CompletableFuture<Written> promise)
       implements Pending {
     Write(Command command, long deadlineNanos) {
       this(command, command.getSerializedSize(), deadlineNanos, new CompletableFuture<>());
+    }
+
+    @Override
+    public @Nullable Object requestId() {
+      if (command.hasIdempotency()) {
+        return List.of(command.getKeyspaceIncarnation(), command.getIdempotency());
+      }
+      return command.getSession() == 0
+          ? null
+          : List.of(command.getSession(), command.getSequence());
     }
 
     @Override

@@ -51,20 +51,30 @@ public final class SharedTermChecks implements PeerTerms {
   }
 
   private void send(String nodeId, List<Check> checks) {
-    Set<Long> groups = new LinkedHashSet<>();
-    checks.forEach(check -> groups.addAll(check.request().getGroupsList()));
-    TermCheckRequest combined =
-        checks.get(0).request().toBuilder().clearGroups().addAllGroups(groups).build();
+    TermCheckRequest combined = checks.size() == 1 ? checks.get(0).request() : combine(checks);
     try {
       var unused =
           peers
               .termCheck(nodeId, combined)
-              .whenComplete(
-                  (answer, failure) ->
-                      checks.forEach(check -> completeCheck(check, combined, answer, failure)));
+              .whenComplete((answer, failure) -> completeAll(checks, combined, answer, failure));
     } catch (RuntimeException e) {
       checks.forEach(check -> check.answer().completeExceptionally(e));
     }
+  }
+
+  private static TermCheckRequest combine(List<Check> checks) {
+    Set<Long> groups = new LinkedHashSet<>();
+    checks.forEach(check -> groups.addAll(check.request().getGroupsList()));
+    return checks.get(0).request().toBuilder().clearGroups().addAllGroups(groups).build();
+  }
+
+  /** Completes the checks in one series, so that their rounds continue in one task. */
+  private static void completeAll(
+      List<Check> checks,
+      TermCheckRequest sent,
+      @Nullable TermCheckResponse answer,
+      @Nullable Throwable failure) {
+    Flushes.after(() -> checks.forEach(check -> completeCheck(check, sent, answer, failure)));
   }
 
   /** Completes a check with its own nonce, but only if the response matches the shared request. */

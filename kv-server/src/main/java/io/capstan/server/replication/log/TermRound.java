@@ -2,15 +2,17 @@ package io.capstan.server.replication.log;
 
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
-import io.capstan.server.replication.ReplicaRuntime;
+import io.capstan.server.replication.Alarms;
+import io.capstan.server.replication.Alarms.Alarm;
 import io.capstan.server.replication.ratis.Leadership;
 import io.capstan.server.replication.ratis.transport.RaftPeerSpec;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,19 +27,33 @@ final class TermRound {
 
   private final Leadership leadership;
   private final TermVotes votes;
+  private final TermCheckRequest request;
+  private final PeerTerms peers;
+  private final Alarm slow;
+  private final Alarm timeout;
   private final CompletableFuture<Boolean> confirmed = new CompletableFuture<>();
 
   private final Object lock = new Object();
-  // Guarded by lock.
+  // Guarded by lock. Votes are no longer counted once the round is decided.
   private final Set<String> counted = new HashSet<>();
-  private final Set<String> uncontacted = new HashSet<>();
-  private Set<String> majority = Set.of();
+  private List<String> uncontacted = List.of();
   private int outstanding;
+  private boolean decided;
 
-  TermRound(long group, Leadership leadership, long nonce) {
+  /** Creates a round for a request that has one group and a fresh nonce. */
+  TermRound(Leadership leadership, TermCheckRequest request, PeerTerms peers, Alarms alarms) {
     this.leadership = leadership;
     this.votes =
-        new TermVotes(group, leadership.term(), nonce, leadership.current(), leadership.previous());
+        new TermVotes(
+            request.getGroups(0),
+            leadership.term(),
+            request.getNonce(),
+            leadership.current(),
+            leadership.previous());
+    this.request = request;
+    this.peers = peers;
+    this.slow = alarms.create(this::contactOthers);
+    this.timeout = alarms.create(this::decide);
   }
 
   Leadership leadership() {
@@ -52,18 +68,17 @@ final class TermRound {
     return confirmed;
   }
 
-  /** Returns the ids of the nodes that have confirmed the term so far. */
+  /** Returns the sorted node ids of {@link #agreeing}. */
   List<String> replicas() {
-    synchronized (lock) {
-      return counted.stream().map(RaftPeerSpec::nodeIdOf).sorted().toList();
-    }
+    List<String> nodes = new ArrayList<>();
+    agreeing().forEach(peerId -> nodes.add(RaftPeerSpec.nodeIdOf(peerId)));
+    Collections.sort(nodes);
+    return List.copyOf(nodes);
   }
 
-  /** Returns the peers that formed the confirming majority. */
-  Set<String> majority() {
-    synchronized (lock) {
-      return majority;
-    }
+  /** Returns the peers that confirmed the term. Call this only after the round has completed. */
+  Set<String> agreeing() {
+    return Collections.unmodifiableSet(counted);
   }
 
   /**
@@ -73,89 +88,79 @@ final class TermRound {
    * @param preferred the preferred voters; if they form a majority, the others are contacted only
    *     if one of them fails or is slow
    */
-  void ask(
-      String selfPeerId,
-      String clusterId,
-      Set<String> preferred,
-      PeerTerms peers,
-      ReplicaRuntime runtime,
-      long timeoutNanos) {
-    Set<String> others = votes.voters();
-    boolean voting = others.remove(selfPeerId);
+  void ask(String selfPeerId, Set<String> preferred, long nowNanos, long timeoutNanos) {
+    boolean askAll = !votes.confirmedBy(preferred);
+    List<String> first = new ArrayList<>();
+    List<String> later = new ArrayList<>();
+    for (String voter : votes.voters()) {
+      if (!voter.equals(selfPeerId)) {
+        (askAll || preferred.contains(voter) ? first : later).add(voter);
+      }
+    }
     synchronized (lock) {
-      outstanding = others.size() + 1;
-      uncontacted.addAll(others);
+      outstanding = first.size() + later.size() + 1;
+      uncontacted = later;
     }
-    scheduleUnlessDone(runtime, timeoutNanos, () -> confirmed.complete(false));
-    TermCheckRequest request =
-        TermCheckRequest.newBuilder()
-            .setClusterId(clusterId)
-            .setFrom(RaftPeerSpec.nodeIdOf(selfPeerId))
-            .setNonce(votes.nonce())
-            .addGroups(votes.group())
-            .build();
-    Runnable contactOthers =
-        () -> takeUncontacted(others).forEach(peerId -> ask(peers, peerId, request, () -> {}));
-    if (votes.confirmedBy(preferred)) {
-      scheduleUnlessDone(runtime, Math.min(PREFERRED_WAIT_NANOS, timeoutNanos / 2), contactOthers);
-      takeUncontacted(preferred).forEach(peerId -> ask(peers, peerId, request, contactOthers));
-    } else {
-      contactOthers.run();
+    if (!later.isEmpty()) {
+      slow.setNoLaterThan(nowNanos + Math.min(PREFERRED_WAIT_NANOS, timeoutNanos / 2));
     }
-    settle(voting ? selfPeerId : null);
+    timeout.setNoLaterThan(nowNanos + timeoutNanos);
+    count(selfPeerId, votes.voters().contains(selfPeerId));
+    first.forEach(this::contact);
   }
 
-  private void scheduleUnlessDone(ReplicaRuntime runtime, long nanos, Runnable task) {
-    Future<?> timer = runtime.timers().schedule(task, nanos, TimeUnit.NANOSECONDS);
-    confirmed().whenComplete((result, failure) -> timer.cancel(false));
-  }
-
-  private List<String> takeUncontacted(Set<String> wanted) {
+  private void contactOthers() {
+    List<String> others;
     synchronized (lock) {
-      List<String> taken = wanted.stream().filter(uncontacted::contains).toList();
-      taken.forEach(uncontacted::remove);
-      return taken;
+      others = decided ? List.of() : uncontacted;
+      uncontacted = List.of();
     }
+    others.forEach(this::contact);
   }
 
-  /** Sends the request to one peer, and runs {@code onNoVote} if it fails or does not confirm. */
-  private void ask(PeerTerms peers, String peerId, TermCheckRequest request, Runnable onNoVote) {
+  private void contact(String peerId) {
     try {
       peers
           .termCheck(RaftPeerSpec.nodeIdOf(peerId), request)
-          .whenComplete((answer, failure) -> onResponse(peerId, answer, onNoVote));
+          .whenComplete((answer, failure) -> onResponse(peerId, answer));
     } catch (RuntimeException e) {
       LOG.warn("Cannot ask {} for its term", peerId, e);
-      onResponse(peerId, null, onNoVote);
+      onResponse(peerId, null);
     }
   }
 
-  private void onResponse(String peerId, @Nullable TermCheckResponse answer, Runnable onNoVote) {
+  private void onResponse(String peerId, @Nullable TermCheckResponse answer) {
     boolean agrees = answer != null && votes.counts(peerId, answer);
-    settle(agrees ? peerId : null);
+    count(peerId, agrees);
     if (!agrees) {
-      onNoVote.run();
+      contactOthers();
     }
   }
 
-  private void settle(@Nullable String agreeing) {
-    boolean won;
-    boolean exhausted;
+  private void count(String peerId, boolean agrees) {
     synchronized (lock) {
+      if (decided) {
+        return;
+      }
       outstanding--;
-      if (agreeing != null) {
-        counted.add(agreeing);
+      if (agrees) {
+        counted.add(peerId);
       }
-      won = votes.confirmedBy(counted);
-      if (won && majority.isEmpty()) {
-        majority = Set.copyOf(counted);
+      if (outstanding > 0 && !votes.confirmedBy(counted)) {
+        return;
       }
-      exhausted = outstanding == 0;
+      decided = true;
     }
-    if (won) {
-      confirmed.complete(true);
-    } else if (exhausted) {
-      confirmed.complete(false);
+    decide();
+  }
+
+  /** Ends the round with the votes counted so far. */
+  private void decide() {
+    synchronized (lock) {
+      decided = true;
     }
+    slow.cancel();
+    timeout.cancel();
+    confirmed.complete(votes.confirmedBy(counted));
   }
 }

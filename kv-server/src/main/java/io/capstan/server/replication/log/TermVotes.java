@@ -3,7 +3,6 @@ package io.capstan.server.replication.log;
 import io.capstan.peer.v1.TermCheckResponse;
 import io.capstan.peer.v1.TermCheckResponse.GroupTerm;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 
 /**
@@ -30,6 +29,9 @@ record TermVotes(long group, long term, long nonce, Set<String> current, Set<Str
   }
 
   Set<String> voters() {
+    if (previous.isEmpty()) {
+      return current;
+    }
     Set<String> voters = new HashSet<>(current);
     voters.addAll(previous);
     return voters;
@@ -40,11 +42,15 @@ record TermVotes(long group, long term, long nonce, Set<String> current, Set<Str
     if (term <= 0 || answer.getNonce() != nonce) {
       return false;
     }
-    List<GroupTerm> terms =
-        answer.getTermsList().stream().filter(one -> one.getGroup() == group).toList();
-    return terms.size() == 1
-        && terms.get(0).getTerm() == term
-        && terms.get(0).getPeerId().equals(expectedPeerId);
+    int reports = 0;
+    boolean agrees = false;
+    for (GroupTerm reported : answer.getTermsList()) {
+      if (reported.getGroup() == group) {
+        reports++;
+        agrees = reported.getTerm() == term && reported.getPeerId().equals(expectedPeerId);
+      }
+    }
+    return reports == 1 && agrees;
   }
 
   /** Returns true if the peers include a majority of the current and of any previous voters. */
@@ -53,7 +59,10 @@ record TermVotes(long group, long term, long nonce, Set<String> current, Set<Str
   }
 
   private static boolean majority(Set<String> voters, Set<String> counted) {
-    long agreeing = voters.stream().filter(counted::contains).count();
+    int agreeing = 0;
+    for (String voter : voters) {
+      agreeing += counted.contains(voter) ? 1 : 0;
+    }
     return agreeing > voters.size() / 2;
   }
 }

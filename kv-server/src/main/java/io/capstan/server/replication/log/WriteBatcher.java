@@ -5,73 +5,74 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.ShardEntry;
 import io.capstan.runtime.Flushes;
-import io.capstan.runtime.Sweeper;
-import io.capstan.runtime.Threads;
 import io.capstan.server.core.EntryCodec;
+import io.capstan.server.replication.Alarms.Alarm;
 import io.capstan.server.replication.EntryLog;
 import io.capstan.server.replication.LogPosition;
 import io.capstan.server.replication.ReplicaRuntime;
 import io.capstan.server.replication.ShardSettings;
+import io.capstan.server.replication.log.BatchQueue.Batch;
+import io.capstan.server.replication.log.BatchQueue.Expired;
 import io.capstan.server.replication.rows.ShardApplied;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Group commit for a shard's log. One entry is in flight at a time, and requests that arrive in the
- * meantime are batched into the next one.
+ * Group commit for a shard's log. Requests are queued until {@link PipelinePolicy} allows another
+ * entry, and then share that entry.
  *
  * <p>An entry is a {@link ShardEntry}. A command can be refused (it definitely had no effect) only
  * while it is queued. Once its entry is submitted, anything other than the entry's result makes it
- * OUTCOME_UNKNOWN (protocols.md R7). Thread-safe; callers never block; a dedicated thread submits
- * the entries, which can block briefly.
+ * OUTCOME_UNKNOWN (protocols.md R7).
+ *
+ * <p>The worker that queued a request or completed an entry submits the next entry when its task
+ * ends. Submissions can block, so they go through {@link ReplicaRuntime#submits}. They run one at a
+ * time, which keeps commands and clock stamps in order. Thread-safe; no method blocks.
  */
 public final class WriteBatcher implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(WriteBatcher.class);
-  private static final long EXPIRY_INTERVAL_MILLIS = 20;
-  private static final long CLOSE_TIMEOUT_MILLIS = 2000;
+
+  /** The minimum time between two scans for expired requests. */
+  private static final long EXPIRY_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  /** The batch size from which completing the requests takes longer than waking another worker. */
+  private static final int LARGE_BATCH = 64;
 
   private final String name;
   private final EntryLog log;
   private final ReplicaRuntime runtime;
   private final BatchQueue queue;
-  private final Runnable wake;
+  private final Runnable advance = this::submitIfDue;
+  private final AtomicBoolean submitting = new AtomicBoolean();
   private final LongAdder entries = new LongAdder();
+  private final Alarm pacing;
+  private final Alarm expiry;
+  private volatile long earliestExpiryNanos;
 
-  private final CompletableFuture<Object> closing = new CompletableFuture<>();
-  private final Thread thread;
-
-  private final Sweeper expiry;
-  // The requests in the entry that is in flight.
-  private volatile List<Pending> inFlight = List.of();
-
-  /** Creates a batcher without starting its thread. The replica need not be the leader. */
-  WriteBatcher(String name, EntryLog log, ShardSettings settings, ReplicaRuntime runtime) {
+  private WriteBatcher(String name, EntryLog log, ShardSettings settings, ReplicaRuntime runtime) {
     this.name = name;
     this.log = log;
     this.runtime = runtime;
     this.queue = new BatchQueue(settings);
-    this.wake = queue::wake;
-    this.expiry =
-        new Sweeper(
-            runtime.timers(),
-            EXPIRY_INTERVAL_MILLIS,
-            () -> !queue.isIdle() && !closing.isDone(),
-            this::expire);
-    this.thread = Threads.daemon("batcher-" + name, this::run);
+    this.pacing = runtime.alarms().create(advance);
+    this.expiry = runtime.alarms().create(this::expire);
+    this.earliestExpiryNanos = runtime.ticker().nanos();
   }
 
+  /** Creates a batcher that accepts requests. The replica need not be the leader. */
   public static WriteBatcher start(
       String name, EntryLog log, ShardSettings settings, ReplicaRuntime runtime) {
-    WriteBatcher batcher = new WriteBatcher(name, log, settings, runtime);
-    batcher.thread.start();
-    return batcher;
+    return new WriteBatcher(name, log, settings, runtime);
   }
 
   /** Queues a command and returns its outcome together with the position of its entry. */
@@ -105,75 +106,101 @@ public final class WriteBatcher implements AutoCloseable {
   /** Refuses queued requests and fails in-flight writes with OUTCOME_UNKNOWN. */
   @Override
   public void close() {
-    fail(queue.close(), pending -> refused("the shard is closing"));
-    closing.completeExceptionally(
-        CapstanException.of(
-            Failure.OUTCOME_UNKNOWN, "the node shut down while the log entry was in flight"));
-    try {
-      thread.join(CLOSE_TIMEOUT_MILLIS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    Expired all = queue.close();
+    pacing.cancel();
+    expiry.cancel();
+    failExpired(
+        all, "the shard is closing", "the node shut down while the log entry was in flight");
   }
 
   private void enqueue(Pending pending) {
     CapstanException refusal = queue.offer(pending);
     if (refusal == null) {
-      Flushes.soon(wake);
-      expiry.soon();
+      watchDeadline(pending);
+      Flushes.soon(advance);
     } else {
       pending.fail(refusal);
     }
   }
 
-  private void run() {
-    for (List<Pending> batch = queue.take(); !batch.isEmpty(); batch = queue.take()) {
-      inFlight = batch;
-      submitBatch(batch);
-      inFlight = List.of();
+  private void submitIfDue() {
+    long now = runtime.ticker().nanos();
+    long delay = queue.delayNanos(now, log.roundTripNanos());
+    if (delay == 0) {
+      Flushes.now(); // this task's responses must not wait for a submission that blocks
+      if (submitting.compareAndSet(false, true)) {
+        runtime.submits().execute(this::submitNext);
+      }
+    } else if (delay != PipelinePolicy.NEVER) {
+      pacing.setNoLaterThan(now + delay);
     }
   }
 
-  /** Submits a batch as one entry, blocks for the result, and completes the batch's requests. */
-  private void submitBatch(List<Pending> batch) {
-    List<Pending.Write> writes =
-        batch.stream()
-            .filter(Pending.Write.class::isInstance)
-            .map(Pending.Write.class::cast)
-            .toList();
+  private void submitNext() {
     try {
-      byte[] entry = encode(writes);
-      runtime.events().entrySubmitted(writes.size(), entry.length);
-      Object result = result(log.submit(entry));
-      entries.increment();
-      if (!(result instanceof ShardApplied applied) || applied.outcomes().size() != writes.size()) {
-        throw new IllegalStateException(writes.size() + " commands were answered by " + result);
+      Batch batch = queue.take(runtime.ticker().nanos(), log.roundTripNanos());
+      if (batch != null) {
+        // The result arrives on the apply thread, which must neither submit nor run callbacks.
+        submit(batch)
+            .whenComplete(
+                (result, failure) ->
+                    runtime
+                        .completions()
+                        .add(batch.requests().size(), () -> finish(batch, result, failure)));
       }
-      runtime.replies().execute(() -> completeBatch(batch, applied));
-    } catch (CapstanException e) {
-      fail(batch, pending -> e);
+    } finally {
+      submitting.set(false);
+    }
+    Flushes.soon(advance); // on behalf of the threads that found the flag set
+  }
+
+  private CompletionStage<ShardApplied> submit(Batch batch) {
+    try {
+      ShardEntry.Builder entry = ShardEntry.newBuilder();
+      runtime.shardClock().stamp(entry, log::leaderAge);
+      for (Pending pending : batch.requests()) {
+        if (pending instanceof Pending.Write write) {
+          entry.addCommands(write.command());
+        }
+      }
+      int commands = entry.getCommandsCount();
+      byte[] encoded = EntryCodec.encode(entry.build());
+      runtime.events().entrySubmitted(commands, encoded.length);
+      return log.submit(encoded).thenApply(result -> checked(result, commands));
     } catch (RuntimeException e) {
-      LOG.error("The batcher of {} lost an entry's result", name, e);
-      fail(batch, pending -> unknown("the entry's result was lost: " + e));
+      return CompletableFuture.failedFuture(e);
     }
   }
 
-  private byte[] encode(List<Pending.Write> writes) {
-    ShardEntry.Builder entry = ShardEntry.newBuilder();
-    runtime.shardClock().stamp(entry, log::leaderAge);
-    writes.forEach(write -> entry.addCommands(write.command()));
-    return EntryCodec.encode(entry.build());
+  private static ShardApplied checked(Object result, int commands) {
+    if (result instanceof ShardApplied applied && applied.outcomes().size() == commands) {
+      return applied;
+    }
+    throw new IllegalStateException(commands + " commands were answered by " + result);
   }
 
-  private Object result(CompletionStage<Object> entry) {
-    try {
-      return CompletableFuture.anyOf(entry.toCompletableFuture(), closing).join();
-    } catch (CompletionException e) {
-      if (e.getCause() instanceof CapstanException error) {
-        throw error;
-      }
-      throw e;
+  private void finish(Batch batch, @Nullable ShardApplied applied, @Nullable Throwable failure) {
+    queue.finish(batch, runtime.ticker().nanos());
+    if (batch.requests().size() >= LARGE_BATCH && queue.size() > 0) {
+      runtime.replies().execute(advance);
+    } else {
+      Flushes.soon(advance);
     }
+    if (applied != null) {
+      entries.increment();
+      completeBatch(batch.requests(), applied);
+    } else {
+      fail(batch.requests(), entryFailure(failure), queue.submitted());
+    }
+  }
+
+  private CapstanException entryFailure(@Nullable Throwable failure) {
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    if (cause instanceof CapstanException error) {
+      return error;
+    }
+    LOG.error("The batcher of {} lost an entry's result", name, cause);
+    return unknown("the entry's result was lost: " + cause);
   }
 
   private static void completeBatch(List<Pending> batch, ShardApplied applied) {
@@ -189,37 +216,55 @@ public final class WriteBatcher implements AutoCloseable {
     }
   }
 
+  private void watchDeadline(Pending pending) {
+    long earliest = earliestExpiryNanos;
+    expiry.setNoLaterThan(earliest + Math.max(0, pending.deadlineNanos() - earliest));
+  }
+
   private void expire() {
     long now = runtime.ticker().nanos();
-    fail(
-        queue.removeExpired(now),
-        pending ->
-            hasDuplicate(pending)
-                ? unknown("the deadline passed, but a duplicate of the request is still pending")
-                : refused("the deadline passed while the request waited for the shard's log"));
-    List<Pending> expired =
-        inFlight.stream().filter(pending -> pending.deadlineNanos() - now <= 0).toList();
-    fail(
+    earliestExpiryNanos = now + EXPIRY_PAUSE_NANOS;
+    Expired expired = queue.removeExpired(now);
+    expired.unfinished().stream()
+        .filter(pending -> pending.deadlineNanos() - now > 0)
+        .forEach(this::watchDeadline);
+    failExpired(
         expired,
-        pending -> unknown("the deadline passed before the entry was known to be committed"));
+        "the deadline passed while the request waited for the shard's log",
+        "the deadline passed before the entry was known to be committed");
   }
 
-  private boolean hasDuplicate(Pending pending) {
-    return inFlight.stream().anyMatch(pending::isDuplicateOf) || queue.hasDuplicateOf(pending);
+  private void failExpired(Expired expired, String ifQueued, String ifSubmitted) {
+    if (expired.queued().isEmpty() && expired.submitted().isEmpty()) {
+      return;
+    }
+    runtime
+        .replies()
+        .execute(
+            () -> {
+              fail(expired.submitted(), unknown(ifSubmitted), List.of());
+              fail(expired.queued(), refused(ifQueued), expired.unfinished());
+            });
   }
 
-  private void fail(List<Pending> failed, Function<Pending, CapstanException> reason) {
-    if (!failed.isEmpty()) {
-      runtime
-          .replies()
-          .execute(() -> failed.forEach(pending -> pending.fail(reasonFor(pending, reason))));
+  /** Fails requests. A write is not refused if it has a duplicate among {@code mayCommit}. */
+  private static void fail(
+      List<Pending> failed, CapstanException failure, List<Pending> mayCommit) {
+    Set<@Nullable Object> ids = new HashSet<>();
+    if (failure.failure().definite() && !failed.isEmpty()) {
+      mayCommit.forEach(pending -> ids.add(pending.requestId()));
+    }
+    for (Pending pending : failed) {
+      Object id = pending.requestId();
+      pending.fail(
+          id != null && ids.contains(id)
+              ? unknown("a duplicate of the request is still pending and may be applied")
+              : reasonFor(pending, failure));
     }
   }
 
   /** Returns a request's failure, made definite for a barrier because a barrier has no effect. */
-  private static CapstanException reasonFor(
-      Pending pending, Function<Pending, CapstanException> reason) {
-    CapstanException failure = reason.apply(pending);
+  private static CapstanException reasonFor(Pending pending, CapstanException failure) {
     return pending instanceof Pending.Barrier && !failure.failure().definite()
         ? refused("the read was not confirmed: " + failure.getMessage())
         : failure;

@@ -1,60 +1,60 @@
 package io.capstan.server.replication.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.capstan.runtime.Threads;
 import io.capstan.server.replication.ShardSettings;
 import io.capstan.server.replication.rows.ShardEntries;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.Objects;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class BatchQueueTest {
-  private static final int ROUNDS_MAX = 5_000;
-  private static final int ROUNDS_WANTED = 20;
-
   private final BatchQueue queue = new BatchQueue(ShardSettings.defaults());
 
   @Test
-  void aTakerThatFindsEverythingExpiredWaitsOn()
-      throws InterruptedException, ExecutionException, TimeoutException {
-    int expiredInTime = 0;
-    for (int round = 0; round < ROUNDS_MAX && expiredInTime < ROUNDS_WANTED; round++) {
-      CompletableFuture<List<Pending>> taken = new CompletableFuture<>();
-      Thread taker = Threads.start("taker", () -> taken.complete(queue.take()));
-      while (taker.getState() != Thread.State.WAITING) {
-        Thread.onSpinWait();
-      }
-      Pending late = write("late", 10);
-      queue.offer(late);
-      queue.wake();
-      if (queue.removeExpired(10).isEmpty()) {
-        assertEquals(List.of(late), taken.get(60, TimeUnit.SECONDS));
-        continue;
-      }
-      expiredInTime++;
-      Pending next = write("next", 1000);
-      queue.offer(next);
-      queue.wake();
-      assertEquals(List.of(next), taken.get(60, TimeUnit.SECONDS));
-    }
-    assertTrue(expiredInTime > 0, "the taker was always first");
+  void anExpiredRequestIsNeverTakenAndLaterOnesAre() {
+    Pending late = offer(10);
+    assertEquals(List.of(late), queue.removeExpired(10).queued());
+    assertNull(queue.take(10, 0));
+    Pending next = offer(1000);
+    assertEquals(List.of(next), Objects.requireNonNull(queue.take(10, 0)).requests());
   }
 
   @Test
-  void closingEndsTheWaitWithNothing()
-      throws InterruptedException, ExecutionException, TimeoutException {
-    CompletableFuture<List<Pending>> taken = new CompletableFuture<>();
-    Threads.start("taker", () -> taken.complete(queue.take()));
-    queue.close();
-    assertEquals(List.of(), taken.get(60, TimeUnit.SECONDS));
+  void nothingIsTakenAfterClosing() {
+    Pending waiting = offer(10);
+    assertEquals(List.of(waiting), queue.close().queued());
+    assertNull(queue.take(0, 0));
   }
 
-  private static Pending write(String key, long deadlineNanos) {
-    return new Pending.Write(ShardEntries.put(key), deadlineNanos);
+  @Test
+  void atAFixedRateTheMedianWriteTakesAtMostAFifthMoreThanTheRoundTrip() {
+    long roundTrip = 20_000_000;
+    long commit = 22_000_000;
+    List<BatchQueue.Batch> inFlight = new ArrayList<>();
+    List<Long> latencies = new ArrayList<>();
+    for (long now = 0; now < 20 * roundTrip; now += 100_000) {
+      offer(now); // the deadline records the arrival in simulated time
+      if (!inFlight.isEmpty() && now - inFlight.get(0).takenNanos() >= commit) {
+        BatchQueue.Batch done = inFlight.remove(0);
+        queue.finish(done, now);
+        for (Pending write : done.requests()) {
+          latencies.add(now - write.deadlineNanos());
+        }
+      }
+      Optional.ofNullable(queue.take(now, roundTrip)).ifPresent(inFlight::add);
+    }
+    long median = latencies.stream().sorted().toList().get(latencies.size() / 2);
+    assertTrue(median <= roundTrip * 6 / 5, median + " ns");
+  }
+
+  private Pending offer(long deadlineNanos) {
+    Pending write = new Pending.Write(ShardEntries.put("k"), deadlineNanos);
+    assertNull(queue.offer(write));
+    return write;
   }
 }

@@ -9,6 +9,7 @@ import io.capstan.error.Failure;
 import io.capstan.peer.v1.FreshnessRequest;
 import io.capstan.peer.v1.TermCheckResponse;
 import io.capstan.server.replication.Await;
+import io.capstan.server.replication.FakeRuntime;
 import io.capstan.server.replication.LogPosition;
 import io.capstan.server.replication.ReadMode;
 import io.capstan.server.replication.ReplicaRuntime;
@@ -149,6 +150,33 @@ class LeaderReadsTest {
     assertTrue(Await.result(first).replicas().contains(asked.get(0)));
     assertEquals(ReadPoint.Path.TERM_CHECK, Await.result(second).path());
     assertTrue(Await.result(second).replicas().contains(asked.get(1)));
+  }
+
+  @Test
+  void sparseRoundsAskOnlyTheLastMajorityAndAllVotersOncePerSecond() {
+    AtomicInteger asked = new AtomicInteger();
+    PeerTerms peers =
+        (node, request) -> {
+          asked.incrementAndGet();
+          return cluster.peers().termCheck(node, request);
+        };
+    try (FakeRuntime fake = new FakeRuntime()) {
+      LeaderReads reads =
+          new LeaderReads(
+              leader.group(),
+              batcher(leader),
+              peers,
+              RaftCluster.CLUSTER_ID,
+              patient(),
+              fake.runtime());
+      List<Integer> requests = new ArrayList<>();
+      for (int round = 0; round < 5; round++) {
+        Await.result(reads.confirm(cluster.inSeconds(30)));
+        requests.add(asked.getAndSet(0));
+        fake.advance(Duration.ofMillis(400));
+      }
+      assertEquals(List.of(2, 1, 1, 2, 1), requests);
+    }
   }
 
   @Test

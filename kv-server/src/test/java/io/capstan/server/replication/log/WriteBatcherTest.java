@@ -9,6 +9,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.ShardEntry;
+import io.capstan.runtime.Flushes;
 import io.capstan.server.replication.Await;
 import io.capstan.server.replication.EntryLog;
 import io.capstan.server.replication.FakeRuntime;
@@ -24,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -237,6 +239,71 @@ class WriteBatcherTest {
     assertEquals(Failure.UNAVAILABLE, Await.code(write("third")));
   }
 
+  @Test
+  void aWorkerSubmitsItsWritesItselfAfterSendingItsResponses() {
+    List<Object> events = new ArrayList<>();
+    log.onSubmit = () -> events.add(Thread.currentThread());
+    Flushes.after(
+        () -> {
+          write("a");
+          write("b");
+          Flushes.soon(() -> events.add("responses"));
+        });
+    assertEquals(List.of("responses", Thread.currentThread()), events);
+    assertEquals(2, log.next().entry().getCommandsCount());
+  }
+
+  @Test
+  void deadlinesPassWhileASubmissionIsBlocked() {
+    CompletableFuture<Boolean> disk = new CompletableFuture<>();
+    log.onSubmit = () -> Await.result(disk);
+    var blocked = batcher.write(ShardEntries.put("a"), fake.in(Duration.ofMillis(50)));
+    log.next();
+    var queued = batcher.write(ShardEntries.put("b"), fake.in(Duration.ofMillis(100)));
+    fake.advance(Duration.ofMillis(50));
+    assertEquals(Failure.OUTCOME_UNKNOWN, Await.code(blocked));
+    assertFalse(queued.toCompletableFuture().isDone());
+    fake.advance(Duration.ofMillis(50));
+    assertEquals(Failure.UNAVAILABLE, Await.code(queued));
+    disk.complete(true);
+  }
+
+  @Test
+  void pipelinedEntriesHaveIndependentOutcomes() {
+    var first = write("first");
+    Handed one = log.next();
+    var barrier = pipelined(() -> batcher.barrier(fake.in(LONG)));
+    Handed two = log.next();
+    var third = pipelined(() -> write("third"));
+    log.next().fail(Failure.OUTCOME_UNKNOWN);
+    assertEquals(Failure.OUTCOME_UNKNOWN, Await.code(third));
+    one.succeed(1);
+    assertEquals(1, Await.result(first).position().index());
+    assertFalse(barrier.toCompletableFuture().isDone());
+    two.succeed(2);
+    assertEquals(2, Await.result(barrier).index());
+  }
+
+  @Test
+  void aRefusedEntryDoesNotRefuseTheDuplicateOfAWriteInFlight() {
+    Command once = ShardEntries.put("k").toBuilder().setSession(7).setSequence(1).build();
+    write(once);
+    log.next();
+    var writes =
+        pipelined(() -> List.of(write(once), write(once.toBuilder().setSequence(2).build())));
+    log.next().fail(Failure.NOT_LEADER);
+    assertEquals(Failure.OUTCOME_UNKNOWN, Await.code(writes.get(0)));
+    assertEquals(Failure.NOT_LEADER, Await.code(writes.get(1)));
+  }
+
+  /** Queues requests on a slow network, and advances the clock until their entry is due. */
+  private <T> T pipelined(Supplier<T> requests) {
+    log.roundTripNanos = TimeUnit.MILLISECONDS.toNanos(20);
+    T queued = requests.get();
+    fake.advance(Duration.ofMillis(3));
+    return queued;
+  }
+
   private CompletionStage<Written> write(String key) {
     return write(ShardEntries.put(key));
   }
@@ -247,6 +314,14 @@ class WriteBatcherTest {
 
   /** A log whose entries wait to be answered by the test. */
   private static final class FakeLog implements EntryLog {
+    volatile long roundTripNanos;
+    volatile Runnable onSubmit = () -> {};
+
+    @Override
+    public long roundTripNanos() {
+      return roundTripNanos;
+    }
+
     @Override
     public Duration leaderAge() {
       return Duration.ZERO;
@@ -258,6 +333,7 @@ class WriteBatcherTest {
     public CompletionStage<Object> submit(byte[] entry) {
       Handed next = new Handed(ShardEntries.parse(entry), new CompletableFuture<>());
       handed.add(next);
+      onSubmit.run();
       return next.promise();
     }
 
