@@ -81,7 +81,7 @@ public final class NettyServers implements ServerFactory {
   public RunningServer start(HostPort address, List<BindableService> services) {
     EventLoopGroup eventLoops =
         new MultiThreadIoEventLoopGroup(
-            threads, Threads.daemon("capstan-server"), NioIoHandler.newFactory());
+            threads, Threads.unblocked("capstan-server"), NioIoHandler.newFactory());
     NettyServerBuilder builder = builder(address, credentials, eventLoops, this::accept);
     if (!(credentials instanceof InsecureServerCredentials)) {
       builder.addStreamTracerFactory(new AnonymousCalls(eventLoops));

@@ -12,12 +12,15 @@ import io.capstan.server.replication.ratis.storage.RaftDirectory;
 import io.capstan.server.replication.ratis.transport.RaftPeerSpec;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -57,7 +60,7 @@ public final class RaftGroup implements EntryLog {
   private final RaftClientAsynchronousProtocol submitter;
   private final ClientId clientId = ClientId.randomId();
   private final AtomicLong callIds = new AtomicLong();
-  private final AtomicLong replied = new AtomicLong();
+  private final Queue<Long> replied = new ConcurrentLinkedQueue<>();
   private volatile String reopenFailure = "";
   private volatile boolean rowsReopened;
 
@@ -191,28 +194,38 @@ public final class RaftGroup implements EntryLog {
     return machine.leaderAge();
   }
 
+  @Override
+  public long roundTripNanos() {
+    return appenders().map(GroupAppenders::roundTripNanos).orElse(0L);
+  }
+
   private CompletionStage<Object> handOver(byte[] entry) {
     appenders().ifPresent(all -> all.submitted(entry.length));
     long callId = callIds.incrementAndGet();
     try {
       var reply = submitter.submitClientRequestAsync(request(callId, entry));
-      return SubmitOutcome.of(lineage, reply.whenComplete((done, failed) -> replied.set(callId)));
+      return SubmitOutcome.of(lineage, reply.whenComplete((done, failed) -> replied.add(callId)));
     } catch (IOException | RuntimeException e) {
       return CompletableFuture.failedFuture(SubmitOutcome.failure(lineage, e));
     }
   }
 
   /**
-   * Builds a request that also evicts the last reply from Ratis's retry cache. A reply holds the
-   * outcomes of a whole entry, which would otherwise survive young collections until they expire.
+   * Builds a request that also evicts the received replies from Ratis's retry cache. A reply holds
+   * the outcomes of a whole entry, which would otherwise survive young collections until they
+   * expire.
    */
   private RaftClientRequest request(long callId, byte[] entry) {
+    List<Long> evicted = new ArrayList<>();
+    for (Long id = replied.poll(); id != null; id = replied.poll()) {
+      evicted.add(id);
+    }
     return RaftClientRequest.newBuilder()
         .setClientId(clientId)
         .setServerId(division.getId())
         .setGroupId(division.getMemberId().getGroupId())
         .setCallId(callId)
-        .setRepliedCallIds(List.of(replied.get()))
+        .setRepliedCallIds(evicted)
         .setMessage(Message.valueOf(UnsafeByteOperations.unsafeWrap(entry)))
         .setType(RaftClientRequest.writeRequestType())
         .build();
