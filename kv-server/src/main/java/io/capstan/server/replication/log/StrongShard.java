@@ -117,8 +117,8 @@ public final class StrongShard implements ShardLog, AutoCloseable {
   }
 
   private CompletionStage<ReadPoint> bounded(long boundMillis, long deadlineNanos) {
-    demand.request();
-    if (isWithin(stalenessBoundMillis(), boundMillis) || group.leads()) {
+group.readers().recordRead(); // also if the read is refused
+demand.request(); if (isWithin(stalenessBoundMillis(), boundMillis) || group.leads()) {
       return boundedNow(boundMillis, deadlineNanos);
     }
     return awaitFirstProof(settings.sessionWaitMax(), deadlineNanos)
@@ -144,6 +144,7 @@ public final class StrongShard implements ShardLog, AutoCloseable {
   }
 
   private CompletionStage<ReadPoint> local() {
+group.readers().recordRead();
     CapstanException stopped = group.stopped();
     CapstanException refusal = stopped == null ? group.catchUpError() : stopped;
     if (refusal != null) {
