@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Bootstrap;
 import io.capstan.log.v1.MetadataCommand;
+import io.capstan.runtime.Sweeper;
 import io.capstan.server.config.ClusterConfig;
 import io.capstan.server.config.HostPort;
 import io.capstan.server.membership.ClusterState;
@@ -39,18 +40,16 @@ import org.slf4j.LoggerFactory;
  * node bootstraps the cluster with the other initial nodes, joins an existing cluster, or restores
  * its membership from disk.
  *
- * <p>Thread safety: {@link #start} is called once; all later work runs on {@code background}.
+ * <p>Thread safety: {@link #start} is called once; all later blocking work runs on {@code
+ * background}.
  */
 final class ClusterEntry {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterEntry.class);
   private static final long BOOTSTRAP_MILLIS = 50;
-  private static final long POLL_MILLIS = 100;
+  private static final long POLL_MILLIS = 500;
 
-  /**
-   * Number of polls skipped between two metadata requests. None are skipped while slices are
-   * moving, because requests with a stale epoch are rejected then.
-   */
-  private static final int POLLS_SKIPPED = 4;
+  /** The interval while slices are moving, when requests with a stale epoch are rejected. */
+  private static final long MOVING_POLL_MILLIS = 100;
 
   private final ClusterConfig config;
   private final Node self;
@@ -63,8 +62,6 @@ final class ClusterEntry {
   private final PeerClient peers;
   private final ScheduledExecutorService scheduler;
   private final Executor background;
-  // Confined to the background executor.
-  private int polls;
 
   /** Creates the procedure. {@code rowsLost} durably records that acknowledged rows were lost. */
   ClusterEntry(
@@ -301,8 +298,10 @@ final class ClusterEntry {
   /** Schedules polling of peers for the metadata while no local replica supplies it. */
   private void follow() {
     var unused =
-        scheduler.scheduleWithFixedDelay(
-            () -> background.execute(this::poll), 0, POLL_MILLIS, TimeUnit.MILLISECONDS);
+        scheduler.scheduleWithFixedDelay(this::poll, 0, POLL_MILLIS, TimeUnit.MILLISECONDS);
+    Sweeper whileMoving =
+        new Sweeper(scheduler, MOVING_POLL_MILLIS, () -> view.get().slicesAreMoving(), this::poll);
+    view.listen(state -> whileMoving.soon());
   }
 
   private void poll() {
@@ -311,9 +310,8 @@ final class ClusterEntry {
         replica()
             .filter(group -> !group.leaderNodeId().isEmpty() && group.hasAppliedItsLog())
             .isPresent();
-    boolean due = polls++ % (1 + POLLS_SKIPPED) == 0 || view.get().slicesAreMoving();
-    if (!replicaIsCurrent && due) {
-      follower.poll();
+    if (!replicaIsCurrent) {
+      background.execute(follower::poll);
     }
   }
 

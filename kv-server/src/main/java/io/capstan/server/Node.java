@@ -32,7 +32,6 @@ import org.slf4j.LoggerFactory;
 public final class Node implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
   private static final long HOUSEKEEPING_MILLIS = 1000;
-  private static final long LAG_PROBE_MILLIS = 50;
 
   private final NodeComponents parts;
   private final Listeners listeners;
@@ -72,13 +71,8 @@ public final class Node implements AutoCloseable {
     startFreshnessProbes();
     parts.view.listen(this::follow);
 
-    repeat(this::runHousekeeping);
     parts.liveness.beat(); // From here on, liveness requires the periodic tasks to run.
-    repeat(parts.liveness::beat);
-    repeat(parts.requests::keep);
-    repeat(parts.connections::refresh);
-    parts.threads.repeat(parts.threads.purging(), parts.strong.purges()::run, HOUSEKEEPING_MILLIS);
-    parts.threads.repeat(Runnable::run, parts.workerLag::run, LAG_PROBE_MILLIS);
+    parts.threads.repeat(this::submitPeriodicTasks, HOUSEKEEPING_MILLIS);
     parts.reclaimer.start(parts.threads.compacting());
     listeners.startEtcd();
     enter();
@@ -96,8 +90,15 @@ public final class Node implements AutoCloseable {
     parts.strong.freshness().start(timeouts.freshnessInterval(), timeouts.freshnessContinuous());
   }
 
-  private void repeat(Runnable task) {
-    parts.threads.repeat(parts.threads.membership(), task, HOUSEKEEPING_MILLIS);
+  /** Submits the tasks together, so that each thread wakes once. They fail independently. */
+  private void submitPeriodicTasks() {
+    List.<Runnable>of(
+            this::runHousekeeping,
+            parts.liveness::beat,
+            parts.requests::keep,
+            parts.connections::refresh)
+        .forEach(parts.threads.membership()::execute);
+    parts.threads.purging().execute(parts.strong.purges()::run);
   }
 
   private void follow(ClusterState state) {
@@ -166,7 +167,9 @@ public final class Node implements AutoCloseable {
     parts.placement.run();
     parts.addressChanges.run();
     parts.strong.restore().begin();
-    parts.threads.backup().execute(parts.checkpoints::endIdle);
+    if (parts.checkpoints.hasOpen()) {
+      parts.threads.backup().execute(parts.checkpoints::endIdle);
+    }
     parts.strong.check().run(parts.view.get());
     parts.readiness.recheck();
     parts.strong.housekeeping().replicateDrops(parts.view.get());

@@ -71,9 +71,9 @@ final class NodeComponents {
   final ReplicaRuntime runtime;
   final Substitutes substitutes;
 
-  final NodeThreads threads = NodeThreads.start();
+  final NodeThreads threads;
   final Metrics metrics = new Metrics();
-  final Readiness readiness = new Readiness(threads.membership(), threads.timer());
+  final Readiness readiness;
   final RecentRequests requests;
   final MembershipView view = new MembershipView();
   final Tracing tracing;
@@ -113,6 +113,8 @@ final class NodeComponents {
   NodeComponents(ServerConfig config, Seams seams, Consumer<CapstanException> fatal)
       throws IOException {
     this.config = config;
+    threads = NodeThreads.start(seams.ticker());
+    readiness = new Readiness(threads.membership(), threads.timer());
     substitutes = seams.substitutes();
     connections = Connections.of(config);
     channels = connections.channels();
@@ -169,7 +171,7 @@ final class NodeComponents {
     addressChanges =
         new AddressChanges(
             self, Tuning.configuredNodes(config), view, metadata, peers, seams.ticker(), fatal);
-    workerLag = new WorkerLagProbe(threads.workers(), seams.ticker());
+    workerLag = threads.workerLag();
     strong =
         StrongShards.open(
             config,
@@ -186,6 +188,16 @@ final class NodeComponents {
     shards = strong.local();
     Decisions decisions = new MetadataDecisions(strong.raft(), view, metadata);
     KnownEpochs epochs = members -> Hellos.epochs(peers, members);
+    ReplicaLinks links =
+        new ReplicaLinks(
+            channels,
+            view::addresses,
+            () -> view.get().epoch(),
+            greeting,
+            config.timeouts(),
+            runtime.ticker(),
+            runtime.timers());
+    view.listen(state -> links.refresh());
     eventual =
         new EventualShards(
             config,
@@ -194,17 +206,10 @@ final class NodeComponents {
             storage.closed(),
             decisions,
             storage.downgradeGuard()::refusal,
-            () -> disk.writesAllowed() ? Optional.empty() : Optional.of(disk.refusal()),
+            () -> disk.admitsWrite() ? Optional.empty() : Optional.of(disk.refusal()),
             disk::spareBytes,
             view,
-            new ReplicaLinks(
-                channels,
-                view::addresses,
-                () -> view.get().epoch(),
-                greeting,
-                config.timeouts(),
-                runtime.ticker(),
-                runtime.timers()),
+            links,
             clocks,
             runtime,
             tracing,

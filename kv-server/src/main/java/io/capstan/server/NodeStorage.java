@@ -109,6 +109,7 @@ record NodeStorage(
               directory.root(),
               reserve,
               config.timeouts().diskCheckInterval(),
+              seams.ticker(),
               scheduler);
       return new NodeStorage(
           directory, strong, eventual, rowCache, completeness, closed, disk, downgradeGuard);

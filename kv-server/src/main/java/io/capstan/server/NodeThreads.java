@@ -2,6 +2,8 @@ package io.capstan.server;
 
 import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Threads;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.metrics.WorkerLagProbe;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -25,6 +27,7 @@ import java.util.concurrent.TimeUnit;
  * @param hashing computes replica digests
  * @param backup reads checkpoints for backups
  * @param workerThreads serve requests; see {@link #workers}
+ * @param workerLag measures the queuing delay of the workers
  */
 record NodeThreads(
     ScheduledExecutorService timer,
@@ -35,10 +38,13 @@ record NodeThreads(
     ExecutorService copying,
     ExecutorService hashing,
     ExecutorService backup,
-    ExecutorService workerThreads)
+    ExecutorService workerThreads,
+    WorkerLagProbe workerLag)
     implements AutoCloseable {
 
-  static NodeThreads start() {
+  static NodeThreads start(Ticker ticker) {
+    ExecutorService workers =
+        fixed("capstan-worker", Math.max(2, Runtime.getRuntime().availableProcessors()));
     return new NodeThreads(
         Threads.scheduler("capstan-timer"),
         fixed("capstan-membership", 1),
@@ -48,7 +54,8 @@ record NodeThreads(
         fixed("capstan-copy", 1),
         fixed("capstan-digest", 1),
         fixed("capstan-backup", 2),
-        fixed("capstan-worker", Math.max(2, Runtime.getRuntime().availableProcessors())));
+        workers,
+        new WorkerLagProbe(workers, ticker));
   }
 
   /** Creates a pool that discards the tasks that are submitted after its shutdown. */
@@ -65,14 +72,13 @@ record NodeThreads(
 
   /** Returns the executor for requests, which flushes each task's queued output when it ends. */
   Executor workers() {
-    return Flushes.afterEach(workerThreads);
+    return Flushes.afterEach(workerLag);
   }
 
-  /** Submits the task to the executor periodically. */
-  void repeat(Executor executor, Runnable task, long everyMillis) {
+  /** Runs a task, which must not block, on the timer periodically. */
+  void repeat(Runnable task, long everyMillis) {
     var unused =
-        timer.scheduleWithFixedDelay(
-            () -> executor.execute(task), everyMillis, everyMillis, TimeUnit.MILLISECONDS);
+        timer.scheduleWithFixedDelay(task, everyMillis, everyMillis, TimeUnit.MILLISECONDS);
   }
 
   @Override

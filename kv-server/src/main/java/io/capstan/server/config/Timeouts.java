@@ -99,7 +99,7 @@ public record Timeouts(
           "interval-disk-check",
           ValueTypes.duration("100ms", "1min"),
           "100ms",
-          "how often the free disk space is checked",
+          "how often the free disk space is checked while writes arrive",
           "a check costs one system call; writes cannot use up the reserve in this time");
 
   static final Setting<Duration> DRAIN =

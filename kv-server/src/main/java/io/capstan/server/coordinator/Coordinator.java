@@ -378,7 +378,7 @@ public final class Coordinator {
   private void checkWrite(Keyspace keyspace, Operation operation) {
     // In EVENTUAL keyspaces, each replica checks its own disk.
     boolean ownDisk = keyspace.getMode() != Mode.MODE_EVENTUAL;
-    if (ownDisk && StrongWrites.grows(operation) && !disk.writesAllowed()) {
+    if (ownDisk && StrongWrites.grows(operation) && !disk.admitsWrite()) {
       throw CapstanException.of(
           Failure.DISK_FULL, disk.refusal() + " (reads and deletes are still served)");
     }

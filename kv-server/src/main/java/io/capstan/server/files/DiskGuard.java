@@ -1,11 +1,13 @@
 package io.capstan.server.files;
 
+import io.capstan.runtime.Ticker;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,20 +22,25 @@ import org.slf4j.LoggerFactory;
 public final class DiskGuard implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DiskGuard.class);
   private static final int RECOVERY_PART = 100;
+  private static final long IDLE_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final FileOps files;
   private final Path path;
   private final DiskReserve reserve;
   private final ScheduledFuture<?> checks;
+  private final Ticker ticker;
+  private final long intervalNanos;
+  private final AtomicLong admissionCheckNanos;
 
   private volatile boolean writesAllowed = true;
   private volatile long usableBytes;
   private volatile long totalBytes;
 
   /**
-   * Measures the disk immediately, and then periodically.
+   * Measures the disk immediately, and then before writes and about once per second.
    *
    * @param path any path on the disk to monitor
+   * @param interval the maximum age of the measurement by which a write is admitted
    * @param scheduler runs the checks, which are cheap
    */
   public DiskGuard(
@@ -41,15 +48,30 @@ public final class DiskGuard implements AutoCloseable {
       Path path,
       DiskReserve reserve,
       Duration interval,
+      Ticker ticker,
       ScheduledExecutorService scheduler) {
     this.files = files;
     this.path = path;
     this.reserve = reserve;
+    this.ticker = ticker;
+    this.intervalNanos = interval.toNanos();
+    this.admissionCheckNanos = new AtomicLong(ticker.nanos());
     check();
-    long nanos = interval.toNanos();
+    long nanos = Math.max(intervalNanos, IDLE_INTERVAL_NANOS);
     checks = scheduler.scheduleWithFixedDelay(this::check, nanos, nanos, TimeUnit.NANOSECONDS);
   }
 
+  /** Returns whether a write is allowed. One caller per interval measures the disk first. */
+  public boolean admitsWrite() {
+    long last = admissionCheckNanos.get();
+    long now = ticker.nanos();
+    if (now - last >= intervalNanos && admissionCheckNanos.compareAndSet(last, now)) {
+      check();
+    }
+    return writesAllowed;
+  }
+
+  /** Returns whether writes were allowed at the last check. */
   public boolean writesAllowed() {
     return writesAllowed;
   }
@@ -85,7 +107,7 @@ public final class DiskGuard implements AutoCloseable {
     checks.cancel(false);
   }
 
-  private void check() {
+  private synchronized void check() {
     try {
       long usable = files.usableBytes(path);
       long total = files.totalBytes(path);

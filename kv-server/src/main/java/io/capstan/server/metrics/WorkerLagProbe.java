@@ -7,10 +7,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A probe of the worker pool's queuing delay, measured with a no-op task. Background work uses it
- * to yield to client requests. Thread-safe; {@link #run} is called by one thread at a time.
+ * An executor that samples the queuing delay of the tasks that it passes to the worker pool.
+ * Background work uses the delay to yield to client requests. Thread-safe.
  */
-public final class WorkerLagProbe {
+public final class WorkerLagProbe implements Executor {
   /** The queuing delay above which load is high. An undelayed request takes 1 to 2 ms. */
   private static final long HIGH_NANOS = Duration.ofMillis(10).toNanos();
 
@@ -23,6 +23,9 @@ public final class WorkerLagProbe {
   /** Maximum ratio of pause to work under sustained load, so that small jobs finish quickly. */
   private static final int PAUSE_RATIO_MAX = 20;
 
+  /** The minimum time between samples. A sample is valid for twice as long. */
+  private static final long SAMPLE_NANOS = Duration.ofMillis(50).toNanos();
+
   private static final Duration STEP = Duration.ofMillis(5);
   private static final long NOT_WAITING = Long.MIN_VALUE;
 
@@ -31,33 +34,44 @@ public final class WorkerLagProbe {
   private final AtomicLong waitingSince = new AtomicLong(NOT_WAITING);
   private volatile long waitedNanos;
   private volatile long highAt;
+  private volatile long sampledAt;
 
   /** Creates a probe for {@code workers}, the executor of client requests. */
   public WorkerLagProbe(Executor workers, Ticker ticker) {
     this.workers = workers;
     this.ticker = ticker;
     this.highAt = ticker.nanos() - CALM_NANOS;
+    this.sampledAt = highAt;
   }
 
-  /** Submits a probe task unless one is pending. Called periodically. */
-  public void run() {
+  @Override
+  public void execute(Runnable task) {
     long now = ticker.nanos();
-    if (isHigh()) {
+    if (now - sampledAt < SAMPLE_NANOS || !waitingSince.compareAndSet(NOT_WAITING, now)) {
+      workers.execute(task);
+      return;
+    }
+    sampledAt = now;
+    workers.execute(
+        () -> {
+          recordDelay(now);
+          task.run();
+        });
+  }
+
+  private void recordDelay(long submittedNanos) {
+    long now = ticker.nanos();
+    waitedNanos = now - submittedNanos;
+    if (waitedNanos > HIGH_NANOS) {
       highAt = now;
     }
-    if (waitingSince.compareAndSet(NOT_WAITING, now)) {
-      workers.execute(
-          () -> {
-            waitedNanos = ticker.nanos() - now;
-            waitingSince.set(NOT_WAITING);
-          });
-    }
+    waitingSince.set(NOT_WAITING);
   }
 
-  /** Returns true if the last or the pending probe task has waited longer than the threshold. */
+  /** Returns true if the latest or the pending sample has waited longer than the threshold. */
   public boolean isHigh() {
     long since = waitingSince.get();
-    return waitedNanos > HIGH_NANOS
+    return (waitedNanos > HIGH_NANOS && ticker.nanos() - highAt < 2 * SAMPLE_NANOS)
         || (since != NOT_WAITING && ticker.nanos() - since > HIGH_NANOS);
   }
 

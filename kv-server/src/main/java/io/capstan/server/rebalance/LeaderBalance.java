@@ -12,7 +12,9 @@ import io.capstan.v1.Node;
 import io.capstan.v1.Shard;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -79,13 +81,32 @@ public final class LeaderBalance {
     }
     lastRunNanos = ticker.nanos();
     List<RaftGroup> led = led(shards.get());
-    if (led.size() < 2 || state.movesLeft() > 0 || !busy.compareAndSet(false, true)) {
+    if (led.size() < 2
+        || state.movesLeft() > 0
+        || !mayImprove(state, led)
+        || !busy.compareAndSet(false, true)) {
       return;
     }
     var unused =
         Hellos.of(peers, state.nodes())
             .thenAcceptAsync(hellos -> handOver(state, led, hellos), blocking)
             .whenComplete((done, failure) -> busy.set(false));
+  }
+
+  /**
+   * Returns false if the leaders known to local replicas already rule out a transfer. Other nodes
+   * lead at least those shards, so they need not be asked.
+   */
+  private boolean mayImprove(ClusterState state, List<RaftGroup> led) {
+    List<String> leaders =
+        shards.get().stream().map(shard -> shard.group().leaderNodeId()).toList();
+    Map<String, HelloResponse> known = new HashMap<>();
+    for (Node node : state.nodes()) {
+      int leads = Collections.frequency(leaders, node.getId());
+      known.put(node.getId(), HelloResponse.newBuilder().setLeads(leads).build());
+    }
+    List<Long> lineages = led.stream().map(RaftGroup::lineage).toList();
+    return gift(self, state, lineages, known, (lineage, node) -> true).isPresent();
   }
 
   private void handOver(

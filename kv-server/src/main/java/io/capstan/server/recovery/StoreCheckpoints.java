@@ -232,6 +232,10 @@ public final class StoreCheckpoints implements BackupService.Checkpoints, AutoCl
     }
   }
 
+  public boolean hasOpen() {
+    return !open.isEmpty();
+  }
+
   /** Releases idle checkpoints, or all of them if disk space is low. Called periodically. */
   public void endIdle() {
     boolean full = !diskHasRoom.getAsBoolean();

@@ -150,6 +150,7 @@ public final class NodeStatus implements AdminService.LocalNode {
 
   private Optional<String> metadataFailure() {
     return host.group(metadataLineage)
+        .filter(group -> !group.running())
         .map(RaftGroup::status)
         .filter(status -> status.failure() != null)
         .map(status -> "the metadata group has failed: " + status.failure());

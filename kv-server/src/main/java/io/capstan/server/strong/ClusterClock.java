@@ -59,6 +59,7 @@ public final class ClusterClock implements ShardClock {
           new Poll(ticker, POLL).until(FIRST_READING_MAX, () -> peers.majorityMillis().isPresent());
       waited = true;
     }
+    peers.recordUse();
     entry.setTimeMillis(millis());
     if (cluster.get().hasFormat9()) {
       entry.setLeaderAgeMillis(leaderAge.get().toMillis());

@@ -273,6 +273,9 @@ public final class LocalShards implements AutoCloseable {
                 + shard.getId()
                 + (reason == null ? " is still opening" : " cannot be opened: " + reason));
       }
+      if (hasReadyLeader(local.log().group())) {
+        continue; // The full status reads the log's size from disk.
+      }
       GroupStatus status = local.status();
       if (status.failure() != null) {
         return Optional.of("shard " + shard.getId() + " has failed: " + status.failure());
@@ -282,6 +285,11 @@ public final class LocalShards implements AutoCloseable {
       }
     }
     return Optional.empty();
+  }
+
+  private boolean hasReadyLeader(RaftGroup group) {
+    String leader = group.leaderNodeId(); // empty unless the replica is running
+    return leader.equals(self) ? group.leads() : !leader.isEmpty();
   }
 
   /** Returns the time of the shard clock, in milliseconds since the epoch. */

@@ -62,6 +62,12 @@ final class ReplicaLink {
     return connection;
   }
 
+  /** Returns true if the stream is open and has no request in flight. */
+  boolean isIdle() {
+    ReplicaStream now = stream;
+    return now != null && !now.isBroken() && !now.isWaiting();
+  }
+
   boolean isUp() {
     ReplicaStream now = stream;
     return now != null && !now.isBroken();

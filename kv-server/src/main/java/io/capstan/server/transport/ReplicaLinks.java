@@ -5,6 +5,7 @@ import io.capstan.error.Failure;
 import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaFrame;
 import io.capstan.peer.v1.ReplicaRequest;
+import io.capstan.runtime.Sweeper;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.config.Timeouts;
 import io.capstan.transport.ChannelFactory;
@@ -27,7 +28,11 @@ import org.slf4j.LoggerFactory;
  */
 public final class ReplicaLinks implements ReplicaPeers {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaLinks.class);
+
+  /** The maintenance interval while a link is down or has requests in flight. */
   private static final long TEND_MILLIS = 100;
+
+  private static final long IDLE_TEND_MILLIS_MAX = 500;
 
   private final ChannelFactory channels;
   private final Supplier<Map<String, String>> addresses;
@@ -39,6 +44,8 @@ public final class ReplicaLinks implements ReplicaPeers {
   // Members whose link failure has already been logged.
   private final Set<String> failing = ConcurrentHashMap.newKeySet();
   private final ScheduledFuture<?> tending;
+  private final Sweeper whileBusy;
+  private volatile boolean closed;
 
   /**
    * Starts connecting to every other member.
@@ -62,19 +69,37 @@ public final class ReplicaLinks implements ReplicaPeers {
     this.greeting = greeting;
     this.timeouts = timeouts;
     this.ticker = ticker;
-    this.tending = timers.scheduleWithFixedDelay(this::tend, 0, TEND_MILLIS, TimeUnit.MILLISECONDS);
+    this.whileBusy = new Sweeper(timers, TEND_MILLIS, this::isBusy, this::tend);
+    // A link's timeout counts from when it was last seen idle, so the interval must be far shorter.
+    long idleMillis =
+        Math.min(IDLE_TEND_MILLIS_MAX, Math.max(TEND_MILLIS, timeouts.peerCall().toMillis() / 10));
+    this.tending = timers.scheduleWithFixedDelay(this::tend, 0, idleMillis, TimeUnit.MILLISECONDS);
+  }
+
+  /** Connects promptly to members that were added or have moved. */
+  public void refresh() {
+    whileBusy.soon();
+  }
+
+  private boolean isBusy() {
+    return !links.values().stream().allMatch(ReplicaLink::isIdle);
   }
 
   /** Returns true if the stream to the node is open and making progress. */
   @Override
   public boolean isReachable(String nodeId) {
     ReplicaLink link = links.get(nodeId);
-    return link != null && link.isUp();
+    boolean up = link != null && link.isUp();
+    if (!up) {
+      whileBusy.soon();
+    }
+    return up;
   }
 
   /** Sends a request. The returned stage completes on an event loop. */
   @Override
   public CompletionStage<ReplicaAnswer> replicate(String nodeId, ReplicaRequest.Builder request) {
+    whileBusy.soon();
     ReplicaLink link = links.get(nodeId);
     return link != null
         ? link.send(request)
@@ -83,6 +108,9 @@ public final class ReplicaLinks implements ReplicaPeers {
   }
 
   private void tend() {
+    if (closed) {
+      return;
+    }
     Map<String, String> now = addresses.get();
     links.forEach(
         (id, link) -> {
@@ -96,6 +124,9 @@ public final class ReplicaLinks implements ReplicaPeers {
             tend(id, address);
           }
         });
+    if (isBusy()) {
+      whileBusy.soon();
+    }
   }
 
   /** Maintains one link, catching failures so that they do not affect the other links. */
@@ -130,6 +161,7 @@ public final class ReplicaLinks implements ReplicaPeers {
 
   @Override
   public void close() {
+    closed = true;
     tending.cancel(false);
     links.values().forEach(ReplicaLinks::close);
     links.clear();

@@ -117,7 +117,12 @@ public final class OneNode {
     }
     DiskGuard guard =
         new DiskGuard(
-            disk, Path.of("data"), new DiskReserve(5, 0), Duration.ofSeconds(1), diskChecks);
+            disk,
+            Path.of("data"),
+            new DiskReserve(5, 0),
+            Duration.ofSeconds(1),
+            () -> 0,
+            diskChecks);
     coordinator =
         new Coordinator(
             "n1",

@@ -14,6 +14,7 @@ class DiskGuardTest {
 
   private final FakeDisk disk = new FakeDisk(TOTAL);
   private final ManualScheduler scheduler = new ManualScheduler();
+  private long nanos;
 
   @AfterEach
   void shutDown() {
@@ -45,6 +46,18 @@ class DiskGuardTest {
     assertTrue(guard.writesAllowed());
     scheduler.tick();
     assertFalse(guard.writesAllowed());
+  }
+
+  @Test
+  void aWriteMeasuresTheDiskOncePerIntervalWithoutTheTimer() {
+    DiskGuard guard = guard();
+    disk.free(0);
+    nanos += Duration.ofSeconds(1).toNanos();
+    assertFalse(guard.admitsWrite());
+    disk.free(TOTAL);
+    assertFalse(guard.admitsWrite());
+    nanos += Duration.ofSeconds(1).toNanos();
+    assertTrue(guard.admitsWrite());
   }
 
   @Test
@@ -118,6 +131,7 @@ class DiskGuardTest {
   }
 
   private DiskGuard guard(FakeDisk watched, DiskReserve reserve) {
-    return new DiskGuard(watched, Path.of("any"), reserve, Duration.ofSeconds(1), scheduler);
+    return new DiskGuard(
+        watched, Path.of("any"), reserve, Duration.ofSeconds(1), () -> nanos, scheduler);
   }
 }

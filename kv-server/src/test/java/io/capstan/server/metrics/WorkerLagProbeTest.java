@@ -22,7 +22,7 @@ class WorkerLagProbeTest {
 
   @Test
   void workGoesOnAtOnceWhileRequestsAreQuick() {
-    strain.run();
+    strain.execute(() -> {});
     waiting.remove().run();
 
     assertTrue(rested(40) <= 5);
@@ -30,10 +30,10 @@ class WorkerLagProbeTest {
 
   @Test
   void whileRequestsHaveToWaitTheRestIsLongerThanTheWork() {
-    strain.run();
+    strain.execute(() -> {});
     now.addAndGet(50 * MILLI);
     waiting.remove().run();
-    strain.run(); // sees that the last one waited
+    strain.execute(() -> {});
     waiting.remove().run();
 
     long rested = rested(40);
@@ -43,7 +43,7 @@ class WorkerLagProbeTest {
 
   @Test
   void workIsHeldUpNoLongerThanTheLimit() {
-    strain.run();
+    strain.execute(() -> {});
     now.addAndGet(50 * MILLI);
 
     long rested = rested(100);
@@ -53,12 +53,22 @@ class WorkerLagProbeTest {
 
   @Test
   void littleWorkIsHeldUpForALittleTime() {
-    strain.run();
+    strain.execute(() -> {});
     now.addAndGet(50 * MILLI);
 
     long rested = rested(2);
 
     assertTrue(rested >= 40 && rested <= 65, () -> rested + " ms");
+  }
+
+  @Test
+  void aDelayIsForgottenWhenNoMoreRequestsArrive() {
+    strain.execute(() -> {});
+    now.addAndGet(50 * MILLI);
+    waiting.remove().run();
+    assertTrue(strain.isHigh());
+    now.addAndGet(5_000 * MILLI);
+    assertTrue(strain.isCalm());
   }
 
   private long rested(long workedMillis) {

@@ -68,7 +68,7 @@ class SliceMovesTest {
   }
 
   private void haveRequestsWait() {
-    strain.run();
+    strain.execute(() -> {});
     now.addAndGet(Duration.ofMillis(50).toNanos());
   }
 

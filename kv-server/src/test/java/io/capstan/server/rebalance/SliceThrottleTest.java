@@ -21,10 +21,10 @@ class SliceThrottleTest {
 
   @Test
   void aSliceIsCopiedWithPausesUntilItHasTakenHalfAMinute() throws InterruptedException {
-    strain.run();
+    strain.execute(() -> {});
     now.addAndGet(50 * MILLI);
     waiting.remove().run();
-    strain.run();
+    strain.execute(() -> {});
     waiting.remove().run();
     SliceThrottle pace = new SliceThrottle(strain, ticker);
 
@@ -32,7 +32,7 @@ class SliceThrottleTest {
       long paused = pausedAfterPage(pace, 10);
       assertTrue(paused >= 30 && paused < 60, () -> paused + " ms");
     }
-    strain.run(); // and never runs
+    strain.execute(() -> {}); // and never runs
     assertTrue(pausedAfterPage(pace, 30_000) <= 5);
   }
 

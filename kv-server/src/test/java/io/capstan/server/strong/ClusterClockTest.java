@@ -75,7 +75,8 @@ class ClusterClockTest {
             local,
             () -> 0,
             timers);
-    Await.until("the second round has begun", () -> asked.get() > 2);
+    Await.until("the first round has begun", () -> asked.get() > 0);
+    Await.result(CompletableFuture.runAsync(() -> {}, timers).thenApply(roundEnded -> true));
     return new ClusterClock(local, peers, () -> new ClusterState(ThreeHolders.metadata()), () -> 0);
   }
 }

@@ -21,18 +21,23 @@ import org.slf4j.LoggerFactory;
 /**
  * A monitor of the skew between this node's wall clock and those of the other members.
  *
- * <p>Each member is polled twice a second. Its clock was read at some point between request and
- * response, so the smallest offset consistent with that interval is used (Marzullo and Owicki,
- * <em>Maintaining the Time in a Distributed System</em>, 1983), and a slow response is not mistaken
- * for skew. Between polls, the peer's clock is extrapolated with the local ticker, so a jump of the
- * local wall clock is detected immediately, even if no peer is reachable. Thread-safe; never
- * blocks.
+ * <p>Each member is polled twice per second while the clocks are in use or disagree, and every four
+ * seconds otherwise. Its clock was read at some point between request and response, so the smallest
+ * offset consistent with that interval is used (Marzullo and Owicki, <em>Maintaining the Time in a
+ * Distributed System</em>, 1983), and a slow response is not mistaken for skew. Between polls, the
+ * peer's clock is extrapolated with the local ticker, so a jump of the local wall clock is detected
+ * immediately, even if no peer is reachable. Thread-safe; never blocks.
  */
 public final class PeerClocks implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerClocks.class);
   private static final long INTERVAL_MILLIS = 500;
   private static final long FIRST_TRY_NANOS = TimeUnit.SECONDS.toNanos(3);
   private static final long FRESH_MILLIS = 5_000;
+
+  /** The age after which the next round renews a reading. Leaves a margin to FRESH_MILLIS. */
+  private static final long IDLE_MILLIS = 3_750;
+
+  private static final long AGREEMENT_MILLIS = 100;
   private static final Comparator<Long> NEAREST_FIRST = Comparator.comparingLong(Math::abs);
 
   private final Supplier<List<String>> others;
@@ -43,6 +48,7 @@ public final class PeerClocks implements AutoCloseable {
   private final Map<String, Reading> readings = new ConcurrentHashMap<>();
   private final Set<String> failing = ConcurrentHashMap.newKeySet();
   private final ScheduledFuture<?> rounds;
+  private volatile boolean usedSinceRound;
 
   /**
    * The majority's time at this object's creation, as estimated from the last reading; 0 if
@@ -108,9 +114,29 @@ public final class PeerClocks implements AutoCloseable {
     firstReading = listener;
   }
 
+  /** Records that a request depends on the clocks, so that the next round polls all members. */
+  public void recordUse() {
+    if (!usedSinceRound) {
+      usedSinceRound = true;
+    }
+  }
+
+  private boolean isDue(String node) {
+    Reading reading = readings.get(node);
+    Now now = new Now(ticker.nanos(), clock.millis(), ticker.nanos());
+    return reading == null
+        || reading.ageMillis(now) >= IDLE_MILLIS
+        || Math.abs(reading.aheadMillis(now)) > AGREEMENT_MILLIS;
+  }
+
   private void round() {
     updateMajority();
-    for (String node : others.get()) {
+    List<String> nodes = others.get();
+    if (!usedSinceRound && nodes.stream().noneMatch(this::isDue)) {
+      return;
+    }
+    usedSinceRound = false;
+    for (String node : nodes) {
       try {
         poll(node);
         failing.remove(node);
@@ -153,6 +179,7 @@ public final class PeerClocks implements AutoCloseable {
 
   /** Returns the local time and its offset from the majority of clocks. */
   public Compared compared() {
+    recordUse();
     Now now = new Now(ticker.nanos(), clock.millis(), ticker.nanos());
     List<Long> nearestFirst = new ArrayList<>();
     long readAgo = 0;

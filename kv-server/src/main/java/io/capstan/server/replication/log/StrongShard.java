@@ -117,8 +117,9 @@ public final class StrongShard implements ShardLog, AutoCloseable {
   }
 
   private CompletionStage<ReadPoint> bounded(long boundMillis, long deadlineNanos) {
-group.readers().recordRead(); // also if the read is refused
-demand.request(); if (isWithin(stalenessBoundMillis(), boundMillis) || group.leads()) {
+    group.readers().recordRead(); // also if the read is refused
+    demand.request();
+    if (isWithin(stalenessBoundMillis(), boundMillis) || group.leads()) {
       return boundedNow(boundMillis, deadlineNanos);
     }
     return awaitFirstProof(settings.sessionWaitMax(), deadlineNanos)
@@ -144,7 +145,7 @@ demand.request(); if (isWithin(stalenessBoundMillis(), boundMillis) || group.lea
   }
 
   private CompletionStage<ReadPoint> local() {
-group.readers().recordRead();
+    group.readers().recordRead();
     CapstanException stopped = group.stopped();
     CapstanException refusal = stopped == null ? group.catchUpError() : stopped;
     if (refusal != null) {

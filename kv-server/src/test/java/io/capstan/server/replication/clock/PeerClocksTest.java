@@ -31,6 +31,7 @@ class PeerClocksTest {
   private final List<CompletableFuture<Long>> unanswered = new ArrayList<>();
   private final Set<String> throwing = new HashSet<>();
   private boolean slow;
+  private int polls;
   private long timeMillis = 1_000_000;
   private long ownError;
 
@@ -43,6 +44,7 @@ class PeerClocksTest {
           rounds);
 
   private CompletionStage<Long> ask(String node) {
+    polls++;
     if (throwing.contains(node)) {
       throw new IllegalStateException("planted");
     }
@@ -63,6 +65,25 @@ class PeerClocksTest {
   private void assertSkew(long expected) {
     long skew = clocks.compared().aheadMillis();
     assertTrue(Math.abs(skew - expected) <= ROUNDING, () -> skew + " instead of " + expected);
+  }
+
+  @Test
+  void clocksArePolledRarelyUnlessTheyAreUsedOrDisagree() {
+    other("a", 0);
+    assertEquals(2, pollsInSixteenRounds(() -> {}));
+    assertEquals(16, pollsInSixteenRounds(() -> assertSkew(0)));
+    ownError = TEN_SECONDS;
+    assertEquals(16, pollsInSixteenRounds(() -> {}));
+  }
+
+  private int pollsInSixteenRounds(Runnable beforeEach) {
+    polls = 0;
+    for (int i = 0; i < 16; i++) {
+      beforeEach.run();
+      timeMillis += 500;
+      rounds.tick();
+    }
+    return polls;
   }
 
   @ParameterizedTest

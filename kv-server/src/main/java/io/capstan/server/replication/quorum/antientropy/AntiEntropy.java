@@ -124,7 +124,7 @@ public final class AntiEntropy implements AutoCloseable {
   }
 
   private void round() {
-    if (busy.compareAndSet(false, true)) {
+    if (others.get().stream().anyMatch(this::needsAttention) && busy.compareAndSet(false, true)) {
       background.execute(
           () -> {
             try {
@@ -134,6 +134,13 @@ public final class AntiEntropy implements AutoCloseable {
             }
           });
     }
+  }
+
+  private boolean needsAttention(String node) {
+    AntiEntropySchedule schedule = schedules.get(node);
+    return schedule == null
+        || schedule.isDue(ticker.nanos())
+        || replicas.apply(node).filter(Replica::isReachable).isEmpty();
   }
 
   private void compareIfDue(String node) {

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The anti-entropy schedule for the slices shared with one peer. Each slice is compared once per
@@ -23,6 +24,8 @@ final class AntiEntropySchedule {
   private boolean peerWasUnreachable = true;
   // When to refresh the set of shared slices.
   private long refreshAtNanos;
+  // The earliest of the refresh and all turns, or null if one has changed since it was computed.
+  private @Nullable Long nextNanos;
 
   /**
    * A slice's due time and number of consecutive failures.
@@ -48,13 +51,18 @@ final class AntiEntropySchedule {
 
   /** Returns true if a slice is due or the set of shared slices needs refreshing. */
   synchronized boolean isDue(long nowNanos) {
-    return peerWasUnreachable
-        || refreshAtNanos - nowNanos <= 0
-        || turns.values().stream().anyMatch(turn -> turn.dueNanos - nowNanos <= 0);
+    if (nextNanos == null) {
+      nextNanos =
+          turns.values().stream()
+              .mapToLong(Turn::dueNanos)
+              .reduce(refreshAtNanos, (a, b) -> a - b <= 0 ? a : b);
+    }
+    return peerWasUnreachable || nextNanos - nowNanos <= 0;
   }
 
   /** Returns the due slices among those that both nodes now hold, the most overdue first. */
   synchronized List<KeyspaceSlice> due(List<KeyspaceSlice> shared, long nowNanos) {
+    nextNanos = null;
     refreshAtNanos = nowNanos + intervalNanos;
     turns.keySet().retainAll(Set.copyOf(shared));
     shared.forEach(each -> turns.putIfAbsent(each, new Turn(nowNanos, 0, nowNanos)));
@@ -74,6 +82,7 @@ final class AntiEntropySchedule {
   }
 
   synchronized void compared(KeyspaceSlice slice, long nowNanos) {
+    nextNanos = null;
     turns.put(slice, new Turn(nowNanos + intervalNanos, 0, nowNanos));
   }
 
@@ -83,6 +92,7 @@ final class AntiEntropySchedule {
     int before = turn == null ? 0 : turn.failures;
     long pause = RETRY_NANOS_MIN << Math.min(before, DOUBLINGS_MAX);
     long compared = turn == null ? nowNanos : turn.comparedNanos;
+    nextNanos = null;
     turns.put(slice, new Turn(nowNanos + Math.min(pause, intervalNanos), before + 1, compared));
     return before + 1;
   }

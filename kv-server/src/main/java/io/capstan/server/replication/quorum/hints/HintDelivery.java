@@ -2,6 +2,7 @@ package io.capstan.server.replication.quorum.hints;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Sweeper;
 import io.capstan.server.replication.quorum.Replica;
 import io.capstan.server.replication.quorum.replica.CountedReplica;
 import io.capstan.server.storage.CorruptRowException;
@@ -32,6 +33,9 @@ public final class HintDelivery implements AutoCloseable {
   private static final int PAGE_ROWS = 512;
   private static final long INTERVAL_MILLIS = 200;
 
+  /** The interval of the check for hints that reappear when a failed store is reopened. */
+  private static final long RECHECK_SECONDS = 5;
+
   private final HintStore hints;
   private final Function<String, Optional<Replica>> replicas;
   private final Executor background;
@@ -42,7 +46,9 @@ public final class HintDelivery implements AutoCloseable {
   // The position at which each node's delivery resumes.
   private final Map<String, byte[]> positions = new ConcurrentHashMap<>();
   private final HintExpiry expiry;
-  private final ScheduledFuture<?> rounds;
+  private final Sweeper rounds;
+  private final ScheduledFuture<?> rechecks;
+  private volatile boolean closed;
 
   /**
    * Starts delivering hints.
@@ -60,12 +66,17 @@ public final class HintDelivery implements AutoCloseable {
     this.background = background;
     this.expiry = new HintExpiry(hints, clockMillis, background);
     this.rounds =
+        new Sweeper(
+            timers, INTERVAL_MILLIS, () -> !closed && !hints.pending().isEmpty(), this::round);
+    this.rechecks =
         timers.scheduleWithFixedDelay(
-            this::round, INTERVAL_MILLIS, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+            rounds::soon, RECHECK_SECONDS, RECHECK_SECONDS, TimeUnit.SECONDS);
+    hints.onStored(rounds::soon);
+    rounds.soon();
   }
 
   private void round() {
-    if (!hints.isHealthy()) {
+    if (closed || !hints.isHealthy()) {
       return;
     }
     Map<String, Long> pending = hints.pending();
@@ -165,6 +176,7 @@ public final class HintDelivery implements AutoCloseable {
 
   @Override
   public void close() {
-    rounds.cancel(false);
+    closed = true;
+    rechecks.cancel(false);
   }
 }

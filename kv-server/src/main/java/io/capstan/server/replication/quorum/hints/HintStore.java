@@ -52,6 +52,7 @@ public final class HintStore implements HintKeeper {
   private final BooleanSupplier hasRoom;
   private final AtomicLong dropped = new AtomicLong();
   private final Map<String, Long> earliestExpiries = new ConcurrentHashMap<>();
+  private volatile Runnable listener = () -> {};
 
   /** A row awaiting delivery. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -103,12 +104,18 @@ public final class HintStore implements HintKeeper {
         writer
             .store(diskKey(node, key, row), row, SYNC_WITHIN)
             .thenRun(() -> noteExpiry(node, expiryMillis(row)))
+            .thenRun(() -> listener.run())
             .exceptionally(
                 failure -> {
                   dropped.incrementAndGet();
                   LOG.debug("Cannot store a hint for {}", node, failure);
                   return null;
                 });
+  }
+
+  /** Sets the listener that is called after a hint is stored. It must not block. */
+  void onStored(Runnable listener) {
+    this.listener = listener;
   }
 
   /** Deletes a delivered or expired hint, unless a newer row has replaced it. */
