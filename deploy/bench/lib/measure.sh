@@ -34,8 +34,12 @@ expand_cases() {
   local syntax='^(put|get|100|[1-9]?[0-9]):([1-9][0-9]{0,4})(:zipf)?(@[1-9][0-9]{0,6})?$'
   IFS=, read -ra items <<<"$1"
   for item in "${items[@]}"; do
+    if [ "$item" = idle ]; then
+      expanded+=(idle)
+      continue
+    fi
     [[ $item =~ $syntax ]] ||
-      fail 2 "'$item' is not a case; examples are put:1, get:256, 95:256:zipf and 95:4096@10000"
+      fail 2 "'$item' is not a case; examples are put:1, get:256, 95:256:zipf, 95:4096@10000 and idle"
     local mix=${BASH_REMATCH[1]/put/0} distribution=${BASH_REMATCH[3]:-:uniform}
     expanded+=("${mix/get/100}:$value_bytes$distribution:${BASH_REMATCH[2]}${BASH_REMATCH[4]}")
   done

@@ -4,7 +4,7 @@
 
 usage() {
   cat <<'EOF'
-Usage: deploy/bench/compare [OPTION...] [HARNESS] [STORE...]
+Usage: deploy/bench/compare [OPTION...] [HARNESS] [STORE[=CASES]...]
 
 Measures Capstan beside other stores, or one commit of Capstan beside another. Each store runs as
 a fresh three-node cluster on this machine. Progress goes to stderr and the report to stdout.
@@ -18,6 +18,10 @@ Stores, measured in the given order (default: all that are installed):
   eventual-one        the same at quorum ONE             beside strong, cassandra, valkey
   eventual-interval   the same, synced once per second   beside valkey
   eventual            those three on one cluster
+Only if named:
+  strong-N            strong with N shards: strong-12    beside strong
+  strong-Nms          strong with a round trip of N ms between nodes: strong-20ms
+  failover            the time from SIGKILL of Capstan's leader to the next acknowledged write
 etcd needs etcd on the PATH, valkey needs valkey-server and valkey-cli, and cassandra needs Java 17
 (or CASSANDRA_JAVA=/path/to/java). Everything else is downloaded by Maven.
 
@@ -28,7 +32,10 @@ Options:
                       are measured once per round, and compared with the candidate
   --candidate COMMIT  with --baseline, measure this commit instead of the working tree
   --cases LIST        cases for every store, as put|get|GET_PERCENT:IN_FLIGHT[:zipf][@RATE],...
-                      With @RATE, that many operations start per second, up to IN_FLIGHT at once
+                      With @RATE, that many operations start per second, up to IN_FLIGHT at once.
+                      The case idle measures CPU usage after 15 s without requests.
+                      STORE=CASES sets the cases of one store
+  --kills N           leader kills in each round of failover (20; with --quick, 3)
   --rounds N          repetitions of the list of stores (1; with --baseline, 3)
   --warm-up SECONDS   load before a store is measured (WARM_UP or 60; with --quick, 15)
   --seconds SECONDS   measured time of each case (SECONDS_EACH or 8; with --quick, 4)
@@ -45,17 +52,18 @@ Examples:
   deploy/bench/compare --quick
   deploy/bench/compare --rounds 3 strong rheakv
   deploy/bench/compare --baseline main --cases put:1,95:256:zipf strong eventual-one
+  deploy/bench/compare --baseline main --rounds 1 strong=50:256@300 strong-16=idle failover
 
 Exit status: 0 measured; 1 a store failed (the others are reported); 2 bad usage; 3 a program is
-missing or a build failed; 128+N ended by signal N. docs/performance.md describes the method.
+missing or a build failed; 128+N ended by signal N. docs/benchmarks.md describes the method.
 EOF
 }
 
-capstan_stores=(strong etcd-api session local eventual eventual-{majority,one,interval})
+capstan_stores=(strong etcd-api session local eventual eventual-{majority,one,interval} failover)
 other_stores=(rheakv ignite etcd cassandra valkey echo)
 
 is_capstan() {
-  [[ $1 != *' '* && " ${capstan_stores[*]} " == *" $1 "* ]]
+  [[ $1 =~ ^strong-[0-9]+(ms)?$ ]] || [[ $1 != *' '* && " ${capstan_stores[*]} " == *" $1 "* ]]
 }
 
 # check_number NAME VALUE MIN MAX
@@ -70,6 +78,7 @@ set_option() {
     --baseline) baseline=$2 ;;
     --candidate) candidate=$2 ;;
     --cases) cases=$2 ;;
+    --kills) kills=$2 ;;
     --rounds) rounds=$2 ;;
     --warm-up) warm_up=$2 ;;
     --seconds) seconds=$2 ;;
@@ -83,22 +92,38 @@ set_option() {
   [ -n "$2" ] || fail 2 "$1 needs a value"
 }
 
+# add_store STORE[=CASES]
+add_store() {
+  local store=${1%%=*}
+  case $store in
+    strong-*ms) check_number "the round trip of $store" "${store//[^0-9]/}" 1 200 ;;
+    strong-*) check_number "the shard count of $store" "${store#strong-}" 1 64 ;;
+  esac
+  case $1 in
+    failover=* | echo=*) fail 2 "$store has no cases; remove '=${1#*=}'" ;;
+    *=) fail 2 "$1 needs cases, such as $store=put:1,get:256" ;;
+    *=*) store_cases[${#stores[@]}]=${1#*=} ;;
+  esac
+  stores+=("$store")
+}
+
 add_operand() {
-  if is_capstan "$1" || [[ $1 != *' '* && " ${other_stores[*]} " == *" $1 "* ]]; then
-    stores+=("$1")
+  local store=${1%%=*} names="${capstan_stores[*]} strong-N strong-Nms ${other_stores[*]}"
+  if is_capstan "$store" || [[ $store != *' '* && " ${other_stores[*]} " == *" $store "* ]]; then
+    add_store "$1"
   elif [ -x "$1/bench.sh" ]; then
     harness=$(cd "$1" && pwd)
     [ -d "$harness/core/target/classes" ] ||
       fail 2 "the harness in $1 is not built; build it, or omit it to use the built-in one"
   else
-    fail 2 "'$1' is not a store or a harness; the stores are ${capstan_stores[*]} ${other_stores[*]}"
+    fail 2 "'$1' is not a store or a harness; the stores are $names"
   fi
 }
 
 parse_options() {
   stores=() harness='' quick='' baseline='' candidate='' cases='' rounds='' keys='' report=''
   warm_up=${WARM_UP:-} seconds=${SECONDS_EACH:-} keep=${KEEP:-} format=markdown
-  data=${DATA:-${TMPDIR:-/tmp}/kv-bench} value_bytes=100 base_port=7400
+  data=${DATA:-${TMPDIR:-/tmp}/kv-bench} value_bytes=100 base_port=7400 store_cases=() kills=''
   while [ $# -gt 0 ]; do
     case $1 in
       -h | --help) usage && exit 0 ;;
@@ -121,24 +146,30 @@ parse_options() {
 apply_defaults() {
   quorum_cases=put:256,get:256
   if [ -n "$quick" ]; then
-    : "${warm_up:=15}" "${seconds:=4}" "${keys:=10000}"
+    : "${warm_up:=15}" "${seconds:=4}" "${keys:=10000}" "${kills:=3}"
     settle=1 raft_cases=put:256,get:256,put:1
   else
-    : "${warm_up:=60}" "${seconds:=8}"
+    : "${warm_up:=60}" "${seconds:=8}" "${kills:=20}"
     settle=2 raft_cases=put:256,get:256,50:256,95:256,95:256:zipf,put:64,get:64,put:1
   fi
   if [ -n "$baseline" ]; then : "${rounds:=3}"; else : "${rounds:=1}"; fi
 }
 
+check_cases() {
+  expand_cases "$1" >/dev/null
+  [[ -z $harness || ! $1 =~ @|idle ]] || fail 2 "an external harness cannot run idle or cases with @RATE"
+}
+
 check_options() {
+  local list
+  check_number --kills "$kills" 1 1000
   check_number --rounds "$rounds" 1 1000
   check_number --warm-up "$warm_up" 0 86400
   check_number --seconds "$seconds" 1 86400
   check_number --keys "${keys:-1}" 1 5000000
   check_number --value-bytes "$value_bytes" 0 1000000
   check_number --base-port "$base_port" 1024 65000
-  [ -z "$cases" ] || expand_cases "$cases" >/dev/null
+  for list in ${cases:+"$cases"} "${store_cases[@]}"; do check_cases "$list"; done
   [ -z "$report" ] || [ -f "$report" ] || fail 2 "there is no results file $report"
   [ -z "$candidate" ] || [ -n "$baseline" ] || fail 2 "--candidate needs --baseline"
-  [[ -z $harness || $cases != *@* ]] || fail 2 "an external harness cannot run cases with @RATE"
 }

@@ -47,12 +47,13 @@ server_pids() {
   done
 }
 
-# Ends the supervised job, if there is one, and the servers.
+# Ends the supervised job, if there is one, the servers and their relay.
 stop_cluster() {
   local pids=()
   [ -z "${cluster:-}" ] || mapfile -t pids < <(server_pids)
+  [ -z "${cluster:-}" ] || [ ! -s "$cluster/relay.pid" ] || pids+=("$(<"$cluster/relay.pid")")
   terminate ${job:+"$job"} "${pids[@]}"
-  [ -z "${cluster:-}" ] || rm -f "$cluster"/n?/pid
+  [ -z "${cluster:-}" ] || rm -f "$cluster"/n?/pid "$cluster/relay.pid"
 }
 
 # require_free_ports PORT...: keeps the load away from a server that somebody else has started.

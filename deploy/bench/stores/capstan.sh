@@ -28,6 +28,52 @@ run_strong() {
   measure_capstan strong "$raft_cases"
 }
 
+# run_sharded SHARDS
+run_sharded() {
+  start_capstan --strong-shards "$1"
+  measure_capstan "strong-$1" put:256,get:256
+}
+
+# start_relay MILLISECONDS: relays the nodes' ports from 127.0.0.2, and adds the measured round trip
+# to the results.
+start_relay() {
+  local log=$cluster/relay.log offset ports=()
+  for offset in {0..2} {100..102}; do ports+=($((base_port + offset))); done
+  require_free_ports "${ports[@]}"
+  "$java" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmn16m -cp "$(harness_path)" \
+    bench.DelayRelay "$1" "${ports[@]}" >"$log" 2>&1 &
+  echo $! >"$cluster/relay.pid"
+  until grep -qs '^rtt_us ' "$log"; do
+    is_alive $! || fail 1 "the relay did not start: $(<"$log")"
+    sleep 0.2
+  done
+  tags+=",\"rtt_us\":$(sed -n 's/^rtt_us //p' "$log")"
+}
+
+# run_distant MILLISECONDS: the nodes advertise localhost, which their own hosts file resolves to
+# the relay. The client and kv up resolve it as usual, so only traffic between nodes is delayed.
+run_distant() {
+  local list=put:1,put:64
+  [ -n "$harness" ] || list+=,put:4096@2000
+  start_relay "$1"
+  printf '127.0.0.2 localhost\n127.0.0.1 %s\n' "$HOSTNAME" >"$cluster/hosts"
+  JAVA_TOOL_OPTIONS="${JAVA_TOOL_OPTIONS:-} \"-Djdk.net.hosts.file=$cluster/hosts\"" \
+    KV_JAVA_OPTS="${KV_JAVA_OPTS:-} -Djdk.net.hosts.file=/etc/hosts" \
+    start_capstan --host localhost --set listen=127.0.0.1 --set advertise=localhost
+  keys=${keys:-10000}
+  measure_capstan "strong-$1ms" "$list"
+}
+
+# A long warm-up would be wasted, because each kill replaces a warm node with a cold one.
+run_failover() {
+  start_capstan
+  limit_warm_up 10
+  XDG_CACHE_HOME=/dev/null "$java" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC \
+    --enable-native-access=ALL-UNNAMED -cp "$(class_path "$side"):$(harness_path)" \
+    bench.capstan.Failover "$work/$side/kv" "$cluster" "$(addresses '' "$base_port")" \
+    "$warm_up" "$kills" | record
+}
+
 run_session() {
   start_capstan
   measure_capstan session get:256,95:256 --prop level=session

@@ -25,6 +25,9 @@ public final class Bench implements Callable<Integer> {
   /** Exercises both puts and gets, so that the JIT compiles both paths before the first case. */
   private static final Workload MIXED_WARM_UP = new Workload(30, 100, false, 128, 0);
 
+  /** The time for work caused by earlier requests to end before the idle case is measured. */
+  private static final double QUIET_SECONDS = 15;
+
   private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(40);
 
   @Option(names = "--adapter", required = true, description = "The class of the KvAdapter.")
@@ -42,7 +45,7 @@ public final class Bench implements Callable<Integer> {
   @Option(
       names = "--cases",
       split = ",",
-      description = "GET_PERCENT:BYTES:uniform|zipf:IN_FLIGHT[@RATE]")
+      description = "GET_PERCENT:BYTES:uniform|zipf:IN_FLIGHT[@RATE], or idle")
   private List<Workload> cases = new ArrayList<>();
 
   @Option(names = "--pids", split = ",", description = "The servers, for their CPU usage.")
@@ -122,15 +125,15 @@ public final class Bench implements Callable<Integer> {
             ? new ClosedLoop(store, dataset, workload)
             : new OpenLoop(store, dataset, workload);
     loop.start(starter);
-    Thread.sleep(Math.round(warmUp * 1000));
-    loop.nextInterval();
+    Thread.sleep(Math.round((workload.isIdle() ? Math.max(warmUp, QUIET_SECONDS) : warmUp) * 1000));
     Usage before = Usage.now(pids);
+    loop.nextInterval();
     Thread.sleep(Math.round(measured * 1000));
+    Usage usage = Usage.now(pids).since(before);
     // An open loop also counts the operations still in flight, or a final stall would go unnoticed.
     Tally tally = workload.rate() == 0 ? loop.nextInterval() : loop.currentInterval();
-    Usage usage = Usage.now(pids).since(before);
     boolean drained = loop.stop(DRAIN_TIMEOUT);
-    if (!loop.hasServed()) {
+    if (!loop.hasServed() && !workload.isIdle()) {
       throw new IllegalStateException(
           "no operation succeeded: " + tally.failures().last().orElse("no answer in time"));
     }

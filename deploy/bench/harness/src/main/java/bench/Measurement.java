@@ -32,6 +32,9 @@ record Measurement(
   }
 
   String describe() {
+    if (workload.isIdle()) {
+      return String.format(Locale.ROOT, "idle: %.3f cores", usage.servers() / usage.elapsed());
+    }
     return String.format(
         Locale.ROOT,
         "%s, %s, %d in flight: %,.0f ops/s, p99 %.1f ms, %,d failed",
@@ -74,6 +77,7 @@ record Measurement(
     fields.put("machine_cpu", usage.machine() / seconds);
     fields.put("other_cpu", (usage.machine() - usage.client() - usage.servers()) / seconds);
     fields.put("steal", usage.steal() / seconds);
+    fields.put("wakeups_s", Math.round(usage.wakeUps().total() / seconds));
     fields.put("flush_s", Math.round(usage.flushes() / seconds));
     fields.put("server_peak_mib", usage.serverPeakKib() / 1024);
   }

@@ -17,6 +17,7 @@ import java.util.List;
  * @param steal CPU time that the hypervisor gave to other guests
  * @param flushes the number of flush requests that the disks completed
  * @param serverPeakKib the largest resident set that any server has had
+ * @param wakeUps the voluntary context switches of the servers
  */
 record Usage(
     double elapsed,
@@ -25,7 +26,8 @@ record Usage(
     double machine,
     double steal,
     long flushes,
-    long serverPeakKib) {
+    long serverPeakKib,
+    WakeUps wakeUps) {
   private static final double TICKS_PER_SECOND = 100;
 
   /** The index of the flush count in a block device's statistics, since Linux 5.5. */
@@ -37,6 +39,8 @@ record Usage(
    * @throws IllegalStateException if a server has exited
    */
   static Usage now(List<Long> serverPids) throws IOException {
+    // Reading hundreds of threads is slow, so it precedes the reading of the clock.
+    WakeUps wakeUps = WakeUps.now(serverPids);
     // cpu user nice system idle iowait irq softirq steal
     String[] cpu = fields(Files.readAllLines(Path.of("/proc/stat")).get(0));
     return new Usage(
@@ -46,7 +50,8 @@ record Usage(
         seconds(cpu, 1, 2, 3, 6, 7),
         seconds(cpu, 8),
         diskFlushes(),
-        peakKib(serverPids));
+        peakKib(serverPids),
+        wakeUps);
   }
 
   Usage since(Usage earlier) {
@@ -57,7 +62,8 @@ record Usage(
         machine - earlier.machine,
         steal - earlier.steal,
         flushes - earlier.flushes,
-        serverPeakKib);
+        serverPeakKib,
+        wakeUps.since(earlier.wakeUps));
   }
 
   private static double cpuSeconds(long pid) {

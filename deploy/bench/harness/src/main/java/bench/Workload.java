@@ -13,12 +13,21 @@ import java.util.regex.Pattern;
  * @param rate the operations to start per second, or 0 for a closed loop
  */
 record Workload(int getPercent, int valueBytes, boolean zipfian, int inFlight, int rate) {
+  /** The case without requests. */
+  static final Workload IDLE = new Workload(0, 100, false, 0, 0);
+
   private static final Pattern SYNTAX =
       Pattern.compile(
           "(100|\\d{1,2}):(\\d{1,7}):(uniform|zipf):([1-9]\\d{0,4})(?:@([1-9]\\d{0,6}))?");
 
-  /** Parses a case such as {@code 95:100:zipf:256} or {@code 95:100:zipf:4096@10000}. */
+  /**
+   * Parses {@code idle}, or a case such as {@code 95:100:zipf:256} or {@code
+   * 95:100:zipf:4096@10000}.
+   */
   static Workload parse(String text) {
+    if (text.equals("idle")) {
+      return IDLE;
+    }
     Matcher parts = SYNTAX.matcher(text);
     if (!parts.matches()) {
       throw new IllegalArgumentException(
@@ -32,8 +41,15 @@ record Workload(int getPercent, int valueBytes, boolean zipfian, int inFlight, i
         parts.group(5) == null ? 0 : Integer.parseInt(parts.group(5)));
   }
 
+  boolean isIdle() {
+    return inFlight == 0;
+  }
+
   /** Returns the name of the operation mix in results. */
   String mix() {
+    if (isIdle()) {
+      return "idle";
+    }
     return switch (getPercent) {
       case 0 -> "put";
       case 100 -> "get";

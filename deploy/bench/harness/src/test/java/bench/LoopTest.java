@@ -43,7 +43,7 @@ class LoopTest {
     store.pending.remove().complete(null);
     store.pending.remove().completeExceptionally(new IOException("a \"quoted\"\nreason"));
 
-    Usage usage = new Usage(2, 1, 2, 3.5, 0, 10, 2048);
+    Usage usage = new Usage(2, 1, 2, 3.5, 0, 10, 2048, new WakeUps(Map.of("1", 14L)));
     Workload workload = Workload.parse("100:10:zipf:1");
     Map<String, String> line =
         Json.read(new Measurement("x", workload, 9, loop.nextInterval(), usage, true).toJson());
@@ -51,8 +51,21 @@ class LoopTest {
     assertEquals("1", line.get("ops_s"));
     assertEquals("1", line.get("misses"));
     assertEquals("1", line.get("errors"));
+    assertEquals("7", line.get("wakeups_s"));
     assertEquals("0.25", line.get("other_cpu"));
     assertEquals("java.io.IOException: a \"quoted\"\nreason", line.get("last_error"));
+  }
+
+  @Test
+  void theIdleCaseSendsNothing() throws Exception {
+    assertTrue(start("idle").stop(Duration.ZERO));
+    assertEquals(0, store.pending.size());
+  }
+
+  @Test
+  void aThreadThatExitsDoesNotReduceTheWakeUpsOfOthers() {
+    WakeUps before = new WakeUps(Map.of("exits", 1000L, "stays", 10L));
+    assertEquals(7, new WakeUps(Map.of("stays", 15L, "starts", 2L)).since(before).total());
   }
 
   @Test

@@ -40,7 +40,11 @@ record Comparison(Summary subject, Summary reference) {
     }
     return reference.side().equals("baseline")
         ? subject.label().equals(reference.label()) && subject.side().equals("candidate")
-        : PEERS.getOrDefault(subject.label(), List.of()).contains(reference.label());
+        : peersOf(subject.label()).contains(reference.label());
+  }
+
+  private static List<String> peersOf(String label) {
+    return label.matches("strong-\\d+") ? List.of("strong") : PEERS.getOrDefault(label, List.of());
   }
 
   /** Returns true if the reference is the baseline commit rather than another store. */
@@ -65,6 +69,15 @@ record Comparison(Summary subject, Summary reference) {
       }
     }
     return Spread.of(ratios.build());
+  }
+
+  /** Returns the ratio of the median costs, or empty if either is missing or the divisor is 0. */
+  Optional<Double> costRatio(Cost cost) {
+    return reference
+        .cost(cost)
+        .map(Spread::median)
+        .filter(theirs -> theirs > 0)
+        .flatMap(theirs -> subject.cost(cost).map(ours -> ours.median() / theirs));
   }
 
   /** Returns the ratio of the servers' median CPU times per operation. */

@@ -20,18 +20,31 @@ final class JsonReport {
   private static String summary(Summary summary) {
     Map<String, Object> fields = identify("summary", summary);
     fields.put("runs", summary.samples().size());
-    fields.put("ops_s", summary.throughput().median());
-    fields.put("ops_s_min", summary.throughput().min());
-    fields.put("ops_s_max", summary.throughput().max());
+    if (summary.benchmarkCase().hasThroughput()) {
+      addOperations(fields, summary);
+    }
+    for (Cost cost : Cost.values()) {
+      summary.cost(cost).ifPresent(spread -> addSpread(fields, cost.field(), spread));
+    }
+    fields.put("errors", summary.total("errors"));
+    fields.put("misses", summary.total("misses"));
+    return Json.write(fields);
+  }
+
+  private static void addOperations(Map<String, Object> fields, Summary summary) {
+    addSpread(fields, "ops_s", summary.throughput());
     for (String field : List.of("p50_us", "p99_us")) {
       summary.median(field).ifPresent(micros -> fields.put(field, micros));
     }
     for (String field : List.of("server_cpu", "client_cpu")) {
       summary.microsPerOperation(field).ifPresent(micros -> fields.put(field + "_us_op", micros));
     }
-    fields.put("errors", summary.total("errors"));
-    fields.put("misses", summary.total("misses"));
-    return Json.write(fields);
+  }
+
+  private static void addSpread(Map<String, Object> fields, String name, Spread spread) {
+    fields.put(name, spread.median());
+    fields.put(name + "_min", spread.min());
+    fields.put(name + "_max", spread.max());
   }
 
   private static String comparison(Comparison comparison) {
@@ -42,6 +55,9 @@ final class JsonReport {
     comparison.ratiosByRound().ifPresent(ratios -> fields.put("ratio_min", ratios.min()));
     comparison.ratiosByRound().ifPresent(ratios -> fields.put("ratio_max", ratios.max()));
     comparison.serverCpuRatio().ifPresent(ratio -> fields.put("server_cpu_ratio", ratio));
+    for (Cost cost : Cost.values()) {
+      comparison.costRatio(cost).ifPresent(ratio -> fields.put(cost.field() + "_ratio", ratio));
+    }
     return Json.write(fields);
   }
 
@@ -54,6 +70,9 @@ final class JsonReport {
       fields.put("build", summary.series().build());
     }
     fields.put("mix", summary.benchmarkCase().mix());
+    if (!summary.benchmarkCase().hasThroughput()) {
+      return fields;
+    }
     fields.put("c", summary.benchmarkCase().inFlight());
     fields.put("value", summary.benchmarkCase().valueBytes());
     fields.put("dist", summary.benchmarkCase().distribution());

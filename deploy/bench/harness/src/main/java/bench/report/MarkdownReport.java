@@ -10,10 +10,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * The benchmark report in Markdown. For each Capstan configuration, a table compares throughput
- * with other stores or with the baseline commit. A final table lists the medians of all cases.
+ * with other stores or with the baseline commit. Two final tables list the costs and the medians of
+ * all cases.
  */
 final class MarkdownReport {
   /** Other processes may use this many cores before the report warns about them. */
@@ -25,8 +27,13 @@ final class MarkdownReport {
 
   static List<String> of(List<Summary> summaries) {
     MarkdownReport report = new MarkdownReport();
-    report.addComparisons(Comparison.among(summaries));
-    report.addDetails(summaries);
+    List<Summary> loaded =
+        summaries.stream().filter(summary -> summary.benchmarkCase().hasThroughput()).toList();
+    report.addComparisons(Comparison.among(loaded));
+    report.addCosts(summaries);
+    if (!loaded.isEmpty()) {
+      report.addDetails(loaded);
+    }
     report.addNoiseWarning(summaries);
     return report.lines;
   }
@@ -81,6 +88,43 @@ final class MarkdownReport {
     }
   }
 
+  private void addCosts(List<Summary> summaries) {
+    if (summaries.stream().allMatch(summary -> costsOf(summary).isEmpty())) {
+      return;
+    }
+    List<Comparison> commits =
+        Comparison.among(summaries).stream().filter(Comparison::isOfCommits).toList();
+    List<String> header = new ArrayList<>(List.of("store", "cost", "runs", "median (range)"));
+    if (!commits.isEmpty()) {
+      header.addAll(List.of("baseline", "ratio"));
+    }
+    addHeader("Costs, for which lower is better.", header);
+    for (Summary row : summaries) {
+      if (commits.stream().noneMatch(c -> c.reference().equals(row))) {
+        costsOf(row).forEach(cost -> addCost(row, cost, commits));
+      }
+    }
+    lines.add("");
+  }
+
+  private void addCost(Summary row, Cost cost, List<Comparison> commits) {
+    String runs = Integer.toString(row.samples().size());
+    List<String> cells =
+        new ArrayList<>(
+            List.of(row.series().describe(), cost.title, runs, costAndRange(row, cost)));
+    if (!commits.isEmpty()) {
+      Optional<Comparison> match =
+          commits.stream().filter(c -> c.subject().equals(row)).findFirst();
+      cells.add(match.map(c -> costAndRange(c.reference(), cost)).orElse(""));
+      cells.add(match.flatMap(c -> c.costRatio(cost)).map(MarkdownReport::bold).orElse(""));
+    }
+    addRow(row, cells);
+  }
+
+  private static List<Cost> costsOf(Summary summary) {
+    return Stream.of(Cost.values()).filter(cost -> summary.cost(cost).isPresent()).toList();
+  }
+
   private void addDetails(List<Summary> summaries) {
     addHeader(
         "Medians of all cases. CPU time is in microseconds per operation.",
@@ -126,7 +170,7 @@ final class MarkdownReport {
         "| "
             + work.describe()
             + " | "
-            + work.inFlight()
+            + (work.hasThroughput() ? Integer.toString(work.inFlight()) : "")
             + " | "
             + String.join(" | ", cells)
             + " |");
@@ -137,7 +181,11 @@ final class MarkdownReport {
   }
 
   private static String ratio(Comparison comparison) {
-    return comparison.ratio().map(ratio -> "**" + fixed(ratio, 2) + "**").orElse("none served");
+    return comparison.ratio().map(MarkdownReport::bold).orElse("none served");
+  }
+
+  private static String bold(double ratio) {
+    return "**" + fixed(ratio, 2) + "**";
   }
 
   private static String rateAndLatency(Summary summary) {
@@ -147,9 +195,19 @@ final class MarkdownReport {
   }
 
   private static String rateAndRange(Summary summary) {
-    Spread rate = summary.throughput();
-    String range = " (" + fixed(rate.min(), 0) + "-" + fixed(rate.max(), 0) + ")";
-    return fixed(rate.median(), 0)
+    return medianAndRange(summary, summary.throughput(), 0);
+  }
+
+  private static String costAndRange(Summary summary, Cost cost) {
+    return summary
+        .cost(cost)
+        .map(spread -> medianAndRange(summary, spread, cost.decimals))
+        .orElse("");
+  }
+
+  private static String medianAndRange(Summary summary, Spread spread, int decimals) {
+    String range = " (" + fixed(spread.min(), decimals) + "-" + fixed(spread.max(), decimals) + ")";
+    return fixed(spread.median(), decimals)
         + (summary.samples().size() > 1 ? range : "")
         + problems(summary);
   }

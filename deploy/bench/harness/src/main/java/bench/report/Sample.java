@@ -2,6 +2,7 @@ package bench.report;
 
 import bench.Json;
 import java.io.IOException;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalDouble;
@@ -10,6 +11,14 @@ import java.util.OptionalDouble;
 record Sample(Map<String, String> fields) {
   /** The parameters of a case. Only samples with equal parameters are compared. */
   record Case(String mix, String distribution, int inFlight, int valueBytes, int rate) {
+    boolean isIdle() {
+      return mix.equals("idle");
+    }
+
+    boolean hasThroughput() {
+      return !isIdle() && !mix.equals("kill");
+    }
+
     String describe() {
       return mix.replaceFirst("(\\d+)get/(\\d+)put", "$1 get, $2 put")
           + (distribution.equals("zipf") ? ", zipfian" : "")
@@ -32,7 +41,11 @@ record Sample(Map<String, String> fields) {
 
   static Sample parse(String line) throws IOException {
     Map<String, String> fields = Json.read(line);
-    for (String name : new String[] {"label", "mix", "dist", "c", "ops_s"}) {
+    List<String> required =
+        "kill".equals(fields.get("mix"))
+            ? List.of("label", "failover_ms")
+            : List.of("label", "mix", "dist", "c", "ops_s");
+    for (String name : required) {
       if (!fields.containsKey(name)) {
         throw new IOException("the field " + name + " is missing");
       }

@@ -47,12 +47,20 @@ record Summary(List<Sample> samples) {
     return medianOf(sample -> sample.microsPerOperation(field));
   }
 
+  /** Returns the spread of a cost, or empty if it does not apply to this case. */
+  Optional<Spread> cost(Cost cost) {
+    return spreadOf(cost::of);
+  }
+
   long total(String field) {
     return samples.stream().mapToLong(sample -> (long) sample.number(field).orElse(0)).sum();
   }
 
   private Optional<Double> medianOf(Function<Sample, OptionalDouble> value) {
-    return Spread.of(samples.stream().map(value).flatMapToDouble(OptionalDouble::stream))
-        .map(Spread::median);
+    return spreadOf(value).map(Spread::median);
+  }
+
+  private Optional<Spread> spreadOf(Function<Sample, OptionalDouble> value) {
+    return Spread.of(samples.stream().map(value).flatMapToDouble(OptionalDouble::stream));
   }
 }

@@ -75,6 +75,64 @@ class ReportTest {
   }
 
   @Test
+  void aFixedRateIsComparedByCpuAndWakeUps() throws IOException {
+    List<Summary> summaries =
+        Report.summarize(
+            List.of(fixedRate("baseline", 0.8, 9000), fixedRate("candidate", 0.2, 3000)));
+
+    String row = "| put, at 300/s | 1 | strong, candidate | ";
+    assertHasLine(row + "server CPU, cores | 1 | 0.200 | 0.800 | **0.25** |", summaries);
+    assertHasLine(row + "wake-ups per op | 1 | 10.00 | 30.00 | **0.33** |", summaries);
+    assertEquals("0.333", Json.read(JsonReport.of(summaries).get(2)).get("wakeups_op_ratio"));
+  }
+
+  @Test
+  void anIdleClusterHasCostsButNoThroughput() throws IOException {
+    List<Summary> summaries =
+        Report.summarize(List.of(idle("baseline", 0.5), idle("candidate", 0.05)));
+
+    assertEquals(
+        List.of(
+            "| idle |  | strong-16, candidate | server CPU, cores | 1 | 0.050 | 0.500 | **0.10** |"),
+        MarkdownReport.of(summaries).stream().filter(row -> row.startsWith("| idle")).toList());
+    assertEquals("0.1", Json.read(JsonReport.of(summaries).get(2)).get("server_cores_ratio"));
+  }
+
+  @Test
+  void shardsAreComparedWithOneShardAndDistanceWithTheRoundTrip() throws IOException {
+    List<Summary> summaries =
+        Report.summarize(
+            List.of(
+                line("strong", 1000, ""),
+                line("strong-12", 800, ""),
+                line("strong-20ms", 30, ",\"p50_us\":30750,\"rtt_us\":20500")));
+
+    assertEquals(1, Comparison.among(summaries).size());
+    assertHasLine("| put | 1 | 800 | 1,000 | **0.80** |", summaries);
+    assertHasLine("| put | 1 | strong-20ms | p50 / round trip | 1 | 1.50 |", summaries);
+    assertEquals("1.5", Json.read(JsonReport.of(summaries).get(2)).get("p50_rtts"));
+  }
+
+  @Test
+  void failoverIsTheMedianAndRangeOfAllKills() throws IOException {
+    List<Summary> summaries =
+        Report.summarize(
+            List.of(
+                kill("baseline", 400, 0),
+                kill("candidate", 900, 2),
+                kill("candidate", 100, 0),
+                kill("candidate", 200, 0)));
+
+    assertHasLine(
+        "| kill |  | failover, candidate | failover, ms | 3 | 200 (100-900), 2 failed"
+            + " | 400 | **0.50** |",
+        summaries);
+    List<String> json = JsonReport.of(summaries);
+    assertEquals("900.0", Json.read(json.get(1)).get("failover_ms_max"));
+    assertEquals("0.5", Json.read(json.get(2)).get("failover_ms_ratio"));
+  }
+
+  @Test
   void aFileOfSomethingElseIsRejected() {
     for (String line : List.of("text", "[]", "{\"label\":\"strong\"}", "{\"label\":")) {
       assertThrows(IOException.class, () -> Report.summarize(List.of(line)), line);
@@ -84,6 +142,34 @@ class ReportTest {
   private static void assertHasLine(String expected, List<Summary> summaries) {
     List<String> report = MarkdownReport.of(summaries);
     assertTrue(report.contains(expected), String.join("\n", report));
+  }
+
+  private static String fixedRate(String side, double cores, int wakeUps) {
+    return line(
+        "strong",
+        300,
+        ",\"rate\":300,\"side\":\"%s\",\"server_cpu\":%s,\"wakeups_s\":%s"
+            .formatted(side, cores, wakeUps));
+  }
+
+  private static String idle(String side, double cores) {
+    return line("strong-16", 0, ",\"side\":\"" + side + "\",\"server_cpu\":" + cores)
+        .replace("put", "idle");
+  }
+
+  private static String kill(String side, int millis, int errors) {
+    return Json.write(
+        Map.of(
+            "label",
+            "failover",
+            "mix",
+            "kill",
+            "side",
+            side,
+            "failover_ms",
+            millis,
+            "errors",
+            errors));
   }
 
   private static String commit(String side, int round, int rate) {
