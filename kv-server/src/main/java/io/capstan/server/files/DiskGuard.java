@@ -40,7 +40,7 @@ public final class DiskGuard implements AutoCloseable {
    * Measures the disk immediately, and then before writes and about once per second.
    *
    * @param path any path on the disk to monitor
-   * @param interval the maximum age of the measurement by which a write is admitted
+   * @param interval the time between measurements while writes arrive
    * @param scheduler runs the checks, which are cheap
    */
   public DiskGuard(

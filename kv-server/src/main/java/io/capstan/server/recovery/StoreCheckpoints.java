@@ -134,12 +134,14 @@ public final class StoreCheckpoints implements BackupService.Checkpoints, AutoCl
     for (int shard : wanted) {
       shards.apply(shard).ifPresent(replica -> replicas.put(shard, replica));
     }
-    replicas.values().forEach(StrongShard::requestFreshness);
     Poll poll = new Poll(ticker, STEP);
     boolean unused =
         poll.until(
             FRESH_WITHIN,
-            () -> replicas.values().stream().allMatch(replica -> isAsFreshAs(replica, start)));
+            () -> {
+              replicas.values().forEach(StrongShard::requestFreshness);
+              return replicas.values().stream().allMatch(replica -> isAsFreshAs(replica, start));
+            });
     replicas.values().removeIf(replica -> !isAsFreshAs(replica, start));
     BeginCheckpointResponse.Builder response = create(strong.get());
     replicas.forEach(

@@ -30,6 +30,10 @@ final class OpenRocks implements AutoCloseable {
   private final RocksDB db;
   private final WriteOptions writeOptions;
   private final @Nullable SyncMark mark;
+
+  /** The mark of {@link #putDurably}, in a database whose other writes bypass the log. */
+  private @Nullable SyncMark durablePuts;
+
   private final RocksTables tables = new RocksTables();
 
   private OpenRocks(RocksSettings settings, RocksDB db, @Nullable SyncMark mark) {
@@ -52,7 +56,11 @@ final class OpenRocks implements AutoCloseable {
     try {
       mark = options.writeAheadLog() ? SyncMark.of(directory) : null;
       RocksDB db = open(directory.toString(), settings, mark, options.salvage());
-      return new OpenRocks(settings, db, mark);
+      OpenRocks open = new OpenRocks(settings, db, mark);
+      if (mark == null) {
+        open.checkDurablePuts(directory);
+      }
+      return open;
     } catch (RocksDBException | IOException | RuntimeException e) {
       settings.close();
       if (mark != null) {
@@ -75,6 +83,13 @@ final class OpenRocks implements AutoCloseable {
       return db;
     }
     RocksDB db = openStrict(directory, settings, mark.sequence());
+    requireSynced(db, mark);
+    return db;
+  }
+
+  /** Closes the database and throws if it ends before the mark. */
+  private static void requireSynced(RocksDB db, SyncMark mark)
+      throws RocksDBException, IOException {
     long last = db.getLatestSequenceNumber();
     if (last < mark.sequence()) {
       db.close();
@@ -82,7 +97,17 @@ final class OpenRocks implements AutoCloseable {
           "its last sequence number is %d, but %d had been synced to disk"
               .formatted(last, mark.sequence()));
     }
-    return db;
+  }
+
+  /** Opens and checks a mark inside the directory, which may be deleted and rebuilt as a whole. */
+  private void checkDurablePuts(Path directory) throws RocksDBException, IOException {
+    try {
+      durablePuts = SyncMark.of(directory.resolve("metadata"));
+      requireSynced(db, durablePuts);
+    } catch (RocksDBException | IOException e) {
+      close();
+      throw e;
+    }
   }
 
   private static RocksDB openStrict(String directory, RocksSettings settings, long synced)
@@ -143,8 +168,13 @@ final class OpenRocks implements AutoCloseable {
    * the resulting gaps in the log's sequence numbers as long as log files are not recycled.
    */
   void putDurably(byte[] key, byte[] value) throws RocksDBException, IOException {
+    // Later sequence numbers can belong to concurrent writes that bypass the log.
+    long atLeast = db.getLatestSequenceNumber() + 1;
     db.put(key, value);
     syncLog(); // Unlike a synchronous put, this does not block other writers.
+    if (durablePuts != null) {
+      durablePuts.set(atLeast);
+    }
   }
 
   private void syncLog() throws RocksDBException, IOException {
@@ -190,6 +220,9 @@ final class OpenRocks implements AutoCloseable {
     writeOptions.close();
     db.close();
     settings.close();
+    if (durablePuts != null) {
+      durablePuts.close();
+    }
     if (mark != null) {
       mark.close();
     }

@@ -3,6 +3,8 @@ package io.capstan.server.membership;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.server.replication.LogPosition;
@@ -11,6 +13,7 @@ import io.capstan.server.storage.CachedRowStore;
 import io.capstan.server.storage.RocksOptions;
 import io.capstan.server.storage.RocksRowStore;
 import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.StoreException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -50,6 +53,12 @@ class MetadataDurabilityTest {
   }
 
   @Test
+  void theLossOfASyncedChangeIsReported() {
+    var failure = assertThrows(StoreException.class, () -> crash(5));
+    assertTrue(failure.toString().contains("had been synced"), failure::toString);
+  }
+
+  @Test
   void aChangeSurvivesACrashWithoutFlushingShardRows() throws IOException {
     try (RowStore reopened = crash(0)) {
       assertEquals(new LogPosition(1, 3), position(reopened));
@@ -59,6 +68,7 @@ class MetadataDurabilityTest {
 
   @Test
   void aTornChangeLeavesThePreviousOne() throws IOException {
+    Files.delete(live.resolve("metadata.synced")); // a torn change was never marked as synced
     try (RowStore reopened = crash(5)) {
       assertEquals(new LogPosition(1, 2), position(reopened));
     }

@@ -127,12 +127,24 @@ public final class WriteBatcher implements AutoCloseable {
     long now = runtime.ticker().nanos();
     long delay = queue.delayNanos(now, log.roundTripNanos());
     if (delay == 0) {
-      Flushes.now(); // this task's responses must not wait for a submission that blocks
-      if (submitting.compareAndSet(false, true)) {
-        runtime.submits().execute(this::submitNext);
+      try {
+        Flushes.now(); // this task's responses must not wait for a submission that blocks
+      } finally {
+        startSubmission();
       }
     } else if (delay != PipelinePolicy.NEVER) {
       pacing.setNoLaterThan(now + delay);
+    }
+  }
+
+  private void startSubmission() {
+    if (submitting.compareAndSet(false, true)) {
+      try {
+        runtime.submits().execute(this::submitNext);
+      } catch (OutOfMemoryError noThread) {
+        submitting.set(false); // the next request tries again
+        throw noThread;
+      }
     }
   }
 

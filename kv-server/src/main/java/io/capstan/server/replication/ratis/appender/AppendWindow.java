@@ -12,6 +12,9 @@ final class AppendWindow {
   private static final int APPENDS_MAX = 16;
   private static final int BYTES_MAX = 2 << 20;
 
+  /** The size from which one append would delay the messages of other groups. */
+  private static final int BULK_BYTES = 512 << 10;
+
   /** The inverse of the weight of a new sample in the average latency. */
   private static final int SMOOTHING = 8;
 
@@ -31,6 +34,10 @@ final class AppendWindow {
     return inFlight.isEmpty();
   }
 
+  boolean isBulk() {
+    return !inFlight.isEmpty() && inFlight.getLast().bulk();
+  }
+
   boolean isProbing() {
     return probing;
   }
@@ -43,7 +50,7 @@ final class AppendWindow {
    * Registers an append. One that follows a bulk append is bulk too, so that it cannot overtake.
    */
   Append add(long first, int size, boolean congested, long now) {
-    boolean bulk = congested || (!inFlight.isEmpty() && inFlight.getLast().bulk());
+    boolean bulk = size >= BULK_BYTES || (inFlight.isEmpty() ? congested : isBulk());
     Append append = new Append(first, size, now, bulk);
     inFlight.add(append);
     bytes += size;

@@ -114,7 +114,7 @@ final class FollowerAppender {
   }
 
   private long replicate(long now, long logEnd, long spareUntil) {
-    if (waiting || !window.hasRoom()) {
+    if (waiting || !window.hasRoom() || mustChangeConnection()) {
       return NEVER;
     }
     if (now < window.retryNanos()) {
@@ -130,6 +130,11 @@ final class FollowerAppender {
       return notifyOfSnapshot(firstAvailable, now);
     }
     return follower.getNextIndex() < logEnd ? append(now, logEnd, spareUntil) : NEVER;
+  }
+
+  /** Returns true if the next append belongs on the bulk connection, where it could overtake. */
+  private boolean mustChangeConnection() {
+    return !window.isEmpty() && !window.isBulk() && group.links().isCongested(follower.getId());
   }
 
   private long append(long now, long logEnd, long spareUntil) {
@@ -164,7 +169,7 @@ final class FollowerAppender {
     appendedNanos = loop.nanos();
     notifiedCommit = request.getLeaderCommit();
     int bytes = request.getSerializedSize();
-    boolean congested = group.links().isCongested(follower.getId(), bytes);
+    boolean congested = group.links().isCongested(follower.getId());
     AppendWindow.Append append = window.add(first, bytes, congested, appendedNanos);
     send(request, append, append.bulk() ? Priority.BULK : Priority.NORMAL);
   }

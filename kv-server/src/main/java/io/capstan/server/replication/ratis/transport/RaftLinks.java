@@ -72,9 +72,9 @@ public final class RaftLinks {
    * Returns true if more entries for a voter would delay its heartbeats. Must be called on the
    * loop.
    */
-  public boolean isCongested(RaftPeerId peer, int moreBytes) {
+  public boolean isCongested(RaftPeerId peer) {
     RaftConnection connection = normal.get(address(peer));
-    return moreBytes + (connection == null ? 0 : connection.pendingBytes()) >= CONGESTED_BYTES;
+    return connection != null && connection.pendingBytes() >= CONGESTED_BYTES;
   }
 
   private @Nullable String address(RaftPeerId peer) {

@@ -11,6 +11,12 @@ class AppendWindowTest {
   private final AppendWindow window = new AppendWindow();
 
   @Test
+  void congestionDoesNotLetASmallAppendOvertake() {
+    assertFalse(window.add(1, 1, false, 0).bulk());
+    assertFalse(window.add(2, 1, true, 0).bulk());
+  }
+
+  @Test
   void oneAppendProbesAndLaterOnesArePipelinedUpToALimit() {
     AppendWindow.Append probe = window.add(0, 1, false, 0);
     assertFalse(window.hasRoom());
