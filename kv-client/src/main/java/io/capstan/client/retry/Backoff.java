@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Exponential backoff between rounds of attempts: {@value #MILLIS_MIN} ms, doubling each round up
@@ -19,6 +20,14 @@ final class Backoff {
   static final int BUDGET_START = 10;
   static final int REQUESTS_PER_ROUND = 10;
   private static final long BUDGET_MAX = 1_000L * REQUESTS_PER_ROUND;
+
+  private static final long PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  /** Covers an early election. In a longer outage, the usual delays apply. */
+  private static final int PROBE_ROUNDS = 20;
+
+  @GuardedBy("this")
+  private @Nullable Long probedNanos;
 
   @GuardedBy("this")
   private final RandomGenerator random;
@@ -46,6 +55,19 @@ final class Backoff {
     long full = takeRound() ? Math.min(MILLIS_MAX, MILLIS_MIN << Math.min(round, 10)) : MILLIS_MAX;
     long nanos = TimeUnit.MILLISECONDS.toNanos(full);
     return Math.max(TimeUnit.MILLISECONDS.toNanos(atLeastMillis), nanos / 2 + jitter(nanos / 2));
+  }
+
+  /**
+   * Shortens a write's delay during an election, for one write at a time. When that write reaches
+   * the new leader, the others end their backoff too.
+   */
+  synchronized long shortenForElection(long delayNanos, int round, long nowNanos) {
+    boolean taken = probedNanos != null && nowNanos - probedNanos < PROBE_NANOS;
+    if (taken || round > PROBE_ROUNDS || delayNanos <= PROBE_NANOS) {
+      return delayNanos;
+    }
+    probedNanos = nowNanos;
+    return PROBE_NANOS;
   }
 
   private boolean takeRound() {

@@ -409,6 +409,9 @@ final class Call implements Exchange.Listener, IdWaiter {
     BooleanSupplier newLeader = callRoute.newRoundLater();
     backoffEndsEarly = atLeastMillis == 0 ? newLeader : Call::never;
     long wait = context.backoff.nextNanos(rounds++, atLeastMillis);
+    if (atLeastMillis == 0 && request.isWrite() && callRoute.strongShard().isPresent()) {
+      wait = context.backoff.shortenForElection(wait, rounds, context.ticker.nanos());
+    }
     context.live.backsOff(this);
     boolean refusedWrite = atLeastMillis > 0 && request.isWrite() && !write.mayHaveHappened();
     long until =
