@@ -18,9 +18,7 @@ import java.util.random.RandomGenerator;
  * @param events the listener for metrics
  * @param logDisk the hook that runs before each log sync
  * @param shardClock the wall clock, checked against the other nodes
- * @param alarms the timeouts of batchers and confirmation rounds, which run on {@code timers}
- * @param completions hands finished entries and rounds to {@code replies}
- * @param submits runs log submissions, which can block
+ * @param scheduler schedules the rounds of all shards on {@code timers} and {@code replies}
  */
 public record ReplicaRuntime(
     Ticker ticker,
@@ -31,9 +29,7 @@ public record ReplicaRuntime(
     ReplicaEvents events,
     LogDisk logDisk,
     ShardClock shardClock,
-    Alarms alarms,
-    Completions completions,
-    Executor submits) {
+    ShardScheduler scheduler) {
   /** Creates the runtime of a node. */
   public ReplicaRuntime(
       Ticker ticker,
@@ -53,9 +49,7 @@ public record ReplicaRuntime(
         events,
         logDisk,
         shardClock,
-        new Alarms(ticker, timers),
-        new Completions(replies),
-        SubmitExecutor.forNode());
+        ShardScheduler.create(ticker, timers, replies));
   }
 
   /** Creates a runtime whose shards trust the local clock. */

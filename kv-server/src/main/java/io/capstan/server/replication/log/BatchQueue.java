@@ -50,6 +50,10 @@ final class BatchQueue {
     return null;
   }
 
+  synchronized boolean isIdle() {
+    return queue.isEmpty() && inFlight.isEmpty();
+  }
+
   synchronized int size() {
     return queue.size();
   }
@@ -58,6 +62,9 @@ final class BatchQueue {
   synchronized long delayNanos(long nowNanos, long roundTripNanos) {
     if (queue.isEmpty()) {
       return PipelinePolicy.NEVER;
+    }
+    if (PipelinePolicy.overlaps(inFlight.size(), queue.size())) {
+      return 0;
     }
     boolean full =
         queue.size() >= settings.entryCommandsMax() || queuedBytes >= settings.entryBytesTarget();

@@ -135,6 +135,7 @@ public final class LeaderReads {
             .thenAccept(
                 confirmed ->
                     runtime
+                        .scheduler()
                         .completions()
                         .add(roundReads.size(), () -> finish(round, roundReads, confirmed)));
         return;
@@ -154,7 +155,8 @@ public final class LeaderReads {
   /** Starts a round, or fails the reads and returns null if this replica is not the leader. */
   private @Nullable TermRound begin(List<Read> reads) {
     try {
-      TermRound round = new TermRound(group.leadership(), newRequest(), peers, runtime.alarms());
+      TermRound round =
+          new TermRound(group.leadership(), newRequest(), peers, runtime.scheduler().alarms());
       long now = runtime.ticker().nanos();
       if (now / CHOICE_PERIOD_NANOS != choicePeriod) {
         choicePeriod = now / CHOICE_PERIOD_NANOS;

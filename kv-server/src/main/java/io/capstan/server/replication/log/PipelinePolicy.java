@@ -17,6 +17,11 @@ record PipelinePolicy(long roundTripNanos, long commitNanos) {
   /** The delay of an entry that must wait until another one completes. */
   static final long NEVER = Long.MAX_VALUE;
 
+  /**
+   * The number of requests from which they, rather than the round, dominate the cost of an entry.
+   */
+  static final int LARGE_BATCH = 64;
+
   private static final int ENTRIES_MAX = 8;
 
   /**
@@ -28,9 +33,22 @@ record PipelinePolicy(long roundTripNanos, long commitNanos) {
   private static final long ROUND_TRIP_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(5);
   private static final long ROUND_TRIP_NANOS_PER_ENTRY = TimeUnit.MILLISECONDS.toNanos(2);
 
+  /**
+   * Returns true if a second entry is worth replicating while the first is applied, at any
+   * distance.
+   */
+  static boolean overlaps(int entries, int queued) {
+    return entries == 1 && queued >= LARGE_BATCH;
+  }
+
+  /** Returns true if the network, rather than the CPU, dominates the latency of a round. */
+  static boolean isDistant(long roundTripNanos) {
+    return roundTripNanos >= ROUND_TRIP_NANOS_MIN;
+  }
+
   /** Returns the maximum number of entries in flight. */
   int window() {
-    return roundTripNanos < ROUND_TRIP_NANOS_MIN
+    return !isDistant(roundTripNanos)
         ? 1
         : (int) Math.min(ENTRIES_MAX, roundTripNanos / ROUND_TRIP_NANOS_PER_ENTRY);
   }

@@ -10,7 +10,9 @@ import io.capstan.server.replication.Alarms.Alarm;
 import io.capstan.server.replication.EntryLog;
 import io.capstan.server.replication.LogPosition;
 import io.capstan.server.replication.ReplicaRuntime;
+import io.capstan.server.replication.ShardScheduler;
 import io.capstan.server.replication.ShardSettings;
+import io.capstan.server.replication.ShardTurns;
 import io.capstan.server.replication.log.BatchQueue.Batch;
 import io.capstan.server.replication.log.BatchQueue.Expired;
 import io.capstan.server.replication.rows.ShardApplied;
@@ -36,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * OUTCOME_UNKNOWN (protocols.md R7).
  *
  * <p>The worker that queued a request or completed an entry submits the next entry when its task
- * ends. Submissions can block, so they go through {@link ReplicaRuntime#submits}. They run one at a
+ * ends. Submissions can block, so they go through {@link ShardScheduler#submits}. They run one at a
  * time, which keeps commands and clock stamps in order. Thread-safe; no method blocks.
  */
 public final class WriteBatcher implements AutoCloseable {
@@ -45,9 +47,6 @@ public final class WriteBatcher implements AutoCloseable {
   /** The minimum time between two scans for expired requests. */
   private static final long EXPIRY_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  /** The batch size from which completing the requests takes longer than waking another worker. */
-  private static final int LARGE_BATCH = 64;
-
   private final String name;
   private final EntryLog log;
   private final ReplicaRuntime runtime;
@@ -55,6 +54,7 @@ public final class WriteBatcher implements AutoCloseable {
   private final Runnable advance = this::submitIfDue;
   private final AtomicBoolean submitting = new AtomicBoolean();
   private final LongAdder entries = new LongAdder();
+  private final ShardTurns.Turn turn;
   private final Alarm pacing;
   private final Alarm expiry;
   private volatile long earliestExpiryNanos;
@@ -64,8 +64,9 @@ public final class WriteBatcher implements AutoCloseable {
     this.log = log;
     this.runtime = runtime;
     this.queue = new BatchQueue(settings);
-    this.pacing = runtime.alarms().create(advance);
-    this.expiry = runtime.alarms().create(this::expire);
+    this.turn = runtime.scheduler().entries().create(() -> Flushes.soon(advance));
+    this.pacing = runtime.scheduler().alarms().create(advance);
+    this.expiry = runtime.scheduler().alarms().create(this::expire);
     this.earliestExpiryNanos = runtime.ticker().nanos();
   }
 
@@ -107,6 +108,7 @@ public final class WriteBatcher implements AutoCloseable {
   @Override
   public void close() {
     Expired all = queue.close();
+    turn.release();
     pacing.cancel();
     expiry.cancel();
     failExpired(
@@ -126,21 +128,30 @@ public final class WriteBatcher implements AutoCloseable {
   private void submitIfDue() {
     long now = runtime.ticker().nanos();
     long delay = queue.delayNanos(now, log.roundTripNanos());
-    if (delay == 0) {
+    if (delay == 0 && hasTurn()) {
       try {
         Flushes.now(); // this task's responses must not wait for a submission that blocks
       } finally {
         startSubmission();
       }
-    } else if (delay != PipelinePolicy.NEVER) {
+    } else if (queue.isIdle()) {
+      turn.release(); // it may have been granted after its requests had expired
+    } else if (delay > 0 && delay != PipelinePolicy.NEVER) {
       pacing.setNoLaterThan(now + delay);
     }
+  }
+
+  /** A batch needs no turn if it is large already, or if its round mostly waits for the network. */
+  private boolean hasTurn() {
+    return queue.size() >= PipelinePolicy.LARGE_BATCH
+        || PipelinePolicy.isDistant(log.roundTripNanos())
+        || turn.acquire();
   }
 
   private void startSubmission() {
     if (submitting.compareAndSet(false, true)) {
       try {
-        runtime.submits().execute(this::submitNext);
+        runtime.scheduler().submits().execute(this::submitNext);
       } catch (OutOfMemoryError noThread) {
         submitting.set(false); // the next request tries again
         throw noThread;
@@ -157,6 +168,7 @@ public final class WriteBatcher implements AutoCloseable {
             .whenComplete(
                 (result, failure) ->
                     runtime
+                        .scheduler()
                         .completions()
                         .add(batch.requests().size(), () -> finish(batch, result, failure)));
       }
@@ -192,8 +204,9 @@ public final class WriteBatcher implements AutoCloseable {
   }
 
   private void finish(Batch batch, @Nullable ShardApplied applied, @Nullable Throwable failure) {
+    turn.release();
     queue.finish(batch, runtime.ticker().nanos());
-    if (batch.requests().size() >= LARGE_BATCH && queue.size() > 0) {
+    if (batch.requests().size() >= PipelinePolicy.LARGE_BATCH && queue.size() > 0) {
       runtime.replies().execute(advance);
     } else {
       Flushes.soon(advance);

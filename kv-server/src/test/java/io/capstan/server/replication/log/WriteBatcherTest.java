@@ -26,6 +26,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -45,34 +46,49 @@ class WriteBatcherTest {
   }
 
   @Test
+  void aLargeBatchOverlapsOneEntryButNotTwo() {
+    writeTogether(1);
+    log.next();
+
+    writeTogether(PipelinePolicy.LARGE_BATCH);
+    assertEquals(PipelinePolicy.LARGE_BATCH, log.next().entry().getCommandsCount());
+    writeTogether(PipelinePolicy.LARGE_BATCH);
+
+    assertEquals(PipelinePolicy.LARGE_BATCH, batcher.queued());
+  }
+
+  /** Queues writes in one task, as a worker does for a frame. */
+  private void writeTogether(int count) {
+    Flushes.after(() -> IntStream.range(0, count).forEach(i -> write("k" + i)));
+  }
+
+  @Test
   void whatArrivesWhileAnEntryIsOnItsWayGoesIntoTheNextOneTogether() {
     CompletionStage<Written> first = write("first");
     Handed one = log.next();
     List<CompletionStage<Written>> rest = new ArrayList<>();
-    for (int i = 0; i < 100; i++) {
+    for (int i = 0; i < 50; i++) {
       rest.add(write("k" + i));
     }
     one.succeed(10);
     assertEquals(new LogPosition(1, 10), Await.result(first).position());
     Handed two = log.next();
-    assertEquals(100, two.entry().getCommandsCount());
+    assertEquals(50, two.entry().getCommandsCount());
     two.succeed(11);
-    for (int i = 0; i < 100; i++) {
+    for (int i = 0; i < 50; i++) {
       Written written = Await.result(rest.get(i));
       assertEquals("k" + i, written.outcome().getVersion().toStringUtf8());
       assertEquals(11, written.position().index());
     }
     assertEquals(2, batcher.entryCount());
-    assertEquals(101, one.entry().getCommandsCount() + two.entry().getCommandsCount());
+    assertEquals(51, one.entry().getCommandsCount() + two.entry().getCommandsCount());
   }
 
   @Test
   void anEntryHasAtMost512Commands() {
-    write("first");
+    writeTogether(1);
     Handed one = log.next();
-    for (int i = 0; i < 600; i++) {
-      write("k" + i);
-    }
+    writeTogether(600);
     one.succeed(1);
     Handed two = log.next();
     assertEquals(512, two.entry().getCommandsCount());
@@ -105,11 +121,11 @@ class WriteBatcherTest {
 
   @Test
   void aFullQueueRefusesDefinitelyAndSaysWhenToComeBack() {
-    write("first");
+    writeTogether(1);
     log.next();
-    for (int i = 0; i < QUEUE_MAX; i++) {
-      write("k" + i);
-    }
+    writeTogether(PipelinePolicy.LARGE_BATCH);
+    log.next();
+    writeTogether(QUEUE_MAX);
     CapstanException refusal = Await.failure(write("one too many"));
     assertEquals(Failure.OVERLOADED, refusal.failure());
     assertTrue(refusal.error().getRetryAfterMillis() > 0);
