@@ -68,7 +68,7 @@ public final class ShardTurns {
       }
     }
 
-    /** Gives up the turn, if the shard holds it. */
+    /** Releases the turn, if the shard holds it. */
     public void release() {
       Turn next;
       synchronized (ShardTurns.this) {

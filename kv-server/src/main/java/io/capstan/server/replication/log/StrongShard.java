@@ -24,7 +24,7 @@ import java.util.concurrent.CompletionStage;
 public final class StrongShard implements ShardLog, AutoCloseable {
   private static final long NANOS_PER_MICRO = 1000;
 
-  /** How long after idleness a read waits for a bound that only its receipt needs. */
+  /** The longest wait after idleness for a bound that only its receipt needs. */
   private static final Duration RECEIPT_WAIT_MAX = Duration.ofMillis(250);
 
   private final RaftGroup group;

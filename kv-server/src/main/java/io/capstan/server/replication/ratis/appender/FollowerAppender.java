@@ -53,7 +53,7 @@ final class FollowerAppender {
   /** Whether the last append reached the end of the log. */
   private boolean caughtUp;
 
-  /** Gives the size of the backlog, of which Ratis's cache is sure to hold only a small one. */
+  /** The start of the backlog, in submitted bytes. Ratis may evict a large backlog. */
   private long submittedAtLastAppend;
 
   private long appendedNanos;

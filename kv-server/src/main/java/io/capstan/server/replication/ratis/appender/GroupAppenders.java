@@ -231,7 +231,7 @@ public final class GroupAppenders {
     }
   }
 
-  /** Gives up leadership after an unexpected failure, such as an unreadable log segment. */
+  /** Steps down after an unexpected failure, such as an unreadable log segment. */
   private void fail(FollowerAppender appender, RuntimeException cause) {
     if (appender.log().isRunning()) {
       LOG.warn(

@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
 final class RatisRpc implements RaftServerRpc, ServerFactory {
   private static final String PARAMETER = "capstan.rpc";
 
-  /** How often per election timeout a pending vote request checks that it is still needed. */
+  /** The number of checks per election timeout that a pending vote request is still needed. */
   private static final int VOTE_CHECKS = 20;
 
   private static final long ELECTION_REPLY_MILLIS = 100;
@@ -97,7 +97,7 @@ final class RatisRpc implements RaftServerRpc, ServerFactory {
     return links;
   }
 
-  /** Tells a follower's leader that it has readers. If that fails, the next reply does. */
+  /** Notifies a follower's leader that it has readers. If that fails, the next reply does. */
   void announceReaders(RaftServer.Division replica) {
     RaftPeerId leader = replica.getInfo().getLeaderId();
     if (leader != null && !leader.equals(replica.getId())) {

@@ -32,7 +32,7 @@ public interface RaftHandler {
 
   CompletableFuture<TermCheckResponse> termCheck(TermCheckRequest request);
 
-  /** Tells a leader that the requesting follower has begun to serve reads. */
+  /** Notifies a leader that the requesting follower has begun to serve reads. */
   CompletableFuture<RaftRpcReplyProto> announceReaders(RaftRpcRequestProto request);
 
   /** Returns true if this node's replica of the group serves reads. */
