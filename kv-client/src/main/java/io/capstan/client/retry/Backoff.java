@@ -1,10 +1,11 @@
 package io.capstan.client.retry;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Exponential backoff between rounds of attempts: {@value #MILLIS_MIN} ms, doubling each round up
@@ -21,13 +22,13 @@ final class Backoff {
   static final int REQUESTS_PER_ROUND = 10;
   private static final long BUDGET_MAX = 1_000L * REQUESTS_PER_ROUND;
 
-  private static final long PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  static final long PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   /** Covers an early election. In a longer outage, the usual delays apply. */
   private static final int PROBE_ROUNDS = 20;
 
   @GuardedBy("this")
-  private @Nullable Long probedNanos;
+  private final Map<Integer, Long> probedNanos = new HashMap<>();
 
   @GuardedBy("this")
   private final RandomGenerator random;
@@ -58,16 +59,18 @@ final class Backoff {
   }
 
   /**
-   * Shortens a write's delay during an election, for one write at a time. When that write reaches
-   * the new leader, the others end their backoff too.
+   * Returns true if a write may retry after {@link #PROBE_NANOS}, outside the budget, to look for a
+   * new leader. One write per shard does so at a time. Its success ends the others' backoff.
+   *
+   * @param probes the number of times that this write has done so
    */
-  synchronized long shortenForElection(long delayNanos, int round, long nowNanos) {
-    boolean taken = probedNanos != null && nowNanos - probedNanos < PROBE_NANOS;
-    if (taken || round > PROBE_ROUNDS || delayNanos <= PROBE_NANOS) {
-      return delayNanos;
+  synchronized boolean mayProbe(int shard, int probes, long nowNanos) {
+    Long last = probedNanos.get(shard);
+    if (probes >= PROBE_ROUNDS || (last != null && nowNanos - last < PROBE_NANOS)) {
+      return false;
     }
-    probedNanos = nowNanos;
-    return PROBE_NANOS;
+    probedNanos.put(shard, nowNanos);
+    return true;
   }
 
   private boolean takeRound() {

@@ -11,6 +11,7 @@ import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
 import io.capstan.v1.Node;
 import io.capstan.v1.ResponseFrame;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -50,6 +51,7 @@ final class Call implements Exchange.Listener, IdWaiter {
   private final Reason reason = new Reason();
   private int attempts;
   private int rounds;
+  private int probes;
 
   /** Null if this call cannot be hedged or already was. Also read by the sweep. */
   private volatile @Nullable PendingHedge pendingHedge;
@@ -408,15 +410,26 @@ final class Call implements Exchange.Listener, IdWaiter {
     }
     BooleanSupplier newLeader = callRoute.newRoundLater();
     backoffEndsEarly = atLeastMillis == 0 ? newLeader : Call::never;
-    long wait = context.backoff.nextNanos(rounds++, atLeastMillis);
-    if (atLeastMillis == 0 && request.isWrite() && callRoute.strongShard().isPresent()) {
-      wait = context.backoff.shortenForElection(wait, rounds, context.ticker.nanos());
-    }
+    long wait = backoffNanos(atLeastMillis);
     context.live.backsOff(this);
     boolean refusedWrite = atLeastMillis > 0 && request.isWrite() && !write.mayHaveHappened();
     long until =
         refusedWrite ? deadline.endOfPause(wait, context.live.pauseMillis()) : deadline.endOf(wait);
     park(until, () -> {});
+  }
+
+  private long backoffNanos(long atLeastMillis) {
+    OptionalInt shard = callRoute.strongShard();
+    // The usual delay before the first retry is shorter than a probe's.
+    if (rounds > 0
+        && atLeastMillis == 0
+        && request.isWrite()
+        && shard.isPresent()
+        && context.backoff.mayProbe(shard.getAsInt(), probes, context.ticker.nanos())) {
+      probes++;
+      return Backoff.PROBE_NANOS;
+    }
+    return context.backoff.nextNanos(rounds++, atLeastMillis);
   }
 
   /**

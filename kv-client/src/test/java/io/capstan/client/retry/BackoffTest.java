@@ -1,6 +1,7 @@
 package io.capstan.client.retry;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.runtime.Randoms;
 import org.junit.jupiter.api.Test;
@@ -12,9 +13,10 @@ class BackoffTest {
   void oneWriteAtATimeLooksForANewLeaderEvery50MsForASecond() {
     Backoff shared = new Backoff(Randoms.seeded(1));
 
-    assertEquals(50 * MS, shared.shortenForElection(900 * MS, 1, 0));
-    assertEquals(900 * MS, shared.shortenForElection(900 * MS, 1, 49 * MS));
-    assertEquals(50 * MS, shared.shortenForElection(900 * MS, 2, 50 * MS));
-    assertEquals(900 * MS, shared.shortenForElection(900 * MS, 21, 1000 * MS));
+    assertTrue(shared.mayProbe(0, 0, 0));
+    assertFalse(shared.mayProbe(0, 0, 49 * MS));
+    assertTrue(shared.mayProbe(1, 0, 49 * MS), "another shard");
+    assertTrue(shared.mayProbe(0, 1, 50 * MS));
+    assertFalse(shared.mayProbe(0, 20, 1000 * MS));
   }
 }

@@ -173,7 +173,11 @@ final class OpenRocks implements AutoCloseable {
     db.put(key, value);
     syncLog(); // Unlike a synchronous put, this does not block other writers.
     if (durablePuts != null) {
-      durablePuts.set(atLeast);
+      try {
+        durablePuts.set(atLeast);
+      } catch (IOException e) {
+        // The put is durable. A stale mark only weakens the detection of its loss.
+      }
     }
   }
 

@@ -63,13 +63,21 @@ final class BatchQueue {
     if (queue.isEmpty()) {
       return PipelinePolicy.NEVER;
     }
-    if (PipelinePolicy.overlaps(inFlight.size(), queue.size())) {
-      return 0;
-    }
-    boolean full =
-        queue.size() >= settings.entryCommandsMax() || queuedBytes >= settings.entryBytesTarget();
-    return new PipelinePolicy(roundTripNanos, commitNanos)
-        .delayNanos(inFlight.size(), inFlightBytes, nowNanos - lastTakenNanos, full);
+    PipelinePolicy policy = new PipelinePolicy(roundTripNanos, commitNanos);
+    return policy.overlaps(inFlight.size(), inFlightBytes, queue.size())
+        ? 0
+        : policy.delayNanos(
+            inFlight.size(), inFlightBytes, nowNanos - lastTakenNanos, fillsAnEntry());
+  }
+
+  /** Returns true if the next batch would gain little or nothing from waiting. */
+  synchronized boolean hasLargeBatch() {
+    return queue.size() >= PipelinePolicy.LARGE_BATCH || fillsAnEntry();
+  }
+
+  private boolean fillsAnEntry() {
+    return queue.size() >= settings.entryCommandsMax()
+        || queuedBytes >= settings.entryBytesTarget();
   }
 
   /** Returns the next batch, which is in flight until {@link #finish}, or null if none is due. */

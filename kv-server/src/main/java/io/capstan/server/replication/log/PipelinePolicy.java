@@ -34,11 +34,11 @@ record PipelinePolicy(long roundTripNanos, long commitNanos) {
   private static final long ROUND_TRIP_NANOS_PER_ENTRY = TimeUnit.MILLISECONDS.toNanos(2);
 
   /**
-   * Returns true if a second entry is worth replicating while the first is applied, at any
-   * distance.
+   * Returns true if a second entry is worth replicating while the first is applied on a fast
+   * network.
    */
-  static boolean overlaps(int entries, int queued) {
-    return entries == 1 && queued >= LARGE_BATCH;
+  boolean overlaps(int entries, long bytes, int queued) {
+    return !isDistant(roundTripNanos) && entries == 1 && bytes < BYTES_MAX && queued >= LARGE_BATCH;
   }
 
   /** Returns true if the network, rather than the CPU, dominates the latency of a round. */

@@ -143,7 +143,7 @@ public final class WriteBatcher implements AutoCloseable {
 
   /** A batch needs no turn if it is large already, or if its round mostly waits for the network. */
   private boolean hasTurn() {
-    return queue.size() >= PipelinePolicy.LARGE_BATCH
+    return queue.hasLargeBatch()
         || PipelinePolicy.isDistant(log.roundTripNanos())
         || turn.acquire();
   }
