@@ -47,7 +47,7 @@ final class FollowerAppender {
   /** The attempts in a row without any reply. No entries are read for an unreachable follower. */
   private long unanswered;
 
-  /** Whether this attempt is waiting for a disk read or a sign of life. */
+  /** Whether this attempt is waiting for a disk read, a snapshot reply or a sign of life. */
   private boolean waiting;
 
   /** Whether the last append reached the end of the log. */
@@ -258,12 +258,12 @@ final class FollowerAppender {
     if (now >= snapshotNoticeDueNanos) {
       snapshotNoticeDueNanos = now + SNAPSHOT_NOTICE_NANOS;
       // Building the request takes the division's lock.
-      group.onCompletion(
-          this,
-          CompletableFuture.supplyAsync(
-              () -> log.newInstallSnapshotNotificationRequest(firstAvailable), loop.blocking()),
-          request ->
-              call(RaftMethod.INSTALL_SNAPSHOT, request, Priority.NORMAL, this::snapshotAnswered));
+      offLoop(
+          () -> log.newInstallSnapshotNotificationRequest(firstAvailable),
+          request -> {
+            waiting = true;
+            call(RaftMethod.INSTALL_SNAPSHOT, request, Priority.NORMAL, this::snapshotAnswered);
+          });
     }
     return snapshotNoticeDueNanos;
   }
@@ -271,8 +271,8 @@ final class FollowerAppender {
   private void snapshotAnswered(RaftReply<InstallSnapshotReplyProto> reply) {
     if (log.shouldNotifyToInstallSnapshot() != null) { // otherwise the reply is outdated
       log.recordSnapshotReply(reply.body());
-      rewind(follower.getNextIndex());
     }
+    retry();
   }
 
   /** Runs blocking work on another thread, and continues unless the attempt has ended. */

@@ -11,7 +11,7 @@ import java.util.function.Supplier;
  * The queues of one replica's requests. Ratis can block on any request, so each group waits on
  * pooled threads of its own, and holds none while it is idle. Thread-safe.
  *
- * @param entries runs appends with entries in arrival order
+ * @param entries runs appends with entries, and snapshot notifications, in arrival order
  * @param heartbeats runs empty appends, which must not wait behind a full log queue
  * @param turn lets the replica process requests of one term at a time (protocols.md R3). Ratis
  *     3.3.0 accepts entries under the division's lock but appends them after releasing it, so votes

@@ -180,7 +180,8 @@ public final class PeerRequests implements RaftHandler {
     if (request instanceof AppendEntriesRequestProto append) {
       return append.getEntriesCount() == 0 ? inbox.heartbeats() : inbox.entries();
     }
-    return pool;
+    // Concurrent notifications would race in Ratis to replace the configuration file.
+    return request instanceof InstallSnapshotRequestProto ? inbox.entries() : pool;
   }
 
   private static <R> CompletableFuture<R> run(Delivery<R> delivery, RaftGroup group) {

@@ -3,16 +3,23 @@ package io.capstan.server.replication.ratis.inbound;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.capstan.server.replication.Await;
 import io.capstan.server.replication.RaftSettings;
 import io.capstan.server.replication.ratis.PlayedVoter;
 import io.capstan.server.replication.ratis.RaftCluster;
 import io.capstan.server.replication.ratis.RaftGroup;
 import io.capstan.server.replication.ratis.transport.RaftPeerSpec;
+import io.capstan.server.replication.ratis.transport.RaftTransport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -22,6 +29,35 @@ class RequestGuardTest {
   private static final Duration NEVER = Duration.ofMinutes(10);
 
   @TempDir private Path directory = Path.of("");
+
+  @Test
+  @Timeout(60)
+  void snapshotNotificationsReachRatisOneAtATime() throws IOException {
+    AtomicInteger running = new AtomicInteger();
+    Set<Integer> concurrency = ConcurrentHashMap.newKeySet();
+    try (RaftCluster cluster = new RaftCluster(directory)) {
+      RaftCluster.Node node = cluster.node("n1");
+      node.transport =
+          node.transport.withInterceptor(
+              new RaftTransport.Interceptor() {
+                @Override
+                public <R> CompletableFuture<R> intercept(
+                    Object request, Supplier<CompletableFuture<R>> delivery) {
+                  concurrency.add(running.incrementAndGet());
+                  CompletableFuture<R> reply = delivery.get();
+                  running.decrementAndGet();
+                  return reply;
+                }
+              });
+      cluster.start("n1");
+
+      try (PlayedVoter leader = new PlayedVoter(cluster.node("n2").spec, node.spec)) {
+        Stream.generate(() -> leader.notifyOfSnapshot(1)).limit(16).toList().forEach(Await::result);
+      }
+    }
+
+    assertEquals(Set.of(1), concurrency);
+  }
 
   @Test
   @Timeout(60)
