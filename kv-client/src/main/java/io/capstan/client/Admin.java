@@ -13,6 +13,8 @@ import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.BeginCheckpointRequest;
 import io.capstan.v1.ChangeNodesRequest;
 import io.capstan.v1.ChangeNodesResponse;
+import io.capstan.v1.ChangeShardsRequest;
+import io.capstan.v1.ChangeShardsResponse;
 import io.capstan.v1.Compaction;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.DropKeyspaceRequest;
@@ -30,6 +32,7 @@ import io.capstan.v1.ReplaceKeyspaceRequest;
 import io.capstan.v1.ResetShardTimeRequest;
 import io.capstan.v1.Retention;
 import io.capstan.v1.RotateTokenRequest;
+import io.capstan.v1.SetReplicationRequest;
 import io.capstan.v1.SetUserRequest;
 import io.capstan.v1.SetUserResponse;
 import io.capstan.v1.Shard;
@@ -347,6 +350,21 @@ public final class Admin {
   public CompletionStage<ChangeNodesResponse> changeNodes(ChangeNodesRequest request) {
     return change(
         (address, limit) -> calls.changeNodes(address, request, limit), (view, moves) -> true);
+  }
+
+  /**
+   * Splits or merges STRONG shards. Completes when the migrations have been queued; {@link
+   * CapstanClient#cluster} shows their progress. With {@code plan_only}, only returns the plan.
+   */
+  public CompletionStage<ChangeShardsResponse> changeShards(ChangeShardsRequest request) {
+    return change(
+        (address, limit) -> calls.changeShards(address, request, limit), (view, plan) -> true);
+  }
+
+  /** Changes the replication factor, and starts the replica moves like {@link #changeNodes}. */
+  public CompletionStage<ChangeNodesResponse> setReplication(SetReplicationRequest request) {
+    return change(
+        (address, limit) -> calls.setReplication(address, request, limit), (view, moves) -> true);
   }
 
   /** Removes a member that no longer holds any replicas. */

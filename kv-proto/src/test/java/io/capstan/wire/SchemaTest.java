@@ -13,6 +13,7 @@ import com.google.protobuf.Descriptors.OneofDescriptor;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.log.v1.CrdtState;
 import io.capstan.log.v1.HistoryHead;
+import io.capstan.log.v1.MigrationStep;
 import io.capstan.log.v1.ShardEntry;
 import io.capstan.peer.v1.RaftFrame;
 import io.capstan.peer.v1.TermCheckRequest;
@@ -55,7 +56,8 @@ final class SchemaTest {
           HistoryHead.getDescriptor().getFile(),
           CrdtUpdate.getDescriptor().getFile(),
           CrdtState.getDescriptor().getFile(),
-          RaftFrame.getDescriptor().getFile());
+          RaftFrame.getDescriptor().getFile(),
+          MigrationStep.getDescriptor().getFile());
 
   private static final String INDENT = "  ";
 

@@ -2,6 +2,7 @@ package io.capstan.client.routing;
 
 import com.google.protobuf.ByteString;
 import io.capstan.ring.HashTag;
+import io.capstan.ring.ShardLayout;
 import io.capstan.ring.Shards;
 import io.capstan.ring.Token;
 import io.capstan.session.ClusterIncarnation;
@@ -30,12 +31,14 @@ public final class ClusterView {
   private final Map<String, Node> nodes;
   private final Map<String, Keyspace> keyspaces;
   private final SessionToken newSession;
+  private final ShardLayout layout;
 
   /** For each slice, the lowest slice that has the same replicas. */
   private final int[] replicaSets;
 
   public ClusterView(GetClusterResponse response) {
     this.response = response;
+    this.layout = ShardLayout.of(response);
     this.nodes = byName(response.getNodesList(), Node::getId);
     this.keyspaces = byName(response.getKeyspacesList(), Keyspace::getName);
     this.newSession =
@@ -88,9 +91,14 @@ public final class ClusterView {
     return response.getKeyspacesList();
   }
 
-  /** Returns the shards, indexed by shard id. */
+  /** Returns the assignment of slices to STRONG shards. */
+  public ShardLayout layout() {
+    return layout;
+  }
+
+  /** Returns the shards in the order of their ids, which have gaps after a merge. */
   public List<Shard> shards() {
-    return response.getShardsList();
+    return layout.shards();
   }
 
   /** Returns the id of the node that reported this view. */

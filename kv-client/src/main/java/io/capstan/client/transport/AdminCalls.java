@@ -11,6 +11,8 @@ import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.AlterKeyspaceResponse;
 import io.capstan.v1.ChangeNodesRequest;
 import io.capstan.v1.ChangeNodesResponse;
+import io.capstan.v1.ChangeShardsRequest;
+import io.capstan.v1.ChangeShardsResponse;
 import io.capstan.v1.CompactRequest;
 import io.capstan.v1.Compaction;
 import io.capstan.v1.CreateKeyspaceRequest;
@@ -40,6 +42,7 @@ import io.capstan.v1.ReplaceKeyspaceRequest;
 import io.capstan.v1.ReplaceKeyspaceResponse;
 import io.capstan.v1.ResetShardTimeRequest;
 import io.capstan.v1.RotateTokenRequest;
+import io.capstan.v1.SetReplicationRequest;
 import io.capstan.v1.SetUserRequest;
 import io.capstan.v1.SetUserResponse;
 import io.capstan.v1.User;
@@ -152,6 +155,16 @@ public final class AdminCalls {
   public CompletableFuture<ChangeNodesResponse> changeNodes(
       String address, ChangeNodesRequest request, Duration limit) {
     return call(stub(address, limit), AdminStub::changeNodes, request);
+  }
+
+  public CompletableFuture<ChangeShardsResponse> changeShards(
+      String address, ChangeShardsRequest request, Duration limit) {
+    return call(stub(address, limit), AdminStub::changeShards, request);
+  }
+
+  public CompletableFuture<ChangeNodesResponse> setReplication(
+      String address, SetReplicationRequest request, Duration limit) {
+    return call(stub(address, limit), AdminStub::setReplication, request);
   }
 
   public CompletableFuture<Void> removeNode(String address, String id, Duration limit) {

@@ -44,6 +44,7 @@ final class Proposals {
         }
       }
       case ALLOW_REJOIN,
+          CHANGE_SHARDS,
           ALTER_KEYSPACE,
           DROP_KEYSPACE,
           REPORT_VOTERS,

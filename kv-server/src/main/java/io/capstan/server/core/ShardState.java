@@ -207,7 +207,8 @@ public final class ShardState {
       case RAISE_VERSIONS -> raiseVersions(command.getRaiseVersions(), at, rows);
       case MARK -> Outcomes.DONE;
       case FIND_OUTCOME -> once(command, () -> Outcomes.FENCED);
-      case KIND_NOT_SET -> throw new UnknownCommandException("unknown kind of command");
+      case MIGRATION, ADOPT_SESSION, KIND_NOT_SET ->
+          throw new UnknownCommandException("unknown kind of command");
     };
   }
 

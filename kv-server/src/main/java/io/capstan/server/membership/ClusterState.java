@@ -6,13 +6,13 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.Purge;
 import io.capstan.log.v1.UserRecord;
-import io.capstan.ring.HashTag;
-import io.capstan.ring.Shards;
+import io.capstan.ring.ShardLayout;
 import io.capstan.server.core.quorum.PurgeHorizon;
 import io.capstan.session.ClusterIncarnation;
 import io.capstan.session.SessionToken;
 import io.capstan.util.Spelling;
 import io.capstan.v1.Keyspace;
+import io.capstan.v1.Migration;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Node;
 import io.capstan.v1.Shard;
@@ -33,6 +33,7 @@ public final class ClusterState {
   private final ClusterMetadata metadata;
   private final long incarnation;
   private final SessionToken newSession;
+  private final ShardLayout layout;
   private final long slicesChanged;
   // For each slice, the lowest slice with the same replicas, or MOVING.
   private final int[] replicaSets;
@@ -51,6 +52,7 @@ public final class ClusterState {
     this.incarnation = incarnation(metadata);
     this.newSession =
         SessionToken.empty(SessionToken.fingerprint(metadata.getClusterId()), incarnation);
+    this.layout = ShardLayout.of(metadata);
     this.slicesChanged =
         metadata.getSlicesList().stream().mapToLong(Slice::getChangedEpoch).max().orElse(0);
     this.replicaSets = replicaSets(metadata.getSlicesList());
@@ -184,25 +186,49 @@ public final class ClusterState {
     return metadata.getNodesList();
   }
 
+  public ShardLayout layout() {
+    return layout;
+  }
+
+  /** Returns the ID that the next new shard will get. IDs are never reused. */
+  public int nextShard() {
+    return Math.max(metadata.getNextShard(), layout.initialCount());
+  }
+
+  /** Returns true if the shard was merged into another one and has been removed. */
+  public boolean isRetired(int shard) {
+    return shard >= 0 && shard < nextShard() && layout.find(shard) == null;
+  }
+
+  /** Returns the unfinished migrations, of which only the first may run. */
+  public List<Migration> migrations() {
+    return metadata.getMigrationsList();
+  }
+
+  /** Returns the shards in the order of their IDs, which may have gaps. */
   public List<Shard> shards() {
     return metadata.getShardsList();
   }
 
   /** Returns the shard that holds a key of a STRONG keyspace. */
   public Shard shardOf(Keyspace keyspace, byte[] key) {
-    byte[] hashed = keyspace.getHashTags() ? HashTag.of(key) : key;
-    return metadata.getShards(Shards.shardOf(hashed, metadata.getShardsCount()));
+    return layout.shardOf(keyspace, key);
   }
 
   /** Returns the shard with the given ID, or throws INVALID_ARGUMENT. */
   public Shard shard(int id) {
-    if (id < 0 || id >= metadata.getShardsCount()) {
+    Shard shard = layout.find(id);
+    if (shard == null) {
       throw CapstanException.of(
           Failure.INVALID_ARGUMENT,
-          "there is no shard %d; this cluster has shards 0 to %d"
-              .formatted(id, metadata.getShardsCount() - 1));
+          "there is no shard %d; this cluster has shards %s"
+              .formatted(
+                  id,
+                  nextShard() == shards().size()
+                      ? "0 to " + (shards().size() - 1)
+                      : shards().stream().map(Shard::getId).toList()));
     }
-    return metadata.getShards(id);
+    return shard;
   }
 
   /** Returns the metadata's Raft group, represented as a shard without slices. */

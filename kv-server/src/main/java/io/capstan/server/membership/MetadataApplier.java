@@ -211,6 +211,11 @@ public final class MetadataApplier implements LogApplier {
   }
 
   private static MetadataCommand withKnownKinds(byte format, MetadataCommand command) {
+    if (format < FORMAT_OF_RECOVERY && command.getAlterKeyspace().getPin()) {
+      return command.toBuilder()
+          .setAlterKeyspace(command.getAlterKeyspace().toBuilder().clearPin())
+          .build();
+    }
     if (!command.hasCreateKeyspace()) {
       return command;
     }
@@ -220,6 +225,9 @@ public final class MetadataApplier implements LogApplier {
     }
     if (format < FORMAT_OF_SIBLINGS) {
       known.clearSiblings();
+    }
+    if (format < FORMAT_OF_RECOVERY) {
+      known.clearPinned();
     }
     if (format < FORMAT_OF_HISTORY) {
       known.clearHistory();
@@ -232,7 +240,18 @@ public final class MetadataApplier implements LogApplier {
     return entry.put(formatOf(command)).put(command.toByteArray()).array();
   }
 
+  /** Returns true if the command changes the shards, pins a keyspace or sets the replication. */
+  static boolean rescales(MetadataCommand command) {
+    return command.hasChangeShards()
+        || command.getCreateKeyspace().getPinned()
+        || command.getAlterKeyspace().getPin()
+        || command.getPlanReplicas().getReplication() != 0;
+  }
+
   private static byte formatOf(MetadataCommand command) {
+    if (rescales(command)) {
+      return FORMAT_OF_RECOVERY;
+    }
     return switch (command.getKindCase()) {
       case PLAN_REPLICAS, REPORT_VOTERS, REMOVE_NODE, ADVANCE_SLICES -> FORMAT_OF_MOVES;
       case MOVE_NODE -> FORMAT_OF_ADDRESSES;
@@ -243,7 +262,8 @@ public final class MetadataApplier implements LogApplier {
       case CREATE_KEYSPACE -> formatOf(command.getCreateKeyspace());
       case ALTER_KEYSPACE ->
           command.getAlterKeyspace().hasConflictJournal() ? FORMAT_OF_CONFLICTS : FORMAT;
-      case RAISE_FORMAT, REPLACE_KEYSPACE, ALLOW_REJOIN, REJOIN_NODE -> FORMAT_OF_RECOVERY;
+      case RAISE_FORMAT, REPLACE_KEYSPACE, ALLOW_REJOIN, REJOIN_NODE, CHANGE_SHARDS ->
+          FORMAT_OF_RECOVERY;
       case BOOTSTRAP -> command.getBootstrap().getFormat() == 0 ? FORMAT : FORMAT_OF_RECOVERY;
       case ADD_NODE, DROP_KEYSPACE, KIND_NOT_SET -> FORMAT;
     };

@@ -149,6 +149,13 @@ public final class MetadataGroup {
    * that lacks the change, or if all members must support the change and one does not.
    */
   public CompletionStage<MetadataResult> proposeHere(MetadataCommand command) {
+    if (MetadataApplier.rescales(command)) {
+      try {
+        view.get().requireFormat9("changing shards, pins or the replication factor");
+      } catch (CapstanException unsupported) {
+        return CompletableFuture.failedFuture(unsupported);
+      }
+    }
     // Every node that handles the change checks, because the originating node may predate the
     // check.
     return needsAllMembers(command)

@@ -73,6 +73,7 @@ public final class MetadataTransition {
       case REPLACE_KEYSPACE -> replace(state, command.getReplaceKeyspace());
       case ALLOW_REJOIN -> RejoinTransition.allow(state, command.getAllowRejoin().getId());
       case REJOIN_NODE -> RejoinTransition.rejoin(state, command.getRejoinNode());
+      case CHANGE_SHARDS -> ShardTransition.apply(state, command.getChangeShards());
       case KIND_NOT_SET ->
           refused(
               state,
@@ -200,10 +201,14 @@ public final class MetadataTransition {
           Failure.INVALID_ARGUMENT,
           "history requires a total order of writes, which EVENTUAL keyspaces do not have");
     }
+    if (request.getPinned() && request.getMode() != Mode.MODE_STRONG) {
+      return refused(state, Failure.INVALID_ARGUMENT, ShardTransition.ONLY_STRONG_IS_PINNED);
+    }
     Keyspace.Builder created =
         keyspace(name, state.getNextIncarnation(), request.getMode(), request.getOptions())
             .toBuilder()
             .setHashTags(request.getHashTags())
+            .setPinned(request.getPinned())
             .setLinearizableRegister(registers)
             .setSiblings(request.getSiblings());
     if (request.hasHistory()) {
@@ -235,10 +240,14 @@ public final class MetadataTransition {
     Optional<String> problem =
         RegisterOptions.contradiction(
             registers, mode, options.build(), others -> contradiction(state, mode, others));
+    if (problem.isEmpty() && request.getPin()) {
+      problem = ShardTransition.pinProblem(state, state.getKeyspaces(index));
+    }
     if (problem.isPresent()) {
       return refused(state, Failure.INVALID_ARGUMENT, problem.get());
     }
-    Keyspace altered = state.getKeyspaces(index).toBuilder().setOptions(options).build();
+    Keyspace.Builder altered = state.getKeyspaces(index).toBuilder().setOptions(options);
+    altered.setPinned(altered.getPinned() || request.getPin());
     ClusterMetadata after = nextEpoch(state).setKeyspaces(index, altered).build();
     return MetadataResult.newBuilder().setMetadata(after).setKeyspace(altered).build();
   }
