@@ -7,6 +7,7 @@ import io.capstan.client.transport.BackupCalls;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
+import io.capstan.ring.ShardLayout;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.AdjustedShards;
 import io.capstan.v1.AlterKeyspaceRequest;
@@ -177,10 +178,43 @@ public final class Admin {
             .build());
   }
 
-  /** Changes the keyspace options that are set in {@code request}. */
+  /**
+   * Creates a STRONG keyspace that stays in the cluster's initial shards, so that no split makes
+   * its batches cross shards. Fails with VERSION_UNSUPPORTED until an upgrade from release 2 is
+   * finished.
+   */
+  public CompletionStage<Keyspace> createPinnedKeyspace(
+      String name, boolean hashTags, KeyspaceOptions options) {
+    return create(
+            CreateKeyspaceRequest.newBuilder()
+                .setName(name)
+                .setMode(Mode.MODE_STRONG)
+                .setOptions(options)
+                .setHashTags(hashTags)
+                .setPinned(true)
+                .build())
+        .thenApply(Admin::requirePinned);
+  }
+
+  /**
+   * Changes the keyspace options that are set in {@code request}. Pinning fails with
+   * VERSION_UNSUPPORTED until an upgrade from release 2 is finished.
+   */
   public CompletionStage<Keyspace> alterKeyspace(AlterKeyspaceRequest request) {
     return change(
-        (address, limit) -> calls.alterKeyspace(address, request, limit), (view, changed) -> true);
+            (address, limit) -> calls.alterKeyspace(address, request, limit),
+            (view, changed) -> true)
+        .thenApply(changed -> request.getPin() ? requirePinned(changed) : changed);
+  }
+
+  private static Keyspace requirePinned(Keyspace keyspace) {
+    if (!ShardLayout.isPinned(keyspace)) {
+      throw CapstanException.of(
+          Failure.VERSION_UNSUPPORTED,
+          "keyspace '%s' exists, but a node of an earlier release did not pin it; upgrade all nodes, run kv admin upgrade --finish, then pin it"
+              .formatted(keyspace.getName()));
+    }
+    return keyspace;
   }
 
   /** Drops a keyspace with all its rows, and revokes all grants on it. */
@@ -214,7 +248,11 @@ public final class Admin {
    */
   public CompletionStage<Void> raiseVersions(String keyspace, long above) {
     RaiseVersionsRequest request =
-        RaiseVersionsRequest.newBuilder().setKeyspace(keyspace).setAbove(above).build();
+        RaiseVersionsRequest.newBuilder()
+            .setKeyspace(keyspace)
+            .setAbove(above)
+            .setKnowsSplits(true)
+            .build();
     return inAllShards(
         (address, shards, limit) ->
             calls.raiseVersions(address, request.toBuilder().addAllShards(shards).build(), limit));
@@ -240,25 +278,29 @@ public final class Admin {
 
   /** Sends the call to one node after another until the leader of every shard has applied it. */
   private CompletionStage<Void> inAllShards(ShardCall call) {
-    return freshViews
-        .within(deadline)
-        .thenCompose(
-            view -> {
-              Set<Integer> left =
-                  new ConcurrentSkipListSet<>(view.shards().stream().map(Shard::getId).toList());
-              return retrying(
-                  (address, limit) ->
-                      call.send(address, left, limit)
-                          .thenAccept(
-                              done -> {
-                                done.getShardsList().forEach(left::remove);
-                                if (!left.isEmpty()) {
-                                  throw CapstanException.of(
-                                      Failure.UNAVAILABLE,
-                                      "no leader was found for shards " + left);
-                                }
-                              }));
-            });
+    Set<Integer> done = new ConcurrentSkipListSet<>();
+    return retrying(
+        (address, limit) ->
+            shardsOtherThan(done)
+                .thenCompose(left -> call.send(address, left, limit))
+                .thenAccept(adjusted -> done.addAll(adjusted.getShardsList()))
+                // A split or merge may have added or removed shards meanwhile.
+                .thenCompose(sent -> shardsOtherThan(done))
+                .thenAccept(
+                    left -> {
+                      if (!left.isEmpty()) {
+                        throw CapstanException.of(
+                            Failure.UNAVAILABLE, "no leader was found for shards " + left);
+                      }
+                    }));
+  }
+
+  private CompletableFuture<List<Integer>> shardsOtherThan(Set<Integer> done) {
+    return views
+        .refresh()
+        .thenApply(
+            view ->
+                view.shards().stream().map(Shard::getId).filter(id -> !done.contains(id)).toList());
   }
 
   /** Returns a cluster view that includes every change acknowledged before this call. */

@@ -328,7 +328,7 @@ public final class AsyncKeyspace {
         .thenApply(
             view -> {
               ShardHistory history = history(view, bytes);
-              if (view.shards().size() > 1
+              if (view.layout().initialCount() > 1
                   && !view.isEventual(name)
                   && view.hashedPart(name, bytes).length == prefix.length) {
                 throw CapstanException.of(
@@ -345,8 +345,9 @@ public final class AsyncKeyspace {
     return new Watches(this);
   }
 
-  private ShardHistory history(ClusterView view, ByteString key) {
-    int shard = view.isEventual(name) ? 0 : view.targetOf(name, key).number();
+  ShardHistory history(ClusterView view, ByteString key) {
+    int slice = Token.sliceOf(view.hashedPart(name, key));
+    int shard = view.isEventual(name) ? 0 : view.layout().initialShardOf(slice).getId();
     return new ShardHistory(this, incarnation(view), shard);
   }
 
@@ -389,16 +390,20 @@ public final class AsyncKeyspace {
         .thenApply(Completion::outcome);
   }
 
-  CompletionStage<List<Target>> targets() {
-    return reads().targets();
-  }
-
-  /** Runs one step of a range deletion in one shard. */
+  /**
+   * Runs one step of a range deletion in one shard. Fails with EPOCH_STALE, having deleted nothing,
+   * if the target must be divided again.
+   */
   CompletionStage<Answer<WriteResult.DeleteRange>> deleteRange(
       Target shard, ScanRange range, ByteString start) {
     return submit(
         Operations.deleteRange(shard.number(), range, start),
-        view -> shard,
+        view -> {
+          if (!view.divide(name, shard).equals(List.of(shard))) {
+            throw CapstanException.of(Failure.EPOCH_STALE, "the slices have migrated");
+          }
+          return shard;
+        },
         outcome -> Results.rangeDeleted(outcome.getDeleteRange()));
   }
 

@@ -4,11 +4,15 @@ import com.google.protobuf.ByteString;
 import io.capstan.client.retry.UnknownWrite;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.Target;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
 import io.capstan.ring.CrdtKey;
 import io.capstan.ring.PartKey;
 import io.capstan.v1.CrdtRemoval;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,10 +33,11 @@ public final class RangeDeletion {
   private final AsyncKeyspace rows;
   private final ScanRange range;
   private final Scanner scanner;
-  private @Nullable List<Target> targets;
+  private final Deque<Part> left = new ArrayDeque<>();
+  private boolean started;
   private @Nullable ScanPage page;
   private int done;
-  private ByteString start;
+
   private long deleted;
   private long superseded;
 
@@ -47,15 +52,19 @@ public final class RangeDeletion {
     }
     this.rows = rows;
     this.range = range;
-    this.start = range.start();
+
     this.scanner = rows.scan(range.keysOnly(true));
   }
+
+  /** The rows of a target from {@code start} on, which remain to be deleted. */
+  private record Part(Target target, ByteString start) {}
 
   /**
    * The progress of a deletion.
    *
    * @param deleted the number of rows deleted so far
-   * @param shards the number of shards involved; 1 in an EVENTUAL keyspace
+   * @param shards the number of shards involved, which a split may increase; 1 in an EVENTUAL
+   *     keyspace
    * @param shardsDone the number of shards with no rows left in the range
    * @param receipts the receipts of the last step
    */
@@ -80,44 +89,48 @@ public final class RangeDeletion {
 
   /** Runs the next step. After a failure, call this again to retry the step. */
   public CompletionStage<Progress> nextStep() {
-    List<Target> resolved = targets;
-    return resolved == null
-        ? rows.targets()
-            .thenCompose(
-                found -> {
-                  targets = found;
-                  return nextStep(found);
-                })
-        : nextStep(resolved);
+    return rows.view().thenCompose(this::nextStep);
   }
 
-  private CompletionStage<Progress> nextStep(List<Target> shards) {
-    if (shards.get(0).eventual()) {
+  private CompletionStage<Progress> nextStep(ClusterView view) {
+    if (!started) {
+      started = true;
+      view.targetsOf(rows.name()).forEach(target -> left.add(new Part(target, range.start())));
+    }
+    if (left.isEmpty()) {
+      return CompletableFuture.completedStage(new Progress(deleted, done, done, List.of()));
+    }
+    if (left.element().target().eventual()) {
       ScanPage unfinished = page;
       return unfinished == null
           ? scanner.nextPage().thenCompose(this::deleteAll)
           : deleteAll(unfinished);
     }
-    if (done == shards.size()) {
-      return CompletableFuture.completedStage(new Progress(deleted, done, done, List.of()));
+    Part next = left.pop();
+    view.divide(rows.name(), next.target())
+        .forEach(target -> left.push(new Part(target, next.start())));
+    return rows.deleteRange(left.element().target(), range, next.start())
+        .thenApply(this::advance)
+        .exceptionallyCompose(this::stepFailed);
+  }
+
+  private Progress advance(Answer<WriteResult.DeleteRange> answer) {
+    deleted += answer.value().deleted();
+    Target target = left.pop().target();
+    ByteString next = ByteString.copyFrom(answer.value().next());
+    if (next.isEmpty()) {
+      done++;
+    } else {
+      left.push(new Part(target, next));
     }
-    return rows.deleteRange(shards.get(done), range, start)
-        .thenApply(
-            answer -> {
-              deleted += answer.value().deleted();
-              start = ByteString.copyFrom(answer.value().next());
-              if (start.isEmpty()) {
-                done++;
-                start = range.start();
-              }
-              return new Progress(deleted, shards.size(), done, answer.receipts());
-            })
-        .whenComplete(
-            (progress, failure) -> {
-              if (failure != null) { // a retried step uses a new request id
-                UnknownWrite.of(failure).ifPresent(UnknownWrite::forget);
-              }
-            });
+    return new Progress(deleted, done + left.size(), done, answer.receipts());
+  }
+
+  private CompletionStage<Progress> stepFailed(Throwable failure) {
+    UnknownWrite.of(failure).ifPresent(UnknownWrite::forget); // a retry uses a new request id
+    return CapstanException.from(failure).failure() == Failure.EPOCH_STALE
+        ? nextStep()
+        : CompletableFuture.failedStage(failure);
   }
 
   /** Deletes the rows of a page, keeping the page for a retry until all deletes have succeeded. */

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 
 /**
  * A paginated scan that merges the rows of all shards in key order.
@@ -76,14 +77,22 @@ public final class Scanner {
     if (remainingRows() == 0) {
       return CompletableFuture.completedFuture(new ScanPage(List.of(), true, next(), List.of()));
     }
+    cursors = cursors.stream().flatMap(this::followMigrations).toList();
     List<CompletableFuture<Completion>> fetches = new ArrayList<>();
     for (Cursor cursor : cursors) {
-      if (cursor.rows.isEmpty() && !cursor.exhausted) {
+      if (cursor.needsRows()) {
         fetches.add(
             reads.scan(cursor.target, request(cursor), range.reverse()).thenApply(cursor::take));
       }
     }
     return ShardedReads.allOf(fetches).thenCompose(this::merge);
+  }
+
+  /** Divides a cursor among the current owners of its slices, so that no node has to relay it. */
+  private Stream<Cursor> followMigrations(Cursor cursor) {
+    return cursor.needsRows()
+        ? reads.divide(cursor.target).stream().map(target -> new Cursor(target, cursor.next))
+        : Stream.of(cursor);
   }
 
   private Scan.Builder request(Cursor cursor) {
@@ -126,7 +135,7 @@ public final class Scanner {
 
   /** Returns whether each unfinished shard has a buffered row, so that the next key is known. */
   private boolean allShardsBuffered() {
-    return cursors.stream().noneMatch(cursor -> cursor.rows.isEmpty() && !cursor.exhausted);
+    return cursors.stream().noneMatch(Cursor::needsRows);
   }
 
   /** Returns the cursor that holds the next row in scan order. */
@@ -163,6 +172,10 @@ public final class Scanner {
 
     ByteString key() {
       return rows.element().getKey();
+    }
+
+    boolean needsRows() {
+      return rows.isEmpty() && !exhausted;
     }
 
     boolean isDone() {

@@ -1,6 +1,5 @@
 package io.capstan.client;
 
-import io.capstan.client.routing.Target;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.history.SharedPolls;
@@ -208,7 +207,7 @@ public final class ShardHistory implements HistoryOperations {
                     Failure.OPERATION_UNSUPPORTED,
                     "keyspace '%s' is EVENTUAL, and has no history".formatted(keyspace.name()));
               }
-              return Target.shard(shard);
+              return view.pinnedTarget(shard);
             })
         .thenApply(result);
   }

@@ -125,6 +125,12 @@ final class ShardedReads {
         .thenApply(view -> view.targetsOf(header.getKeyspace()));
   }
 
+  /** Returns the targets that hold the rows of an earlier target, according to the cached view. */
+  List<Target> divide(Target target) {
+    ClusterView view = requests.cachedView();
+    return view == null ? List.of(target) : view.divide(header.getKeyspace(), target);
+  }
+
   CompletableFuture<Completion> scan(Target target, Scan.Builder scan, boolean reverse) {
     if (target.eventual()) {
       scan.addAllSlices(target.numbers());

@@ -166,8 +166,8 @@ public final class Watches {
             && view.hashedPart(keyspace.name(), start).length < start.size();
     IntStream shards =
         KeyRanges.isOne(keys) || oneTag
-            ? IntStream.of(view.targetOf(keyspace.name(), start).number())
-            : IntStream.range(0, view.shards().size());
+            ? IntStream.of(keyspace.history(view, start).shard())
+            : IntStream.range(0, view.layout().initialCount());
     boolean hasExplicitLevel = !keyspace.options().level().equals(Level.KEYSPACE_DEFAULT);
     return shards
         .mapToObj(shard -> new ShardHistory(keyspace, keyspace.incarnation(view), shard))

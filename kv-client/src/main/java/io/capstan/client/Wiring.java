@@ -219,6 +219,7 @@ final class Wiring implements AutoCloseable {
     }
     token.bindTo(view.newSession());
     leaders.viewChanged();
+    leaders.retain(view.layout());
   }
 
   private record StreamLoad(Nodes nodes) implements Router.Load {

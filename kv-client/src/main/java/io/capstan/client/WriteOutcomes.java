@@ -14,6 +14,7 @@ import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.RequestFrame;
+import io.capstan.v1.SliceRange;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -47,6 +48,7 @@ final class WriteOutcomes {
   private CompletionStage<WriteOutcome> ofShard(
       long incarnation, RequestFrame.Item write, long deadlineNanos) {
     int shard = write.getHeader().getShard();
+    SliceRange slices = write.getHeader().hasSlices() ? write.getHeader().getSlices() : null;
     Operation lookup =
         Operation.newBuilder()
             .setFindOutcome(FindOutcome.newBuilder().setShard(shard).setWrite(write.getOperation()))
@@ -60,7 +62,7 @@ final class WriteOutcomes {
                 header,
                 view -> {
                   requireSame(view, incarnation);
-                  return Target.shard(shard);
+                  return Target.shard(shard, slices);
                 },
                 deadlineNanos))
         .thenApply(found -> outcome(found.outcome().getFindOutcome().getOutcome()));

@@ -24,6 +24,12 @@ final class Backoff {
 
   static final long PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
+  /** The delay, outside the budget, while a migration may have frozen the request's slices. */
+  static final long FROZEN_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  /** Covers a normal freeze. In a longer one, the usual delays apply. */
+  static final int FROZEN_ROUNDS = 25;
+
   /** Covers an early election. In a longer outage, the usual delays apply. */
   private static final int PROBE_ROUNDS = 20;
 
@@ -69,6 +75,7 @@ final class Backoff {
     if (probes >= PROBE_ROUNDS || (last != null && nowNanos - last < PROBE_NANOS)) {
       return false;
     }
+    probedNanos.values().removeIf(probed -> nowNanos - probed >= PROBE_NANOS);
     probedNanos.put(shard, nowNanos);
     return true;
   }

@@ -52,6 +52,7 @@ final class Call implements Exchange.Listener, IdWaiter {
   private int attempts;
   private int rounds;
   private int probes;
+  private int frozenRounds;
 
   /** Null if this call cannot be hedged or already was. Also read by the sweep. */
   private volatile @Nullable PendingHedge pendingHedge;
@@ -110,7 +111,7 @@ final class Call implements Exchange.Listener, IdWaiter {
     this.context = context;
     this.request = request;
     this.write = write;
-    this.callRoute = new CallRoute(context, request);
+    this.callRoute = new CallRoute(context, request, write);
     this.recovery = new RecoveryActions(write, callRoute);
     this.skew = new SkewRecovery(context.stamps, context.envelope, request, write);
     this.deadline = deadline;
@@ -293,7 +294,7 @@ final class Call implements Exchange.Listener, IdWaiter {
     if (!ownership.resume()) {
       return false;
     }
-    write.identify(new Identity.Remembered(granted));
+    write.identify(callRoute.identityOf(granted));
     proceed();
     return true;
   }
@@ -328,6 +329,9 @@ final class Call implements Exchange.Listener, IdWaiter {
 
   private void endRound(ClusterView view) {
     skew.roundFailed(view);
+    if (callRoute.mayBeFrozen() && !write.mayHaveHappened()) {
+      write.releaseIdentity(); // the id would block the window for the shard's other slices
+    }
     backOff(0);
   }
 
@@ -419,6 +423,10 @@ final class Call implements Exchange.Listener, IdWaiter {
   }
 
   private long backoffNanos(long atLeastMillis) {
+    if (atLeastMillis == 0 && frozenRounds < Backoff.FROZEN_ROUNDS && callRoute.mayBeFrozen()) {
+      frozenRounds++;
+      return Backoff.FROZEN_NANOS;
+    }
     OptionalInt shard = callRoute.strongShard();
     // The usual delay before the first retry is shorter than a probe's.
     if (rounds > 0

@@ -2,9 +2,13 @@ package io.capstan.client.retry;
 
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.Target;
+import io.capstan.client.session.WriteId;
+import io.capstan.error.CapstanException;
 import io.capstan.v1.Node;
+import io.capstan.v1.Shard;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.BooleanSupplier;
@@ -17,30 +21,83 @@ import org.jspecify.annotations.Nullable;
 final class CallRoute {
   private final CallContext context;
   private final Request request;
+  private final WriteState write;
   private final List<String> tried = new ArrayList<>(3);
   private @Nullable Target target;
+
+  /** The target whose nodes receive the attempts. They relay them if it is not {@link #target}. */
+  private @Nullable Target destination;
+
+  private long routedEpoch;
+
   private @Nullable Node node;
   private @Nullable String excludedNodeId;
   private int leaderChanges;
 
-  CallRoute(CallContext context, Request request) {
+  CallRoute(CallContext context, Request request, WriteState write) {
     this.context = context;
     this.request = request;
+    this.write = write;
   }
 
   /**
-   * Returns the call's target, which is resolved once and again after {@link #resetTarget}.
+   * Returns the call's target, which is resolved again after {@link #resetTarget}, a split or a
+   * merge. A write then gives up its request id. If it may have been applied, it keeps both its id
+   * and its target instead (protocols.md R21).
    *
    * @throws io.capstan.error.CapstanException if the request cannot be routed
    */
   Target target(ClusterView view) {
-    Target resolved = target;
-    if (resolved == null) {
-      resolved = request.target().apply(view);
-      target = resolved;
-      leaderChanges = leaderChanges();
+    Target before = target;
+    if (before != null && (before.eventual() || !mayHaveMigrated(view, routedEpoch))) {
+      return before;
     }
+    Target resolved;
+    if (write.mayHaveHappened() && write.identity() instanceof Identity.Remembered sent) {
+      resolved = sent.target();
+      sendTo(view, currentOr(resolved, view));
+    } else {
+      resolved = request.target().apply(view);
+      if (before != null && !before.equals(resolved)) {
+        write.releaseIdentity();
+      }
+      sendTo(view, resolved);
+    }
+    target = resolved;
     return resolved;
+  }
+
+  private static boolean mayHaveMigrated(@Nullable ClusterView view, long sinceEpoch) {
+    return view != null && view.epoch() != sinceEpoch && view.layout().hasChanged();
+  }
+
+  private Target currentOr(Target sent, ClusterView view) {
+    try {
+      return request.target().apply(view);
+    } catch (CapstanException e) {
+      return sent; // the write now spans shards, but may have been applied before it did
+    }
+  }
+
+  private void sendTo(ClusterView view, Target current) {
+    Target next = current.range() == null ? current : view.targetOf(view.holderOf(current));
+    if (target != null && !next.equals(destination)) {
+      newRound();
+    }
+    destination = next;
+    routedEpoch = view.epoch();
+    leaderChanges = leaderChanges();
+  }
+
+  /** Returns the identity of a write that has been granted an id in the target's shard. */
+  Identity identityOf(WriteId id) {
+    return new Identity.Remembered(id, Objects.requireNonNull(target));
+  }
+
+  /** Returns true if a migration may have frozen the request's slices. */
+  boolean mayBeFrozen() {
+    ClusterView view = context.views.current();
+    return view != null && strongShard().stream().anyMatch(view::isMigratingFrom);
   }
 
   private int leaderChanges() {
@@ -48,9 +105,9 @@ final class CallRoute {
     return shard.isPresent() ? context.leaders.changes(shard.getAsInt()) : 0;
   }
 
-  /** Returns the target's STRONG shard, or empty if the target is EVENTUAL or not resolved yet. */
+  /** Returns the destination's shard, or empty if it is EVENTUAL or not resolved yet. */
   OptionalInt strongShard() {
-    Target resolved = target;
+    Target resolved = destination;
     return resolved == null || resolved.eventual()
         ? OptionalInt.empty()
         : OptionalInt.of(resolved.number());
@@ -70,7 +127,10 @@ final class CallRoute {
   Optional<Node> next(ClusterView view, Target resolved) {
     Optional<Node> next =
         context.router.route(
-            view, resolved, context.envelope.affinity(view, resolved, request), tried);
+            view,
+            Objects.requireNonNull(destination),
+            context.envelope.affinity(view, resolved, request),
+            tried);
     next.ifPresent(this::select);
     return next;
   }
@@ -98,19 +158,24 @@ final class CallRoute {
    * Starts a new round that follows a backoff.
    *
    * @return a thread-safe check for ending the backoff early, which is true if a new leader has
-   *     acknowledged a write since the previous round started
+   *     acknowledged a write since the previous round started, or if the slices may have migrated
    */
   BooleanSupplier newRoundLater() {
     newRound();
     int before = leaderChanges;
     leaderChanges = leaderChanges();
     OptionalInt shard = strongShard();
-    return () -> shard.isPresent() && context.leaders.changes(shard.getAsInt()) != before;
+    long epoch = routedEpoch;
+    return () ->
+        shard.isPresent()
+            && (context.leaders.changes(shard.getAsInt()) != before
+                || mayHaveMigrated(context.views.current(), epoch));
   }
 
   /** Discards the target, so that it is resolved again from a newer view. */
   void resetTarget() {
     target = null;
+    destination = null;
   }
 
   /** Returns whether the current cluster view contains the request's keyspace. */
@@ -136,14 +201,19 @@ final class CallRoute {
     }
   }
 
-  /** Records a success. For a write to a STRONG shard, this proves that the node is the leader. */
+  /**
+   * Records a success. For a write to a STRONG shard, this proves that the node is the leader,
+   * unless the node has relayed it.
+   */
   void served() {
     Node servedBy = node;
     if (request.isWrite() && servedBy != null) {
       strongShard()
           .ifPresent(
               shard -> {
-                context.leaders.answered(shard, servedBy.getId());
+                if (target != null && target.number() == shard) {
+                  context.leaders.answered(shard, servedBy.getId());
+                }
                 context.envelope.wrote(request, shard);
               });
     }
@@ -156,8 +226,9 @@ final class CallRoute {
 
   private void refute(int shard, String hint) {
     ClusterView view = context.views.current();
-    if (view != null && node != null) {
-      context.leaders.refute(view.shards().get(shard), node.getId());
+    Shard refusing = view == null ? null : view.layout().find(shard);
+    if (refusing != null && node != null) {
+      context.leaders.refute(refusing, node.getId());
     }
     if (!hint.isEmpty()) {
       context.leaders.learn(shard, hint);

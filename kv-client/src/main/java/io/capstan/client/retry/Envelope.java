@@ -79,7 +79,7 @@ final class Envelope {
           switch (level(view, request)) {
             case LEVEL_STRONG -> Affinity.LEADER;
             case LEVEL_BOUNDED, LEVEL_EVENTUAL -> Affinity.ANY;
-            default -> sessionAffinity(view.shards().get(target.number()), request);
+            default -> sessionAffinity(view.holderOf(target), request);
           };
       default -> Affinity.LEADER;
     };
@@ -120,9 +120,7 @@ final class Envelope {
         .filter(keyspace -> header.getKeyspaceIncarnation() == 0)
         .ifPresent(keyspace -> header.setKeyspaceIncarnation(keyspace.getIncarnation()));
     header.setDeadlineMillis((int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(limitNanos)));
-    if (!target.eventual()) {
-      header.setShard(target.number());
-    }
+    target.writeTo(header);
     if (identity != null) {
       identity.writeTo(header);
     } else if (mayBeServedAsSession(request.header().getLevel())) {
@@ -144,7 +142,8 @@ final class Envelope {
       return token.floorOfAll();
     }
     if (keyspace.isEmpty() || !target.eventual()) {
-      return token.floorOf(view.shards().get(target.number()).getLineage());
+      Shard named = view.layout().find(target.number());
+      return named == null ? token.floorOfAll() : token.floorOf(named.getLineage());
     }
     if (level(view, request) == Level.LEVEL_SESSION) {
       token.settleQueue().enable();

@@ -1,6 +1,7 @@
 package io.capstan.client.retry;
 
 import com.google.protobuf.ByteString;
+import io.capstan.client.routing.Target;
 import io.capstan.client.session.WriteId;
 import io.capstan.v1.OperationHeader;
 import io.capstan.version.Stamp;
@@ -19,8 +20,11 @@ sealed interface Identity {
   /** Retains this identity for a write of unknown outcome that may be retried later. */
   void hold();
 
-  /** A request id, which the shard records in its deduplication table. */
-  record Remembered(WriteId id) implements Identity {
+  /**
+   * A request id, which the shard records in its deduplication table. It is valid only with its
+   * target.
+   */
+  record Remembered(WriteId id, Target target) implements Identity {
     @Override
     public void writeTo(OperationHeader.Builder header) {
       header.setRequestId(id.toProto());

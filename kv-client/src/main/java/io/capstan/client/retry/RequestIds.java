@@ -7,8 +7,10 @@ import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.Target;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.ring.SliceRanges;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
+import io.capstan.v1.OperationHeaderOrBuilder;
 import io.capstan.v1.RequestContext;
 import io.capstan.v1.RequestFrame;
 import java.io.ByteArrayInputStream;
@@ -23,13 +25,16 @@ import java.util.zip.InflaterInputStream;
  * The text form of a write's request id, which can be logged, stored or passed to another process.
  * It consists of letters, digits, - and _, and starts with a letter.
  *
- * <p>The text is a {@link RequestFrame} of format 1, compressed with ZLIB (RFC 1950, which adds a
- * checksum) and encoded in URL-safe base64. The frame contains the request without its values: the
- * cluster; the shard and request id or, in an EVENTUAL keyspace, the stamp and key; and the kind of
- * each write, which is needed to decode the outcome.
+ * <p>The text is a {@link RequestFrame} of format 1 or 2, compressed with ZLIB (RFC 1950, which
+ * adds a checksum) and encoded in URL-safe base64. The frame contains the request without its
+ * values: the cluster; the shard, slices and request id or, in an EVENTUAL keyspace, the stamp and
+ * key; and the kind of each write, which is needed to decode the outcome.
  */
 public final class RequestIds {
   private static final int FORMAT = 1;
+
+  /** The format of an id with slices, which release 2 must refuse rather than ignore. */
+  private static final int FORMAT_WITH_SLICES = 2;
 
   private RequestIds() {}
 
@@ -40,16 +45,20 @@ public final class RequestIds {
       header.setKeyspace(request.header().getKeyspace());
       operation = withoutValue(operation);
     } else {
-      header.setShard(target.number());
+      target.writeTo(header);
       operation = kinds(operation);
     }
     identity.writeTo(header);
     return text(
         RequestFrame.newBuilder()
-            .setFormat(FORMAT)
+            .setFormat(formatOf(header))
             .setContext(RequestContext.newBuilder().setClusterIncarnation(view.incarnation()))
             .addItems(RequestFrame.Item.newBuilder().setHeader(header).setOperation(operation))
             .build());
+  }
+
+  private static int formatOf(OperationHeaderOrBuilder header) {
+    return header.hasSlices() ? FORMAT_WITH_SLICES : FORMAT;
   }
 
   /** Strips the value from a put, the only EVENTUAL write that has one. */
@@ -98,7 +107,9 @@ public final class RequestIds {
       byte[] bytes = Base64.getUrlDecoder().decode(text.getBytes(StandardCharsets.ISO_8859_1));
       RequestFrame frame =
           RequestFrame.parseFrom(new InflaterInputStream(new ByteArrayInputStream(bytes)));
-      if (frame.getFormat() == FORMAT && frame.getItemsCount() == 1) {
+      if (frame.getItemsCount() == 1
+          && frame.getFormat() == formatOf(frame.getItems(0).getHeader())
+          && SliceRanges.isValid(frame.getItems(0).getHeader().getSlices())) {
         return frame;
       }
     } catch (IllegalArgumentException | IOException e) {

@@ -15,11 +15,13 @@ import io.capstan.v1.OpenSession;
 import io.capstan.v1.OpenSessionResult;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
+import io.capstan.v1.Shard;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /** The entry point for requests, each of which runs as a {@link Call}. Thread-safe. */
 public final class Requests implements AutoCloseable {
@@ -88,6 +90,11 @@ public final class Requests implements AutoCloseable {
     return new Call(context, write, deadlineNanos).start();
   }
 
+  /** Returns the cached cluster view, or null before the first one has arrived. */
+  public @Nullable ClusterView cachedView() {
+    return context.views.current();
+  }
+
   /** Returns the cached cluster view, or fetches one within the deadline. */
   public CompletableFuture<ClusterView> view(long deadlineNanos) {
     ClusterView view = context.views.current();
@@ -126,6 +133,7 @@ public final class Requests implements AutoCloseable {
             view ->
                 CompletableFuture.allOf(
                         view.shards().stream()
+                            .filter(view.layout()::isServing)
                             .map(shard -> session(shard.getId(), end))
                             .toArray(CompletableFuture<?>[]::new))
                     .thenApply(opened -> true)
@@ -164,6 +172,9 @@ public final class Requests implements AutoCloseable {
         });
     return opened.exceptionallyCompose(
         failure -> {
+          if (viewNow().layout().find(shard) == null) {
+            return CompletableFuture.allOf(); // a merge has removed the shard
+          }
           CapstanException cause = GrpcErrors.fromStatus(failure);
           boolean again = cause.failure().retryable() || !cause.failure().definite();
           return again && !context.closed && leftUntil(endNanos) > 1
@@ -184,17 +195,27 @@ public final class Requests implements AutoCloseable {
 
   /** Opens a session in a shard, on behalf of the writes waiting for one. */
   private CompletableFuture<OpenSessionResult> openSession(int shard) {
+    context.ids.retain(viewNow().layout());
     Operation open =
         Operation.newBuilder().setOpenSession(OpenSession.newBuilder().setShard(shard)).build();
     Request request =
         new Request(
             open,
             OperationHeader.getDefaultInstance(),
-            view -> Target.shard(shard),
+            view -> sessionTarget(view, shard),
             OPEN_SESSION_NANOS);
     return new Call(context, request)
         .start()
         .thenApply(completion -> completion.outcome().getOpenSession());
+  }
+
+  private static Target sessionTarget(ClusterView view, int id) {
+    Shard shard = view.layout().find(id);
+    if (shard == null) {
+      throw CapstanException.of(
+          Failure.EPOCH_STALE, "shard " + id + " has been merged into another one");
+    }
+    return view.targetOf(shard);
   }
 
   /** Fails all parked calls. Attempts in flight fail when their streams close. */

@@ -3,7 +3,7 @@ package io.capstan.client.routing;
 import com.google.protobuf.ByteString;
 import io.capstan.ring.HashTag;
 import io.capstan.ring.ShardLayout;
-import io.capstan.ring.Shards;
+import io.capstan.ring.SliceRanges;
 import io.capstan.ring.Token;
 import io.capstan.session.ClusterIncarnation;
 import io.capstan.session.SessionToken;
@@ -12,11 +12,13 @@ import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Node;
 import io.capstan.v1.Shard;
+import io.capstan.v1.SliceRange;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -27,6 +29,9 @@ import java.util.stream.Collectors;
  * Immutable.
  */
 public final class ClusterView {
+  /** Stands for any keyspace that has no hash tags and is not pinned. */
+  private static final Keyspace PLAIN = Keyspace.getDefaultInstance();
+
   private final GetClusterResponse response;
   private final Map<String, Node> nodes;
   private final Map<String, Keyspace> keyspaces;
@@ -114,9 +119,12 @@ public final class ClusterView {
     return Optional.ofNullable(keyspaces.get(name));
   }
 
-  /** Returns the shard that holds a key in a STRONG keyspace without hash tags. */
+  /**
+   * Returns the shard that holds a key in a STRONG keyspace that has no hash tags and is not
+   * pinned.
+   */
   public int shardOf(ByteString key) {
-    return Shards.shardOf(key.toByteArray(), response.getShardsCount());
+    return layout.shardOf(PLAIN, key.toByteArray()).getId();
   }
 
   /**
@@ -131,9 +139,24 @@ public final class ClusterView {
 
   /** Returns the shard or slice that holds a key. An unknown keyspace is assumed to be STRONG. */
   public Target targetOf(String keyspace, ByteString key) {
-    return isEventual(keyspace)
+    Keyspace placed = keyspaces.getOrDefault(keyspace, PLAIN);
+    return placed.getMode() == Mode.MODE_EVENTUAL
         ? Target.slices(List.of(Token.sliceOf(key.toByteArray())))
-        : Target.shard(Shards.shardOf(hashedPart(keyspace, key), response.getShardsCount()));
+        : targetOf(placed, layout.shardOf(placed, key.toByteArray()));
+  }
+
+  /** Returns a shard of this view with its current slices. */
+  public Target targetOf(Shard shard) {
+    return Target.shard(shard.getId(), layout.hasChanged() ? SliceRanges.of(shard) : null);
+  }
+
+  private Target targetOf(Keyspace keyspace, Shard shard) {
+    return ShardLayout.isPinned(keyspace) ? pinnedTarget(shard.getId()) : targetOf(shard);
+  }
+
+  /** Returns an initial shard as the target of a request to a pinned keyspace. */
+  public Target pinnedTarget(int shard) {
+    return Target.shard(shard, layout.hasChanged() ? SliceRanges.NONE : null);
   }
 
   /**
@@ -142,7 +165,8 @@ public final class ClusterView {
    */
   public List<Target> targetsOf(String keyspace) {
     if (!isEventual(keyspace)) {
-      return shards().stream().map(shard -> Target.shard(shard.getId())).toList();
+      Keyspace placed = keyspaces.getOrDefault(keyspace, PLAIN);
+      return layout.parts(placed).stream().map(part -> targetOf(placed, part.shard())).toList();
     }
     Map<Integer, List<Integer>> byNodes = new LinkedHashMap<>();
     for (int slice = 0; slice < replicaSets.length; slice++) {
@@ -151,11 +175,50 @@ public final class ClusterView {
     return byNodes.values().stream().map(Target::slices).toList();
   }
 
+  /** Returns the current targets that cover exactly the rows of a target from an earlier view. */
+  public List<Target> divide(String keyspace, Target target) {
+    SliceRange range = target.range();
+    if (target.eventual() || !layout.hasChanged() || SliceRanges.NONE.equals(range)) {
+      return List.of(target);
+    }
+    Keyspace placed = keyspaces.getOrDefault(keyspace, PLAIN);
+    if (range == null && ShardLayout.isPinned(placed)) {
+      return List.of(pinnedTarget(target.number()));
+    }
+    return layout
+        .parts(placed, range == null ? layout.initialSlices(target.number()) : range)
+        .stream()
+        .map(part -> Target.shard(part.shard().getId(), part.slices()))
+        .toList();
+  }
+
+  /**
+   * Returns the shard whose nodes receive the requests for a STRONG target: the named one while it
+   * may hold some of the rows, and otherwise the current owner of the first slice.
+   */
+  public Shard holderOf(Target target) {
+    Shard named = layout.find(target.number());
+    SliceRange range = Objects.requireNonNullElse(target.range(), SliceRanges.NONE);
+    return named != null && (range.getCount() == 0 || overlaps(named, range))
+        ? named
+        : layout.shardOf(PLAIN, range.getFirst());
+  }
+
+  private static boolean overlaps(Shard shard, SliceRange range) {
+    return shard.getFirstSlice() < SliceRanges.end(range)
+        && range.getFirst() < shard.getFirstSlice() + shard.getSlices();
+  }
+
+  /** Returns true if slices are migrating out of the shard, so that they may pause briefly. */
+  public boolean isMigratingFrom(int shard) {
+    return response.getMigrationsCount() > 0 && response.getMigrations(0).getSource() == shard;
+  }
+
   /** Returns the ids of the nodes that hold a target, in preference order. */
   public List<String> replicasOf(Target target) {
     return target.eventual()
         ? response.getSliceReplicas(target.number()).getReplicasList()
-        : shards().get(target.number()).getReplicasList();
+        : holderOf(target).getReplicasList();
   }
 
   /** Returns a number that targets of one mode share only if they have the same replicas. */
@@ -169,7 +232,7 @@ public final class ClusterView {
     return present != null && present.getMode() == Mode.MODE_EVENTUAL;
   }
 
-  /** Returns the replica moves that have not finished yet. */
+  /** Returns the replica moves and migrations that have not finished yet. */
   public MovesLeft movesLeft() {
     return MovesLeft.in(response);
   }

@@ -1,5 +1,6 @@
 package io.capstan.client.routing;
 
+import io.capstan.ring.ShardLayout;
 import io.capstan.v1.Shard;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -51,6 +52,12 @@ public final class Leaders {
     if (nodeId.equals(leader(shard))) {
       learned.put(shard.getId(), UNKNOWN);
     }
+  }
+
+  /** Forgets the shards that merges have removed. */
+  public void retain(ShardLayout layout) {
+    learned.keySet().removeIf(shard -> layout.find(shard) == null);
+    serving.keySet().removeIf(shard -> layout.find(shard) == null);
   }
 
   /** Makes unknown leaders fall back to the new view, which may be newer than the rejection. */

@@ -55,7 +55,7 @@ public final class Router {
   /** Returns the next node, or empty if {@code tried} contains the id of every replica. */
   public Optional<Node> route(
       ClusterView view, Target target, Affinity affinity, Collection<String> tried) {
-    String leader = target.eventual() ? null : leaders.leader(view.shards().get(target.number()));
+    String leader = target.eventual() ? null : leaders.leader(view.holderOf(target));
     List<Node> untried = untried(view, view.replicasOf(target), tried);
     List<Node> healthy = filter(untried, this::isHealthy);
     List<Node> candidates = healthy.isEmpty() ? untried : healthy;

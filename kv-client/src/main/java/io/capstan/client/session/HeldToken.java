@@ -3,6 +3,7 @@ package io.capstan.client.session;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.ring.ShardLayout;
 import io.capstan.ring.Token;
 import io.capstan.session.KeyId;
 import io.capstan.session.SessionToken;
@@ -223,6 +224,9 @@ public final class HeldToken {
     if (made == null || made.whole != held) {
       SessionToken part = held.projectStrong(lineage);
       made = new Projection(held, bytes(part));
+      if (projections.size() > ShardLayout.SHARDS_MAX) {
+        projections.clear(); // some of the groups have been removed
+      }
       projections.put(lineage, made);
     }
     return made.bytes;

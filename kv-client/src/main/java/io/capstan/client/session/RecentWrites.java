@@ -1,5 +1,6 @@
 package io.capstan.client.session;
 
+import io.capstan.ring.ShardLayout;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -11,6 +12,9 @@ public final class RecentWrites {
   private final Map<Integer, Long> latestNanos = new ConcurrentHashMap<>();
 
   public void add(int shard, long nowNanos) {
+    if (latestNanos.size() > ShardLayout.SHARDS_MAX) {
+      latestNanos.clear(); // some of the shards have been removed
+    }
     latestNanos.put(shard, nowNanos);
   }
 

@@ -1,5 +1,6 @@
 package io.capstan.client.session;
 
+import io.capstan.ring.ShardLayout;
 import io.capstan.v1.OpenSessionResult;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -23,6 +24,11 @@ public final class WriteIds {
 
   public void cancel(int shard, IdWaiter waiter) {
     of(shard).cancel(waiter);
+  }
+
+  /** Forgets the sessions of removed shards. Ids that they have issued remain usable. */
+  public void retain(ShardLayout layout) {
+    byShard.keySet().removeIf(shard -> layout.find(shard) == null);
   }
 
   private ShardIds of(int shard) {

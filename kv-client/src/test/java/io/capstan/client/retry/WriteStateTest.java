@@ -71,7 +71,7 @@ final class WriteStateTest {
 
   private void sent() {
     assertTrue(fate.needsIdentity());
-    fate.identify(new Identity.Remembered(newId()));
+    fate.identify(new Identity.Remembered(newId(), Target.shard(0)));
     assertFalse(fate.needsIdentity());
   }
 

@@ -1,7 +1,7 @@
 package io.capstan.client.shell.interactive;
 
 import com.google.protobuf.ByteString;
-import io.capstan.ring.Shards;
+import io.capstan.ring.ShardLayout;
 import io.capstan.ring.Token;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.Keyspace;
@@ -19,9 +19,9 @@ record StrongExplanation(
   }
 
   private void explainKey(byte[] key) {
-    List<Shard> shards = to.view().shards();
+    ShardLayout layout = to.view().layout();
     byte[] hashed = to.view().hashedPart(keyspace.getName(), ByteString.copyFrom(key));
-    Shard shard = shards.get(Shards.shardOf(hashed, shards.size()));
+    Shard shard = layout.shardOf(keyspace, key);
     to.line(
         "key",
         "'%s' is in slice %d of %d, so in shard %d of %d",
@@ -29,7 +29,7 @@ record StrongExplanation(
         Token.sliceOf(hashed),
         Token.SLICES,
         shard.getId(),
-        shards.size());
+        layout.parts(keyspace).size());
     to.line("replicas", "%s; %s", String.join(", ", shard.getReplicasList()), leads(shard));
     if (request.isWrite()) {
       explainWrite(shard);
@@ -117,9 +117,11 @@ record StrongExplanation(
   }
 
   private void explainScan() {
-    List<Shard> shards = to.view().shards();
+    List<Shard> shards =
+        to.view().layout().parts(keyspace).stream().map(ShardLayout.Part::shard).toList();
     Level level = Explanation.level(request, keyspace);
-    to.line("key", "every key: %d of %d shards take part", shards.size(), shards.size());
+    to.line(
+        "key", "every key: %d of %d shards take part", shards.size(), to.view().shards().size());
     to.line(
         "leaders",
         "%s",
