@@ -117,6 +117,7 @@ final class Listeners {
             parts.view,
             parts.metadata,
             parts.changes,
+            parts.shardChanges,
             parts.status,
             parts.access,
             users,

@@ -34,6 +34,7 @@ import io.capstan.server.replication.quorum.PeerTimeout;
 import io.capstan.server.replication.quorum.replica.Completeness;
 import io.capstan.server.replication.rows.ShardContents;
 import io.capstan.server.security.Access;
+import io.capstan.server.sharding.ShardChanges;
 import io.capstan.server.status.NodeEvents;
 import io.capstan.server.status.NodeSpace;
 import io.capstan.server.status.NodeStatus;
@@ -98,6 +99,7 @@ final class NodeComponents {
   final LocalShards shards;
   final WorkerLagProbe workerLag;
   final MemberChanges changes;
+  final ShardChanges shardChanges;
   final PlacementKeeper placement;
   final StoreCheckpoints checkpoints;
   final NodeStatus status;
@@ -216,6 +218,7 @@ final class NodeComponents {
             EventualThreads.start(),
             seams.substitutes());
     changes = new MemberChanges(view, metadata, peers);
+    shardChanges = new ShardChanges(view, metadata, peers, threads.workers());
     placement =
         new PlacementKeeper(
             view,
@@ -297,6 +300,7 @@ final class NodeComponents {
     metrics.watch(Metric.RAFT_FAILED, status::failedGroups);
     metrics.watch(Metric.CLUSTER_EPOCH, () -> view.get().epoch());
     metrics.watch(Metric.MOVES_LEFT, () -> view.get().movesLeft());
+    metrics.watch(Metric.MIGRATIONS_LEFT, () -> view.get().migrations().size());
     metrics.count(Metric.ACCESS_REFUSED, access::refusals);
     metrics.count(Metric.COPIED, status::copiedBytes);
   }

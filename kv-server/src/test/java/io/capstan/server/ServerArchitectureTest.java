@@ -120,7 +120,8 @@ class ServerArchitectureTest {
         SERVER + ".coordinator",
         SERVER + ".gateway",
         SERVER + ".membership",
-        SERVER + ".security");
+        SERVER + ".security",
+        SERVER + ".sharding");
   }
 
   @Test

@@ -14,6 +14,7 @@ import io.capstan.server.security.Access;
 import io.capstan.server.security.Caller;
 import io.capstan.server.security.Need;
 import io.capstan.server.security.UserAccounts;
+import io.capstan.server.sharding.ShardChanges;
 import io.capstan.v1.AdjustedShards;
 import io.capstan.v1.AdminGrpc;
 import io.capstan.v1.AllowRejoinRequest;
@@ -22,6 +23,8 @@ import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.AlterKeyspaceResponse;
 import io.capstan.v1.ChangeNodesRequest;
 import io.capstan.v1.ChangeNodesResponse;
+import io.capstan.v1.ChangeShardsRequest;
+import io.capstan.v1.ChangeShardsResponse;
 import io.capstan.v1.CompactRequest;
 import io.capstan.v1.Compaction;
 import io.capstan.v1.CreateKeyspaceRequest;
@@ -135,6 +138,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   private final Supplier<ClusterState> cluster;
   private final MetadataGroup metadata;
   private final MemberChanges members;
+  private final ShardChanges shardChanges;
   private final LocalNode local;
   private final Access access;
   private final UserAccounts users;
@@ -145,6 +149,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
       Supplier<ClusterState> cluster,
       MetadataGroup metadata,
       MemberChanges members,
+      ShardChanges shardChanges,
       LocalNode local,
       Access access,
       UserAccounts users,
@@ -153,6 +158,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     this.cluster = cluster;
     this.metadata = metadata;
     this.members = members;
+    this.shardChanges = shardChanges;
     this.local = local;
     this.access = access;
     this.users = users;
@@ -276,6 +282,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         need.withDetails("above=" + request.getAbove()),
         () ->
             latestWith("raising versions")
+                .thenApply(state -> requireKnownShards(request, state))
                 .thenCompose(
                     state ->
                         local.raiseVersions(
@@ -284,6 +291,16 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
                             request.getAbove()))
                 .thenApply(AdminService::adjusted),
         answer);
+  }
+
+  /** Refuses a caller that would raise versions only in the initial shards. */
+  private static ClusterState requireKnownShards(RaiseVersionsRequest request, ClusterState state) {
+    if (state.layout().hasChanged() && !request.getKnowsSplits()) {
+      throw CapstanException.of(
+          Failure.VERSION_UNSUPPORTED,
+          "this cluster's shards have been split or merged, and the caller knows only the initial shards; restore with the kv of the cluster's release");
+    }
+    return state;
   }
 
   @Override
@@ -423,6 +440,15 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
           request.getChangesList().forEach(Proposals::checkChange);
           return members.change(request);
         },
+        answer);
+  }
+
+  @Override
+  public void changeShards(
+      ChangeShardsRequest request, StreamObserver<ChangeShardsResponse> answer) {
+    onWorker(
+        Need.admin("change shards").withDetails(AuditDetails.fields(request)),
+        () -> shardChanges.change(request),
         answer);
   }
 

@@ -37,6 +37,11 @@ public enum Metric {
       Kind.COUNTER,
       Labels.NONE,
       "attempts of unary gRPC, HTTP and etcd requests that this node forwarded to another"),
+  REQUEST_RELAYED(
+      "capstan_request_relayed_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "operations that this node relayed because their slices had migrated to another shard"),
   REQUEST_HOTTEST_KEY(
       "capstan_request_hottest_key_rate",
       Kind.GAUGE,
@@ -124,6 +129,21 @@ public enum Metric {
       Kind.GAUGE,
       Labels.NONE,
       "Raft groups and slices that have not reached their planned placement"),
+  MIGRATIONS_LEFT(
+      "capstan_cluster_migrations_left",
+      Kind.GAUGE,
+      Labels.NONE,
+      "unfinished migrations of slices between STRONG shards"),
+  MIGRATION_BYTES(
+      "capstan_migration_copied_bytes_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "bytes that this node has sent to other shards in splits and merges"),
+  MIGRATION_ATTEMPTS(
+      "capstan_migration_attempts_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "attempts to migrate slices that this node has started; a failure or a new leader causes another"),
   COPIED(
       "capstan_cluster_copied_bytes_total",
       Kind.COUNTER,

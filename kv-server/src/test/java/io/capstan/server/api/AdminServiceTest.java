@@ -17,6 +17,7 @@ import io.capstan.server.replication.Await;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.KnownUser;
 import io.capstan.server.security.UserAccounts;
+import io.capstan.server.sharding.ShardChanges;
 import io.capstan.v1.AdjustedShards;
 import io.capstan.v1.AdminGrpc;
 import io.capstan.v1.AlterKeyspaceRequest;
@@ -83,6 +84,7 @@ class AdminServiceTest {
         view,
         metadata,
         members,
+        new ShardChanges(view, metadata, peers, Runnable::run),
         new TwoShards(),
         new Access(view, InstantSource.system()),
         new UserAccounts(view, metadata, peers, InstantSource.system()),

@@ -202,6 +202,9 @@ class MetricsTest {
     metrics.count(Metric.COPIED, () -> 1);
     metrics.count(Metric.REQUEST_OVER_RATE, () -> 1);
     metrics.count(Metric.REQUEST_FORWARDED, () -> 1);
+    metrics.count(Metric.REQUEST_RELAYED, () -> 1);
+    metrics.count(Metric.MIGRATION_BYTES, () -> 1);
+    metrics.count(Metric.MIGRATION_ATTEMPTS, () -> 1);
     metrics.count(Metric.REQUEST_COALESCED, () -> 1);
     metrics.count(Metric.ROW_CACHE_LOOKUPS, () -> 1);
     metrics.count(Metric.ROW_CACHE_MISSES, () -> 1);
