@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -15,6 +16,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -22,6 +24,7 @@ import java.util.stream.Stream;
  * or zone. Unlike a new {@link Placement}, it leaves replicas in place unless they have to move.
  *
  * <ol>
+ *   <li>Shards with too many replicas drop those that share a zone, then the most loaded ones.
  *   <li>Replicas on former members move to the nodes with the lowest load relative to their weight.
  *   <li>Shards that are missing a zone get a replica in that zone.
  *   <li>A node below 4/5 of its share is filled up to its share from the most loaded nodes.
@@ -45,14 +48,14 @@ public final class Rebalance {
 
   private final List<String[]> slots = new ArrayList<>();
   private final Map<String, Holder> holders = new TreeMap<>();
+  private final int replicasWanted;
   private final int zonesWanted;
 
   /**
    * The move of one replica to another node.
    *
    * @param from the source node, or empty if the shard gains a replica
-   * @param to the target node, or empty if the replica is dropped because there are fewer members
-   *     than replicas
+   * @param to the target node, or empty if the replica is dropped
    */
   public record Move(int shard, String from, String to) {}
 
@@ -89,6 +92,7 @@ public final class Rebalance {
     int replicas = Math.min(replication, members.size());
     Share.of(members, now.size(), replicas)
         .forEach((member, share) -> holders.put(member.id(), new Holder(member, share)));
+    replicasWanted = replicas;
     zonesWanted = (int) Math.min(replicas, members.stream().map(Member::zone).distinct().count());
     for (int shard = 0; shard < now.size(); shard++) {
       List<String> nodes = now.get(shard).nodes();
@@ -118,6 +122,7 @@ public final class Rebalance {
       throw new IllegalArgumentException("replication is " + replication + ", below 1");
     }
     Rebalance rebalance = new Rebalance(members, now, replication);
+    rebalance.dropSurplus();
     rebalance.replaceLost();
     rebalance.spreadOverZones();
     rebalance.fill();
@@ -125,11 +130,38 @@ public final class Rebalance {
     return rebalance.planFrom(now);
   }
 
+  private void dropSurplus() {
+    for (int shard = 0; shard < slots.size(); shard++) {
+      while (occupied(shard).size() > replicasWanted) {
+        int slot = mostExpendable(shard);
+        holder(shard, slot).shards.remove(shard);
+        slots.get(shard)[slot] = NOWHERE;
+      }
+    }
+  }
+
+  private int mostExpendable(int shard) {
+    return Collections.max(
+        occupied(shard),
+        Comparator.comparing((Integer slot) -> zones(shard, slot).size())
+            .thenComparing(slot -> holder(shard, slot).fullness(0))
+            .thenComparing(slot -> slot));
+  }
+
+  /** Returns the slots of a shard that hold a replica. */
+  private List<Integer> occupied(int shard) {
+    String[] replicas = slots.get(shard);
+    return IntStream.range(0, replicas.length)
+        .filter(i -> !replicas[i].equals(NOWHERE))
+        .boxed()
+        .toList();
+  }
+
   private void replaceLost() {
     for (int shard = 0; shard < slots.size(); shard++) {
       String[] replicas = slots.get(shard);
       for (int i = 0; i < replicas.length; i++) {
-        if (replicas[i].equals(NOWHERE)) {
+        if (replicas[i].equals(NOWHERE) && occupied(shard).size() < replicasWanted) {
           Set<String> zones = zones(shard, i);
           int at = shard;
           int slot = i;

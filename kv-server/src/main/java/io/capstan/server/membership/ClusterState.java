@@ -250,15 +250,25 @@ public final class ClusterState {
 
   /** Returns the Raft group with the given lineage, which must exist. */
   public Shard group(long lineage) {
-    return groups().stream()
-        .filter(group -> group.getLineage() == lineage)
-        .findFirst()
-        .orElseThrow();
+    return findGroup(lineage).orElseThrow();
+  }
+
+  /** Returns the Raft group with the given lineage, or empty if it is unknown or was removed. */
+  public Optional<Shard> findGroup(long lineage) {
+    return groups().stream().filter(group -> group.getLineage() == lineage).findFirst();
+  }
+
+  /** Returns a Raft group's name for messages. */
+  public String nameOf(Shard group) {
+    return group.getLineage() == metadataGroup().getLineage()
+        ? "the metadata group"
+        : "shard " + group.getId();
   }
 
   /** Returns true if a move of the Raft group has ever started. */
   public boolean hasMoved(long lineage) {
-    return metadata.getReportsList().stream().anyMatch(report -> report.getLineage() == lineage);
+    return metadata.getReportsList().stream()
+        .anyMatch(report -> report.getLineage() == lineage && !FoundingVoters.isRecord(report));
   }
 
   /** Returns true if the node has a replica of any group or slice, or is planned to get one. */

@@ -38,6 +38,9 @@ final class GroupTransition {
     }
     ClusterMetadata.Builder after = MetadataTransition.nextEpoch(state);
     after.setMetadataGroup(new ClusterState(state).metadataGroup());
+    if (command.getReplication() != 0) {
+      after.setReplication(command.getReplication());
+    }
     Map<String, Node> changed = new HashMap<>();
     command.getNodesList().forEach(node -> changed.put(node.getId(), node));
     for (Node.Builder member : after.getNodesBuilderList()) {
@@ -46,6 +49,13 @@ final class GroupTransition {
         member.setDuty(to.getDuty()).setWeight(to.getWeight()).setZone(to.getZone());
       }
     }
+    planGroups(state, command, after);
+    planSlices(state, command, after);
+    return MetadataTransition.done(after.build());
+  }
+
+  private static void planGroups(
+      ClusterMetadata state, PlanReplicas command, ClusterMetadata.Builder after) {
     Map<Long, List<String>> planned = new HashMap<>();
     command
         .getGroupsList()
@@ -53,12 +63,22 @@ final class GroupTransition {
     for (Shard.Builder group : groups(after).toList()) {
       List<String> to = planned.get(group.getLineage());
       if (to != null) {
+        // Only a move removes a lost disk from the voters, even if the replicas stay the same.
+        boolean mayHaveLostVoter =
+            group.getPlannedReplicasCount() > 0
+                && state.getNodesList().stream().anyMatch(Node::getRejoined);
         group.clearPlannedReplicas();
-        if (!to.equals(group.getReplicasList()) || group.getNextReplicasCount() > 0) {
+        if (!to.equals(group.getReplicasList())
+            || group.getNextReplicasCount() > 0
+            || mayHaveLostVoter) {
           group.addAllPlannedReplicas(to);
         }
       }
     }
+  }
+
+  private static void planSlices(
+      ClusterMetadata state, PlanReplicas command, ClusterMetadata.Builder after) {
     // Slices that the plan omits keep their current replicas, or finish the step in progress.
     after
         .getSlicesBuilderList()
@@ -75,7 +95,6 @@ final class GroupTransition {
             slice ->
                 SliceTransition.plan(
                     after.getSlicesBuilder(slice.getSlice()), slice.getReplicasList()));
-    return MetadataTransition.done(after.build());
   }
 
   static MetadataResult report(ClusterMetadata state, ReportVoters report) {
@@ -165,7 +184,7 @@ final class GroupTransition {
       return MetadataTransition.refused(
           state, Failure.INVALID_ARGUMENT, ClusterState.unknownNode(id, state.getNodesList()));
     }
-    if (new ClusterState(state).holdsAnything(id)) {
+    if (new ClusterState(state).holdsAnything(id) || FoundingVoters.include(state, id)) {
       return MetadataTransition.refused(
           state,
           Failure.INVALID_ARGUMENT,

@@ -11,10 +11,12 @@ import io.capstan.v1.ChangeNodesResponse;
 import io.capstan.v1.Node;
 import io.capstan.v1.RemoveNodeRequest;
 import io.capstan.v1.RemoveNodeResponse;
+import io.capstan.v1.SetReplicationRequest;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /**
@@ -39,23 +41,35 @@ public final class MemberChanges {
    *     majority, or with VERSION_UNSUPPORTED if a member runs an earlier release
    */
   public CompletionStage<ChangeNodesResponse> change(ChangeNodesRequest request) {
+    return plan(
+        request.getPlanOnly(), (state, reachable) -> MovePlan.of(state, request.getChangesList()));
+  }
+
+  /** Changes the replication factor. Plans, starts and fails like {@link #change}. */
+  public CompletionStage<ChangeNodesResponse> setReplication(SetReplicationRequest request) {
+    return plan(
+        request.getPlanOnly(),
+        (state, reachable) ->
+            MovePlan.ofReplication(state, request.getReplication(), reachable::contains));
+  }
+
+  private CompletionStage<ChangeNodesResponse> plan(
+      boolean planOnly, BiFunction<ClusterState, Set<String>, MovePlan> planner) {
     ClusterState local = formed();
     return reachable(local)
         .thenCompose(
             reachable ->
                 // The local state may be stale: this node may have been paused or partitioned.
-                (request.getPlanOnly()
-                        ? CompletableFuture.completedFuture(local)
-                        : metadata.latest())
-                    .thenCompose(latest -> change(request, latest, reachable)));
+                (planOnly ? CompletableFuture.completedFuture(local) : metadata.latest())
+                    .thenCompose(
+                        latest -> start(planner.apply(latest, reachable), planOnly, reachable)));
   }
 
-  private CompletionStage<ChangeNodesResponse> change(
-      ChangeNodesRequest request, ClusterState latest, Set<String> reachable) {
-    MovePlan plan = MovePlan.of(latest, request.getChangesList());
+  private CompletionStage<ChangeNodesResponse> start(
+      MovePlan plan, boolean planOnly, Set<String> reachable) {
     plan.requireMajorities(reachable::contains);
     var moves = ChangeNodesResponse.newBuilder().addAllMoves(plan.moves());
-    return request.getPlanOnly()
+    return planOnly
         ? CompletableFuture.completedFuture(moves.build())
         : metadata
             .propose(plan.command())

@@ -8,28 +8,33 @@ import io.capstan.ring.Member;
 import io.capstan.ring.PreferenceList;
 import io.capstan.ring.Rebalance;
 import io.capstan.v1.ChangeNodesRequest.Change;
+import io.capstan.v1.Migration;
 import io.capstan.v1.Node;
 import io.capstan.v1.ReplicaMove;
 import io.capstan.v1.Shard;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
- * The target placement of all replicas after a membership change.
+ * The target placement of all replicas after a change of the members or the replication factor.
  *
  * @param state the cluster state on which the plan is based
  * @param nodes the changed members, with their new attributes
- * @param shards the target replicas of each shard
+ * @param replication the replication factor after the change
+ * @param shards the target replicas of each shard, in the order of {@link ClusterState#shards}
  * @param metadata the target replicas of the metadata group
  * @param slices the target replicas of each slice of the EVENTUAL keyspaces
  */
 public record MovePlan(
     ClusterState state,
     List<Node> nodes,
+    int replication,
     List<PreferenceList> shards,
     PreferenceList metadata,
     List<PreferenceList> slices) {
@@ -53,23 +58,77 @@ public record MovePlan(
       members.put(after.getId(), after);
       changed.add(after);
     }
-    List<Member> holders =
-        members.values().stream()
-            .filter(state::holdsShare)
-            .map(node -> new Member(node.getId(), node.getZone(), node.getWeight()))
-            .toList();
+    List<Member> holders = holders(state, members.values());
     int replication = state.metadata().getReplication();
     requireEnough(state, holders.size(), replication);
+    return plan(state, changed, holders, holders, replication);
+  }
+
+  /**
+   * Plans a change of the replication factor. A reduction keeps no replica on an unreachable node,
+   * where it might be needed for every quorum.
+   *
+   * @throws CapstanException INVALID_ARGUMENT if the nodes or a keyspace rule out the factor, or
+   *     UNAVAILABLE if too few nodes are reachable
+   */
+  public static MovePlan ofReplication(
+      ClusterState state, int replication, Predicate<String> reachable) {
+    List<Member> holders = holders(state, state.nodes());
+    ReplicationChecks.requireValid(state, replication, holders.size());
+    List<Member> usable = ReplicationChecks.usable(state, replication, holders, reachable);
+    return plan(state, List.of(), holders, usable, replication);
+  }
+
+  private static List<Member> holders(ClusterState state, Collection<Node> members) {
+    return members.stream()
+        .filter(state::holdsShare)
+        .map(node -> new Member(node.getId(), node.getZone(), node.getWeight()))
+        .toList();
+  }
+
+  private static MovePlan plan(
+      ClusterState state,
+      List<Node> changed,
+      List<Member> metadataHolders,
+      List<Member> dataHolders,
+      int replication) {
+    List<PreferenceList> metadata = groups(List.of(state.metadataGroup()));
     return new MovePlan(
         state,
         changed,
-        place(holders, groups(state.shards()), replication),
-        place(
-                holders,
-                groups(List.of(state.metadataGroup())),
-                MetadataGroup.replicas(holders.size()))
-            .get(0),
-        place(holders, slices(state), replication));
+        replication,
+        placeShards(state, dataHolders, replication),
+        place(metadataHolders, metadata, MetadataGroup.replicas(metadataHolders.size())).get(0),
+        place(dataHolders, slices(state), replication));
+  }
+
+  /** Places the shards that end up without slices separately, so that they do not count as load. */
+  private static List<PreferenceList> placeShards(
+      ClusterState state, List<Member> holders, int replication) {
+    Map<Integer, PreferenceList> placed = new TreeMap<>();
+    for (List<Shard> shards :
+        state.shards().stream()
+            .collect(Collectors.groupingBy(shard -> finalSlices(state, shard) > 0))
+            .values()) {
+      List<PreferenceList> lists = place(holders, groups(shards), replication);
+      for (int i = 0; i < shards.size(); i++) {
+        placed.put(shards.get(i).getId(), lists.get(i));
+      }
+    }
+    return List.copyOf(placed.values());
+  }
+
+  /** Returns the number of slices that a shard will have after the queued migrations. */
+  private static int finalSlices(ClusterState state, Shard shard) {
+    int slices = shard.getSlices();
+    for (Migration migration : state.migrations()) {
+      if (!migration.getSwitched() && !migration.getCanceled()) {
+        int moved = migration.getSlices().getCount();
+        slices += migration.getTarget() == shard.getId() ? moved : 0;
+        slices -= migration.getSource() == shard.getId() ? moved : 0;
+      }
+    }
+    return slices;
   }
 
   private static Node after(ClusterState state, Node before, Change change) {
@@ -98,7 +157,7 @@ public record MovePlan(
     if (holders < Math.min(replication, present)) {
       throw CapstanException.of(
           Failure.INVALID_ARGUMENT,
-          "%d nodes would be left, but every shard has %d replicas; add a node first"
+          "%d nodes would be left, but every shard has %d replicas; add a node first, or lower the factor with kv admin replication"
               .formatted(holders, Math.min(replication, present)));
     }
   }
@@ -138,6 +197,9 @@ public record MovePlan(
   public MetadataCommand command() {
     PlanReplicas.Builder plan =
         PlanReplicas.newBuilder().setEpoch(state.epoch()).addAllNodes(nodes);
+    if (replication != state.metadata().getReplication()) {
+      plan.setReplication(replication);
+    }
     for (int i = 0; i < shards.size(); i++) {
       plan.addGroups(group(state.shards().get(i), shards.get(i)));
     }
@@ -160,7 +222,7 @@ public record MovePlan(
   }
 
   /** Returns the moves from the current placement to the planned one. */
-  List<ReplicaMove> moves() {
+  public List<ReplicaMove> moves() {
     List<ReplicaMove> moves = new ArrayList<>();
     for (int i = 0; i < shards.size(); i++) {
       Shard shard = state.shards().get(i);
@@ -217,7 +279,7 @@ public record MovePlan(
    * Throws UNAVAILABLE unless each group has a reachable majority among both its current and its
    * planned replicas.
    */
-  void requireMajorities(Predicate<String> reachable) {
+  public void requireMajorities(Predicate<String> reachable) {
     for (int i = 0; i < shards.size(); i++) {
       Shard shard = state.shards().get(i);
       requireMajorities("shard " + shard.getId(), shard, shards.get(i), reachable);

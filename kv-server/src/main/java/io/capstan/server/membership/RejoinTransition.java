@@ -51,6 +51,7 @@ public final class RejoinTransition {
             .build();
     ClusterMetadata.Builder after =
         with(metadata, rejoined).setMetadataGroup(state.metadataGroup());
+    FoundingVoters.preserve(state, node.getId(), after);
     GroupTransition.groups(after).forEach(group -> replan(group, node.getId()));
     // Invalidates any promises that the lost disk made in a move or a tombstone GC round.
     after.getSlicesBuilderList().stream()
@@ -86,8 +87,7 @@ public final class RejoinTransition {
         throw CapstanException.of(
             Failure.INVALID_ARGUMENT,
             "node '%s' cannot rejoin: %s has no majority without its lost disk. See 'Most nodes are lost' in docs/operations/recovery.md"
-                .formatted(
-                    id, group.getSlices() == 0 ? "the metadata group" : "shard " + group.getId()));
+                .formatted(id, state.nameOf(group)));
       }
     }
   }

@@ -49,4 +49,14 @@ public record SliceHolders(Slice placed) {
         && placed.getNextReplicasList().contains(node)
         && !placed.getReplicasList().contains(node);
   }
+
+  /** Returns true if the current move only removes replicas. */
+  public boolean areShrinking() {
+    return SliceTransition.shrinks(placed);
+  }
+
+  /** Returns true if the node remains in a shrinking set that may still lack rows of the others. */
+  public boolean mayConsolidateAt(String node) {
+    return areShrinking() && !needNoRows() && placed.getNextReplicasList().contains(node);
+  }
 }

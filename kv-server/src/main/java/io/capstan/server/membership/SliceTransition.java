@@ -17,13 +17,15 @@ final class SliceTransition {
 
   static MetadataResult advance(ClusterMetadata state, AdvanceSlices command) {
     ClusterMetadata.Builder after = MetadataTransition.nextEpoch(state);
+    // Replicas of release 2 must compute the same state, and they shrink a set without a merge.
+    boolean format9 = state.getFormat() >= MetadataApplier.FORMAT_OF_RECOVERY;
     boolean changed = false;
     for (AdvanceSlices.At at : command.getSlicesList()) {
       if (isSlice(state, at.getSlice())) {
         Slice.Builder slice = after.getSlicesBuilder(at.getSlice());
         if (slice.getChangedEpoch() == at.getChangedEpoch()
-            && !(at.getNeedsNoRows() && awaitsRows(slice))
-            && advance(slice)) {
+            && !(at.getNeedsNoRows() && awaitsRows(slice) && (format9 || !shrinks(slice)))
+            && advance(slice, format9)) {
           slice.setChangedEpoch(after.getEpoch());
           changed = true;
         }
@@ -36,23 +38,32 @@ final class SliceTransition {
     return number >= 0 && number < state.getSlicesCount();
   }
 
-  /** Returns true if the move cannot advance until a node has received the slice. */
+  /** Returns true if the move cannot advance until the next replicas have the slice's rows. */
   static boolean awaitsRows(SliceOrBuilder slice) {
-    List<String> newcomers = newcomers(slice);
-    return !slice.getNextAreRead()
-        && !newcomers.isEmpty()
-        && slice.getPlannedReplicasList().containsAll(newcomers);
+    return slice.getNextReplicasCount() > 0 && !slice.getNextAreRead() && isWanted(slice);
+  }
+
+  /** Returns true if the current move only removes replicas. */
+  static boolean shrinks(SliceOrBuilder slice) {
+    return slice.getNextReplicasCount() > 0 && newcomers(slice).isEmpty();
+  }
+
+  /** Returns true if the current move still leads toward the plan. */
+  private static boolean isWanted(SliceOrBuilder slice) {
+    return shrinks(slice)
+        ? GroupTransition.isSame(slice.getPlannedReplicasList(), slice.getNextReplicasList())
+        : slice.getPlannedReplicasList().containsAll(newcomers(slice));
   }
 
   /** Advances the move by one step. Returns false if there is nothing to do. */
-  private static boolean advance(Slice.Builder slice) {
+  private static boolean advance(Slice.Builder slice, boolean format9) {
     List<String> planned = List.copyOf(slice.getPlannedReplicasList());
     if (slice.getNextReplicasCount() == 0) {
-      List<String> next = next(slice.getReplicasList(), planned);
+      List<String> next = next(slice.getReplicasList(), planned, format9);
       slice.addAllNextReplicas(next);
       return !next.isEmpty();
     }
-    if (!slice.getNextAreRead() && !planned.containsAll(newcomers(slice))) {
+    if (!slice.getNextAreRead() && !isWanted(slice) && (format9 || !shrinks(slice))) {
       // The plan has changed, and reads have not switched yet, so cancel the step.
       slice.clearNextReplicas();
       return clearPlanIfReached(slice, planned);
@@ -81,7 +92,7 @@ final class SliceTransition {
   }
 
   /** Returns the replicas after one change toward the plan; empty if no change is planned. */
-  private static List<String> next(List<String> replicas, List<String> planned) {
+  private static List<String> next(List<String> replicas, List<String> planned, boolean format9) {
     if (planned.isEmpty() || GroupTransition.isSame(replicas, planned)) {
       return List.of();
     }
@@ -91,7 +102,8 @@ final class SliceTransition {
     if (removed.isEmpty()) {
       next.add(added.get(0));
     } else if (added.isEmpty()) {
-      next.remove(removed.get(0));
+      // A set in between could depend on a dead node that is about to be dropped.
+      next.removeAll(format9 ? removed : removed.subList(0, 1));
     } else {
       next.set(next.indexOf(removed.get(0)), added.get(0));
     }

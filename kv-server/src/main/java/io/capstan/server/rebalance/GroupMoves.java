@@ -98,6 +98,8 @@ public final class GroupMoves {
     if (!state.formed()) {
       return;
     }
+    waitingSince.keySet().removeIf(lineage -> state.findGroup(lineage).isEmpty());
+    obstacles.keySet().removeIf(lineage -> state.findGroup(lineage).isEmpty());
     for (Shard group : state.groups()) {
       boolean due = group.getNextReplicasCount() > 0 || canStart(state, group);
       Optional<RaftGroup> led = host.group(group.getLineage()).filter(RaftGroup::leads);
@@ -178,13 +180,13 @@ public final class GroupMoves {
               if (stepped.remove(group.getLineage())) {
                 blocking.execute(this::run);
               }
-              if (failure == null) {
+              if (failure == null || view.get().findGroup(group.getLineage()).isEmpty()) {
                 obstacles.remove(group.getLineage());
                 return;
               }
               String obstacle = CapstanException.from(failure).toString();
               if (!obstacle.equals(obstacles.put(group.getLineage(), obstacle))) {
-                LOG.info("Retrying the move of {}: {}", name(group), obstacle);
+                LOG.info("Retrying the move of {}: {}", view.get().nameOf(group), obstacle);
               }
             });
   }
@@ -258,9 +260,12 @@ public final class GroupMoves {
   /** Takes one step toward the voters that the metadata group returned for the report. */
   private CompletionStage<Void> change(
       RaftGroup replica, Leadership leadership, ClusterState state) {
-    Shard group = state.group(replica.lineage());
+    Shard group = state.findGroup(replica.lineage()).orElse(null);
+    if (group == null) {
+      return CompletableFuture.completedFuture(null);
+    }
     if (group.getNextReplicasCount() == 0) {
-      LOG.info("{} is now held by {}", name(group), group.getReplicasList());
+      LOG.info("{} is now held by {}", state.nameOf(group), group.getReplicasList());
       return CompletableFuture.completedFuture(null);
     }
     if (!replica.leads(leadership.term())) {
@@ -289,7 +294,7 @@ public final class GroupMoves {
   private static CompletionStage<Void> take(
       VoterSteps.Step step, RaftGroup replica, Set<String> voters, ClusterState state) {
     String node = RaftPeerSpec.nodeIdOf(step.voter());
-    String group = name(state.group(replica.lineage()));
+    String group = state.nameOf(state.group(replica.lineage()));
     if (step.adds()) {
       LOG.info("Adding {} to the voters of {}", node, group);
       return replica.voters().add(voters, RaftPeers.voter(state.node(node).orElseThrow()));
@@ -303,9 +308,5 @@ public final class GroupMoves {
         .flatMap(id -> state.node(id).stream())
         .map(node -> RaftPeers.voter(node).peerId())
         .toList();
-  }
-
-  private static String name(Shard group) {
-    return group.getSlices() == 0 ? "the metadata group" : "shard " + group.getId();
   }
 }

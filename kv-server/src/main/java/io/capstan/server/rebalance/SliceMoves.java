@@ -3,15 +3,12 @@ package io.capstan.server.rebalance;
 import io.capstan.log.v1.AdvanceSlices;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.core.quorum.Quorums;
 import io.capstan.server.eventual.Decisions;
 import io.capstan.server.eventual.KnownEpochs;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.MembershipView;
 import io.capstan.server.membership.SliceHolders;
 import io.capstan.server.metrics.WorkerLagProbe;
-import io.capstan.v1.Keyspace;
-import io.capstan.v1.Mode;
 import io.capstan.v1.Slice;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -137,7 +134,7 @@ public final class SliceMoves {
       if (slice.getNextReplicasCount() > 0) {
         moving++;
         if (slice.getNextAreRead()
-            ? canFinish(state, slice, nodeEpochs)
+            ? MoveQuorums.of(state, i).canFinish(nodeEpochs, unresponsive::isLost)
             : new SliceHolders(slice).needNoRows()) {
           due.add(i);
         }
@@ -179,33 +176,5 @@ public final class SliceMoves {
 
   private static List<String> without(List<String> nodes, List<String> others) {
     return nodes.stream().filter(node -> !others.contains(node)).sorted().toList();
-  }
-
-  /**
-   * Returns true if the move can finish, so that writes no longer need to reach the old replicas.
-   * This requires that the old replicas that still accept reads by the old placement are too few to
-   * form a read quorum.
-   */
-  private boolean canFinish(ClusterState state, Slice slice, Map<String, Long> nodeEpochs) {
-    int replicas = slice.getReplicasCount();
-    long behind =
-        slice.getReplicasList().stream()
-            .filter(
-                node -> {
-                  Long epoch = nodeEpochs.get(node);
-                  return epoch == null
-                      ? !unresponsive.isLost(node)
-                      : epoch < slice.getChangedEpoch();
-                })
-            .count();
-    return state.metadata().getKeyspacesList().stream()
-        .filter(keyspace -> keyspace.getMode() == Mode.MODE_EVENTUAL)
-        .allMatch(keyspace -> behind < minReadQuorum(keyspace, replicas));
-  }
-
-  /** Returns the smallest read quorum that is guaranteed to see every write. */
-  private static int minReadQuorum(Keyspace keyspace, int replicas) {
-    int written = Math.max(1, Math.min(replicas, keyspace.getOptions().getMinWrite()));
-    return Math.min(Quorums.majority(replicas), Quorums.overlapping(replicas, written));
   }
 }

@@ -1,11 +1,12 @@
 package io.capstan.server.rebalance;
 
+import static io.capstan.server.rebalance.MoveQuorums.eventual;
+
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.quorum.Quorums;
 import io.capstan.server.eventual.Decisions;
-import io.capstan.server.eventual.EventualSlices;
 import io.capstan.server.eventual.KnownEpochs;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.MembershipView;
@@ -19,7 +20,6 @@ import io.capstan.server.replication.quorum.crdt.StaleStates;
 import io.capstan.server.replication.quorum.replica.ReplicaWriter;
 import io.capstan.server.replication.quorum.replica.SliceRows;
 import io.capstan.v1.Keyspace;
-import io.capstan.v1.Mode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -38,8 +38,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The task that fetches the rows of slices moving to this node, and deletes the rows of slices that
- * have moved away (protocols.md Q5, Q6).
+ * The task that fetches the rows of slices moving to this node, consolidates slices that lose
+ * replicas, and deletes the rows of slices that have moved away (protocols.md Q5, Q6).
  *
  * <p>Deletion runs before fetching, on the same thread, so a node that gets back a slice it has
  * just given up starts from the other replicas' rows. Thread-safe.
@@ -208,7 +208,8 @@ public final class SliceTransfers {
   private void fetch(ClusterState state) throws InterruptedException, ExecutionException {
     List<Integer> wanted = new ArrayList<>();
     for (int slice = 0; slice < state.metadata().getSlicesCount(); slice++) {
-      if (state.holdersOfSlice(slice).awaitRowsAt(self)) {
+      SliceHolders holders = state.holdersOfSlice(slice);
+      if (holders.awaitRowsAt(self) || holders.mayConsolidateAt(self)) {
         wanted.add(slice);
       }
     }
@@ -243,32 +244,43 @@ public final class SliceTransfers {
    * @return true if this node now has all the rows that it needs
    */
   private boolean fetch(ClusterState state, int slice, Map<String, Long> nodeEpochs) {
-    SliceHolders holders = state.holdersOfSlice(slice);
-    List<String> present = holders.placed().getReplicasList();
-    long changed = holders.placed().getChangedEpoch();
-    List<String> informed =
-        present.stream().filter(node -> nodeEpochs.getOrDefault(node, -1L) >= changed).toList();
-    List<String> merged = merge(state, slice, informed);
-    boolean leaverMissing =
-        present.stream()
-            .filter(node -> !holders.placed().getNextReplicasList().contains(node))
-            .anyMatch(
-                node ->
-                    !merged.contains(node)
-                        && !unresponsive.isLost(node)
-                        && !corruptNodes.contains(node));
-    int needed =
-        eventual(state).stream()
-            .mapToInt(keyspace -> EventualSlices.needed(keyspace, present.size()))
-            .max()
-            .orElse(0);
-    return merged.size() >= needed && !leaverMissing;
+    MoveQuorums quorums = MoveQuorums.of(state, slice);
+    List<String> informed = quorums.informed(nodeEpochs);
+    return state.holdersOfSlice(slice).areShrinking()
+        ? consolidate(state, slice, quorums, informed)
+        : quorums.areEnoughSources(merge(state, slice, informed), this::isLost);
+  }
+
+  /**
+   * Collects the rows of a shrinking replica set on this node, then copies them to the other
+   * remaining replicas. Any remaining replica could do so; only the first responsive one does.
+   */
+  private boolean consolidate(
+      ClusterState state, int slice, MoveQuorums quorums, List<String> informed) {
+    List<String> remaining =
+        informed.stream().filter(quorums.slice().getNextReplicasList()::contains).toList();
+    // Merging with itself proves that this replica has lost no rows, so that it may be counted.
+    return remaining.indexOf(self) == 0
+        && quorums.areEnoughSources(merge(state, slice, informed), this::isLost)
+        && merge(state, slice, remaining).size() >= quorums.copiesNeeded();
+  }
+
+  private boolean isLost(String node) {
+    return unresponsive.isLost(node) || corruptNodes.contains(node);
+  }
+
+  /**
+   * Returns true if this node took part in every tombstone GC round of the slice. Such a replica
+   * keeps its CRDT states whole, and rejects rows that have been garbage-collected.
+   */
+  private boolean isEstablished(ClusterState state, int slice) {
+    return state.replicasOfSlice(slice).contains(self);
   }
 
   /** Merges a slice with the given nodes, and returns those with which the merge succeeded. */
   private List<String> merge(ClusterState state, int slice, List<String> nodes) {
     List<String> merged = new ArrayList<>();
-    boolean trimmed = false;
+    boolean trimmed = isEstablished(state, slice);
     for (String node : nodes) {
       Optional<Replica> remote = replicas.apply(node).filter(Replica::isReachable);
       trimmed = trimmed || (remote.isPresent() && trimCrdts(state, slice, remote.get()));
@@ -300,11 +312,12 @@ public final class SliceTransfers {
   }
 
   private boolean merge(ClusterState state, int slice, String node, Replica remote) {
+    Replica own = isEstablished(state, slice) ? replicas.apply(self).orElseThrow() : local;
     for (Keyspace keyspace : eventual(state)) {
       SliceThrottle pace = new SliceThrottle(lagProbe, ticker);
       SliceComparison comparison =
           state.holdersOfSlice(slice).include(self)
-              ? SliceComparison.forMove(local, remote, timeout, pace)
+              ? SliceComparison.forMove(own, remote, timeout, pace)
               : SliceComparison.forLeaving(local, remote, timeout, pace);
       try {
         var unused = comparison.compare(keyspace.getIncarnation(), slice);
@@ -326,11 +339,5 @@ public final class SliceTransfers {
       }
     }
     return true;
-  }
-
-  private static List<Keyspace> eventual(ClusterState state) {
-    return state.metadata().getKeyspacesList().stream()
-        .filter(keyspace -> keyspace.getMode() == Mode.MODE_EVENTUAL)
-        .toList();
   }
 }

@@ -1,0 +1,95 @@
+package io.capstan.client.shell.admin;
+
+import io.capstan.client.CapstanClient;
+import io.capstan.client.routing.ClusterView;
+import io.capstan.client.routing.MovesLeft;
+import io.capstan.client.shell.CommandFailed;
+import io.capstan.client.shell.Terminal;
+import io.capstan.client.shell.output.ByteSizes;
+import io.capstan.client.shell.output.Json;
+import io.capstan.client.shell.output.Table;
+import io.capstan.runtime.Poll;
+import io.capstan.runtime.Ticker;
+import io.capstan.v1.ChangeNodesResponse;
+import io.capstan.v1.ReplicaMove;
+import java.time.Duration;
+
+/** The output of a command that moves replicas: the plan, and then its progress. */
+record MoveProgress(AdminFlags flags, Terminal terminal) {
+  /** The poll interval. Serving a cluster view costs a node as much as several requests. */
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+
+  void show(ChangeNodesResponse planned) {
+    MoveSizes sizes = flags.ask(terminal, MoveSizes::ask);
+    if (flags.json()) {
+      planned
+          .getMovesList()
+          .forEach(
+              move ->
+                  Json.print(
+                      terminal.out(),
+                      json -> {
+                        json.writeStringField("replica_of", name(move));
+                        json.writeStringField("from", move.getFrom());
+                        json.writeStringField("to", move.getTo());
+                        json.writeNumberField("bytes", sizes.of(move));
+                      }));
+      return;
+    }
+    if (planned.getMovesCount() == 0) {
+      terminal.out().println("nothing has to move");
+      return;
+    }
+    var table = new Table("REPLICA OF", "FROM", "TO", "TO COPY");
+    long bytes = 0;
+    for (ReplicaMove move : planned.getMovesList()) {
+      bytes += sizes.of(move);
+      table.row(
+          name(move), orNone(move.getFrom()), orNone(move.getTo()), ByteSizes.text(sizes.of(move)));
+    }
+    table.print(terminal.out());
+    terminal
+        .out()
+        .println(
+            "about %s to copy, in at least %d s; each shard keeps its majority throughout"
+                .formatted(ByteSizes.text(bytes), sizes.seconds(planned.getMovesList())));
+  }
+
+  private static String name(ReplicaMove move) {
+    return switch (move.getWhatCase()) {
+      case SHARD -> "shard " + move.getShard();
+      case METADATA -> "metadata";
+      case SLICES -> move.getSlices() + " slices of EVENTUAL keyspaces";
+      case WHAT_NOT_SET -> "unknown replica type";
+    };
+  }
+
+  private static String orNone(String node) {
+    return node.isEmpty() ? "-" : node;
+  }
+
+  /** Blocks until no moves remain, ignoring cluster views from stale epochs. */
+  ClusterView await(long plannedEpoch) {
+    long epoch = plannedEpoch;
+    String message = "";
+    while (true) {
+      ClusterView cluster = flags.ask(terminal, CapstanClient::cluster);
+      if (cluster.epoch() >= epoch) {
+        epoch = cluster.epoch();
+        MovesLeft left = cluster.movesLeft();
+        if (left.none()) {
+          return cluster;
+        }
+        if (!left.toString().equals(message)) {
+          message = left.toString();
+          terminal.say(message);
+        }
+      }
+      if (!new Poll(Ticker.system(), POLL_INTERVAL).pause()) {
+        throw CommandFailed.unavailable(
+            "interrupted",
+            "the moves continue in the background; run the command again to wait for them");
+      }
+    }
+  }
+}
