@@ -127,6 +127,9 @@ public final class ShardLayout {
 
   /** Divides a range among the shards that hold a keyspace, in slice order. */
   public List<Part> parts(Keyspace keyspace, SliceRange range) {
+    if (shards.size() == 1 && range.getCount() > 0) {
+      return List.of(new Part(shards.get(0), range));
+    }
     List<Part> parts = new ArrayList<>();
     int first = range.getFirst();
     int end = SliceRanges.end(range);

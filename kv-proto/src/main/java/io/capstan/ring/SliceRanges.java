@@ -1,7 +1,9 @@
 package io.capstan.ring;
 
+import com.google.protobuf.ByteString;
 import io.capstan.v1.Shard;
 import io.capstan.v1.SliceRange;
+import java.util.function.Predicate;
 
 /** Operations on contiguous ranges of slices. Every empty result equals {@link #NONE}. */
 public final class SliceRanges {
@@ -45,6 +47,15 @@ public final class SliceRanges {
   /** Returns true if every slice of {@code part} is in the range. */
   public static boolean contains(SliceRange range, SliceRange part) {
     return part.getCount() == 0 || (part.getFirst() >= range.getFirst() && end(part) <= end(range));
+  }
+
+  /**
+   * Returns a test for the keys of a keyspace, with or without hash tags, that are in the range.
+   */
+  public static Predicate<ByteString> keyFilter(SliceRange range, boolean hashTags) {
+    return range.getCount() == Token.SLICES
+        ? key -> true
+        : key -> contains(range, ShardLayout.sliceOf(hashTags, key.toByteArray()));
   }
 
   public static SliceRange intersection(SliceRange a, SliceRange b) {

@@ -105,6 +105,7 @@ final class Listeners {
             () -> MetadataApplier.replica(parts.rows.get()),
             parts.strong.check()::answer,
             request -> StaleDiskCheck.answer(request, parts.strong.raft(), parts.view.get()),
+            parts.leaderWrites::answer,
             parts.runtime.clock(),
             parts.threads.workers());
     this.peerService = peerService;

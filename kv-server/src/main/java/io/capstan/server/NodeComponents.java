@@ -20,6 +20,8 @@ import io.capstan.server.metrics.Metric;
 import io.capstan.server.metrics.Metrics;
 import io.capstan.server.metrics.RecentRequests;
 import io.capstan.server.metrics.WorkerLagProbe;
+import io.capstan.server.migration.LeaderWrites;
+import io.capstan.server.migration.Migrations;
 import io.capstan.server.rebalance.GroupMoves;
 import io.capstan.server.rebalance.LeaderBalance;
 import io.capstan.server.rebalance.PlacedGroups;
@@ -97,6 +99,8 @@ final class NodeComponents {
   final AddressChanges addressChanges;
   final StrongShards strong;
   final LocalShards shards;
+  final LeaderWrites leaderWrites;
+  final Migrations migrations;
   final WorkerLagProbe workerLag;
   final MemberChanges changes;
   final ShardChanges shardChanges;
@@ -188,6 +192,18 @@ final class NodeComponents {
             workerLag,
             threads);
     shards = strong.local();
+    leaderWrites = new LeaderWrites(id, view, shards, peers, disk, runtime);
+    migrations =
+        new Migrations(
+            view,
+            metadata,
+            peers,
+            shards,
+            leaderWrites,
+            substitutes::migrationSteps,
+            workerLag,
+            runtime.ticker(),
+            threads.migrating());
     Decisions decisions = new MetadataDecisions(strong.raft(), view, metadata);
     KnownEpochs epochs = members -> Hellos.epochs(peers, members);
     ReplicaLinks links =
@@ -223,7 +239,13 @@ final class NodeComponents {
         new PlacementKeeper(
             view,
             shards,
-            new PlacedGroups(id, strong.raft(), metadata, shards::leave, threads.membership()),
+            new PlacedGroups(
+                id,
+                strong.raft(),
+                metadata,
+                strong.states()::shard,
+                shards::leave,
+                threads.membership()),
             new GroupMoves(id, strong.raft(), view, metadata, runtime.ticker(), threads.moving()),
             new SliceMoves(view, decisions, epochs, workerLag, runtime.ticker()),
             eventual.transfers(
@@ -232,6 +254,7 @@ final class NodeComponents {
                 PeerTimeout.of(config.timeouts().requestDeadlineMax()),
                 workerLag,
                 seams.substitutes()),
+            migrations,
             new Replacements(
                 config.cluster().replaceAfter(),
                 strong.raft(),
@@ -302,6 +325,8 @@ final class NodeComponents {
     metrics.watch(Metric.MOVES_LEFT, () -> view.get().movesLeft());
     metrics.watch(Metric.MIGRATIONS_LEFT, () -> view.get().migrations().size());
     metrics.count(Metric.ACCESS_REFUSED, access::refusals);
+    metrics.count(Metric.MIGRATION_BYTES, migrations::copiedBytes);
+    metrics.count(Metric.MIGRATION_ATTEMPTS, migrations::attempts);
     metrics.count(Metric.COPIED, status::copiedBytes);
   }
 }

@@ -23,6 +23,7 @@ import java.util.concurrent.TimeUnit;
  * @param purging truncates Raft logs
  * @param compacting reclaims disk space in the row stores
  * @param moving moves shard replicas and leaders
+ * @param migrating drives the migration of slices to another shard
  * @param copying fetches shard snapshots from other nodes
  * @param hashing computes replica digests
  * @param backup reads checkpoints for backups
@@ -35,6 +36,7 @@ record NodeThreads(
     ExecutorService purging,
     ScheduledExecutorService compacting,
     ExecutorService moving,
+    ExecutorService migrating,
     ExecutorService copying,
     ExecutorService hashing,
     ExecutorService backup,
@@ -51,6 +53,7 @@ record NodeThreads(
         fixed("capstan-purge", 1),
         Threads.scheduler("capstan-compact"),
         fixed("capstan-moves", 1),
+        fixed("capstan-migrate", 1),
         fixed("capstan-copy", 1),
         fixed("capstan-digest", 1),
         fixed("capstan-backup", 2),
@@ -84,7 +87,16 @@ record NodeThreads(
   @Override
   public void close() {
     timer.shutdownNow();
-    List.of(membership, purging, compacting, moving, copying, hashing, backup, workerThreads)
+    List.of(
+            membership,
+            purging,
+            compacting,
+            moving,
+            migrating,
+            copying,
+            hashing,
+            backup,
+            workerThreads)
         .forEach(ExecutorService::shutdownNow);
   }
 }

@@ -32,10 +32,12 @@ record RequestPath(Coordinator coordinator, CheckedOperations operations, Gatewa
         new Gateway(
             () -> stateIfStarted(parts, started),
             nodes,
+            parts.leaderWrites,
             parts.config.timeouts(),
             parts.config.limits().inFlightBytes(),
             parts.runtime.ticker(),
             parts.threads.timer());
+    parts.metrics.count(Metric.REQUEST_RELAYED, gateway::relayed);
     return new RequestPath(coordinator, operations, gateway);
   }
 

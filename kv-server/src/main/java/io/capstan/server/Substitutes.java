@@ -2,6 +2,7 @@ package io.capstan.server;
 
 import io.capstan.server.coordinator.ShardReplica;
 import io.capstan.server.coordinator.WriteStamps;
+import io.capstan.server.migration.ShardWriter;
 import io.capstan.server.replication.LogDisk;
 import io.capstan.server.replication.quorum.HintKeeper;
 import io.capstan.server.replication.quorum.SliceQuorums;
@@ -30,6 +31,11 @@ public interface Substitutes {
 
   /** Overrides the STRONG shard replica (log and rows) that client operations use. */
   default ShardReplica strongReplica(ShardReplica own) {
+    return own;
+  }
+
+  /** Overrides the writer of a migration's steps. Called for every run. */
+  default ShardWriter migrationSteps(ShardWriter own) {
     return own;
   }
 
@@ -111,6 +117,11 @@ public interface Substitutes {
       @Override
       public ShardReplica strongReplica(ShardReplica own) {
         return others.strongReplica(first.strongReplica(own));
+      }
+
+      @Override
+      public ShardWriter migrationSteps(ShardWriter own) {
+        return others.migrationSteps(first.migrationSteps(own));
       }
 
       @Override

@@ -143,7 +143,8 @@ final class ExploredNode implements PurgeLimits, LogHolds.Progress {
     host.start();
     running = new Running(host, threads);
     explorer.network.restore(whileDown);
-    PlacedGroups placed = new PlacedGroups(id(), host, metadata, lineage -> {}, threads);
+    PlacedGroups placed =
+        new PlacedGroups(id(), host, metadata, lineage -> Optional.empty(), lineage -> {}, threads);
     GroupMoves moves = new GroupMoves(id(), host, view, metadata, Ticker.system(), threads);
     repeat(threads, () -> keepHouse(host, placed, moves));
     repeat(threads, () -> fetchSnapshot(host));

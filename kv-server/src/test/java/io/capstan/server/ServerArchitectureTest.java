@@ -79,12 +79,13 @@ class ServerArchitectureTest {
   void theCoreKnowsOnlyPureThings() {
     classes()
         .that()
-        .resideInAnyPackage(SERVER + ".core", SERVER + ".core.history")
+        .resideInAnyPackage(SERVER + ".core", SERVER + ".core.history", SERVER + ".core.migration")
         .should()
         .onlyDependOnClassesThat()
         .resideInAnyPackage(
             SERVER + ".core",
             SERVER + ".core.history",
+            SERVER + ".core.migration",
             "io.capstan.error",
             "io.capstan.limits",
             "io.capstan.ring",

@@ -278,6 +278,7 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
     PipelineStream stream =
         new PipelineStream(
             coordinator,
+            gateway,
             caller,
             (context, item) ->
                 operations.check(

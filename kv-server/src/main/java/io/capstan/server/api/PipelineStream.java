@@ -14,6 +14,7 @@ import io.capstan.server.coordinator.PackedPutsResponse.Deferred;
 import io.capstan.server.coordinator.PackedResponse;
 import io.capstan.server.coordinator.Request;
 import io.capstan.server.coordinator.Response;
+import io.capstan.server.gateway.Gateway;
 import io.capstan.server.security.Caller;
 import io.capstan.server.security.ForwardedCallers;
 import io.capstan.v1.Error;
@@ -24,6 +25,7 @@ import io.capstan.v1.ResponseFrame;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
@@ -44,6 +46,7 @@ import org.jspecify.annotations.Nullable;
 final class PipelineStream implements StreamObserver<RequestFrame> {
   static final int FORMAT = 1;
   private final Coordinator coordinator;
+  private final Gateway gateway;
   private final Caller sender;
   private final BiConsumer<RequestContext, RequestFrame.Item> authorizer;
   private final LongPredicate isNew;
@@ -74,6 +77,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
    */
   PipelineStream(
       Coordinator coordinator,
+      Gateway gateway,
       Caller sender,
       BiConsumer<RequestContext, RequestFrame.Item> authorizer,
       LongPredicate isNew,
@@ -84,6 +88,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
       ServerCallStreamObserver<ResponseFrame> answers,
       Consumer<PipelineStream> onClose) {
     this.coordinator = coordinator;
+    this.gateway = gateway;
     this.sender = sender;
     this.authorizer = authorizer;
     this.isNew = isNew;
@@ -248,12 +253,14 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
       answer(refused(item.getId(), refusal.error()));
       return;
     }
+    Request request = request(frame.getContext(), item, arrivedNanos);
+    CompletionStage<Response> response =
+        coordinator.needsRelay(request)
+            ? gateway.relay(ForwardedCallers.of(sender, item), request)
+            : coordinator.execute(request, arrivedNanos);
     var unused =
-        coordinator
-            .execute(request(frame.getContext(), item, arrivedNanos), arrivedNanos)
-            .thenAccept(
-                done ->
-                    answer(backlog.sendable(item.getOperation(), answered(item.getId(), done))));
+        response.thenAccept(
+            done -> answer(backlog.sendable(item.getOperation(), answered(item.getId(), done))));
   }
 
   private Request request(RequestContext context, RequestFrame.Item item, long arrivedNanos) {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
+import io.capstan.ring.SliceRanges;
 import io.capstan.v1.BatchWrite;
 import io.capstan.v1.CompareAndSet;
 import io.capstan.v1.DeleteRange;
@@ -70,6 +71,9 @@ final class Validation {
       throw invalid(
           "unknown level %d; expected one of STRONG, SESSION, BOUNDED and EVENTUAL"
               .formatted(header.getLevelValue()));
+    }
+    if (header.hasSlices() && !(header.hasShard() && SliceRanges.isValid(header.getSlices()))) {
+      throw invalid("slices must be within 0 to 255, and require the header's shard");
     }
     boolean bounded = header.getLevel() == Level.LEVEL_BOUNDED;
     if (bounded && header.getMaxStalenessMillis() == 0) {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
+import io.capstan.ring.ShardLayout.Part;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.coordinator.PackedPutsResponse.Answered;
 import io.capstan.server.coordinator.PackedPutsResponse.Deferred;
@@ -101,6 +102,11 @@ public final class Coordinator {
   /** Returns true if the operation may modify rows or sessions. */
   public static boolean isWrite(Operation operation) {
     return StrongWrites.isWrite(operation);
+  }
+
+  /** Returns true if the request was routed before a migration, and needs the gateway. */
+  public boolean needsRelay(Request request) {
+    return ShardAddress.ifStale(cluster.get(), request) != null;
   }
 
   public long epoch() {
@@ -287,13 +293,9 @@ public final class Coordinator {
   private CompletionStage<Response> route(ClusterState state, Request request) {
     Routing.checkEpoch(state, request);
     Operation operation = request.operation();
-    if (operation.hasOpenSession() || operation.hasFindOutcome()) {
-      // Sessions belong to a shard, not to a keyspace.
-      int shard =
-          operation.hasOpenSession()
-              ? operation.getOpenSession().getShard()
-              : operation.getFindOutcome().getShard();
-      return write(state, replica(state.shard(shard)), Keyspace.getDefaultInstance(), request);
+    if (Routing.isOnSession(operation)) {
+      Keyspace none = Keyspace.getDefaultInstance();
+      return write(state, ShardAddress.of(state, none, request).direct(), none, request);
     }
     boolean isWrite = StrongWrites.isWrite(operation);
     if (isWrite && IdempotencyKeys.isKeyed(request)) {
@@ -313,27 +315,26 @@ public final class Coordinator {
       return eventual.execute(state, keyspace, request);
     }
     Routing.checkStrong(header, operation);
-    Shard shard = Routing.shardOf(state, keyspace, operation);
-    Routing.checkShard(header, keyspace, shard);
-    request.span().note(RequestSpans.SHARD, shard.getId());
-    ShardReplica replica = replica(shard);
+    Part part = ShardAddress.of(state, keyspace, request).direct();
+    request.span().note(RequestSpans.SHARD, part.shard().getId());
     return isWrite
-        ? write(state, replica, keyspace, request)
-        : reads.read(state, replica, keyspace, request, ticker);
+        ? write(state, part, keyspace, request)
+        : reads.read(state, replica(part.shard()), part, keyspace, request, ticker);
   }
 
   private CompletionStage<Response> write(
-      ClusterState state, ShardReplica replica, Keyspace keyspace, Request request) {
+      ClusterState state, Part part, Keyspace keyspace, Request request) {
+    ShardReplica replica = replica(part.shard());
     Operation operation = request.operation();
     int keyspaceIncarnation = keyspace.getIncarnation();
-    Command command = command(keyspace, request);
+    Command command = StrongWrites.command(keyspace, part, request);
     Receipts receipts = new Receipts(state, self, request, replica);
     Span commit = request.span().begin(Span.Kind.INTERNAL, "commit", "");
     return commit
         .endWith(replica.log().write(command, request.deadlineNanos()))
         .thenCompose(
             written -> {
-              Response response = receipts.written(operation, written);
+              Response response = receipts.written(operation, part.slices(), written);
               return response.outcome().getHistoryWrite().hasTransaction()
                   ? reads
                       .history(replica, keyspaceIncarnation)
@@ -341,22 +342,13 @@ public final class Coordinator {
                           operation.getHistoryWrite().getTransaction(),
                           written.outcome().getHistory(),
                           response)
-                  : reads.withPresent(replica, keyspaceIncarnation, operation, receipts, response);
+                  : reads.withPresent(
+                      replica,
+                      new ServedSlices(state.layout(), keyspace, part, replica.rows()),
+                      operation,
+                      receipts,
+                      response);
             });
-  }
-
-  private static Command command(Keyspace keyspace, Request write) {
-    Command.Builder plain =
-        StrongWrites.command(
-                write.operation(), write.header().getRequestId(), keyspace.getIncarnation())
-            .toBuilder()
-            .setUser(write.user());
-    if (IdempotencyKeys.isKeyed(write)) {
-      plain.setIdempotency(IdempotencyKeys.identity(keyspace, write));
-    }
-    return keyspace.hasHistory()
-        ? HistoryWrites.withHistory(plain.build(), keyspace)
-        : plain.build();
   }
 
   private ShardReplica replica(Shard shard) {

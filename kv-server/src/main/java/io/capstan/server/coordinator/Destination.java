@@ -20,9 +20,14 @@ import org.jspecify.annotations.Nullable;
  * @param replicas the nodes that hold the request's rows
  * @param shard the request's shard, or null in an EVENTUAL keyspace
  * @param needsLeader whether followers always reject the request
+ * @param header the header with which they serve the request
  */
 public record Destination(
-    Keyspace keyspace, List<String> replicas, @Nullable Shard shard, boolean needsLeader) {
+    Keyspace keyspace,
+    List<String> replicas,
+    @Nullable Shard shard,
+    boolean needsLeader,
+    OperationHeader header) {
   /**
    * Locates a validated request.
    *
@@ -30,25 +35,42 @@ public record Destination(
    */
   public static Destination of(ClusterState state, Request request) {
     OperationHeader header = request.header();
-    Routing.checkCluster(state, request.context());
-    Routing.checkKnown(state, request.context());
-    Keyspace keyspace = state.keyspace(header.getKeyspace(), header.getKeyspaceIncarnation());
+    Keyspace keyspace = Routing.keyspace(state, request);
     boolean isWrite = StrongWrites.isWrite(request.operation());
     if (isWrite) {
       Routing.checkMode(header, keyspace);
     }
     if (keyspace.getMode() == Mode.MODE_EVENTUAL) {
       List<String> holders = state.holdersOfSlice(firstSlice(request.operation())).read();
-      return new Destination(keyspace, holders, null, false);
+      return new Destination(keyspace, holders, null, false, header);
     }
-    Shard shard = Routing.shardOf(state, keyspace, request.operation());
-    Routing.checkShard(header, keyspace, shard);
-    Level level =
-        header.getLevel() == Level.LEVEL_UNSPECIFIED
-            ? keyspace.getOptions().getDefaultLevel()
-            : header.getLevel();
-    return new Destination(
-        keyspace, shard.getReplicasList(), shard, isWrite || level == Level.LEVEL_STRONG);
+    ShardAddress address = ShardAddress.of(state, keyspace, request);
+    Shard shard = address.single().shard();
+    if (!address.isDirect()) {
+      header = redirect(keyspace, request, address);
+    } else if (!isWrite && keyspace.getHashTags() && !request.isRouted()) {
+      // A thin client sends all floors. Without a shard, the read would be served as STRONG.
+      header = header.toBuilder().setShard(shard.getId()).build();
+    }
+    boolean needsLeader = isWrite || StrongReads.level(header, keyspace) == Level.LEVEL_STRONG;
+    return new Destination(keyspace, shard.getReplicasList(), shard, needsLeader, header);
+  }
+
+  /** Addresses a request to the shard to which its rows have migrated (protocols.md R21). */
+  private static OperationHeader redirect(
+      Keyspace keyspace, Request request, ShardAddress address) {
+    var header =
+        request.header().toBuilder()
+            .setShard(address.single().shard().getId())
+            .setSlices(address.single().slices());
+    if (header.hasRequestId() && !header.getRequestId().hasShard()) {
+      header.getRequestIdBuilder().setShard(address.named());
+    }
+    boolean needsFloor =
+        !StrongWrites.isWrite(request.operation())
+            && StrongReads.level(request.header(), keyspace) == Level.LEVEL_SESSION;
+    return (needsFloor && request.isRouted() ? header.setLevel(Level.LEVEL_STRONG) : header)
+        .build();
   }
 
   private static int firstSlice(Operation operation) {

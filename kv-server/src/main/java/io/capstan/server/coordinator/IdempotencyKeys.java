@@ -6,14 +6,13 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Idempotency;
-import io.capstan.ring.HashTag;
-import io.capstan.ring.Token;
+import io.capstan.ring.ShardLayout;
+import io.capstan.server.core.IdempotencyTable;
 import io.capstan.util.Sha256;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Operation;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.Pattern;
@@ -24,7 +23,6 @@ import java.util.regex.Pattern;
  * of another release, so the digests must never change.
  */
 final class IdempotencyKeys {
-  private static final Duration RETENTION = Duration.ofHours(1);
   private static final int DIGEST_BYTES = 16;
 
   /** A version 7 UUID (RFC 9562), whose first 48 bits are milliseconds since the Unix epoch. */
@@ -48,10 +46,10 @@ final class IdempotencyKeys {
         Idempotency.newBuilder()
             .setId(digest(scoped.getBytes(UTF_8)))
             .setFingerprint(digest(write.operation().toByteArray()))
-            .setRetentionMillis(RETENTION.toMillis());
+            .setRetentionMillis(IdempotencyTable.RETENTION_MILLIS);
     firstKey(write.operation())
         .map(ByteString::toByteArray)
-        .map(key -> Token.sliceOf(keyspace.getHashTags() ? HashTag.of(key) : key))
+        .map(key -> ShardLayout.sliceOf(keyspace.getHashTags(), key))
         .ifPresent(identity::setSlice);
     return identity.build();
   }

@@ -1,6 +1,8 @@
 package io.capstan.server.coordinator;
 
 import com.google.protobuf.ByteString;
+import io.capstan.log.v1.OwnershipRecord;
+import io.capstan.log.v1.WriteOutcome;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.replication.log.ReadPoint;
 import io.capstan.server.replication.log.Written;
@@ -9,6 +11,8 @@ import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.OutcomeHeader;
 import io.capstan.v1.Receipt;
+import io.capstan.v1.SliceRange;
+import java.util.List;
 
 /**
  * A builder of response headers for STRONG keyspaces: the session token fragment and, on request, a
@@ -28,8 +32,12 @@ final class Receipts {
   }
 
   /** Builds the response to a write that this node proposed as leader and has applied. */
-  Response written(Operation operation, Written written) {
-    Outcome outcome = StrongWrites.outcome(operation, written.outcome());
+  Response written(Operation operation, SliceRange slices, Written written) {
+    WriteOutcome done =
+        operation.hasDeleteRange()
+            ? RangeDeletes.forSlices(operation.getDeleteRange(), slices, written.outcome())
+            : written.outcome();
+    Outcome outcome = StrongWrites.outcome(operation, done);
     var header = OutcomeHeader.newBuilder().setSession(sessionPart(written.position().index()));
     if (request.header().getWantReceipt()) {
       header.setReceipt(
@@ -97,6 +105,10 @@ final class Receipts {
     if (index <= 0) {
       return ByteString.EMPTY;
     }
-    return state.sessionAt(replica.shard().getLineage(), index);
+    OwnershipRecord ownership = replica.rows().ownership();
+    return state.sessionAt(
+        replica.shard().getLineage(),
+        index,
+        ownership == null ? List.of() : ownership.getFloorsList());
   }
 }

@@ -29,6 +29,11 @@ public record Request(
     this(context, header, operation, user, deadlineNanos, Span.none());
   }
 
+  /** Returns true if the caller knows the placement, and so sends and merges token fragments. */
+  public boolean isRouted() {
+    return context.getEpoch() != 0;
+  }
+
   Request with(OperationHeader other) {
     return new Request(context, other, operation, user, deadlineNanos, span);
   }

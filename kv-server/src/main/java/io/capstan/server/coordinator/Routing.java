@@ -12,7 +12,6 @@ import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Quorum;
 import io.capstan.v1.RequestContext;
-import io.capstan.v1.Shard;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -35,21 +34,19 @@ final class Routing {
     }
   }
 
-  /**
-   * Checks that the client mapped the key to the right shard. Otherwise it would send another
-   * shard's session id, which this shard may have issued to a different client.
-   */
-  static void checkShard(OperationHeader header, Keyspace keyspace, Shard shard) {
-    boolean matches =
-        header.hasShard()
-            ? header.getShard() == shard.getId()
-            : header.getRequestId().getSession() == 0 || !keyspace.getHashTags();
-    if (!matches) {
-      throw CapstanException.of(
-          Failure.EPOCH_STALE,
-          "keyspace '%s' has hash tags, and the key is in shard %d; refresh the view of the cluster, or use a client that supports hash tags"
-              .formatted(keyspace.getName(), shard.getId()));
-    }
+  /** Returns true for operations on a session, which belongs to a shard and not to a keyspace. */
+  static boolean isOnSession(Operation operation) {
+    return operation.hasOpenSession() || operation.hasFindOutcome();
+  }
+
+  /** Resolves a request's keyspace, or throws unless this node knows all that the sender knows. */
+  static Keyspace keyspace(ClusterState state, Request request) {
+    checkCluster(state, request.context());
+    checkKnown(state, request.context());
+    OperationHeader header = request.header();
+    return isOnSession(request.operation())
+        ? Keyspace.getDefaultInstance()
+        : state.keyspace(header.getKeyspace(), header.getKeyspaceIncarnation());
   }
 
   /** Rejects options that apply only to EVENTUAL keyspaces instead of ignoring them. */
@@ -111,29 +108,19 @@ final class Routing {
     }
   }
 
-  static Shard shardOf(ClusterState state, Keyspace keyspace, Operation operation) {
+  /** Returns the keys of a single-row operation or a batch. */
+  static List<ByteString> keys(Operation operation) {
     ByteString key = onlyKey(operation);
     if (key != null) {
-      return shardOf(state, keyspace, key);
+      return List.of(key);
     }
     return switch (operation.getKindCase()) {
-      case BATCH_GET -> shardOfAll(state, keyspace, operation.getBatchGet().getKeysList());
-      case BATCH_WRITE -> shardOfAll(state, keyspace, StrongWrites.keys(operation.getBatchWrite()));
-      case SCAN, REVERSE_SCAN -> state.shard(Scans.of(operation).getShard());
-      case OPEN_SESSION -> state.shard(operation.getOpenSession().getShard());
-      case DELETE_RANGE -> state.shard(operation.getDeleteRange().getShard());
-      case HISTORY_WRITE ->
-          named(state, keyspace, operation, operation.getHistoryWrite().getShard());
-      case HISTORY_READ -> named(state, keyspace, operation, operation.getHistoryRead().getShard());
-      case READ_CHANGES -> named(state, keyspace, operation, operation.getReadChanges().getShard());
+      case BATCH_GET -> operation.getBatchGet().getKeysList();
+      case BATCH_WRITE -> StrongWrites.keys(operation.getBatchWrite());
       default ->
           throw CapstanException.of(
               Failure.OPERATION_UNSUPPORTED, "this node does not support the operation");
     };
-  }
-
-  private static Shard shardOf(ClusterState state, Keyspace keyspace, ByteString key) {
-    return state.shardOf(keyspace, key.toByteArray());
   }
 
   /** Returns true if the header names a shard, and all keys belong to it. */
@@ -143,35 +130,7 @@ final class Routing {
       return header.hasShard() && header.getShard() == 0;
     }
     return keys.stream()
-        .allMatch(key -> shardOf(state, keyspace, key).getId() == header.getShard());
-  }
-
-  /** Returns the shard that the request names, after checking that its keys belong there. */
-  private static Shard named(ClusterState state, Keyspace keyspace, Operation operation, int id) {
-    Shard shard = state.shard(id);
-    if (state.shards().size() > 1
-        && HistoryWrites.keys(operation).stream()
-            .anyMatch(key -> shardOf(state, keyspace, key).getId() != id)) {
-      throw CapstanException.of(
-          Failure.CROSS_SHARD,
-          "the request is for shard %d, but has a key in another shard; give its keys the same {tag} in a keyspace with hash tags"
-              .formatted(id));
-    }
-    return shard;
-  }
-
-  private static Shard shardOfAll(ClusterState state, Keyspace keyspace, List<ByteString> keys) {
-    Shard first = shardOf(state, keyspace, keys.get(0));
-    for (ByteString key : keys) {
-      Shard shard = shardOf(state, keyspace, key);
-      if (shard.getId() != first.getId()) {
-        throw CapstanException.of(
-            Failure.CROSS_SHARD,
-            "the keys of the batch are in shards %d and %d; a batch is atomic only within one shard, so send one per shard"
-                .formatted(first.getId(), shard.getId()));
-      }
-    }
-    return first;
+        .allMatch(key -> state.shardOf(keyspace, key.toByteArray()).getId() == header.getShard());
   }
 
   /** Returns the key of a single-row operation, or null for any other operation. */

@@ -16,7 +16,7 @@ public final class Scans {
     return operation.hasScan() || operation.hasReverseScan();
   }
 
-  static Scan of(Operation operation) {
+  public static Scan of(Operation operation) {
     return operation.hasReverseScan() ? operation.getReverseScan() : operation.getScan();
   }
 

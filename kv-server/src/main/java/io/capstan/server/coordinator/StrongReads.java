@@ -4,7 +4,10 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.capstan.history.RecentChanges;
 import io.capstan.limits.Limits;
+import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.ring.KeyRanges;
+import io.capstan.ring.ShardLayout.Part;
+import io.capstan.ring.SliceRanges;
 import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
@@ -26,6 +29,7 @@ import io.capstan.v1.Outcome;
 import io.capstan.v1.ReadChanges;
 import io.capstan.v1.Scan;
 import io.capstan.v1.ScanResult;
+import io.capstan.v1.Shard;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -60,8 +64,13 @@ public final class StrongReads {
   }
 
   CompletionStage<Response> read(
-      ClusterState state, ShardReplica replica, Keyspace keyspace, Request request, Ticker ticker) {
-    Answer answer = new Answer(state, replica, keyspace, request);
+      ClusterState state,
+      ShardReplica replica,
+      Part part,
+      Keyspace keyspace,
+      Request request,
+      Ticker ticker) {
+    Answer answer = new Answer(state, replica, part, keyspace, request);
     return answer.afterReadPoint(
         request.operation().hasReadChanges() ? at -> answer.changes(at, ticker) : answer::at);
   }
@@ -73,11 +82,22 @@ public final class StrongReads {
       Keyspace keyspace,
       Request first,
       List<ByteString> keys) {
-    Answer answer = new Answer(state, replica, keyspace, first);
+    Shard shard = state.shard(first.header().getShard());
+    Answer answer =
+        new Answer(state, replica, new Part(shard, SliceRanges.of(shard)), keyspace, first);
     PackedLookups lookups =
         new PackedLookups(key -> replica.rows().get(keyspace.getIncarnation(), key), clock);
     return answer.afterReadPoint(
-        at -> lookups.read(keys, readers).thenApply(results -> answer.packed(at, results)));
+        at -> {
+          OwnershipRecord before = replica.rows().ownership();
+          return lookups
+              .read(keys, readers)
+              .thenApply(
+                  results ->
+                      answer.served.servedAllSince(before)
+                          ? answer.packed(at, results)
+                          : PackedResponse.ALL_DEFERRED);
+        });
   }
 
   /** Returns the number of gets that reused another get's lookup. */
@@ -100,7 +120,7 @@ public final class StrongReads {
    */
   CompletionStage<Response> withPresent(
       ShardReplica replica,
-      int incarnation,
+      ServedSlices served,
       Operation operation,
       Receipts receipts,
       Response response) {
@@ -111,8 +131,11 @@ public final class StrongReads {
     }
     return CompletableFuture.supplyAsync(
         () -> {
-          Row row = replica.rows().get(incarnation, compareAndSet.getKey());
-          if (row == null || !row.isLiveAt(clock.millis())) {
+          OwnershipRecord before = replica.rows().ownership();
+          Row row = replica.rows().get(served.keyspace().getIncarnation(), compareAndSet.getKey());
+          if (row == null
+              || !row.isLiveAt(clock.millis())
+              || !served.servedSince(before, operation)) {
             return response;
           }
           return new Response(
@@ -133,7 +156,7 @@ public final class StrongReads {
         .build();
   }
 
-  private static Level level(OperationHeader header, Keyspace keyspace) {
+  static Level level(OperationHeader header, Keyspace keyspace) {
     if (header.getLevel() != Level.LEVEL_UNSPECIFIED) {
       return header.getLevel();
     }
@@ -155,6 +178,7 @@ public final class StrongReads {
   /** The row lookup of one request, which runs once the read point is known. */
   private final class Answer {
     private final ShardReplica replica;
+    private final ServedSlices served;
     private final int incarnation;
     private final Request request;
     private final long floor;
@@ -162,7 +186,9 @@ public final class StrongReads {
     private final Receipts receipts;
     private boolean sawExpiredRow;
 
-    Answer(ClusterState state, ShardReplica replica, Keyspace keyspace, Request request) {
+    Answer(
+        ClusterState state, ShardReplica replica, Part part, Keyspace keyspace, Request request) {
+      this.served = new ServedSlices(state.layout(), keyspace, part, replica.rows());
       this.replica = replica;
       this.incarnation = keyspace.getIncarnation();
       this.request = request;
@@ -230,6 +256,10 @@ public final class StrongReads {
     }
 
     private Response read(ReadPoint point) {
+      return served.read(request.operation(), () -> readRows(point));
+    }
+
+    private Response readRows(ReadPoint point) {
       ByteString version = ByteString.EMPTY;
       Outcome.Builder outcome = Outcome.newBuilder();
       switch (request.operation().getKindCase()) {
@@ -269,7 +299,12 @@ public final class StrongReads {
     private ScanResult scan(Scan scan, ScanOrder order) {
       var range =
           new RowReader.ScanRange(
-              incarnation, scan.getPrefix(), scan.getStart(), scan.getEnd(), order);
+              incarnation,
+              scan.getPrefix(),
+              scan.getStart(),
+              scan.getEnd(),
+              order,
+              served.keyFilter());
       int limit = scan.getLimit() == 0 ? Limits.SCAN_ROWS_MAX : scan.getLimit();
       var bounds = new RowReader.ScanLimit(limit, Limits.SCAN_BYTES_MAX, scan.getKeysOnly());
       RowReader.Page page = replica.rows().scan(range, bounds).rows();

@@ -8,6 +8,7 @@ import io.capstan.log.v1.Batch;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.Write;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.ring.ShardLayout.Part;
 import io.capstan.server.core.SessionTable;
 import io.capstan.v1.BatchWrite;
 import io.capstan.v1.BatchWriteResult;
@@ -22,6 +23,7 @@ import io.capstan.v1.FindOutcomeResult;
 import io.capstan.v1.GetAndSet;
 import io.capstan.v1.GetAndSetResult;
 import io.capstan.v1.IncrementResult;
+import io.capstan.v1.Keyspace;
 import io.capstan.v1.OpenSessionResult;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
@@ -35,6 +37,30 @@ import java.util.List;
 /** Conversions between API write operations and log commands. */
 final class StrongWrites {
   private StrongWrites() {}
+
+  /** Returns the command for the log of the shard to which a write was routed. */
+  static Command command(Keyspace keyspace, Part part, Request write) {
+    RequestId id = write.header().getRequestId();
+    Command.Builder plain =
+        command(write.operation(), id, keyspace.getIncarnation()).toBuilder()
+            .setUser(write.user())
+            .setHashTags(keyspace.getHashTags())
+            .setPinned(keyspace.getPinned());
+    if (id.hasShard() && id.getShard() != part.shard().getId()) {
+      plain.setSessionShard(id.getShard());
+    }
+    if (plain.hasFindOutcome()) {
+      plain.setSlices(part.slices()).setPinned(write.header().getSlices().getCount() == 0);
+    } else if (plain.hasDeleteRange()) {
+      plain.setSlices(part.slices());
+    }
+    if (IdempotencyKeys.isKeyed(write)) {
+      plain.setIdempotency(IdempotencyKeys.identity(keyspace, write));
+    }
+    return keyspace.hasHistory()
+        ? HistoryWrites.withHistory(plain.build(), keyspace)
+        : plain.build();
+  }
 
   static Command command(Operation operation, RequestId id, int keyspaceIncarnation) {
     var command =
@@ -145,8 +171,10 @@ final class StrongWrites {
 
   static Outcome outcome(Operation operation, WriteOutcome done) {
     var outcome = Outcome.newBuilder();
-    // A denied lookup is an error of the lookup, not the outcome of the write.
-    boolean refused = done.getError() == ErrorCode.ERROR_CODE_PERMISSION_DENIED;
+    // These are errors of the lookup, not the outcome of the write.
+    boolean refused =
+        done.getError() == ErrorCode.ERROR_CODE_PERMISSION_DENIED
+            || done.getError() == ErrorCode.ERROR_CODE_UNAVAILABLE;
     if (operation.hasFindOutcome() && !refused) {
       Outcome found = outcome(operation.getFindOutcome().getWrite(), done);
       return outcome.setFindOutcome(FindOutcomeResult.newBuilder().setOutcome(found)).build();

@@ -12,6 +12,7 @@ import io.capstan.server.core.history.Records.Keyed;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
@@ -26,7 +27,10 @@ import java.util.function.Supplier;
  *   <li>{@code 1 expiry id}: an EmptyRecord, which indexes ids by expiry (8 bytes, big-endian)
  * </ul>
  */
-final class IdempotencyTable {
+public final class IdempotencyTable {
+  /** How long an outcome is retained, in shard time. */
+  public static final long RETENTION_MILLIS = 3_600_000;
+
   private static final ByteString OUTCOMES = ByteString.copyFrom(new byte[] {0});
   private static final ByteString INDEX = ByteString.copyFrom(new byte[] {1});
   private static final ByteString INDEX_END = ByteString.copyFrom(new byte[] {2});
@@ -71,12 +75,40 @@ final class IdempotencyTable {
     }
     WriteOutcome outcome = write.get();
     if (Outcomes.isFinal(outcome)) {
-      long expiry = nowMillis + key.getRetentionMillis();
-      records.put(recordKey, toRecord(key, outcome));
-      records.put(indexPrefix(expiry).concat(key.getId()), EmptyRecord.getDefaultInstance());
-      earliestExpiries.merge(command.getKeyspaceIncarnation(), expiry, Math::min);
+      store(
+          command.getKeyspaceIncarnation(),
+          key.getId(),
+          toRecord(key, outcome),
+          nowMillis + key.getRetentionMillis(),
+          records);
     }
     return outcome;
+  }
+
+  /** Adds a record from another shard, unless its id is in use here. */
+  void merge(int keyspace, ByteString id, IdempotencyRecord record, long nowMillis, Rows rows) {
+    Records.Writable records = rows.idempotency(keyspace);
+    if (records.get(OUTCOMES.concat(id), IdempotencyRecord.parser()) == null) {
+      store(keyspace, id, record, nowMillis + RETENTION_MILLIS, records);
+    }
+  }
+
+  /** Returns the id in the key of an IdempotencyRecord, or empty for an index entry. */
+  public static Optional<ByteString> idOf(ByteString key) {
+    return key.startsWith(OUTCOMES)
+        ? Optional.of(key.substring(OUTCOMES.size()))
+        : Optional.empty();
+  }
+
+  private void store(
+      int keyspace,
+      ByteString id,
+      IdempotencyRecord record,
+      long expiry,
+      Records.Writable records) {
+    records.put(OUTCOMES.concat(id), record);
+    records.put(indexPrefix(expiry).concat(id), EmptyRecord.getDefaultInstance());
+    earliestExpiries.merge(keyspace, expiry, Math::min);
   }
 
   private static IdempotencyRecord toRecord(Idempotency key, WriteOutcome outcome) {

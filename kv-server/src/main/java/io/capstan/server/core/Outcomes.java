@@ -11,6 +11,10 @@ final class Outcomes {
   static final WriteOutcome FENCED =
       refused(Failure.FENCED, "the write had not happened when its outcome was asked for");
 
+  /** The outcome of a command for slices that the shard does not serve. It is never recorded. */
+  static final WriteOutcome MIGRATING =
+      refused(Failure.UNAVAILABLE, "the rows are migrating to another shard; try again");
+
   private Outcomes() {}
 
   /**
@@ -26,6 +30,10 @@ final class Outcomes {
   /** Returns false if the command exceeded its entry's budget, so that a retry must run again. */
   static boolean isFinal(WriteOutcome outcome) {
     return outcome.getError() != Failure.OVERLOADED.proto();
+  }
+
+  static boolean isFence(WriteOutcome outcome) {
+    return outcome.getError() == Failure.FENCED.proto();
   }
 
   static boolean isRefusal(WriteOutcome outcome) {

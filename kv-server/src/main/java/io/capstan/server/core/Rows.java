@@ -3,6 +3,7 @@ package io.capstan.server.core;
 import com.google.protobuf.ByteString;
 import io.capstan.log.v1.DeleteRange;
 import io.capstan.server.core.history.Records;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** A mutable view of one shard's rows, including the changes made by earlier commands. */
@@ -18,9 +19,16 @@ public interface Rows {
    */
   void expire(long shardTimeMillis, int rowsMax);
 
-  /** Removes a range's first {@code rowsMax} (at least 1) rows, and expired rows among them. */
+  /**
+   * Examines a range's first {@code rowsMax} (at least 1) rows, and removes those whose keys pass
+   * the filter, including expired ones.
+   */
   Removed removeRange(
-      int keyspaceIncarnation, DeleteRange range, long shardTimeMillis, int rowsMax);
+      int keyspaceIncarnation,
+      DeleteRange range,
+      Predicate<ByteString> filter,
+      long shardTimeMillis,
+      int rowsMax);
 
   /** The number of unexpired rows removed, and where the range continues (empty if exhausted). */
   record Removed(long rows, ByteString next) {}

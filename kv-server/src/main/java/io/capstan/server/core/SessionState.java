@@ -1,10 +1,13 @@
 package io.capstan.server.core;
 
+import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
+import io.capstan.log.v1.Command;
 import io.capstan.log.v1.SessionRecord;
 import io.capstan.log.v1.SessionRecord.Remembered;
 import io.capstan.log.v1.WriteOutcome;
+import java.util.BitSet;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -24,6 +27,8 @@ public final class SessionState {
   private long firstIncomplete;
   private long lastUsedMillis;
   private final TreeMap<Long, Remembered> remembered = new TreeMap<>();
+  // The slices whose outcomes may be missing, because another shard served them.
+  private final BitSet unknownSlices = new BitSet(0);
 
   private SessionState(String user, long firstIncomplete, long lastUsedMillis) {
     this.user = user;
@@ -47,6 +52,7 @@ public final class SessionState {
     for (Remembered outcome : row.getRememberedList()) {
       state.remembered.put(outcome.getSequence(), outcome);
     }
+    state.uncover(BitSet.valueOf(row.getUnknownSlices().toByteArray()));
     return state;
   }
 
@@ -57,6 +63,7 @@ public final class SessionState {
         .setLastUsedMillis(lastUsedMillis)
         .addAllRemembered(remembered.values())
         .setUser(user)
+        .setUnknownSlices(ByteString.copyFrom(unknownSlices.toByteArray()))
         .build();
   }
 
@@ -90,6 +97,32 @@ public final class SessionState {
     Remembered entry = Remembered.newBuilder().setSequence(sequence).setOutcome(outcome).build();
     if (remembered.putIfAbsent(sequence, entry) != null) {
       throw new IllegalStateException("sequence " + sequence + " already has an outcome");
+    }
+  }
+
+  /** Returns true if the session would have the outcome of any earlier attempt of the command. */
+  boolean covers(Command command) {
+    return unknownSlices.isEmpty() || !unknownSlices.intersects(Footprint.of(command));
+  }
+
+  void cover(BitSet slices) {
+    unknownSlices.andNot(slices);
+  }
+
+  void uncover(BitSet slices) {
+    unknownSlices.or(slices);
+  }
+
+  /** Adds another shard's outcomes. A lookup also fences shards that the write was not for. */
+  void merge(SessionRecord other) {
+    forgetBelow(other.getFirstIncomplete());
+    for (Remembered outcome : other.getRememberedList()) {
+      if (outcome.getSequence() >= firstIncomplete) {
+        remembered.merge(
+            outcome.getSequence(),
+            outcome,
+            (own, theirs) -> Outcomes.isFence(own.getOutcome()) ? theirs : own);
+      }
     }
   }
 

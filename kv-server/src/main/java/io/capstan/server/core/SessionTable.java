@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -126,6 +127,20 @@ public final class SessionTable {
           "session " + session + " disappeared between two of its steps");
     }
     state.remember(sequence, outcome);
+  }
+
+  /** Changes a session and updates its time of last use, if it exists. */
+  void update(long session, long shardTimeMillis, Consumer<SessionState> change) {
+    SessionState state = find(session);
+    if (state != null) {
+      touch(session, state, shardTimeMillis);
+      change.accept(state);
+    }
+  }
+
+  /** Changes all sessions without extending their lifetimes. */
+  void updateAll(Consumer<SessionState> change) {
+    sessions.keySet().forEach(session -> update(session, 0, change));
   }
 
   /** Removes the sessions that have been idle too long. */

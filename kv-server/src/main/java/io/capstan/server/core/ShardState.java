@@ -3,16 +3,20 @@ package io.capstan.server.core;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.AppliedRecord;
 import io.capstan.log.v1.Command;
-import io.capstan.log.v1.DeleteRange;
 import io.capstan.log.v1.HistoryHead;
+import io.capstan.log.v1.MigrationStep;
+import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.log.v1.RaiseVersions;
 import io.capstan.log.v1.SessionRecord;
 import io.capstan.log.v1.ShardEntry;
 import io.capstan.log.v1.Write;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.ring.SliceRanges;
 import io.capstan.server.core.SessionTable.Eviction;
 import io.capstan.server.core.history.History;
 import io.capstan.server.core.history.Records;
+import io.capstan.server.core.migration.Ownership;
+import io.capstan.v1.SliceRange;
 import io.capstan.version.LogVersion;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -20,14 +24,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeSet;
-import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated state machine of a STRONG shard. It holds the shard time, the client sessions and
- * the set of dropped keyspaces, and is the only place where log entries change this state and the
- * rows. Confined to the apply thread.
+ * The replicated state machine of a STRONG shard. It holds the shard time, the client sessions, the
+ * served slices and the set of dropped keyspaces, and is the only place where log entries change
+ * this state and the rows. Confined to the apply thread.
  *
  * <p>Commands are applied sequentially, as if each were a separate entry. Writes, batches and range
  * deletes are deduplicated. The session lookup precedes the keyspace check, so a retry of a write
@@ -48,9 +51,12 @@ public final class ShardState {
 
   private ShardTime time = ShardTime.ZERO;
   private long versionOffset;
+  private @Nullable OwnershipRecord ownership;
   // The row limit of each range delete in the entry being applied.
   private int rangeRowsMax;
-  private final SessionTable sessions = new SessionTable();
+  // Whether outcomes of the entry being applied may have fields that release 2 would not record.
+  private boolean format2;
+  private final ShardSessions sessions = new ShardSessions();
   private final Histories histories = new Histories();
   private final IdempotencyTable idempotency = new IdempotencyTable();
   private Map<Integer, History.Added> added = Map.of();
@@ -63,11 +69,12 @@ public final class ShardState {
     ShardState state = new ShardState();
     state.time = ShardTime.of(row);
     state.versionOffset = row.getVersionOffset();
+    state.ownership = row.hasOwnership() ? row.getOwnership() : null;
     state.droppedKeyspaces.addAll(row.getDroppedKeyspacesList());
     return state;
   }
 
-  public void restoreSession(long session, SessionRecord row) {
+  public void restoreSession(SessionKey session, SessionRecord row) {
     sessions.restore(session, row);
   }
 
@@ -119,6 +126,11 @@ public final class ShardState {
     return entry.build();
   }
 
+  /** Returns the served slices, or null if the shard has taken part in no migration. */
+  public @Nullable OwnershipRecord ownership() {
+    return ownership;
+  }
+
   public int sessionCount() {
     return sessions.size();
   }
@@ -130,19 +142,20 @@ public final class ShardState {
 
   /** Returns the persistent form of the state, excluding sessions, as of the given entry. */
   public AppliedRecord toRecord(long term, long index) {
-    return AppliedRecord.newBuilder()
-        .setTerm(term)
-        .setIndex(index)
-        .setShardTimeMillis(time.millis())
-        .setTimeOffsetMillis(time.offsetMillis())
-        .setLeasePauseMillis(time.leasePauseMillis())
-        .setVersionOffset(versionOffset)
-        .addAllDroppedKeyspaces(droppedKeyspaces)
-        .build();
+    AppliedRecord.Builder row =
+        AppliedRecord.newBuilder()
+            .setTerm(term)
+            .setIndex(index)
+            .setShardTimeMillis(time.millis())
+            .setTimeOffsetMillis(time.offsetMillis())
+            .setLeasePauseMillis(time.leasePauseMillis())
+            .setVersionOffset(versionOffset)
+            .addAllDroppedKeyspaces(droppedKeyspaces);
+    return (ownership == null ? row : row.setOwnership(ownership)).build();
   }
 
   /** See {@link SessionTable#takeChanges}. */
-  public SortedMap<Long, Optional<SessionRecord>> takeSessionChanges() {
+  public Map<SessionKey, Optional<SessionRecord>> takeSessionChanges() {
     return sessions.takeChanges();
   }
 
@@ -170,6 +183,7 @@ public final class ShardState {
     idempotency.expire(time.millis(), expiredMax, rows);
     histories.begin(time.leaseMillis(), index + versionOffset, rows);
     rangeRowsMax = rangeRowsMax(entry);
+    format2 = EntryCodec.isFormat2(entry);
     List<WriteOutcome> outcomes = new ArrayList<>(entry.getCommandsCount());
     for (int position = 0; position < entry.getCommandsCount(); position++) {
       LogVersion at = new LogVersion(index + versionOffset, position);
@@ -196,9 +210,12 @@ public final class ShardState {
   }
 
   private WriteOutcome apply(Command command, LogVersion at, ShardEntry entry, Rows rows) {
+    if (ownership != null && !Footprint.isWithin(Footprint.of(command), ownership.getServed())) {
+      return Outcomes.MIGRATING;
+    }
     return switch (command.getKindCase()) {
       case WRITE, BATCH, DELETE_RANGE, HISTORY -> deduplicatedWrite(command, at, rows);
-      case OPEN_SESSION -> openSession(command.getUser(), at, entry);
+      case OPEN_SESSION -> openSession(command.getUser(), at);
       case DROP_KEYSPACE -> dropKeyspace(command.getKeyspaceIncarnation(), rows);
       case RESET_TIME -> {
         time = time.reset(entry.getTimeMillis());
@@ -206,15 +223,40 @@ public final class ShardState {
       }
       case RAISE_VERSIONS -> raiseVersions(command.getRaiseVersions(), at, rows);
       case MARK -> Outcomes.DONE;
-      case FIND_OUTCOME -> once(command, () -> Outcomes.FENCED);
-      case MIGRATION, ADOPT_SESSION, KIND_NOT_SET ->
-          throw new UnknownCommandException("unknown kind of command");
+      case FIND_OUTCOME -> sessions.once(command, time.millis(), () -> Outcomes.FENCED);
+      case MIGRATION -> migrate(command.getMigration(), at, rows);
+      case ADOPT_SESSION -> {
+        sessions.adopt(command, time.millis());
+        yield Outcomes.DONE;
+      }
+      case KIND_NOT_SET -> throw new UnknownCommandException("unknown kind of command");
     };
   }
 
-  private WriteOutcome openSession(String user, LogVersion at, ShardEntry entry) {
+  private WriteOutcome migrate(MigrationStep step, LogVersion at, Rows rows) {
+    OwnershipRecord before = ownership == null ? Ownership.initial(step.getInitial()) : ownership;
+    OwnershipRecord after = Ownership.apply(before, step);
+    if (after == null) {
+      return WriteOutcome.getDefaultInstance();
+    }
+    MigratedRows data = new MigratedRows(rows, sessions, idempotency, droppedKeyspaces, time);
+    if (after.getChunks() > before.getChunks()) {
+      data.store(step.getChunk(), after.getMigrating());
+    } else if (after.getAcquired() > before.getAcquired()) {
+      versionOffset += Math.max(0, step.getActivate().getVersionFloor() - at.index());
+      time = time.raiseTo(step.getActivate().getTimeMillis());
+    } else if (step.hasSweep() && Ownership.isSweeping(after)) {
+      after =
+          Ownership.swept(
+              after, data.sweep(step.getSweep(), after.getMigrating(), after.getCursor()));
+    }
+    ownership = after;
+    return Outcomes.DONE.toBuilder().setOwnership(after).build();
+  }
+
+  private WriteOutcome openSession(String user, LogVersion at) {
     long session = SessionTable.idOf(at.index(), at.position());
-    Eviction eviction = EntryCodec.isFormat2(entry) ? Eviction.SAME_USER : Eviction.ANY_USER;
+    Eviction eviction = format2 ? Eviction.SAME_USER : Eviction.ANY_USER;
     sessions.open(session, user, time.millis(), eviction);
     return WriteOutcome.newBuilder().setApplied(true).setNumber(session).build();
   }
@@ -241,34 +283,12 @@ public final class ShardState {
 
   private WriteOutcome deduplicatedWrite(Command command, LogVersion at, Rows rows) {
     if (command.getSession() != 0) {
-      return once(command, () -> write(command, at, rows));
+      return sessions.once(command, time.millis(), () -> write(command, at, rows));
     }
     // Unlike sessions, idempotency keys are deleted with their keyspace.
     return command.hasIdempotency() && !droppedKeyspaces.contains(command.getKeyspaceIncarnation())
         ? idempotency.once(command, time.millis(), rows, () -> write(command, at, rows))
         : write(command, at, rows);
-  }
-
-  /** Applies a command at most once per request id, and returns the recorded outcome. */
-  private WriteOutcome once(Command command, Supplier<WriteOutcome> effect) {
-    Admission admission =
-        sessions.admit(
-            command.getSession(),
-            command.getUser(),
-            command.getSequence(),
-            command.getFirstIncomplete(),
-            time.millis());
-    if (admission instanceof Admission.Duplicate duplicate) {
-      return duplicate.outcome();
-    }
-    if (admission instanceof Admission.Refused refused) {
-      return Outcomes.refused(refused.failure(), refused.message());
-    }
-    WriteOutcome outcome = effect.get();
-    if (Outcomes.isFinal(outcome)) {
-      sessions.remember(command.getSession(), command.getSequence(), outcome);
-    }
-    return outcome;
   }
 
   private WriteOutcome write(Command command, LogVersion at, Rows rows) {
@@ -282,7 +302,7 @@ public final class ShardState {
       return histories.apply(command.getHistory(), keyspace, at, rangeRowsMax, rows);
     }
     if (command.hasDeleteRange()) {
-      return deleteRange(command.getDeleteRange(), keyspace, rows);
+      return deleteRange(command, rows);
     }
     return command.hasBatch()
         ? writeBatch(command, at, rows)
@@ -296,13 +316,18 @@ public final class ShardState {
     return applied.outcome();
   }
 
-  private WriteOutcome deleteRange(DeleteRange range, int keyspace, Rows rows) {
-    Rows.Removed removed = rows.removeRange(keyspace, range, time.millis(), rangeRowsMax);
-    return WriteOutcome.newBuilder()
-        .setApplied(true)
-        .setNumber(removed.rows())
-        .setNext(removed.next())
-        .build();
+  private WriteOutcome deleteRange(Command command, Rows rows) {
+    SliceRange slices = command.hasSlices() ? command.getSlices() : SliceRanges.ALL;
+    Rows.Removed removed =
+        rows.removeRange(
+            command.getKeyspaceIncarnation(),
+            command.getDeleteRange(),
+            SliceRanges.keyFilter(slices, command.getHashTags()),
+            time.millis(),
+            rangeRowsMax);
+    WriteOutcome.Builder outcome =
+        Outcomes.DONE.toBuilder().setNumber(removed.rows()).setNext(removed.next());
+    return (format2 && command.hasSlices() ? outcome.setSlices(slices) : outcome).build();
   }
 
   private WriteOutcome writeBatch(Command command, LogVersion at, Rows rows) {

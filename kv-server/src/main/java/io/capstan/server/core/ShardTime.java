@@ -46,6 +46,17 @@ public record ShardTime(long millis, long offsetMillis, long leasePauseMillis) {
     return new ShardTime(millis, Math.max(0, millis - wallMillis), leasePauseMillis);
   }
 
+  /** Returns a time that is no earlier than another shard's. Leases are unaffected. */
+  ShardTime raiseTo(long wallMillis) {
+    long now = Math.max(millis, fromWall(wallMillis));
+    return new ShardTime(now, offsetMillis, leasePauseMillis + now - millis);
+  }
+
+  /** Converts a wall-clock time to shard time, saturating at {@link Long#MAX_VALUE}. */
+  long fromWall(long wallMillis) {
+    return Math.min(wallMillis, Long.MAX_VALUE - offsetMillis) + offsetMillis;
+  }
+
   long leaseMillis() {
     return millis - leasePauseMillis;
   }

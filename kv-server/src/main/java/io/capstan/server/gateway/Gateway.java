@@ -7,6 +7,7 @@ import io.capstan.server.config.Timeouts;
 import io.capstan.server.coordinator.Request;
 import io.capstan.server.coordinator.Response;
 import io.capstan.server.membership.ClusterState;
+import io.capstan.server.migration.ShardWriter;
 import io.capstan.server.security.Caller;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.Operation;
@@ -17,7 +18,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -38,12 +39,11 @@ public final class Gateway {
   /** The estimated memory of a pending request, apart from its messages. */
   private static final int OVERHEAD_BYTES = 1 << 10;
 
-  private static final int RETRY_AFTER_MILLIS = 50;
-
   private final RoutedCall.Environment environment;
   private final Duration timeoutMax;
-  private final long pendingBytesMax;
-  private final AtomicLong pendingBytes = new AtomicLong();
+  private final PendingBytes pending;
+  private final Relay relay;
+  private final LongAdder relayed = new LongAdder();
 
   /**
    * Creates a gateway that rejects requests while more than {@code pendingBytesMax} are pending.
@@ -51,6 +51,7 @@ public final class Gateway {
   public Gateway(
       Supplier<ClusterState> cluster,
       Dispatcher nodes,
+      ShardWriter shards,
       Timeouts timeouts,
       long pendingBytesMax,
       Ticker ticker,
@@ -58,7 +59,8 @@ public final class Gateway {
     this.environment =
         new RoutedCall.Environment(cluster, nodes, timeouts.peerCall().toNanos(), ticker, timers);
     this.timeoutMax = timeouts.requestDeadlineMax();
-    this.pendingBytesMax = pendingBytesMax;
+    this.pending = new PendingBytes(pendingBytesMax);
+    this.relay = new Relay(environment, shards, pending);
   }
 
   /** Returns this node's metadata, or throws UNAVAILABLE while the node is starting. */
@@ -78,8 +80,8 @@ public final class Gateway {
         caller,
         request,
         state -> {
-          if (isRoutedByCaller(request)) {
-            return RoutedCall.start(environment, caller, request);
+          if (request.isRouted()) {
+            return relay.execute(caller, request);
           }
           Operation operation = request.operation();
           if (operation.hasBatchGet() && state.isEventual(request.header().getKeyspace())) {
@@ -87,12 +89,25 @@ public final class Gateway {
                 state,
                 caller,
                 request,
-                new SplitBatchGet(state, operation.getBatchGet().getKeysList()));
+                SplitBatchGet.of(
+                    state, request.header().getKeyspace(), operation.getBatchGet().getKeysList()));
           }
           SessionToken session = state.session(request.header().getSession());
-          return RoutedCall.start(environment, caller, request)
+          return relay
+              .execute(caller, request)
               .thenApply(response -> Sessions.merged(state, session, response));
         });
+  }
+
+  /** Executes a pipelined request that was routed before a migration. */
+  public CompletionStage<Response> relay(Caller caller, Request request) {
+    relayed.increment();
+    return execute(caller, request);
+  }
+
+  /** Returns the number of calls of {@link #relay}. */
+  public long relayed() {
+    return relayed.sum();
   }
 
   /** Executes an operation on this node only. */
@@ -120,23 +135,8 @@ public final class Gateway {
 
   private CompletionStage<Response> split(
       ClusterState state, Caller caller, Request request, SplitRead read) {
-    SessionToken session = state.session(request.header().getSession());
-    AtomicLong held = new AtomicLong();
-    Function<Operation, CompletionStage<Response>> execute =
-        part ->
-            RoutedCall.start(environment, caller, derive(request, request.header(), part))
-                .thenApply(response -> charge(held, response));
-    return new SplitCall(state, session, read, execute)
-        .run()
-        .whenComplete((response, failure) -> pendingBytes.addAndGet(-held.get()));
-  }
-
-  /** Counts the rows that a split read holds while it waits. They may use half of the limit. */
-  private Response charge(AtomicLong held, Response part) {
-    checkPending(pendingBytes.get() - held.get(), pendingBytesMax / 2);
-    held.addAndGet(part.outcome().getSerializedSize());
-    pendingBytes.addAndGet(part.outcome().getSerializedSize());
-    return part;
+    OperationHeader header = request.header().toBuilder().clearSlices().build();
+    return relay.read(state, caller, request, read, part -> header);
   }
 
   private CompletionStage<Response> admit(
@@ -147,7 +147,7 @@ public final class Gateway {
             + request.header().getSerializedSize();
     CompletionStage<Response> started;
     try {
-      checkPending(pendingBytes.getAndAdd(bytes), pendingBytesMax);
+      pending.admit(bytes);
       environment.nodes().check(caller, request);
       started = work.apply(formedCluster());
     } catch (RuntimeException failure) {
@@ -155,18 +155,9 @@ public final class Gateway {
     }
     return started.handle(
         (response, failure) -> {
-          pendingBytes.addAndGet(-bytes);
+          pending.release(bytes);
           return failure == null ? response : refused(failure);
         });
-  }
-
-  private static void checkPending(long bytes, long max) {
-    if (bytes > max) {
-      throw CapstanException.of(
-              Failure.OVERLOADED,
-              "bytes of pending requests on this node: %d, at most %d".formatted(bytes, max))
-          .withRetryAfterMillis(RETRY_AFTER_MILLIS);
-    }
   }
 
   private ClusterState formedCluster() {
@@ -184,11 +175,6 @@ public final class Gateway {
     long deadlineNanos = environment.ticker().nanos() + allowed.toNanos();
     return new Request(
         RequestContext.getDefaultInstance(), header, operation, caller.name(), deadlineNanos);
-  }
-
-  /** Returns true if the caller knows the placement, and so sends and merges token fragments. */
-  static boolean isRoutedByCaller(Request request) {
-    return request.context().getEpoch() != 0;
   }
 
   static Request derive(Request request, OperationHeader header, Operation operation) {

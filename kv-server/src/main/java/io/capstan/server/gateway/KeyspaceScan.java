@@ -14,6 +14,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -53,7 +54,9 @@ final class KeyspaceScan implements SplitRead {
         state.isEventual(keyspace)
             ? SplitRead.groupByReplicas(state, Token.SLICES, slice -> slice).stream()
                 .map(slices -> scan.toBuilder().addAllSlices(slices))
-            : state.shards().stream().map(shard -> scan.toBuilder().setShard(shard.getId()));
+            : // The relay divides each initial shard among the current ones.
+            IntStream.range(0, state.layout().initialCount())
+                .mapToObj(shard -> scan.toBuilder().setShard(shard));
     return new KeyspaceScan(parts.map(Scan.Builder::build).toList(), reverse);
   }
 

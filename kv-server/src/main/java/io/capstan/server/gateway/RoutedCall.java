@@ -10,6 +10,7 @@ import io.capstan.server.coordinator.Response;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.security.Caller;
 import io.capstan.v1.Error;
+import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Shard;
 import java.util.ArrayList;
@@ -147,7 +148,10 @@ final class RoutedCall {
   }
 
   private void send(String node, @Nullable Destination destination, Consumer<Response> then) {
-    Request sent = destination == null ? request : withShard(destination);
+    Request sent =
+        destination == null
+            ? request
+            : Gateway.derive(request, destination.header(), request.operation());
     var unused =
         environment
             .nodes()
@@ -157,20 +161,15 @@ final class RoutedCall {
                     then.accept(failure == null ? response : Gateway.refused(failure)));
   }
 
-  /**
-   * Names the shard of a read with hash tags, which the coordinator would otherwise serve at level
-   * STRONG in case the caller sent the floor of another shard. A thin client sends all floors.
-   */
-  private Request withShard(Destination destination) {
-    Shard shard = destination.shard();
-    if (shard == null
-        || destination.needsLeader()
-        || !destination.keyspace().getHashTags()
-        || Gateway.isRoutedByCaller(request)) {
-      return request;
+  /** Restores the requested level in the receipt of a read that was relayed as STRONG. */
+  private Response withLevelAsked(Destination destination, Response response) {
+    Level asked = request.header().getLevel();
+    if (!response.header().hasReceipt() || destination.header().getLevel() == asked) {
+      return response;
     }
-    return Gateway.derive(
-        request, request.header().toBuilder().setShard(shard.getId()).build(), request.operation());
+    var header = response.header().toBuilder();
+    header.getReceiptBuilder().setLevelAsked(asked);
+    return new Response(header.build(), response.outcome());
   }
 
   /**
@@ -203,7 +202,7 @@ final class RoutedCall {
       if (shard != null && destination.needsLeader()) {
         environment.nodes().noteLeader(shard, node);
       }
-      result.complete(response);
+      result.complete(withLevelAsked(destination, response));
       return;
     }
     Error error = response.outcome().getError();

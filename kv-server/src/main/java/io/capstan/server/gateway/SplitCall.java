@@ -4,13 +4,12 @@ import io.capstan.error.CapstanException;
 import io.capstan.server.coordinator.Response;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.session.SessionToken;
-import io.capstan.v1.Operation;
 import io.capstan.v1.OutcomeHeader;
 import io.capstan.v1.Receipt;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
@@ -24,7 +23,7 @@ final class SplitCall {
 
   private final ClusterState state;
   private final SplitRead read;
-  private final Function<Operation, CompletionStage<Response>> execute;
+  private final IntFunction<CompletionStage<Response>> execute;
   private SessionToken session;
 
   /** The header of the part with the highest staleness bound, whose receipt stands for the read. */
@@ -34,7 +33,7 @@ final class SplitCall {
       ClusterState state,
       SessionToken session,
       SplitRead read,
-      Function<Operation, CompletionStage<Response>> execute) {
+      IntFunction<CompletionStage<Response>> execute) {
     this.state = state;
     this.session = session;
     this.read = read;
@@ -52,9 +51,7 @@ final class SplitCall {
     }
     int end = Math.min(read.parts(), first + Math.min(Math.max(1, first), WAVE_MAX));
     List<CompletableFuture<Response>> wave =
-        IntStream.range(first, end)
-            .mapToObj(i -> execute.apply(read.part(i)).toCompletableFuture())
-            .toList();
+        IntStream.range(first, end).mapToObj(i -> execute.apply(i).toCompletableFuture()).toList();
     return CompletableFuture.allOf(wave.toArray(CompletableFuture<?>[]::new))
         .thenCompose(
             done -> {

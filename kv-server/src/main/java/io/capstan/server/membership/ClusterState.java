@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.log.v1.LogFloor;
 import io.capstan.log.v1.Purge;
 import io.capstan.log.v1.UserRecord;
 import io.capstan.ring.ShardLayout;
@@ -23,8 +24,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** The cluster metadata at one epoch: members, keyspaces and placement. Immutable. */
 public final class ClusterState {
@@ -44,8 +45,8 @@ public final class ClusterState {
   private final Map<Integer, Purge> purges = new HashMap<>();
   private final Map<Integer, PurgeHorizon> horizons = new HashMap<>();
 
-  // Caches the last session token, which all responses for one log entry share.
-  private volatile @Nullable Seen lastSeen;
+  // Caches each lineage's last session token, which all responses for one log entry share.
+  private final Map<Long, Seen> lastSeen = new ConcurrentHashMap<>();
 
   public ClusterState(ClusterMetadata metadata) {
     this.metadata = metadata;
@@ -110,17 +111,24 @@ public final class ClusterState {
 
   /** Returns the serialized token of a session that has seen one log up to the given index. */
   public ByteString sessionAt(long lineage, long index) {
-    Seen last = lastSeen;
-    if (last == null || last.lineage() != lineage || last.index() != index) {
-      last =
-          new Seen(
-              lineage, index, ByteString.copyFrom(newSession.withStrong(lineage, index).toBytes()));
-      lastSeen = last;
+    return sessionAt(lineage, index, List.of());
+  }
+
+  /** Returns such a token, with the floors of the shard's former owners (protocols.md R12). */
+  public ByteString sessionAt(long lineage, long index, List<LogFloor> floors) {
+    Seen last = lastSeen.get(lineage);
+    if (last == null || last.index() != index || !last.floors().equals(floors)) {
+      SessionToken token = newSession.withStrong(lineage, index);
+      for (LogFloor floor : floors) {
+        token = token.withStrong(floor.getLineage(), floor.getIndex());
+      }
+      last = new Seen(index, floors, ByteString.copyFrom(token.toBytes()));
+      lastSeen.put(lineage, last);
     }
     return last.token();
   }
 
-  private record Seen(long lineage, long index, ByteString token) {}
+  private record Seen(long index, List<LogFloor> floors, ByteString token) {}
 
   /**
    * Parses a request's session token. An empty token starts a new session.

@@ -2,24 +2,28 @@ package io.capstan.server.rebalance;
 
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.MetadataGroup;
+import io.capstan.server.replication.ratis.RaftGroup;
 import io.capstan.server.replication.ratis.host.RaftHost;
 import io.capstan.v1.Shard;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.LongConsumer;
+import java.util.function.LongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The reconciler of this node's Raft groups with the placement in the metadata (protocols.md R16).
  * It opens a metadata replica that is moving to this node, removes replicas of any group that have
- * moved away, and connects to the groups' voters. {@code LocalShards} opens the shards.
+ * moved away or was merged into another, and connects to the groups' voters. {@code LocalShards}
+ * opens the shards.
  *
  * <p>The local membership view may be stale, and a voting replica must never be removed. The latest
  * metadata is therefore read through the log twice: before closing the replica, because a majority
@@ -33,22 +37,26 @@ public final class PlacedGroups {
   private final String self;
   private final RaftHost host;
   private final MetadataGroup metadata;
+  private final LongFunction<Optional<Integer>> shardIds;
   private final LongConsumer beforeClose;
   private final Executor background;
   private final Set<Long> removalsInFlight = ConcurrentHashMap.newKeySet();
 
   /**
-   * Creates the reconciler. {@code beforeClose} receives a group's lineage just before it closes.
+   * Creates the reconciler. {@code shardIds} maps a lineage to its shard, and {@code beforeClose}
+   * receives a group's lineage just before it closes.
    */
   public PlacedGroups(
       String self,
       RaftHost host,
       MetadataGroup metadata,
+      LongFunction<Optional<Integer>> shardIds,
       LongConsumer beforeClose,
       Executor background) {
     this.self = self;
     this.host = host;
     this.metadata = metadata;
+    this.shardIds = shardIds;
     this.beforeClose = beforeClose;
     this.background = background;
   }
@@ -60,17 +68,18 @@ public final class PlacedGroups {
     }
     openMetadata(state);
     host.connect();
-    for (Shard group : state.groups()) {
-      if (isRemovable(state, group) && removalsInFlight.add(group.getLineage())) {
+    for (RaftGroup group : List.copyOf(host.groups())) {
+      long lineage = group.lineage();
+      if (isRemovable(state, lineage) && removalsInFlight.add(lineage)) {
         var unused =
-            removeIfStillMoved(group)
+            removeIfStillMoved(lineage)
                 .whenComplete(
                     (done, failure) -> {
-                      removalsInFlight.remove(group.getLineage());
+                      removalsInFlight.remove(lineage);
                       if (failure != null) {
                         LOG.info(
                             "Cannot remove the local replica of group {} yet; will retry",
-                            group.getLineage(),
+                            lineage,
                             failure);
                       }
                     });
@@ -89,14 +98,14 @@ public final class PlacedGroups {
     }
   }
 
-  private boolean isRemovable(ClusterState state, Shard group) {
-    return !ClusterState.takesPart(group, self)
-        && state.hasMoved(group.getLineage())
-        && host.group(group.getLineage()).isPresent();
+  private boolean isRemovable(ClusterState state, long lineage) {
+    boolean movedAway =
+        state.hasMoved(lineage) && !ClusterState.takesPart(state.group(lineage), self);
+    return (movedAway || shardIds.apply(lineage).filter(state::isRetired).isPresent())
+        && host.group(lineage).isPresent();
   }
 
-  private CompletionStage<Void> removeIfStillMoved(Shard group) {
-    long lineage = group.getLineage();
+  private CompletionStage<Void> removeIfStillMoved(long lineage) {
     return metadata
         .latest()
         .thenComposeAsync(
@@ -125,10 +134,6 @@ public final class PlacedGroups {
             });
   }
 
-  private boolean isRemovable(ClusterState latest, long lineage) {
-    return isRemovable(latest, latest.group(lineage));
-  }
-
   private void leave(ClusterState latest, long lineage) {
     if (!isRemovable(latest, lineage)) {
       host.stay(lineage);
@@ -141,7 +146,6 @@ public final class PlacedGroups {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    List<String> holders = latest.group(lineage).getReplicasList();
-    LOG.info("Group {} has left this node; it is held by {}", lineage, holders);
+    LOG.info("Group {} has left this node", lineage);
   }
 }

@@ -1,6 +1,7 @@
 package io.capstan.server.rebalance;
 
 import io.capstan.server.membership.MembershipView;
+import io.capstan.server.migration.Migrations;
 import io.capstan.server.strong.LocalShards;
 
 /**
@@ -15,6 +16,7 @@ public record PlacementKeeper(
     GroupMoves groups,
     SliceMoves slices,
     SliceTransfers transfers,
+    Migrations migrations,
     Replacements replacements,
     LeaderBalance leaders) {
   /** Opens, moves and removes replicas according to the current metadata. */
@@ -24,6 +26,7 @@ public record PlacementKeeper(
     groups.run();
     slices.run();
     transfers.run();
+    migrations.run();
   }
 
   /** Runs all placement tasks. Called periodically; does not wait for other nodes. */

@@ -28,7 +28,10 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
   public enum Kind {
     /** A user row. The suffix is the user key. */
     ROW(1),
-    /** A session's deduplication state. The suffix is the session id (8 bytes, big-endian). */
+    /**
+     * A session's deduplication state. The suffix is the session id (8 bytes, big-endian), followed
+     * by the shard that opened it (2 bytes) if that is another one.
+     */
     SESSION(2),
     /** The shard's applied log position. The suffix is empty. */
     APPLIED(3),

@@ -2,11 +2,14 @@ package io.capstan.server.storage;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.capstan.server.core.SessionKey;
 import io.capstan.server.storage.RowKey.Kind;
 import java.nio.ByteBuffer;
 
 /** A factory for the storage keys of one shard. Immutable. */
 public final class ShardKeys {
+  private static final int GUEST_BYTES = Long.BYTES + Short.BYTES;
+
   private final int shard;
 
   public ShardKeys(int shard) {
@@ -60,18 +63,32 @@ public final class ShardKeys {
     return new RowKey(Kind.SESSION, 0, shard, UnsafeByteOperations.unsafeWrap(id));
   }
 
+  /** Returns the key of a session that this or another shard opened. */
+  public RowKey session(SessionKey session) {
+    if (session.shard() == SessionKey.OWN) {
+      return session(session.id());
+    }
+    ByteBuffer rest =
+        ByteBuffer.allocate(GUEST_BYTES).putLong(session.id()).putShort((short) session.shard());
+    return new RowKey(Kind.SESSION, 0, shard, UnsafeByteOperations.unsafeWrap(rest.array()));
+  }
+
   /** Returns the prefix of all session keys. */
   public RowKey sessions() {
     return new RowKey(Kind.SESSION, 0, shard, ByteString.EMPTY);
   }
 
-  /** Extracts the session id from a {@link #session} key. */
-  public static long sessionOf(byte[] key) {
+  /** Extracts the session from a {@link #session} key. */
+  public static SessionKey sessionOf(byte[] key) {
     RowKey parsed = RowKey.parse(key);
-    if (parsed.kind() != Kind.SESSION || parsed.rest().size() != Long.BYTES) {
+    ByteBuffer rest = parsed.rest().asReadOnlyByteBuffer();
+    if (parsed.kind() != Kind.SESSION
+        || (rest.remaining() != Long.BYTES && rest.remaining() != GUEST_BYTES)) {
       throw new IllegalArgumentException("not the key of a session: " + parsed);
     }
-    return parsed.rest().asReadOnlyByteBuffer().getLong();
+    long id = rest.getLong();
+    return new SessionKey(
+        rest.hasRemaining() ? Short.toUnsignedInt(rest.getShort()) : SessionKey.OWN, id);
   }
 
   public RowKey applied() {

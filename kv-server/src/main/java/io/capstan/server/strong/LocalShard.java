@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * @param dropping the keyspaces whose drop command is in flight
  * @param ticking whether a tick is in flight
  */
-record LocalShard(
+public record LocalShard(
     ShardReplica replica,
     StrongShard log,
     ShardApplier applier,

@@ -83,6 +83,7 @@ public final class LocalShards implements AutoCloseable {
    * Raft group the host has reopened. Called periodically, so failures are retried.
    */
   public void open(ClusterState state) {
+    unopened.keySet().removeIf(state::isRetired);
     List<Shard> initial = new ArrayList<>();
     for (Shard shard : state.shards()) {
       if (!ClusterState.takesPart(shard, self) || isOpen(shard)) {
@@ -201,8 +202,12 @@ public final class LocalShards implements AutoCloseable {
     return local == null ? null : local.replica();
   }
 
+  public Optional<LocalShard> find(int shard) {
+    return Optional.ofNullable(shards.get(shard));
+  }
+
   public Optional<StrongShard> log(int shard) {
-    return Optional.ofNullable(shards.get(shard)).map(LocalShard::log);
+    return find(shard).map(LocalShard::log);
   }
 
   public Optional<StrongShard> byLineage(long lineage) {
@@ -262,7 +267,7 @@ public final class LocalShards implements AutoCloseable {
   /** Returns why a shard placed on this node cannot serve requests, or empty if all can. */
   public Optional<String> notReady(ClusterState state) {
     for (Shard shard : state.shards()) {
-      if (!shard.getReplicasList().contains(self)) {
+      if (!shard.getReplicasList().contains(self) || !state.layout().isServing(shard)) {
         continue;
       }
       LocalShard local = shards.get(shard.getId());

@@ -11,10 +11,10 @@ import io.capstan.server.replication.rows.DigestMarks;
 import io.capstan.server.replication.rows.ShardApplier;
 import io.capstan.server.replication.rows.ShardContents;
 import io.capstan.server.replication.rows.ShardRows;
+import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ShardKeys;
 import java.io.IOException;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -23,6 +23,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /**
  * The state machines of this node's Raft groups, which share one row store, and the mapping from
@@ -33,9 +34,6 @@ import java.util.function.Supplier;
  * itself stored in such a group. Thread-safe.
  */
 public final class ReplicaStates implements LogAppliers {
-  /** Maximum number of STRONG shards in a cluster, enforced by the configuration. */
-  private static final int SHARDS_MAX = 64;
-
   /** A shard's state machine, its readable rows, and its pending digest marks. */
   public record Parts(ShardApplier applier, ShardRows rows, DigestMarks marks) {}
 
@@ -48,13 +46,13 @@ public final class ReplicaStates implements LogAppliers {
   private final Executor hashing;
   private final long metadata;
   private final BooleanSupplier keepLogs;
-  private final Map<Long, Integer> shards = new HashMap<>();
+  private final Map<Long, Optional<Integer>> shards = new ConcurrentHashMap<>();
   private final Map<Integer, Parts> parts = new ConcurrentHashMap<>();
   private final LongAdder entriesOfClosedShards = new LongAdder();
   private final LongAdder expiredLeasesOfClosedShards = new LongAdder();
 
   /**
-   * Computes the mapping from lineages to shards.
+   * Creates the state machines' factory.
    *
    * @param rows supplies the most recently opened store; a state machine keeps the store that it
    *     was created with
@@ -81,9 +79,7 @@ public final class ReplicaStates implements LogAppliers {
     this.keepLogs = keepLogs;
     this.hashing = hashing;
     this.metadata = MetadataTransition.metadataLineage(clusterId);
-    for (int shard = 0; shard < SHARDS_MAX; shard++) {
-      shards.put(MetadataTransition.shardLineage(clusterId, shard), shard);
-    }
+    shards.put(metadata, Optional.empty());
   }
 
   @Override
@@ -101,7 +97,7 @@ public final class ReplicaStates implements LogAppliers {
     if (lineage == metadata) {
       return new MetadataApplier(store, view::advance);
     }
-    Integer shard = shards.get(lineage);
+    Integer shard = shard(lineage).orElse(null);
     if (shard == null) {
       throw new IllegalStateException(
           "the raft directory has a group " + lineage + " that this cluster does not have");
@@ -109,13 +105,7 @@ public final class ReplicaStates implements LogAppliers {
     ShardKeys keys = new ShardKeys(shard);
     DigestMarks marks = new DigestMarks(store, keys, hashing);
     ShardApplier applier = new ShardApplier(store, keys, marks);
-    Parts before =
-        parts.put(
-            shard,
-            new Parts(
-                applier,
-                new ShardRows(store, keys, applier::hasDropped, applier.waiters()),
-                marks));
+    Parts before = parts.put(shard, new Parts(applier, new ShardRows(store, keys, applier), marks));
     if (before != null) {
       retainCounters(before.applier());
     }
@@ -181,7 +171,13 @@ public final class ReplicaStates implements LogAppliers {
 
   /** Returns the shard with the given lineage, or empty for the metadata group. */
   public Optional<Integer> shard(long lineage) {
-    return Optional.ofNullable(shards.get(lineage));
+    return shards.computeIfAbsent(
+        lineage,
+        unused ->
+            IntStream.rangeClosed(0, RowKey.SHARD_MAX)
+                .filter(id -> lineage(id) == lineage)
+                .boxed()
+                .findFirst());
   }
 
   /** Returns the number of client sessions, over all shards. */

@@ -198,6 +198,7 @@ public final class ShardRestore {
   /** Returns a reason if a shard placed on this node is being restored, and empty otherwise. */
   public Optional<String> notReady(ClusterState state) {
     return receivedBytes.entrySet().stream()
+        .filter(each -> state.layout().find(each.getKey()) != null)
         .filter(each -> state.shard(each.getKey()).getReplicasList().contains(self))
         .findFirst()
         .map(

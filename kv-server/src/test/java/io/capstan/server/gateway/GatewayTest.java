@@ -179,7 +179,13 @@ class GatewayTest {
   private Gateway gateway(Executor workers) {
     Dispatcher dispatcher = new Dispatcher("n1", nodes, workers, nodes, shard -> "n2");
     return new Gateway(
-        () -> state, dispatcher, Gateways.TIMEOUTS, 50 << 10, nanos::get, Gateways.TIMER);
+        () -> state,
+        dispatcher,
+        Gateways.NO_MIGRATIONS,
+        Gateways.TIMEOUTS,
+        50 << 10,
+        nanos::get,
+        Gateways.TIMER);
   }
 
   private CompletionStage<Response> execute(Gateway gateway, Operation operation) {

@@ -8,6 +8,7 @@ import io.capstan.server.config.ServerConfig;
 import io.capstan.server.config.Timeouts;
 import io.capstan.server.coordinator.OneNode;
 import io.capstan.server.membership.ClusterState;
+import io.capstan.server.migration.ShardWriter;
 import io.capstan.server.transport.Forwarder;
 import io.capstan.v1.RequestFrame;
 import io.capstan.v1.ResponseFrame;
@@ -20,6 +21,11 @@ import java.util.function.Supplier;
 
 /** Gateways for the tests of front ends. */
 public final class Gateways {
+  static final ShardWriter NO_MIGRATIONS =
+      (shard, command) -> {
+        throw new AssertionError(command);
+      };
+
   static final Timeouts TIMEOUTS =
       ServerConfig.ofFlags(List.of("--node-id=n1", "--cluster-id=demo", "--initial-nodes=n1=h:1"))
           .timeouts();
@@ -31,7 +37,7 @@ public final class Gateways {
   public static Gateway isolated(
       Supplier<ClusterState> cluster, LocalOperations local, Executor workers, Ticker ticker) {
     Dispatcher nodes = new Dispatcher("n1", local, workers, new Unreachable(), shard -> "n1");
-    return new Gateway(cluster, nodes, TIMEOUTS, 64 << 20, ticker, TIMER);
+    return new Gateway(cluster, nodes, NO_MIGRATIONS, TIMEOUTS, 64 << 20, ticker, TIMER);
   }
 
   /** Returns a cluster of two nodes and two shards, with the given metadata format. */

@@ -82,9 +82,8 @@ class KeyspaceScanTest {
           IntStream.range(0, shards.size())
               .mapToObj(i -> scan.setLimit(limit).setShard(i).build())
               .toList();
-      var call =
-          new SplitCall(
-              CLUSTER, CLUSTER.newSession(), new KeyspaceScan(parts, reverse), this::read);
+      KeyspaceScan merged = new KeyspaceScan(parts, reverse);
+      var call = new SplitCall(CLUSTER, CLUSTER.newSession(), merged, i -> read(merged.part(i)));
       ScanResult page = Await.result(call.run()).outcome().getScan();
       assertTrue(page.getRowsCount() <= limit);
       page.getRowsList().forEach(row -> keys.add(row.getKey().toStringUtf8()));

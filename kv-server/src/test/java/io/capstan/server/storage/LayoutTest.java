@@ -40,7 +40,7 @@ class LayoutTest {
   @Test
   void aKeyComesBackFromItsBytes() {
     assertEquals(KEYS.row(0xA0B0C0D0, text("key")), RowKey.parse(ROW_KEY));
-    assertEquals(0x401, ShardKeys.sessionOf(KEYS.session(0x401).toBytes()));
+    assertEquals(0x401, ShardKeys.sessionOf(KEYS.session(0x401).toBytes()).id());
     RowKey note = RowKey.parse(KEYS.expiry(0xA0B0C0D0, 1L << 40, text("key")).toBytes());
     assertEquals(1L << 40, ShardKeys.expiryMillisOf(note));
     assertEquals(text("key"), ShardKeys.userKeyOf(note));

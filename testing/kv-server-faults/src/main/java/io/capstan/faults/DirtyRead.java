@@ -3,6 +3,7 @@ package io.capstan.faults;
 import com.google.protobuf.ByteString;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.CompareAndSet;
+import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.log.v1.Write;
 import io.capstan.server.coordinator.ShardReplica;
 import io.capstan.server.core.Row;
@@ -11,6 +12,10 @@ import io.capstan.server.replication.log.ShardLog;
 import io.capstan.server.replication.log.Written;
 import io.capstan.server.replication.rows.HistoryReader;
 import io.capstan.server.replication.rows.RowReader;
+import io.capstan.server.replication.rows.RowReader.At;
+import io.capstan.server.replication.rows.RowReader.Page;
+import io.capstan.server.replication.rows.RowReader.ScanLimit;
+import io.capstan.server.replication.rows.RowReader.ScanRange;
 import io.capstan.version.LogVersion;
 import java.util.ArrayList;
 import java.util.List;
@@ -76,6 +81,11 @@ public final class DirtyRead implements BrokenMode {
 
   /** A reader that overlays the in-flight writes on the stored rows. */
   private record Rows(RowReader own, Map<Place, Row> undecided) implements RowReader {
+    @Override
+    public @Nullable OwnershipRecord ownership() {
+      return own.ownership();
+    }
+
     @Override
     public HistoryReader history() {
       return own.history();

@@ -18,6 +18,7 @@ import io.capstan.server.core.history.Records;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -78,7 +79,11 @@ class NoDedupeTest {
 
     @Override
     public Removed removeRange(
-        int keyspaceIncarnation, DeleteRange range, long shardTimeMillis, int rowsMax) {
+        int keyspaceIncarnation,
+        DeleteRange range,
+        Predicate<ByteString> filter,
+        long shardTimeMillis,
+        int rowsMax) {
       throw new AssertionError("no test deletes a range");
     }
 

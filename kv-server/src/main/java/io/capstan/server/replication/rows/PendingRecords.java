@@ -5,8 +5,11 @@ import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
 import io.capstan.ring.KeyRanges;
+import io.capstan.server.coordinator.PackedPutsResponse.Deferred;
 import io.capstan.server.core.history.Records;
+import io.capstan.server.core.history.Records.Keyed;
 import io.capstan.server.storage.RecordCodec;
+import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -63,6 +66,12 @@ final class PendingRecords implements Records.Writable {
   @Override
   public void delete(ByteString key) {
     changes.put(key.toByteArray(), Optional.empty());
+  }
+
+  void forEachChanged(Consumer<RowKey> action) {
+    changes
+        .keySet()
+        .forEach(key -> action.accept(RowKey.parse(stored.diskKey(ByteString.copyFrom(key)))));
   }
 
   void addTo(RowStore.Batch batch) {

@@ -19,6 +19,8 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -95,15 +97,19 @@ final class PendingRows implements Rows {
 
   @Override
   public Removed removeRange(
-      int keyspaceIncarnation, DeleteRange range, long shardTimeMillis, int rowsMax) {
+      int keyspaceIncarnation,
+      DeleteRange range,
+      Predicate<ByteString> filter,
+      long shardTimeMillis,
+      int rowsMax) {
     ScanRange keysWanted =
         new ScanRange(keyspaceIncarnation, range.getPrefix(), range.getStart(), range.getEnd());
     byte[] from = ShardRows.firstKey(keys, keysWanted);
     byte[] end = ShardRows.endKey(keys, keysWanted);
-    byte[] to = readRange(from, end, rowsMax);
+    byte[] to = readRange(from, end, filter, rowsMax);
     long live = 0;
     for (Map.Entry<RowKey, Effect> effect : effects.entrySet()) {
-      if (isWithin(effect.getKey().toBytes(), from, to)) {
+      if (isWithin(effect.getKey().toBytes(), from, to) && filter.test(effect.getKey().rest())) {
         boolean isRow =
             effect.getValue() instanceof Effect.Store stored
                 && stored.row().isLiveAt(shardTimeMillis);
@@ -120,7 +126,7 @@ final class PendingRows implements Rows {
    *
    * @return the first key that was not loaded
    */
-  private byte[] readRange(byte[] from, byte[] to, int rowsMax) {
+  private byte[] readRange(byte[] from, byte[] to, Predicate<ByteString> filter, int rowsMax) {
     long bytesMax = (long) rowsMax * REMOVED_ROW_BYTES;
     try (RowStore.View view = store.snapshot()) {
       int rows = 0;
@@ -129,10 +135,12 @@ final class PendingRows implements Rows {
         if (rows == rowsMax || bytes >= bytesMax) {
           return entry.key();
         }
-        Row row = RowCodec.decode(entry.key(), entry.value());
         RowKey rowKey = RowKey.parse(entry.key());
-        storedExpiries.put(rowKey, row.expiryMillis());
-        effects.putIfAbsent(rowKey, new Effect.Store(row));
+        if (filter.test(rowKey.rest())) {
+          Row row = RowCodec.decode(entry.key(), entry.value());
+          storedExpiries.put(rowKey, row.expiryMillis());
+          effects.putIfAbsent(rowKey, new Effect.Store(row));
+        }
         rows++;
         bytes += entry.value().length;
       }
@@ -177,6 +185,17 @@ final class PendingRows implements Rows {
     if (new LiveView(store).entries(prefix, PageLimit.FIRST).iterator().hasNext()) {
       droppedPrefixes.add(prefix);
     }
+  }
+
+  /** Passes the keys of the changed rows and idempotency records to the action. */
+  void forEachChanged(Consumer<RowKey> action) {
+    effects.keySet().forEach(action);
+    records.forEach(
+        (prefix, pending) -> {
+          if (prefix.kind() == RowKey.Kind.IDEMPOTENCY) {
+            pending.forEachChanged(action);
+          }
+        });
   }
 
   void addTo(RowStore.Batch batch) {

@@ -1,11 +1,13 @@
 package io.capstan.server.replication.rows;
 
 import com.google.protobuf.ByteString;
+import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.server.core.Row;
 import io.capstan.server.replication.LogPosition;
 import io.capstan.server.storage.ScanOrder;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +27,7 @@ public interface RowReader {
   record At<T>(T rows, LogPosition position) {}
 
   /**
-   * One page of a scan. A page can be short or empty if the scan skipped many expired rows.
+   * One page of a scan. A page can be short or empty if the scan skipped many rows.
    *
    * @param next the first key of the next page, or null if this is the last page
    */
@@ -45,13 +47,24 @@ public interface RowReader {
    * @param start the inclusive lower bound; empty means unbounded
    * @param end the exclusive upper bound; empty means unbounded
    * @param order the scan direction
+   * @param filter selects the keys of the scanned slices
    */
   record ScanRange(
       int keyspaceIncarnation,
       ByteString prefix,
       ByteString start,
       ByteString end,
-      ScanOrder order) {
+      ScanOrder order,
+      Predicate<ByteString> filter) {
+    public ScanRange(
+        int keyspaceIncarnation,
+        ByteString prefix,
+        ByteString start,
+        ByteString end,
+        ScanOrder order) {
+      this(keyspaceIncarnation, prefix, start, end, order, key -> true);
+    }
+
     public ScanRange(int keyspaceIncarnation, ByteString prefix, ByteString start, ByteString end) {
       this(keyspaceIncarnation, prefix, start, end, ScanOrder.FORWARD);
     }
@@ -89,4 +102,10 @@ public interface RowReader {
   At<Page> scan(ScanRange range, ScanLimit limit);
 
   HistoryReader history();
+
+  /**
+   * Returns the slices that the replica serves, or null if those are still its initial ones. The
+   * caller must check them before and after reading (protocols.md R12).
+   */
+  @Nullable OwnershipRecord ownership();
 }

@@ -2,10 +2,12 @@ package io.capstan.server.replication.rows;
 
 import io.capstan.log.v1.AppliedRecord;
 import io.capstan.log.v1.Command;
+import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.log.v1.SessionRecord;
 import io.capstan.log.v1.ShardEntry;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.server.core.EntryCodec;
+import io.capstan.server.core.SessionKey;
 import io.capstan.server.core.ShardState;
 import io.capstan.server.core.ShardTime;
 import io.capstan.server.core.history.HistoryView;
@@ -23,6 +25,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The state machine of a STRONG shard replica. It decodes an entry, runs its commands through
@@ -37,8 +41,8 @@ import java.util.concurrent.atomic.LongAdder;
  * must stop: the store contains nothing of the entry but the in-memory mirror may, so only {@link
  * #restore} may be called afterward.
  *
- * <p>Thread safety: positions and counts may be read from any thread. Everything else must be
- * called by one thread at a time.
+ * <p>Thread safety: positions, counts, ownership, snapshots and the change listener are accessible
+ * from any thread. Everything else must be called by one thread at a time.
  */
 public final class ShardApplier implements LogApplier {
   private static final PageLimit RESTORE_PAGE = new PageLimit(1000, 4 << 20);
@@ -54,6 +58,8 @@ public final class ShardApplier implements LogApplier {
   private volatile LogPosition recorded = LogPosition.NOTHING;
   private volatile int sessions;
   private volatile Set<Integer> dropped = Set.of();
+  private volatile @Nullable OwnershipRecord ownership;
+  private volatile @Nullable Consumer<RowKey> changeListener;
   private volatile boolean complete;
   // Forces a flush before the first entry: the on-disk complete flag may still be set if clearing
   // it was never flushed.
@@ -96,6 +102,7 @@ public final class ShardApplier implements LogApplier {
       recorded = row.map(AppliedRecords::position).orElse(LogPosition.NOTHING);
       complete = row.map(AppliedRecord::getComplete).orElse(false);
     }
+    ownership = state.ownership();
     position = recorded;
     sessions = state.sessionCount();
     dropped = state.droppedKeyspaces();
@@ -124,6 +131,13 @@ public final class ShardApplier implements LogApplier {
       dropped = state.droppedKeyspaces();
     }
     store.write(batch(rows, at));
+    // Published after the write, because a target may serve only complete rows. A source deletes
+    // rows only in later entries.
+    ownership = state.ownership();
+    Consumer<RowKey> listener = changeListener;
+    if (listener != null) {
+      rows.forEachChanged(listener);
+    }
     health = Health.RUNNING;
     recorded = at;
     position = at;
@@ -210,6 +224,21 @@ public final class ShardApplier implements LogApplier {
     return Math.max(0, timeMillis - clockMillis);
   }
 
+  /** See {@link RowReader#ownership}. */
+  public @Nullable OwnershipRecord ownership() {
+    return ownership;
+  }
+
+  /** Sets the listener for changed rows and idempotency records, called once they are readable. */
+  public void setChangeListener(@Nullable Consumer<RowKey> listener) {
+    changeListener = listener;
+  }
+
+  /** Returns a view of the store for bulk reads, which the caller must close. */
+  public RowStore.View snapshot() {
+    return store.uncachedSnapshot();
+  }
+
   public ChangeWaiters waiters() {
     return waiters;
   }
@@ -270,7 +299,7 @@ public final class ShardApplier implements LogApplier {
     return batch.put(appliedKey, RecordCodec.encode(appliedKey, applied));
   }
 
-  private void addSession(long session, Optional<SessionRecord> row, RowStore.Batch batch) {
+  private void addSession(SessionKey session, Optional<SessionRecord> row, RowStore.Batch batch) {
     byte[] key = keys.session(session).toBytes();
     if (row.isPresent()) {
       batch.put(key, RecordCodec.encode(key, row.get()));

@@ -5,6 +5,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.AppliedRecord;
+import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.ShardTime;
 import io.capstan.server.core.history.HistoryView;
@@ -26,6 +27,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,22 +41,38 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShardRows implements RowReader, HistoryReader {
   private static final int SCAN_STEP_ROWS_MAX = 1000;
-  private static final int SCAN_EXPIRED_MAX = 10_000;
+  private static final int SCAN_SKIPPED_MAX = 10_000;
 
   private final RowStore store;
   private final ShardKeys keys;
   private final IntPredicate dropped;
   private final ChangeWaiters waiters;
+  private final Supplier<@Nullable OwnershipRecord> ownership;
   private volatile boolean closed;
 
   /**
-   * Creates a reader.
+   * Creates a reader of a shard that takes part in no migration.
    *
    * @param dropped tests whether a keyspace incarnation was dropped; must become true before its
    *     rows are deleted
    * @param waiters the waiters that the replica's applier notifies
    */
   public ShardRows(RowStore store, ShardKeys keys, IntPredicate dropped, ChangeWaiters waiters) {
+    this(store, keys, dropped, waiters, () -> null);
+  }
+
+  /** Creates a reader of the rows that an applier writes. */
+  public ShardRows(RowStore store, ShardKeys keys, ShardApplier applier) {
+    this(store, keys, applier::hasDropped, applier.waiters(), applier::ownership);
+  }
+
+  private ShardRows(
+      RowStore store,
+      ShardKeys keys,
+      IntPredicate dropped,
+      ChangeWaiters waiters,
+      Supplier<@Nullable OwnershipRecord> ownership) {
+    this.ownership = ownership;
     this.waiters = waiters;
     this.store = store;
     this.keys = keys;
@@ -116,6 +134,11 @@ public final class ShardRows implements RowReader, HistoryReader {
       requireReadable(range.keyspaceIncarnation());
       return new At<>(page, position(applied));
     }
+  }
+
+  @Override
+  public @Nullable OwnershipRecord ownership() {
+    return ownership.get();
   }
 
   @Override
@@ -186,18 +209,18 @@ public final class ShardRows implements RowReader, HistoryReader {
   private Page scan(RowStore.View view, ScanRange range, ScanLimit limit, ShardTime time) {
     List<KeyedRow> rows = new ArrayList<>();
     long bytes = 0;
-    int expired = 0;
+    int skipped = 0;
     for (Entry entry :
         view.entries(firstKey(keys, range), endKey(keys, range), range.order(), stepLimit(limit))) {
-      if (rows.size() == limit.rows() || bytes >= limit.bytes() || expired == SCAN_EXPIRED_MAX) {
+      if (rows.size() == limit.rows() || bytes >= limit.bytes() || skipped == SCAN_SKIPPED_MAX) {
         return new Page(rows, userKey(entry));
       }
       KeyedRow row = row(entry, limit.keysOnly());
-      if (row.row().isLiveAt(time.millis())) {
+      if (row.row().isLiveAt(time.millis()) && range.filter().test(row.key())) {
         rows.add(new KeyedRow(row.key(), time.withWallExpiry(row.row())));
         bytes += row.key().size() + row.row().payload().size();
       } else {
-        expired++;
+        skipped++;
       }
     }
     return new Page(rows, null);

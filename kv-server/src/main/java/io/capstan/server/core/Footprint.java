@@ -1,0 +1,46 @@
+package io.capstan.server.core;
+
+import io.capstan.log.v1.Command;
+import io.capstan.log.v1.Write;
+import io.capstan.ring.ShardLayout;
+import io.capstan.ring.SliceRanges;
+import io.capstan.ring.Token;
+import io.capstan.v1.SliceRange;
+import java.util.BitSet;
+import java.util.List;
+
+/** The slices that a command reads or writes. */
+final class Footprint {
+  /** The pseudo-slice of pinned keyspaces, which never migrates. */
+  static final int PINNED = Token.SLICES;
+
+  private Footprint() {}
+
+  static BitSet of(Command command) {
+    BitSet slices = new BitSet(PINNED + 1);
+    boolean pinned = command.getPinned() || command.hasHistory();
+    slices.set(PINNED, pinned);
+    if (pinned && !command.hasFindOutcome()) {
+      return slices;
+    }
+    slices.set(command.getSlices().getFirst(), SliceRanges.end(command.getSlices()));
+    for (Write write :
+        command.hasWrite() ? List.of(command.getWrite()) : command.getBatch().getWritesList()) {
+      slices.set(ShardLayout.sliceOf(command.getHashTags(), write.getKey().toByteArray()));
+    }
+    return slices;
+  }
+
+  static BitSet of(SliceRange range) {
+    BitSet slices = new BitSet();
+    slices.set(range.getFirst(), SliceRanges.end(range));
+    return slices;
+  }
+
+  /** Returns true if the range contains all real slices of the footprint. */
+  static boolean isWithin(BitSet footprint, SliceRange range) {
+    int last = footprint.previousSetBit(PINNED - 1);
+    return last < 0
+        || (footprint.nextSetBit(0) >= range.getFirst() && last < SliceRanges.end(range));
+  }
+}

@@ -1,0 +1,138 @@
+package io.capstan.server.core;
+
+import io.capstan.error.Failure;
+import io.capstan.log.v1.Command;
+import io.capstan.log.v1.MigrationStep;
+import io.capstan.log.v1.SessionRecord;
+import io.capstan.log.v1.WriteOutcome;
+import io.capstan.ring.SliceRanges;
+import io.capstan.server.core.SessionTable.Eviction;
+import io.capstan.v1.SliceRange;
+import java.util.BitSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+
+/**
+ * All sessions of a shard: those that it opened, and those that arrived with migrated slices, in
+ * one {@link SessionTable} per opening shard (protocols.md R6, R12). Confined to the apply thread.
+ */
+final class ShardSessions {
+  private static final WriteOutcome INCOMPLETE =
+      Outcomes.refused(
+          Failure.SESSION_EXPIRED,
+          "the session does not cover rows that came from another shard; open a new one");
+
+  private final SessionTable own = new SessionTable();
+  private final Map<Integer, SessionTable> tables = new TreeMap<>(Map.of(SessionKey.OWN, own));
+
+  void open(long id, String user, long nowMillis, Eviction eviction) {
+    own.open(id, user, nowMillis, eviction);
+  }
+
+  void restore(SessionKey key, SessionRecord row) {
+    table(key).restore(key.id(), row);
+  }
+
+  void expire(long nowMillis) {
+    tables.values().forEach(table -> table.expire(nowMillis));
+  }
+
+  int size() {
+    int size = 0;
+    for (SessionTable table : tables.values()) {
+      size += table.size();
+    }
+    return size;
+  }
+
+  /** See {@link SessionTable#takeChanges}. */
+  Map<SessionKey, Optional<SessionRecord>> takeChanges() {
+    Map<SessionKey, Optional<SessionRecord>> changes = new LinkedHashMap<>();
+    tables.forEach(
+        (shard, table) ->
+            table.takeChanges().forEach((id, row) -> changes.put(new SessionKey(shard, id), row)));
+    tables.values().removeIf(table -> table != own && table.size() == 0);
+    return changes;
+  }
+
+  /** Applies a command at most once per request id, and returns the recorded outcome. */
+  WriteOutcome once(Command command, long nowMillis, Supplier<WriteOutcome> effect) {
+    SessionTable table = command.hasSessionShard() ? table(SessionKey.of(command)) : own;
+    long id = command.getSession();
+    Admission admission =
+        table.admit(
+            id, command.getUser(), command.getSequence(), command.getFirstIncomplete(), nowMillis);
+    if (admission instanceof Admission.Refused refused) {
+      return Outcomes.refused(refused.failure(), refused.message());
+    }
+    SessionState session = Objects.requireNonNull(table.find(id));
+    if (admission instanceof Admission.Duplicate duplicate) {
+      // A fence says nothing about slices in which the write may have been applied and forgotten.
+      return Outcomes.isFence(duplicate.outcome()) && !session.covers(command)
+          ? INCOMPLETE
+          : duplicate.outcome();
+    }
+    if (!session.covers(command)) {
+      return INCOMPLETE;
+    }
+    WriteOutcome outcome = effect.get();
+    if (Outcomes.isFinal(outcome)) {
+      table.remember(id, command.getSequence(), outcome);
+    }
+    return outcome;
+  }
+
+  /** Registers a session that another shard has just opened, and that has no outcomes yet. */
+  void adopt(Command command, long nowMillis) {
+    SessionKey key = SessionKey.of(command);
+    if (create(key, command.getUser(), nowMillis)) {
+      table(key).update(key.id(), nowMillis, session -> session.cover(Footprint.of(command)));
+    }
+  }
+
+  /** Records that no session has the outcomes for slices that another shard has been serving. */
+  void uncover(SliceRange slices) {
+    BitSet arriving = Footprint.of(slices);
+    tables.values().forEach(table -> table.updateAll(session -> session.uncover(arriving)));
+  }
+
+  /** Merges one part of a source's session. After the last part, the session covers the slices. */
+  void merge(MigrationStep.Session part, SessionRecord row, SliceRange slices, long nowMillis) {
+    SessionKey key =
+        new SessionKey(part.hasShard() ? part.getShard() : SessionKey.OWN, part.getId());
+    if (part.getFirst()) { // a session that is evicted between two parts must stay evicted
+      var unused = create(key, row.getUser(), nowMillis);
+    }
+    BitSet complete = part.getLast() ? Footprint.of(slices) : new BitSet();
+    complete.andNot(BitSet.valueOf(row.getUnknownSlices().toByteArray()));
+    table(key)
+        .update(
+            key.id(),
+            nowMillis,
+            session -> {
+              session.merge(row);
+              session.cover(complete);
+            });
+  }
+
+  /** Creates a session that covers no slices, and returns false if it already exists. */
+  private boolean create(SessionKey key, String user, long nowMillis) {
+    SessionTable table = table(key);
+    if (table.find(key.id()) != null) {
+      return false;
+    }
+    BitSet everything = Footprint.of(SliceRanges.ALL);
+    everything.set(Footprint.PINNED);
+    table.open(key.id(), user, nowMillis, Eviction.SAME_USER);
+    table.update(key.id(), nowMillis, session -> session.uncover(everything));
+    return true;
+  }
+
+  private SessionTable table(SessionKey key) {
+    return tables.computeIfAbsent(key.shard(), shard -> new SessionTable());
+  }
+}

@@ -1,0 +1,5 @@
+/** The protocol that migrates slices between shards, as pure state machines (protocols.md R12). */
+@NullMarked
+package io.capstan.server.core.migration;
+
+import org.jspecify.annotations.NullMarked;

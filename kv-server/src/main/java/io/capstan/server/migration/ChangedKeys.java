@@ -1,0 +1,36 @@
+package io.capstan.server.migration;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.server.storage.RowKey;
+import java.util.HashSet;
+import java.util.Set;
+
+/** The keys that a shard has changed since they were last taken, up to a limit. Thread-safe. */
+final class ChangedKeys {
+  private static final long BYTES_MAX = 64 << 20;
+  private static final int OVERHEAD_BYTES = 128;
+
+  // Guarded by this.
+  private Set<RowKey> keys = new HashSet<>();
+  private long bytes;
+
+  synchronized void add(RowKey key) {
+    if (bytes <= BYTES_MAX && keys.add(key)) {
+      bytes += OVERHEAD_BYTES + key.rest().size();
+    }
+  }
+
+  /** Removes and returns the keys, or throws OVERLOADED if some did not fit. */
+  synchronized Set<RowKey> take() {
+    if (bytes > BYTES_MAX) {
+      throw CapstanException.of(
+          Failure.OVERLOADED,
+          "rows change faster than the target receives them; reduce the write rate");
+    }
+    Set<RowKey> taken = keys;
+    keys = new HashSet<>();
+    bytes = 0;
+    return taken;
+  }
+}
