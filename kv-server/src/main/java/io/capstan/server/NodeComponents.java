@@ -5,6 +5,7 @@ import io.capstan.server.admin.LivenessCheck;
 import io.capstan.server.config.ServerConfig;
 import io.capstan.server.coordinator.InFlight;
 import io.capstan.server.coordinator.RequestRates;
+import io.capstan.server.coordinator.SliceLoad;
 import io.capstan.server.coordinator.StrongReads;
 import io.capstan.server.eventual.Decisions;
 import io.capstan.server.eventual.KnownEpochs;
@@ -34,17 +35,17 @@ import io.capstan.server.replication.ReplicaRuntime;
 import io.capstan.server.replication.clock.PeerClocks;
 import io.capstan.server.replication.quorum.PeerTimeout;
 import io.capstan.server.replication.quorum.replica.Completeness;
-import io.capstan.server.replication.rows.ShardContents;
 import io.capstan.server.security.Access;
 import io.capstan.server.sharding.ShardChanges;
+import io.capstan.server.sharding.ShardPolicyTask;
 import io.capstan.server.status.NodeEvents;
 import io.capstan.server.status.NodeSpace;
 import io.capstan.server.status.NodeStatus;
 import io.capstan.server.status.Readiness;
+import io.capstan.server.status.ReplicaUsage;
 import io.capstan.server.status.RequestedCompactions;
 import io.capstan.server.storage.BoundedRowCache;
 import io.capstan.server.storage.RowStore;
-import io.capstan.server.storage.ShardKeys;
 import io.capstan.server.storage.SpaceReclaimer;
 import io.capstan.server.strong.ClusterClock;
 import io.capstan.server.strong.LocalShards;
@@ -57,6 +58,7 @@ import io.capstan.server.transport.PeerClient;
 import io.capstan.server.transport.ReplicaLinks;
 import io.capstan.server.upgrade.Upgrade;
 import io.capstan.transport.ChannelFactory;
+import io.capstan.v1.GetNodeStatusRequest;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -104,6 +106,7 @@ final class NodeComponents {
   final WorkerLagProbe workerLag;
   final MemberChanges changes;
   final ShardChanges shardChanges;
+  final ShardPolicyTask shardPolicy;
   final PlacementKeeper placement;
   final StoreCheckpoints checkpoints;
   final NodeStatus status;
@@ -141,9 +144,13 @@ final class NodeComponents {
     tracing = Tracing.start(config.trace().endpoint(), id);
     inFlight =
         new InFlight(config.limits().inFlightBytes(), config.limits().latency(), seams.ticker());
+    SliceLoad load = new SliceLoad(view, seams.ticker());
     rates =
         new RequestRates(
-            config.limits().keyRate(), config.limits().keyspaceRates(), seams.ticker());
+            config.limits().keyRate(),
+            config.limits().keyspaceRates(),
+            seams.ticker(),
+            load::count);
 
     greeting = new Greeting(cluster, self, FormatRanges.OURS);
     peers =
@@ -266,6 +273,8 @@ final class NodeComponents {
     requests = new RecentRequests(metrics::requests, seams.ticker());
     NodeSpace space = new NodeSpace(view, rows, eventualRows);
     space.watch(metrics);
+    ReplicaUsage usage = new ReplicaUsage(id, view, rows, load);
+    usage.watch(metrics);
     status =
         new NodeStatus(
             self,
@@ -276,7 +285,7 @@ final class NodeComponents {
             eventual.status(),
             strong.raft(),
             strong.states().metadataLineage(),
-            shard -> ShardContents.diskBytes(rows.get(), new ShardKeys(shard)),
+            usage,
             disk,
             space,
             new RequestedCompactions(
@@ -288,6 +297,14 @@ final class NodeComponents {
             upgrade,
             readiness,
             connections.certificates(),
+            seams.ticker());
+    shardPolicy =
+        new ShardPolicyTask(
+            config.shardPolicy(),
+            view,
+            status::leadsMetadata,
+            node -> peers.nodeStatus(node, GetNodeStatusRequest.getDefaultInstance()),
+            shardChanges::change,
             seams.ticker());
     checkpoints =
         new StoreCheckpoints(

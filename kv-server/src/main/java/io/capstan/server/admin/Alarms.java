@@ -43,7 +43,7 @@ final class Alarms {
 
   private static void ofShard(ShardReport shard, List<String> alarms) {
     String name = Character.toUpperCase(shard.name().charAt(0)) + shard.name().substring(1);
-    if (shard.leader().isEmpty()) {
+    if (shard.leader().isEmpty() && shard.kind() != ShardReport.Kind.NOT_SERVING) {
       alarms.add(name + " has no leader.");
     }
     for (Replica replica : shard.replicas()) {

@@ -1,13 +1,20 @@
 package io.capstan.server.admin;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.capstan.ring.ShardUsages;
+import io.capstan.ring.SliceRanges;
 import io.capstan.server.admin.ClusterAnswers.Member;
 import io.capstan.server.admin.ShardReport.Replica;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.HintStatus;
+import io.capstan.v1.Migration;
+import io.capstan.v1.Shard;
+import io.capstan.v1.ShardUsage;
 import io.capstan.v1.Slice;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** The JSON writer for the console's cluster view: members, shards, slices and alarms. */
 final class ClusterJson {
@@ -25,11 +32,14 @@ final class ClusterJson {
       member(json, member);
     }
     json.writeEndArray();
+    Map<Integer, ShardUsage> usages =
+        ShardUsages.of(answers.members().stream().flatMap(each -> each.status().stream()).toList());
     json.writeArrayFieldStart("shards");
     for (ShardReport shard : shards) {
-      shard(json, shard);
+      shard(json, shard, usages);
     }
     json.writeEndArray();
+    migrations(json, answers.state().migrations());
     json.writeArrayFieldStart("slices");
     for (Slice slice : answers.state().metadata().getSlicesList()) {
       json.writeStartObject();
@@ -75,10 +85,38 @@ final class ClusterJson {
     RequestsJson.samples(json, status);
   }
 
-  private static void shard(JsonGenerator json, ShardReport shard) throws IOException {
+  private static void migrations(JsonGenerator json, List<Migration> migrations)
+      throws IOException {
+    json.writeArrayFieldStart("migrations");
+    for (Migration migration : migrations) {
+      json.writeStartObject();
+      json.writeNumberField("source", migration.getSource());
+      json.writeNumberField("target", migration.getTarget());
+      json.writeStringField("slices", SliceRanges.format(migration.getSlices()));
+      json.writeEndObject();
+    }
+    json.writeEndArray();
+  }
+
+  private static void contents(JsonGenerator json, Shard shard, @Nullable ShardUsage usage)
+      throws IOException {
+    json.writeNumberField("id", shard.getId());
+    json.writeStringField("slices", SliceRanges.format(SliceRanges.of(shard)));
+    if (usage != null) {
+      json.writeNumberField("live_bytes", usage.getLiveBytes());
+      json.writeNumberField("requests_per_second", Math.round(usage.getRequestRate()));
+    }
+  }
+
+  private static void shard(JsonGenerator json, ShardReport shard, Map<Integer, ShardUsage> usages)
+      throws IOException {
     json.writeStartObject();
     json.writeStringField("name", shard.name());
     json.writeStringField("leader", shard.leader());
+    json.writeBooleanField("serving", shard.kind() != ShardReport.Kind.NOT_SERVING);
+    if (shard.kind() != ShardReport.Kind.METADATA) {
+      contents(json, shard.placed(), usages.get(shard.placed().getId()));
+    }
     strings(json, "next_replicas", shard.placed().getNextReplicasList());
     strings(json, "planned_replicas", shard.placed().getPlannedReplicasList());
     json.writeArrayFieldStart("replicas");

@@ -18,7 +18,14 @@ import java.util.stream.Stream;
  *
  * @param leader the leader in the highest term for which a replica knows one, or empty if none does
  */
-record ShardReport(String name, Shard placed, String leader, List<Replica> replicas) {
+record ShardReport(String name, Shard placed, Kind kind, String leader, List<Replica> replicas) {
+  enum Kind {
+    SERVING,
+    /** A shard that awaits its first slices or its removal, so that no request depends on it. */
+    NOT_SERVING,
+    METADATA
+  }
+
   /**
    * The status of one replica.
    *
@@ -35,12 +42,15 @@ record ShardReport(String name, Shard placed, String leader, List<Replica> repli
     }
     List<ShardReport> reports = new ArrayList<>();
     for (Shard shard : answers.state().shards()) {
-      reports.add(of("shard " + shard.getId(), shard, answers, status -> find(status, shard)));
+      Kind kind = answers.state().layout().isServing(shard) ? Kind.SERVING : Kind.NOT_SERVING;
+      reports.add(
+          of("shard " + shard.getId(), shard, kind, answers, status -> find(status, shard)));
     }
     reports.add(
         of(
             "metadata",
             answers.state().metadataGroup(),
+            Kind.METADATA,
             answers,
             status -> status.hasMetadata() ? Optional.of(status.getMetadata()) : Optional.empty()));
     return reports;
@@ -55,6 +65,7 @@ record ShardReport(String name, Shard placed, String leader, List<Replica> repli
   private static ShardReport of(
       String name,
       Shard placed,
+      Kind kind,
       ClusterAnswers answers,
       Function<GetNodeStatusResponse, Optional<ShardStatus>> find) {
     Map<String, ShardStatus> statuses = new HashMap<>();
@@ -74,7 +85,7 @@ record ShardReport(String name, Shard placed, String leader, List<Replica> repli
             .distinct()
             .map(node -> replica(node, Optional.ofNullable(statuses.get(node)), committed))
             .toList();
-    return new ShardReport(name, placed, leader, replicas);
+    return new ShardReport(name, placed, kind, leader, replicas);
   }
 
   /** Clamps the lag at zero, because the reports were not taken at the same moment. */

@@ -63,6 +63,7 @@ import io.capstan.v1.ReplaceKeyspaceResponse;
 import io.capstan.v1.ResetShardTimeRequest;
 import io.capstan.v1.Role;
 import io.capstan.v1.RotateTokenRequest;
+import io.capstan.v1.SetReplicationRequest;
 import io.capstan.v1.SetUserRequest;
 import io.capstan.v1.SetUserResponse;
 import io.capstan.v1.Shard;
@@ -449,6 +450,15 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     onWorker(
         Need.admin("change shards").withDetails(AuditDetails.fields(request)),
         () -> shardChanges.change(request),
+        answer);
+  }
+
+  @Override
+  public void setReplication(
+      SetReplicationRequest request, StreamObserver<ChangeNodesResponse> answer) {
+    onWorker(
+        Need.admin("set the replication factor").withDetails(AuditDetails.fields(request)),
+        () -> members.setReplication(request),
         answer);
   }
 

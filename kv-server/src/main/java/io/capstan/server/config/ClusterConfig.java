@@ -61,7 +61,7 @@ public record ClusterConfig(
           "strong-shards",
           ValueTypes.integer(1, 64),
           "1",
-          "number of Raft groups for STRONG keyspaces; fixed when the cluster is formed",
+          "initial number of Raft groups for STRONG keyspaces; kv admin shard changes it later",
           "each group has its own threads and log, and more groups mean smaller batches");
 
   static final Setting<Integer> REPLICATION =
@@ -69,7 +69,7 @@ public record ClusterConfig(
           "replication",
           ValueTypes.integer(1, 7),
           "3",
-          "replicas per shard, at most one per node; fixed when the cluster is formed",
+          "initial replicas per shard, at most one per node; kv admin replication changes it later",
           "survives the loss of one node");
 
   static final Setting<Duration> REPLACE_AFTER =

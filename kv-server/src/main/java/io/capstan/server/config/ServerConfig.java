@@ -9,6 +9,7 @@ import java.util.Map;
 public record ServerConfig(
     NodeConfig node,
     ClusterConfig cluster,
+    ShardPolicyConfig shardPolicy,
     ListenConfig listen,
     ConsoleConfig console,
     HttpConfig http,
@@ -50,6 +51,7 @@ public record ServerConfig(
     return new ServerConfig(
         node,
         cluster,
+        ShardPolicyConfig.of(values),
         listen,
         ConsoleConfig.of(values),
         HttpConfig.of(values, listen),

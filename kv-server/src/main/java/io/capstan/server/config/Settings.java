@@ -14,6 +14,7 @@ public final class Settings {
       List.of(
           NodeConfig.SECTION,
           ClusterConfig.SECTION,
+          ShardPolicyConfig.SECTION,
           ListenConfig.SECTION,
           ConsoleConfig.SECTION,
           HttpConfig.SECTION,

@@ -84,8 +84,12 @@ final class HotKeys {
     return HotKey.newBuilder()
         .setKeyspace(key.keyspace())
         .setKey(key.key())
-        .setRequestsPerSecond(
-            (samples << SAMPLE_BITS) / TimeUnit.NANOSECONDS.toSeconds(WINDOW_NANOS))
+        .setRequestsPerSecond((long) perSecond(samples))
         .build();
+  }
+
+  /** Converts the samples of one window to requests per second. */
+  static double perSecond(long samples) {
+    return (double) (samples << SAMPLE_BITS) / TimeUnit.NANOSECONDS.toSeconds(WINDOW_NANOS);
   }
 }

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +26,7 @@ public final class RequestRates {
   private final Map<String, RateLimit> keyspaceLimits = new HashMap<>();
   private final Ticker ticker;
   private final HotKeys hotKeys;
+  private final BiConsumer<String, ByteString> sampled;
   private final LongAdder refused = new LongAdder();
   private volatile Limited limited = new Limited(List.of(), Map.of());
 
@@ -32,6 +34,16 @@ public final class RequestRates {
 
   /** Creates the limiter. Rates are requests per second; a {@code keyRate} of 0 is unlimited. */
   public RequestRates(int keyRate, Map<String, Integer> keyspaceRates, Ticker ticker) {
+    this(keyRate, keyspaceRates, ticker, (keyspace, key) -> {});
+  }
+
+  /** Creates a limiter that also passes each sampled keyspace and key to a listener. */
+  public RequestRates(
+      int keyRate,
+      Map<String, Integer> keyspaceRates,
+      Ticker ticker,
+      BiConsumer<String, ByteString> sampled) {
+    this.sampled = sampled;
     this.keyRate = keyRate;
     this.ticker = ticker;
     this.hotKeys = new HotKeys(ticker.nanos());
@@ -44,6 +56,9 @@ public final class RequestRates {
     ByteString key = Routing.onlyKey(operation);
     if (key != null) {
       count(keyspace, key);
+    } else if (hotKeys.samplesNext()) {
+      operation.getBatchGet().getKeysList().forEach(each -> sampled.accept(keyspace, each));
+      StrongWrites.keys(operation.getBatchWrite()).forEach(each -> sampled.accept(keyspace, each));
     }
     // Check the key first, so that its rejected requests do not consume the keyspace's quota.
     if (key != null && keyRate > 0) {
@@ -62,9 +77,10 @@ public final class RequestRates {
     return keyRate > 0 || keyspaceLimits.containsKey(keyspace);
   }
 
-  /** Counts a request toward hot key detection. */
+  /** Counts a request toward hot key detection and the load of its shard. */
   void count(String keyspace, ByteString key) {
     if (hotKeys.samplesNext()) {
+      sampled.accept(keyspace, key);
       hotKeys.count(new HotKeys.Key(keyspace, key), ticker.nanos());
       if (keyRate > 0) {
         limitHotKeys();

@@ -395,6 +395,16 @@ public enum Metric {
       Kind.GAUGE,
       Labels.KEYSPACE,
       "estimated space of the keyspace's deleted data that awaits compaction on this node"),
+  SHARD_LIVE(
+      "capstan_shard_live_bytes",
+      Kind.GAUGE,
+      Labels.SHARD,
+      "estimated size of this node's replica of the STRONG shard, without deleted rows"),
+  SHARD_REQUESTS(
+      "capstan_shard_request_rate",
+      Kind.GAUGE,
+      Labels.SHARD,
+      "keys of the STRONG shard read or written per second through this node, in the last 5 s"),
   DISK_REFUSING(
       "capstan_disk_refusing_boolean",
       Kind.GAUGE,
@@ -447,6 +457,7 @@ public enum Metric {
     /** The operation, level and keyspace labels. */
     REQUEST,
     KEYSPACE,
+    SHARD,
     /** The peer label, which names another member of the cluster. */
     PEER,
     /** The method label, which names a gRPC method. */

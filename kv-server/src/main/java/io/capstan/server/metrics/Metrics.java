@@ -109,6 +109,11 @@ public final class Metrics implements AutoCloseable {
     labeled.put(multiGauge(gauge), () -> rows("peer", values.get()));
   }
 
+  /** Registers the source of a gauge that has one value per shard. The set of shards may change. */
+  public void watchByShard(Metric gauge, Supplier<Map<String, Long>> values) {
+    labeled.put(multiGauge(gauge), () -> rows("shard", values.get()));
+  }
+
   /** Registers the source of a gauge that has one value per keyspace. */
   public void watchByKeyspace(Metric gauge, Supplier<Map<String, Long>> values) {
     // Separate labels, so that idle keyspaces do not use up those of the request metrics.

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowKey.Kind;
 import io.capstan.server.storage.RowStore.KeyRange;
+import io.capstan.v1.Keyspace;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -21,6 +22,13 @@ final class KeyspaceRanges {
                     new RowKey(kind, incarnation, RowKey.SHARD_MAX, ByteString.EMPTY)
                         .toPrefixEndBytes()))
         .toList();
+  }
+
+  /** Returns the ranges of the keyspace's rows and history in one shard. */
+  static Stream<KeyRange> inShard(Keyspace keyspace, int shard) {
+    return (keyspace.hasHistory() ? Stream.of(Kind.ROW, Kind.HISTORY) : Stream.of(Kind.ROW))
+        .map(kind -> new RowKey(kind, keyspace.getIncarnation(), shard, ByteString.EMPTY))
+        .map(prefix -> new KeyRange(prefix.toBytes(), prefix.toPrefixEndBytes()));
   }
 
   /** Returns a range that covers the whole store, including hints and dropped keyspaces. */

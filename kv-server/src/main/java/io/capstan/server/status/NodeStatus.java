@@ -3,6 +3,7 @@ package io.capstan.server.status;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.RaiseVersions;
 import io.capstan.log.v1.ResetTime;
+import io.capstan.ring.ShardLayout;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.api.AdminService;
 import io.capstan.server.coordinator.RequestRates;
@@ -30,6 +31,7 @@ import io.capstan.v1.ListConflictsResponse;
 import io.capstan.v1.Node;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
+import io.capstan.v1.Shard;
 import io.capstan.v1.ShardDigest;
 import io.capstan.v1.ShardStatus;
 import io.capstan.v1.SliceDigest;
@@ -40,7 +42,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.IntToLongFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -57,7 +58,7 @@ public final class NodeStatus implements AdminService.LocalNode {
   private final EventualStatus eventual;
   private final RaftHost host;
   private final long metadataLineage;
-  private final IntToLongFunction rowBytes;
+  private final ReplicaUsage usage;
   private final DiskGuard disk;
   private final NodeSpace space;
   private final RequestedCompactions compactions;
@@ -80,7 +81,7 @@ public final class NodeStatus implements AdminService.LocalNode {
       EventualStatus eventual,
       RaftHost host,
       long metadataLineage,
-      IntToLongFunction rowBytes,
+      ReplicaUsage usage,
       DiskGuard disk,
       NodeSpace space,
       RequestedCompactions compactions,
@@ -100,7 +101,7 @@ public final class NodeStatus implements AdminService.LocalNode {
     this.eventual = eventual;
     this.host = host;
     this.metadataLineage = metadataLineage;
-    this.rowBytes = rowBytes;
+    this.usage = usage;
     this.disk = disk;
     this.space = space;
     this.compactions = compactions;
@@ -161,11 +162,23 @@ public final class NodeStatus implements AdminService.LocalNode {
     return shards.failed() + (metadataFailure().isPresent() ? 1 : 0);
   }
 
-  /** Returns the number of local Raft groups without a known leader. */
+  /** Returns true if this node leads the metadata group. */
+  public boolean leadsMetadata() {
+    return host.group(metadataLineage).filter(RaftGroup::leads).isPresent();
+  }
+
+  /** Returns the number of local Raft groups that serve requests and have no known leader. */
   public int leaderlessGroups() {
+    ShardLayout layout = view.get().layout();
+    List<Long> notServing =
+        layout.shards().stream()
+            .filter(shard -> !layout.isServing(shard))
+            .map(Shard::getLineage)
+            .toList();
     return (int)
         host.groups().stream()
             .filter(group -> group.running() && group.hasPeers())
+            .filter(group -> !notServing.contains(group.lineage()))
             .filter(group -> group.leaderNodeId().isEmpty())
             .count();
   }
@@ -216,7 +229,8 @@ public final class NodeStatus implements AdminService.LocalNode {
                 status.addShards(
                     toShardStatus(shard, group, copied.get(shard), restore.failure(shard))
                         .toBuilder()
-                        .setRowBytes(rowBytes.applyAsLong(shard))
+                        .setRowBytes(usage.diskBytes(shard))
+                        .setUsage(usage.of(shard))
                         .setTimeAheadMillis(shards.timeAheadMillis(shard))));
     if (request.getSpace()) {
       status.getSpaceBuilder().addAllKeyspaces(space.keyspaces());

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.ring.SliceRanges;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
@@ -17,6 +18,7 @@ import io.capstan.v1.RequestTotals;
 import io.capstan.v1.RequestsWithin;
 import io.capstan.v1.Shard;
 import io.capstan.v1.ShardStatus;
+import io.capstan.v1.ShardUsage;
 import io.capstan.v1.Slice;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -79,6 +81,25 @@ class ConsoleApiTest {
     assertShows("{\"node\":\"n1\",\"placed\":true,\"lag_entries\":10,");
     assertShows("{\"node\":\"n2\",\"placed\":true,\"lag_entries\":0,");
     assertShows("{\"node\":\"n3\",\"placed\":true,\"lag_entries\":20,");
+  }
+
+  @Test
+  void aShardHasTheSizeOfItsLargestReplicaAndTheLoadOfAll() {
+    var usage = ShardUsage.newBuilder().setRequestRate(20);
+    nodes.put("n2", ready().addShards(shard("n2", 5, 9, 9).setUsage(usage.setLiveBytes(700))));
+    nodes.put("n3", ready().addShards(shard("n2", 5, 9, 9).setUsage(usage.setLiveBytes(600))));
+    assertShows("\"live_bytes\":700,\"requests_per_second\":40");
+  }
+
+  @Test
+  void aNewShardWithoutALeaderRaisesNoAlarm() {
+    var metadata = THREE.metadata().toBuilder().setInitialShards(1);
+    metadata.addShardsBuilder().setId(4).addReplicas("n2");
+    metadata.addMigrationsBuilder().setTarget(4).setSlices(SliceRanges.between(128, 256));
+    state = new ClusterState(metadata.build());
+    assertShows("\"alarms\":[]");
+    assertShows("\"name\":\"shard 4\",\"leader\":\"\",\"serving\":false");
+    assertShows("\"migrations\":[{\"source\":0,\"target\":4,\"slices\":\"128-255\"}]");
   }
 
   @Test

@@ -19,6 +19,7 @@ class MetricsPageTest {
       - `level`: the consistency level of a read, such as `strong`; `none` for reads without one, and for writes.
       - `keyspace`: the name of the keyspace, for the first 64 keyspaces that a node serves. All
         others share the value `other`. Operations without a keyspace have the value `none`.
+      - `shard`: the ID of a STRONG shard. A series ends when the node no longer has a replica of the shard.
       - `peer`: the ID of the other node, for anti-entropy metrics.
       - `method`, `code`: the method of the etcd API, such as `Range`, and the gRPC status code, such as `OK`.
 
@@ -52,6 +53,7 @@ class MetricsPageTest {
       case NONE -> "";
       case REQUEST -> "operation, level, keyspace";
       case KEYSPACE -> "keyspace";
+      case SHARD -> "shard";
       case PEER -> "peer";
       case METHOD -> "method";
       case METHOD_AND_CODE -> "method, code";

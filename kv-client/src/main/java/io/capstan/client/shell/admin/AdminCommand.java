@@ -33,6 +33,7 @@ public final class AdminCommand extends CommandGroup {
             .addSubcommand(new HotCommand(terminal))
             .addSubcommand(NodeCommand.create(terminal))
             .addSubcommand(new RebuildCommand(terminal))
+            .addSubcommand(new ReplicationCommand(terminal))
             .addSubcommand(new UpgradeCommand(terminal));
     ServiceLoader.load(KvCommand.class).stream()
         .map(ServiceLoader.Provider::get)

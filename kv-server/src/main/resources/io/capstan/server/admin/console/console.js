@@ -62,7 +62,7 @@ function update(cluster) {
   showOverview(find('#overview'), cluster, nodeColors);
   ring.update(cluster.slices, cluster.nodes, cluster.moves_left);
   showNodes(find('#members tbody'), cluster.nodes, nodeColors);
-  showShards(find('#shards tbody'), cluster.shards, nodeColors);
+  showShards(find('#shards tbody'), cluster, nodeColors);
   recordTraffic(cluster.nodes);
   showTraffic(traffic.series(seconds()));
 }

@@ -44,10 +44,11 @@ function healthOf({nodes, shards, alarms}) {
     return {severity: 'warning', title: 'Waiting for a cluster', detail: ''};
   }
   const responding = new Set(nodes.filter(node => node.answers).map(node => node.id));
-  const led = shards.filter(shard => responding.has(shard.leader)).length;
+  const serving = shards.filter(shard => shard.serving);
+  const led = serving.filter(shard => responding.has(shard.leader)).length;
   const detail = `${nodes.filter(node => node.ready).length} of ${nodes.length} nodes ready.`
-    + ` ${led} of ${shards.length} Raft groups with a reachable leader.`;
-  if (led < shards.length) {
+    + ` ${led} of ${serving.length} Raft groups with a reachable leader.`;
+  if (led < serving.length) {
     return {severity: 'critical', title: 'Leader unavailable', detail};
   }
   return alarms.length > 0

@@ -24,12 +24,15 @@ export function showNodes(body, nodes, colors) {
 }
 
 /** Renders one row per shard. */
-export function showShards(body, shards, colors) {
+export function showShards(body, {shards, migrations}, colors) {
   const titles = titlesOf(body);
   each(body, shards, () => row(titles), (line, shard) => {
-    const [id, leader, replicas] = line.children;
-    set(line, {class: shard.leader ? null : 'bad'});
+    const [id, leader, slices, size, load, replicas] = line.children;
+    set(line, {class: shard.leader || !shard.serving ? null : 'bad'});
     show(id, shard.name);
+    show(slices, slicesOf(shard, migrations));
+    show(size, shard.live_bytes === undefined ? '–' : bytes(shard.live_bytes));
+    show(load, shard.requests_per_second?.toLocaleString('en') ?? '–');
     if (shard.leader) {
       showName(leader, shard.leader, colors.of(shard.leader));
     } else {
@@ -40,11 +43,21 @@ export function showShards(body, shards, colors) {
     }
     const all = [...shard.replicas, ...planned(shard)];
     each(replicas.firstElementChild, all, () => html('li'), (item, replica) => {
-      const bad = replica.failure || (!replica.planned && replica.lag_entries === undefined);
+      const bad = replica.failure || (shard.serving && !replica.planned && replica.lag_entries === undefined);
       set(item, {class: bad ? 'bad' : null});
       show(item, `${replica.node}: ${stateOfReplica(replica)}${moveOf(replica, shard)}`);
     });
   });
+}
+
+/** Describes a shard's slices and its next migration. Only the first migration is running. */
+function slicesOf(shard, migrations) {
+  const next = migrations.find(({source, target}) => source === shard.id || target === shard.id);
+  if (!next) {
+    return shard.slices ?? '–';
+  }
+  const peer = next.source === shard.id ? `to shard ${next.target}` : `from shard ${next.source}`;
+  return `${shard.slices} (${next === migrations[0] ? 'migrating' : 'queued:'} ${next.slices} ${peer})`;
 }
 
 /** Returns the planned replicas whose move has not started. */
