@@ -53,6 +53,6 @@ final class FaultsCommand implements Callable<Integer> {
   }
 
   private void line(String name, String description) {
-    terminal.out().println("  %-18s %s".formatted(name, description));
+    terminal.out().println("  %-22s %s".formatted(name, description));
   }
 }

@@ -9,6 +9,8 @@ import io.capstan.runtime.Ticker;
 import io.capstan.v1.ChangeNodesRequest;
 import io.capstan.v1.ChangeNodesRequest.Change;
 import io.capstan.v1.Duty;
+import io.capstan.v1.SetReplicationRequest;
+import io.capstan.v1.Shard;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -73,6 +75,34 @@ public final class Members {
   /** Drains a node. Returns once the moves are planned. */
   public void drain(String node) {
     change(leaves(node));
+  }
+
+  /** Changes the replication factor. Returns once the moves are planned. */
+  public void setReplication(int replicas) {
+    SetReplicationRequest request =
+        SetReplicationRequest.newBuilder().setReplication(replicas).build();
+    epoch =
+        retry("the replication factor is " + replicas, () -> client.admin().setReplication(request))
+            .getEpoch();
+  }
+
+  /**
+   * Blocks until all moves have finished, and checks the replica count of every shard and slice.
+   */
+  public void awaitReplication(int replicas) {
+    awaitMoved();
+    ClusterView view = retry("the cluster view is available", client.admin()::latestCluster);
+    List<Integer> counts =
+        Stream.concat(
+                view.shards().stream().map(Shard::getReplicasCount),
+                view.toProto().getSliceReplicasList().stream()
+                    .map(slice -> slice.getReplicasCount()))
+            .distinct()
+            .toList();
+    if (!counts.equals(List.of(replicas))) {
+      throw new IllegalStateException(
+          "shards and slices have %s replicas instead of %d".formatted(counts, replicas));
+    }
   }
 
   /** Blocks until all planned replica moves have finished. */

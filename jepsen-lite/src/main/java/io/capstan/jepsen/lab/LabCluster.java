@@ -4,6 +4,7 @@ import io.capstan.client.CapstanClient;
 import io.capstan.client.NodeDigest;
 import io.capstan.error.CapstanException;
 import io.capstan.jepsen.cluster.Await;
+import io.capstan.jepsen.cluster.Digests;
 import io.capstan.jepsen.cluster.Directories;
 import io.capstan.jepsen.cluster.LoopbackNetwork;
 import io.capstan.jepsen.cluster.Network;
@@ -101,6 +102,12 @@ public final class LabCluster implements AutoCloseable {
     return cluster;
   }
 
+  /** Starts a new node, and blocks until it has joined. The node holds no replicas yet. */
+  public void join(String id, ServerJvm jvm) {
+    cluster.add(cluster.joining(id), jvm).start();
+    cluster.awaitReady(id);
+  }
+
   /** Starts a stopped node and returns the time that it took to become ready. */
   public Duration start(String id) {
     long begun = ticker.nanos();
@@ -110,7 +117,7 @@ public final class LabCluster implements AutoCloseable {
   }
 
   /**
-   * Waits until the three replicas have equal digests, on whichever nodes they are.
+   * Waits until all replicas have equal digests, on whichever nodes they are.
    *
    * @throws IllegalStateException on timeout
    */
@@ -126,13 +133,7 @@ public final class LabCluster implements AutoCloseable {
 
   private boolean areEqual(Predicate<CapstanException> tolerated) {
     try {
-      List<NodeDigest> digests =
-          client.admin().digest(DIGEST_MAX).toCompletableFuture().join().stream()
-              .filter(digest -> !digest.shards().isEmpty())
-              .toList();
-      return digests.size() == REPLICAS
-          && digests.stream().map(NodeDigest::shards).distinct().count() == 1
-          && digests.stream().map(NodeDigest::slices).distinct().count() == 1;
+      return Digests.areEqual(client, DIGEST_MAX);
     } catch (CompletionException notYet) {
       if (tolerated.test(CapstanException.from(notYet))) {
         return false;

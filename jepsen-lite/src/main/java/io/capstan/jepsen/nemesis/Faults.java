@@ -61,6 +61,10 @@ public final class Faults {
               Map.entry("pause", "a node is paused (SIGSTOP)"),
               Map.entry("pause-leader", "the leader is paused")));
 
+  static {
+    ScalingFault.ALL.forEach((name, fault) -> DESCRIPTIONS.put(name, fault.description()));
+  }
+
   private final FaultyNetwork network;
   private final Target target;
   private final Ticker ticker;
@@ -98,6 +102,7 @@ public final class Faults {
     }
     requireSupportedBy(network.name(), fault);
     nodeFaults.require(fault);
+    var unused = ScalingFault.of(fault).map(this::scaling);
     requireKindOf(fault, on);
     if (ids().size() < Topology.leastNodes(fault)) {
       throw new UnsupportedFaultException(fault + " needs more than " + ids().size() + " nodes");
@@ -113,7 +118,10 @@ public final class Faults {
     requireKnown(fault);
     boolean wantsProxy =
         isMessageFault(fault) || fault.equals("delay") || NodeFaults.isNameResolutionFault(fault);
-    boolean wantsNoContainer = PARTIAL_PARTITIONS.contains(fault) || NodeFaults.knows(fault);
+    boolean wantsNoContainer =
+        PARTIAL_PARTITIONS.contains(fault)
+            || NodeFaults.knows(fault)
+            || ScalingFault.of(fault).isPresent();
     if ((wantsProxy && !network.equals("proxy"))
         || (wantsNoContainer && network.equals("docker"))) {
       throw new UnsupportedFaultException(
@@ -176,6 +184,7 @@ public final class Faults {
     boolean single = NodeFaults.knows(fault);
     if ((named && (!isLinkFault || nodes))
         || (nodes && isLinkFault && !fault.startsWith("partition"))
+        || (nodes && ScalingFault.of(fault).isPresent())
         || (single && on.size() > 1)) {
       throw new UnsupportedFaultException(fault + " cannot be applied to " + on);
     }
@@ -227,8 +236,24 @@ public final class Faults {
       case "kill-all" -> nodes(ids(), NodeAction.KILL);
       case "pause" -> nodes(hit(on, any()), NodeAction.PAUSE);
       case "pause-leader" -> nodes(hit(on, leader()), NodeAction.PAUSE);
-      default -> nodeFaults.action(fault, hit(on, any()).get(0));
+      default ->
+          ScalingFault.of(fault)
+              .map(this::scaling)
+              .orElseGet(() -> nodeFaults.action(fault, hit(on, any()).get(0)));
     };
+  }
+
+  private Action scaling(ScalingFault fault) {
+    ScalingChange change =
+        target
+            .scaling(fault, random)
+            .orElseThrow(
+                () ->
+                    new UnsupportedFaultException(
+                        target.name() + " cannot inject " + fault.name() + " here"));
+    String failure =
+        fault.interruption() == ScalingFault.Interruption.KILL ? "kill" : "partition-one";
+    return new ScalingAction(ticker, fault, change, node -> action(failure, List.of(node)));
   }
 
   /** Returns true if a canary has arrived on every link. */

@@ -38,7 +38,9 @@ record Topology(List<String> nodes) {
   }
 
   static int leastNodes(String fault) {
-    return LEAST_NODES.getOrDefault(fault, 1);
+    return ScalingFault.of(fault).filter(each -> each.hitsNode() || !each.migrates()).isPresent()
+        ? 3
+        : LEAST_NODES.getOrDefault(fault, 1);
   }
 
   /** Returns all links between two groups, in both directions. */

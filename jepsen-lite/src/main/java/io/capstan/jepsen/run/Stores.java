@@ -8,6 +8,7 @@ import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.nemesis.Faults;
 import io.capstan.jepsen.nemesis.FaultyNetwork;
 import io.capstan.jepsen.nemesis.ProxyNetwork;
+import io.capstan.jepsen.nemesis.ScalingFault;
 import io.capstan.jepsen.nemesis.UnsupportedFaultException;
 import io.capstan.jepsen.nemesis.docker.DockerNetwork;
 import io.capstan.jepsen.nemesis.netns.NetnsNetwork;
@@ -79,8 +80,8 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
             .orElseThrow(
                 () ->
                     new UnsupportedFaultException(
-                        "clock, disk and server faults need kv-server-faults, which releases do not"
-                            + " include; build a checkout, or pass --faults-jar"));
+                        "clock, disk, migration and server faults need kv-server-faults, which"
+                            + " releases do not include; build a checkout, or pass --faults-jar"));
     settings.put(CapstanTarget.FAULTS, String.join(",", faults));
     return new Stores(jvm.with(jar.toAbsolutePath()), settings, timeout);
   }
@@ -111,6 +112,11 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
     }
     if (plan.steps().stream().anyMatch(step -> Faults.isLongPauseFault(step.fault()))) {
       faults.add(CapstanTarget.TIME_FAULT);
+    }
+    if (plan.steps().stream()
+        .flatMap(step -> ScalingFault.of(step.fault()).stream())
+        .anyMatch(ScalingFault::interruptsMigration)) {
+      faults.add(CapstanTarget.MIGRATION_FAULT);
     }
     return faults;
   }

@@ -6,9 +6,12 @@ import io.capstan.jepsen.nemesis.NodeClock;
 import io.capstan.jepsen.nemesis.NodeDisk;
 import io.capstan.jepsen.nemesis.NodeLogs;
 import io.capstan.jepsen.nemesis.NodeTime;
+import io.capstan.jepsen.nemesis.ScalingChange;
+import io.capstan.jepsen.nemesis.ScalingFault;
 import io.capstan.jepsen.workload.Lane;
 import java.util.List;
 import java.util.Optional;
+import java.util.random.RandomGenerator;
 
 /**
  * A store under test, which provides its nodes and creates clients. Thread-safe, except that {@link
@@ -80,6 +83,11 @@ public interface Target extends AutoCloseable {
 
   /** Returns a change of the given type to a node, or empty if the store does not support it. */
   default Optional<NodeChange> change(NodeChange.Kind kind, Node node) {
+    return Optional.empty();
+  }
+
+  /** Returns the change that a scaling fault makes, or empty if the store does not support it. */
+  default Optional<ScalingChange> scaling(ScalingFault fault, RandomGenerator random) {
     return Optional.empty();
   }
 

@@ -38,6 +38,20 @@ class FaultsTest {
   }
 
   @Test
+  void aScalingFaultIsRefusedWithoutItsServerFaultOrWithATarget() {
+    with(
+        Map.of(),
+        faults -> {
+          faults.require("split", List.of());
+          faults.require("replication-kill", List.of());
+          assertThrows(
+              UnsupportedFaultException.class, () -> faults.require("split-kill", List.of()));
+          assertThrows(
+              UnsupportedFaultException.class, () -> faults.require("merge", List.of("n1")));
+        });
+  }
+
+  @Test
   void whereServersCannotMisuseTheirDisksFaultsOfDisksAreRefused() {
     with(
         Map.of("faults", "clock=clock.millis"),

@@ -4,7 +4,9 @@ import io.capstan.client.shell.CommandFailed;
 import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.scenario.BackupLab;
 import io.capstan.jepsen.lab.scenario.BrokenLab;
+import io.capstan.jepsen.lab.scenario.BrokenShardsLab;
 import io.capstan.jepsen.lab.scenario.CacheLab;
+import io.capstan.jepsen.lab.scenario.CapacityLab;
 import io.capstan.jepsen.lab.scenario.CheckerLab;
 import io.capstan.jepsen.lab.scenario.ChurnLab;
 import io.capstan.jepsen.lab.scenario.ConflictsLab;
@@ -17,9 +19,12 @@ import io.capstan.jepsen.lab.scenario.HonestLab;
 import io.capstan.jepsen.lab.scenario.HotKeyLab;
 import io.capstan.jepsen.lab.scenario.JournalLab;
 import io.capstan.jepsen.lab.scenario.LargeMoveLab;
+import io.capstan.jepsen.lab.scenario.LargeSplitLab;
 import io.capstan.jepsen.lab.scenario.MovesLab;
 import io.capstan.jepsen.lab.scenario.PartitionLab;
 import io.capstan.jepsen.lab.scenario.RebuildLab;
+import io.capstan.jepsen.lab.scenario.ScaleOutLab;
+import io.capstan.jepsen.lab.scenario.ShardsLab;
 import io.capstan.jepsen.lab.scenario.SoakLab;
 import io.capstan.jepsen.lab.scenario.TombstonesLab;
 import io.capstan.jepsen.lab.scenario.WatchersLab;
@@ -46,6 +51,11 @@ record Labs(List<Lab> each) {
             new MovesLab(),
             new LargeMoveLab(),
             new ExpansionLab(),
+            new ShardsLab(),
+            new BrokenShardsLab(),
+            new ScaleOutLab(),
+            new LargeSplitLab(),
+            new CapacityLab(),
             new GrowthLab(),
             new RebuildLab(),
             new DeletesLab(),

@@ -149,7 +149,7 @@ public final class BrokenLab implements Lab {
   }
 
   /** Returns the names of the promised guarantees that were violated. */
-  private static Set<String> found(RunResult result) {
+  static Set<String> found(RunResult result) {
     return result.lanes().stream()
         .flatMap(lane -> broken(lane).stream())
         .map(Guarantee::word)

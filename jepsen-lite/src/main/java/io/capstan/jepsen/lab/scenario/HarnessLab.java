@@ -46,6 +46,10 @@ abstract class HarnessLab implements Lab {
   public Outcome run(long seed, boolean brief, LabContext context) throws IOException {
     Plan plan = plan(seed, brief);
     RunResult result = LabRuns.run(plan, List.of(), brief ? ENOUGH_BRIEFLY : ENOUGH, context);
+    return outcome(plan, result);
+  }
+
+  Outcome outcome(Plan plan, RunResult result) {
     Verdict verdict = result.verdict();
     return new Outcome(
         LabRuns.acknowledged(result),

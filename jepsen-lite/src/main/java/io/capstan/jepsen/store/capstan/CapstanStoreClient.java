@@ -37,7 +37,6 @@ import org.jspecify.annotations.Nullable;
 
 /** One logical process's client. Its session token follows it between nodes. Not thread-safe. */
 final class CapstanStoreClient implements StoreClient {
-  private static final String ELEMENT = "/";
 
   private static final long DEADLINE_MIN_NANOS = 1_000_000;
 
@@ -142,17 +141,12 @@ final class CapstanStoreClient implements StoreClient {
     return shown(answer.receipts(), same ? one : listed(values));
   }
 
-  /**
-   * Returns the row keys for a batch operation. They share a shard, because STRONG keyspaces have
-   * only one in these tests.
-   */
   private static List<byte[]> rowsOf(String key) {
-    return List.of(bytes(key + "#1"), bytes(key + "#2"));
+    return RelatedRows.ofBatch(key).stream().map(CapstanStoreClient::bytes).toList();
   }
 
-  /** Returns the key of a set element's row. A set has one row per element under its prefix. */
-  private static String elementKey(Request request) {
-    return request.key() + ELEMENT + value(request);
+  private String elementKey(Request request) {
+    return RelatedRows.ofElement(row.keyspace(), request.key(), value(request));
   }
 
   private Reply read(Keyspace keyspace, Request request) {
@@ -168,7 +162,7 @@ final class CapstanStoreClient implements StoreClient {
 
   /** Reads a set by scanning its prefix. The reply's value is null if the set is empty. */
   private static Reply elements(Keyspace keyspace, String key, List<Receipt> before) {
-    byte[] prefix = bytes(key + ELEMENT);
+    byte[] prefix = bytes(RelatedRows.setPrefix(key));
     List<Receipt> receipts = new ArrayList<>(before);
     List<String> elements = new ArrayList<>();
     Scanner scanner =
@@ -178,7 +172,7 @@ final class CapstanStoreClient implements StoreClient {
     ScanPage page;
     do {
       page = CapstanCoordinator.await(scanner.nextPage());
-      page.rows().forEach(row -> elements.add(text(row.key()).substring(prefix.length)));
+      page.rows().forEach(row -> elements.add(RelatedRows.element(key, text(row.key()))));
       receipts.addAll(page.receipts());
     } while (!page.last());
     return shown(receipts, elements.isEmpty() ? null : listed(elements));

@@ -1,13 +1,14 @@
 package io.capstan.jepsen.store.capstan;
 
 import io.capstan.client.CapstanClient;
-import io.capstan.client.NodeDigest;
 import io.capstan.jepsen.cluster.Ballast;
+import io.capstan.jepsen.cluster.Digests;
 import io.capstan.jepsen.cluster.Keyspaces;
 import io.capstan.jepsen.cluster.Members;
 import io.capstan.jepsen.cluster.Node;
 import io.capstan.jepsen.cluster.NodePlan;
 import io.capstan.jepsen.cluster.ProcessCluster;
+import io.capstan.jepsen.cluster.Resharder;
 import io.capstan.jepsen.cluster.ServerProcess;
 import io.capstan.jepsen.nemesis.FaultyNetwork;
 import io.capstan.jepsen.nemesis.NamedChannels;
@@ -16,6 +17,8 @@ import io.capstan.jepsen.nemesis.NodeClock;
 import io.capstan.jepsen.nemesis.NodeDisk;
 import io.capstan.jepsen.nemesis.NodeLogs;
 import io.capstan.jepsen.nemesis.NodeTime;
+import io.capstan.jepsen.nemesis.ScalingChange;
+import io.capstan.jepsen.nemesis.ScalingFault;
 import io.capstan.jepsen.store.StoreClient;
 import io.capstan.jepsen.store.Target;
 import io.capstan.jepsen.store.etcd.EtcdNodes;
@@ -25,13 +28,8 @@ import io.capstan.jepsen.workload.Workloads;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Ticker;
 import io.capstan.transport.ChannelFactory;
-import io.capstan.v1.AdminGrpc;
-import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Retention;
-import io.capstan.v1.ShardStatus;
-import io.grpc.ManagedChannel;
-import io.grpc.StatusRuntimeException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.time.Duration;
@@ -43,9 +41,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,14 +72,16 @@ public final class CapstanTarget implements Target {
   /** The {@link #FAULTS} entry for long pauses. The path is relative to the node's directory. */
   public static final String TIME_FAULT = "stop=" + TIME_FILE;
 
-  /** The shard that holds all STRONG rows. Leader faults target the leader of its Raft group. */
+  /** The {@link #FAULTS} entry for interrupted splits and merges. */
+  public static final String MIGRATION_FAULT = "migration=" + SplitOrMerge.FILE;
+
+  /** The initial shard, which is never removed. Leader faults target its leader. */
   private static final int SHARD = 0;
 
   /** A shard of this size takes over a second to transfer, and the log is purged every second. */
   private static final long LARGE_SHARD_BYTES = 96 << 20;
 
   private static final Duration DIGEST_MAX = Duration.ofSeconds(10);
-  private static final long STATUS_MILLIS_MAX = 1_000;
 
   private final ProcessCluster cluster;
   private final FaultyNetwork network;
@@ -100,7 +100,7 @@ public final class CapstanTarget implements Target {
 
   private final HttpClient http = HttpClient.newHttpClient();
   private final Map<String, ChannelFactory> channelsBeside = new ConcurrentHashMap<>();
-  private final Map<String, ManagedChannel> statusChannels = new ConcurrentHashMap<>();
+  private final Leaders leaders;
 
   /**
    * Takes ownership of a cluster that is configured on the given network but not yet started.
@@ -126,6 +126,7 @@ public final class CapstanTarget implements Target {
             .clientChannels(cluster.channels())
             .build();
     this.spare = spare;
+    this.leaders = new Leaders(cluster);
     this.members = new Members(adminClient);
   }
 
@@ -166,32 +167,7 @@ public final class CapstanTarget implements Target {
 
   @Override
   public Optional<String> leader() {
-    TreeMap<Long, String> byTerm = new TreeMap<>();
-    for (ServerProcess node : cluster.nodes()) {
-      if (node.isAlive() && !node.isPaused()) {
-        status(node)
-            .filter(status -> status.getLeader().equals(node.id()))
-            .ifPresent(status -> byTerm.put(status.getTerm(), node.id()));
-      }
-    }
-    return byTerm.isEmpty() ? Optional.empty() : Optional.of(byTerm.lastEntry().getValue());
-  }
-
-  private Optional<ShardStatus> status(ServerProcess node) {
-    ManagedChannel channel =
-        statusChannels.computeIfAbsent(node.address(), cluster.channels()::open);
-    channel.resetConnectBackoff();
-    try {
-      return AdminGrpc.newBlockingStub(channel)
-          .withDeadlineAfter(STATUS_MILLIS_MAX, TimeUnit.MILLISECONDS)
-          .getNodeStatus(GetNodeStatusRequest.getDefaultInstance())
-          .getShardsList()
-          .stream()
-          .filter(status -> status.getShard() == SHARD)
-          .findFirst();
-    } catch (StatusRuntimeException e) {
-      return Optional.empty();
-    }
+    return leaders.ofShard(SHARD);
   }
 
   @Override
@@ -365,6 +341,18 @@ public final class CapstanTarget implements Target {
     };
   }
 
+  @Override
+  public Optional<ScalingChange> scaling(ScalingFault fault, RandomGenerator random) {
+    if (fault.interruptsMigration()
+        && !runsWith(MIGRATION_FAULT, cluster.nodes().iterator().next().plan())) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        fault.migrates()
+            ? new SplitOrMerge(fault, new Resharder(adminClient), cluster, leaders, random)
+            : new ReplicationChange(members, nodes().size(), leaders, random));
+  }
+
   private Optional<NodeChange> withSpare(Supplier<NodeChange> change) {
     return spare ? Optional.of(change.get()) : Optional.empty();
   }
@@ -389,13 +377,7 @@ public final class CapstanTarget implements Target {
   @Override
   public boolean isSettled() {
     try {
-      List<NodeDigest> digests =
-          adminClient.admin().digest(DIGEST_MAX).toCompletableFuture().join().stream()
-              .filter(digest -> !digest.nodeId().equals(SpareChange.SPARE))
-              .toList();
-      return digests.size() == nodes().size()
-          && digests.stream().map(NodeDigest::shards).distinct().count() == 1
-          && digests.stream().map(NodeDigest::slices).distinct().count() == 1;
+      return Digests.areEqual(adminClient, DIGEST_MAX);
     } catch (CompletionException e) {
       return false;
     }

@@ -28,9 +28,7 @@ import java.util.random.RandomGenerator;
  * checker notices if a node repeats any other write. Not thread-safe.
  */
 final class HttpStoreClient implements StoreClient {
-  /** The suffixes of the rows that a batch operation uses for one key. */
-  private static final List<String> BATCH_ROWS = List.of("#1", "#2");
-
+  private final String keyspace;
   private final HttpSession session;
   private final HttpIncrements increments;
   private final String defaultLevel;
@@ -38,6 +36,7 @@ final class HttpStoreClient implements StoreClient {
   HttpStoreClient(
       HttpSession session, CapstanLanes.Row row, List<String> nodes, RandomGenerator random) {
     boolean keyed = !row.lane().name().equals(CapstanLanes.HTTP_UNKEYED);
+    this.keyspace = row.keyspace();
     this.session = session;
     this.increments = new HttpIncrements(session, nodes, keyed, random);
     this.defaultLevel = row.level().kind().name().toLowerCase(Locale.ROOT);
@@ -54,7 +53,10 @@ final class HttpStoreClient implements StoreClient {
         case "delete" -> session.write(row(node, key).DELETE()).reply(null);
         case "cas" -> compareAndSet(node, key, listOf(value(request)));
         case "increment" -> increments.increment(node, encode(key), value(request));
-        case "add" -> session.write(put(node, key + "/" + value(request), "")).reply(null);
+        case "add" ->
+            session
+                .write(put(node, RelatedRows.ofElement(keyspace, key, value(request)), ""))
+                .reply(null);
         case "append" -> append(node, key, value(request));
         case "write-all" -> writeAll(node, key, value(request));
         case "read-all" -> readAll(node, key);
@@ -67,19 +69,21 @@ final class HttpStoreClient implements StoreClient {
 
   private Reply read(String node, String key, String level) throws HttpFailure {
     HttpAnswer row = get(node, key, level);
-    return row.succeeded() ? row.reply(row.value()) : readSet(node, key + "/", level);
+    return row.succeeded() ? row.reply(row.value()) : readSet(node, key, level);
   }
 
   /** Reads a set, which has one row per element. The workloads' sets fit into one page. */
-  private Reply readSet(String node, String prefix, String level) throws HttpFailure {
+  private Reply readSet(String node, String key, String level) throws HttpFailure {
     HttpAnswer page =
-        session.read(session.request(node, "keys", "prefix=" + encode(prefix), "level=" + level));
+        session.read(
+            session.request(
+                node, "keys", "prefix=" + encode(RelatedRows.setPrefix(key)), "level=" + level));
     JsonNode json = page.json();
     if (json.has("cursor")) {
       return Reply.fail("INCOMPLETE_SCAN: the set has more than one page");
     }
     List<String> elements =
-        json.findValuesAsText("key").stream().map(key -> key.substring(prefix.length())).toList();
+        json.findValuesAsText("key").stream().map(row -> RelatedRows.element(key, row)).toList();
     return page.reply(elements.isEmpty() ? null : listed(elements));
   }
 
@@ -118,15 +122,15 @@ final class HttpStoreClient implements StoreClient {
   private Reply writeAll(String node, String key, String value) throws HttpFailure {
     ObjectNode body = JsonNodeFactory.instance.objectNode();
     ArrayNode writes = body.putArray("writes");
-    BATCH_ROWS.forEach(
-        row -> writes.addObject().put("op", "put").put("key", key + row).put("value", value));
+    RelatedRows.ofBatch(key)
+        .forEach(row -> writes.addObject().put("op", "put").put("key", row).put("value", value));
     return session.write(batch(node, body)).reply(null);
   }
 
   private Reply readAll(String node, String key) throws HttpFailure {
     ObjectNode body = JsonNodeFactory.instance.objectNode();
     ArrayNode gets = body.putArray("gets");
-    BATCH_ROWS.forEach(row -> gets.addObject().put("key", key + row));
+    RelatedRows.ofBatch(key).forEach(row -> gets.addObject().put("key", row));
     HttpAnswer answer = session.read(batch(node, body, "level=" + defaultLevel));
     JsonNode rows = answer.json().path("rows");
     List<String> values = new ArrayList<>();

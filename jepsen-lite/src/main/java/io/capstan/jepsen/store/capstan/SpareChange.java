@@ -6,6 +6,7 @@ import io.capstan.jepsen.cluster.NodePlan;
 import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.cluster.ServerProcess;
 import io.capstan.jepsen.nemesis.NodeChange;
+import io.capstan.ring.ShardLayout;
 import io.capstan.v1.GetClusterResponse;
 import java.util.List;
 import java.util.stream.Stream;
@@ -37,7 +38,7 @@ abstract class SpareChange implements NodeChange {
   public boolean isSeen() {
     GetClusterResponse now = client.cluster().toCompletableFuture().join().toProto();
     Stream<List<String>> groups =
-        Stream.concat(now.getShardsList().stream(), Stream.of(now.getMetadataGroup()))
+        Stream.concat(ShardLayout.of(now).shards().stream(), Stream.of(now.getMetadataGroup()))
             .flatMap(
                 group ->
                     Stream.of(

@@ -1,0 +1,60 @@
+package io.capstan.jepsen.lab.scenario;
+
+import io.capstan.jepsen.lab.LabContext;
+import io.capstan.jepsen.lab.Outcome;
+import io.capstan.runtime.Ticker;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** A seed's settings and measurements, which are also printed as progress. Not thread-safe. */
+final class LabReport {
+  private final LabContext context;
+  private final Map<String, String> details = new TreeMap<>();
+
+  LabReport(LabContext context) {
+    this.context = context;
+  }
+
+  /** Records and returns the value of an environment variable. */
+  String setting(String variable, String fallback) {
+    String value = System.getenv().getOrDefault(variable, fallback);
+    put(variable, value);
+    return value;
+  }
+
+  /** Records and returns the positive integer in an environment variable. */
+  int setting(String variable, int fallback) {
+    String text = setting(variable, Integer.toString(fallback));
+    if (!text.matches("[1-9][0-9]{0,8}")) {
+      throw new IllegalArgumentException(
+          "%s is \"%s\"; set it to a positive integer, such as %d"
+              .formatted(variable, text, fallback));
+    }
+    return Integer.parseInt(text);
+  }
+
+  void put(String name, Object value) {
+    String text =
+        value instanceof Double number
+            ? String.format(Locale.ROOT, "%.2f", number)
+            : value.toString();
+    details.put(name, text);
+    context.progress().accept(name + ": " + text);
+  }
+
+  /** Runs a step and records its duration. */
+  void time(String name, Runnable step) {
+    long start = Ticker.system().nanos();
+    step.run();
+    put(name + "_seconds", (Ticker.system().nanos() - start) / 1e9);
+  }
+
+  /** Returns an outcome that is as expected if there are no problems. */
+  Outcome outcome(long operations, List<String> problems) {
+    details.put("problems", String.join("; ", problems));
+    return new Outcome(
+        operations, problems.isEmpty() ? "passed" : "failed", problems.isEmpty(), details);
+  }
+}
