@@ -10,6 +10,7 @@ import io.capstan.log.v1.AppliedRecord;
 import io.capstan.log.v1.SessionRecord;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.SessionKey;
 import io.capstan.server.storage.RowKey.Kind;
 import io.capstan.version.LogVersion;
 import java.util.Arrays;
@@ -41,6 +42,8 @@ class LayoutTest {
   void aKeyComesBackFromItsBytes() {
     assertEquals(KEYS.row(0xA0B0C0D0, text("key")), RowKey.parse(ROW_KEY));
     assertEquals(0x401, ShardKeys.sessionOf(KEYS.session(0x401).toBytes()).id());
+    SessionKey guest = new SessionKey(0xFFFE, 0x401);
+    assertEquals(guest, ShardKeys.sessionOf(KEYS.session(guest).toBytes()));
     RowKey note = RowKey.parse(KEYS.expiry(0xA0B0C0D0, 1L << 40, text("key")).toBytes());
     assertEquals(1L << 40, ShardKeys.expiryMillisOf(note));
     assertEquals(text("key"), ShardKeys.userKeyOf(note));
