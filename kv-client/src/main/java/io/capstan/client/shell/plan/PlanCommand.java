@@ -13,6 +13,7 @@ import picocli.CommandLine.Command;
     footer = {
       "%nExamples:",
       "  kv plan ring --nodes 3 --add 1",
+      "  kv plan scale --nodes 10,100,1000",
       "  kv plan capacity --rate 10000 --p95 200ms --measured bench.json"
     })
 public final class PlanCommand extends CommandGroup {
@@ -21,6 +22,7 @@ public final class PlanCommand extends CommandGroup {
   public static CommandLine create(Terminal terminal) {
     return new CommandLine(new PlanCommand())
         .addSubcommand(new RingCommand(terminal))
+        .addSubcommand(new ScaleCommand(terminal))
         .addSubcommand(new CapacityCommand(terminal));
   }
 }

@@ -7,6 +7,7 @@ import io.capstan.client.shell.CapturedTerminal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,6 +22,36 @@ class PlanCommandTest {
   @TempDir private Path directory;
 
   private final CapturedTerminal terminal = CapturedTerminal.piped();
+
+  @Test
+  void twoNodesSplitTheDataOfOneInHalf() {
+    assertEquals(
+        0, terminal.kv("plan", "scale", "--from=1", "--nodes=2,2", "--replicas=1", "--json"));
+    List<String> lines = terminal.out().lines().toList();
+    assertTrue(
+        lines.get(1).contains("\"strong_moved_percent\":50.0,\"eventual_moved_percent\":50.0"),
+        terminal.out());
+    assertTrue(
+        lines.get(2).contains("\"strong_moved_percent\":0.0,\"eventual_moved_percent\":0.0"),
+        terminal.out());
+  }
+
+  @Test
+  void aThousandNodesReachTheLimitsOfShardsAndSlices() {
+    assertEquals(0, terminal.kv("plan", "scale"));
+    assertTrue(
+        terminal
+            .out()
+            .lines()
+            .anyMatch(line -> line.matches("1000 +64 +64 x 1 +192 x 1 .* 768 x 1 .*")),
+        terminal.out());
+    assertTrue(terminal.out().contains("Beyond 192 nodes, additional nodes hold no STRONG data"));
+  }
+
+  @Test
+  void aClusterWithoutNodesIsRefused() {
+    assertEquals(2, terminal.kv("plan", "scale", "--nodes", "10,0"));
+  }
 
   @Test
   void aFourthNodeTakesAQuarter() {
