@@ -69,11 +69,15 @@ record ClusterRequest(
     if (nodes != null && nodes < existing.nodes().size()) {
       throw CommandFailed.usage(
           "--nodes %d: this cluster has %d".formatted(nodes, existing.nodes().size()),
-          "to move the data off a node, use: kv admin node drain");
+          "leave --nodes out; to shrink the cluster, use: kv admin node drain, or kv admin node remove");
     }
     requireSame("--host", host, existing.nodes().get(0).host());
     requireSame("--base-port", basePort, existing.nodes().get(0).clientPort());
-    requireSame("--strong-shards", strongShards, existing.strongShards());
+    if (strongShards != null && strongShards != existing.strongShards()) {
+      throw CommandFailed.usage(
+          "--strong-shards applies only to a new cluster",
+          "leave the option out, and use: kv admin shard rebalance --shards " + strongShards);
+    }
     LocalCluster all = nodes == null ? existing : existing.withNodes(nodes);
     return all.with(heapOr(existing.heap()), settings);
   }

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -138,11 +139,21 @@ public final class UpCommand implements Callable<Integer> {
     if (secure) {
       secure(directory);
     }
+    Optional<LocalCluster> existing = directory.read();
     LocalCluster cluster =
         new ClusterRequest(nodes, host, basePort, strongShards, heap, settings).in(directory);
+    if (existing.isPresent() && settings.containsKey("replication")) {
+      terminal.warn(
+          "the replication setting applies only to a new cluster; use: kv admin replication N");
+    }
     List<LocalNode> named = chosen.stream().map(cluster::node).distinct().toList();
     List<LocalNode> started = ClusterStart.ofMissing(terminal, directory, cluster, named, timeout);
-    report(directory, cluster, started);
+    List<String> spares =
+        started.stream()
+            .filter(node -> !existing.orElse(cluster).nodes().contains(node))
+            .map(LocalNode::id)
+            .toList();
+    report(directory, cluster, started, spares);
     return Exit.OK.code();
   }
 
@@ -180,7 +191,11 @@ public final class UpCommand implements Callable<Integer> {
         .toList();
   }
 
-  private void report(ClusterDirectory directory, LocalCluster cluster, List<LocalNode> started) {
+  private void report(
+      ClusterDirectory directory,
+      LocalCluster cluster,
+      List<LocalNode> started,
+      List<String> spares) {
     if (started.isEmpty()) {
       terminal
           .out()
@@ -204,7 +219,7 @@ public final class UpCommand implements Callable<Integer> {
     if (!ClusterDirectory.choose(null, terminal).path().equals(directory.path())) {
       terminal.out().println("First: export KV_HOME=" + ClientHints.quoted(directory.path()));
     }
-    terminal.out().println("Next:  kv put greeting hello   then   kv get greeting --receipt");
+    terminal.out().println("Next:  " + nextCommands(spares));
     LocalNode first = running(directory, cluster).get(0);
     ClientHints hints = new ClientHints(directory, cluster, first);
     terminal.out().println("Look:  " + hints.console() + "   in a browser");
@@ -214,5 +229,12 @@ public final class UpCommand implements Callable<Integer> {
         .filter(port -> !settings.containsKey(LocalCluster.ETCD_PORT) || started.contains(first))
         .ifPresent(port -> terminal.out().println("etcd:  " + hints.etcdctl(port)));
     terminal.out().println("Stop:  kv down");
+  }
+
+  private static String nextCommands(List<String> spares) {
+    return spares.isEmpty()
+        ? "kv put greeting hello   then   kv get greeting --receipt"
+        : "kv admin node add %s   then   kv admin shard rebalance"
+            .formatted(String.join(" ", spares));
   }
 }
