@@ -33,7 +33,6 @@ import java.util.function.Consumer;
 final class CrdtClient {
   private static final int LEASE_MILLIS = 6_000;
   private static final int NAMES = 4;
-  private static final int MAJORITY = 2;
 
   private final SimulatedClient client;
   private final SimulatedCluster cluster;
@@ -149,7 +148,8 @@ final class CrdtClient {
     if (step.key() == 0 && isEmpty && hasState && !judge.of(0).mayBeEmpty()) {
       judge.violated(step.key(), client + " read it as empty, although it was never deleted");
     }
-    if (receipt.getReplicasNeeded() > MAJORITY && !mayNeedAll) {
+    int majority = cluster.metadata().majority(receipt.getShard(), receipt.getEpoch());
+    if (receipt.getReplicasNeeded() > majority && !mayNeedAll) {
       judge.violated(step.key(), client + " needed all replicas because of another keyspace");
     }
   }

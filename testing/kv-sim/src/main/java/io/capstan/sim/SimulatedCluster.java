@@ -207,6 +207,8 @@ final class SimulatedCluster {
       metadata.plan(drain.node(), Duty.DUTY_LEAVES);
     } else if (step instanceof Step.Add add) {
       metadata.plan(add.node(), Duty.DUTY_HOLDS);
+    } else if (step instanceof Step.SetReplication replication) {
+      metadata.setReplication(replication.factor());
     } else if (step instanceof Step.PurgeByAge) {
       metadata.purge(wallMillis() - PURGED_AFTER_MILLIS);
     } else {

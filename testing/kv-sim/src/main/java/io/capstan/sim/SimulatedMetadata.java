@@ -14,7 +14,9 @@ import io.capstan.server.storage.RowKey;
 import io.capstan.v1.ChangeNodesRequest.Change;
 import io.capstan.v1.Duty;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -38,6 +40,7 @@ final class SimulatedMetadata {
   private final int keyspace;
   private final Plan plan;
   private final RandomGenerator random;
+  private final Map<Long, ClusterState> earlier = new HashMap<>();
   private ClusterState state;
 
   SimulatedMetadata(
@@ -53,6 +56,11 @@ final class SimulatedMetadata {
   /** Returns the latest state, which may not have reached any node yet. */
   ClusterState state() {
     return state;
+  }
+
+  /** Returns the size of a majority read of a slice in the given epoch. */
+  int majority(int slice, long epoch) {
+    return earlier.getOrDefault(epoch, state).holdersOfSlice(slice).read().size() / 2 + 1;
   }
 
   /** Returns the time before which the tombstones of a slice may have been removed. */
@@ -81,6 +89,7 @@ final class SimulatedMetadata {
         .anyMatch(slice -> !after.replicasOfSlice(slice).equals(state.replicasOfSlice(slice)))) {
       cluster.coverage().saw(Mechanism.SLICE_MOVED);
     }
+    earlier.put(state.epoch(), state);
     state = after;
     return result;
   }
@@ -93,6 +102,12 @@ final class SimulatedMetadata {
     } catch (CapstanException e) {
       // The change would leave fewer nodes than the replication factor.
     }
+  }
+
+  /** Changes the replication factor, or uses every node if too few hold data. */
+  void setReplication(int factor) {
+    int holders = (int) state.nodes().stream().filter(state::holdsShare).count();
+    apply(MovePlan.ofReplication(state, Math.min(factor, holders), node -> true).command());
   }
 
   /**

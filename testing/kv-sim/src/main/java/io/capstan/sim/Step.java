@@ -76,6 +76,9 @@ sealed interface Step {
   /** An operator's request to give a node its share of the slices. */
   record Add(long atMillis, String node) implements Step {}
 
+  /** An operator's request to change the replication factor. */
+  record SetReplication(long atMillis, int factor) implements Step {}
+
   /** Tombstone GC by age alone, which a real cluster must never do. */
   record PurgeByAge(long atMillis) implements Step {}
 

@@ -1,0 +1,62 @@
+package io.capstan.sim;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import io.capstan.server.Substitutes;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+/** The usual plans with moves, in which the replication factor also changes at random times. */
+class ReplicationChangeTest {
+  private static final int CHANGES = 4;
+
+  @BeforeAll
+  static void disableLogs() {
+    ((Logger) LoggerFactory.getLogger("io.capstan.server")).setLevel(Level.OFF);
+  }
+
+  @Test
+  void theGuaranteesHoldForTheFirstSeeds() {
+    assertEquals(List.of(), violations(24));
+  }
+
+  @Test
+  @Tag("slow")
+  void theGuaranteesHoldForManySeeds() {
+    assertEquals(List.of(), violations(Integer.getInteger("capstan.simulation.seeds", 1_000)));
+  }
+
+  private static List<String> violations(int seeds) {
+    return LongStream.rangeClosed(1, seeds)
+        .mapToObj(Plan::of)
+        .filter(plan -> plan.moves() && plan.hasFormat9())
+        .map(plan -> new SimulatedCluster(withChanges(plan), Substitutes.NONE).run())
+        .flatMap(run -> run.violation().stream().map(what -> "seed " + run.seed() + ": " + what))
+        .toList();
+  }
+
+  private static Plan withChanges(Plan plan) {
+    SplittableRandom random = new SplittableRandom(plan.seed());
+    List<Step> steps = new ArrayList<>(plan.steps());
+    // A single replica does not survive the loss of its disk.
+    int least = random.nextInt(3) == 0 ? 2 : 1;
+    steps.removeIf(step -> least == 1 && step instanceof Step.Wipe);
+    for (int i = 0; i < CHANGES; i++) {
+      steps.add(
+          new Step.SetReplication(
+              random.nextInt(FaultSteps.WELL_MILLIS, Plan.MILLIS * 3 / 4),
+              random.nextInt(least, 6)));
+    }
+    steps.sort(Comparator.comparingLong(Step::atMillis));
+    return plan.with(steps);
+  }
+}
