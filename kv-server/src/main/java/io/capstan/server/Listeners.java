@@ -88,7 +88,7 @@ final class Listeners {
             parts.view,
             recovering,
             parts.addressChanges::arrived,
-            () -> LeaderBalance.led(parts.shards.logs()).size());
+            () -> LeaderBalance.led(parts.shards.logs()));
     PeerService peerService =
         new PeerService(
             greeter,

@@ -35,6 +35,7 @@ import io.capstan.peer.v1.WriteShardRequest;
 import io.capstan.peer.v1.WriteShardResponse;
 import io.capstan.server.membership.Greeter;
 import io.capstan.server.membership.MembershipView;
+import io.capstan.server.membership.MetadataFollower;
 import io.capstan.server.membership.MetadataGroup;
 import io.capstan.server.membership.RejoinTransition;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -275,8 +276,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
 
   private CompletionStage<MetadataResult> proposed(ProposeRequest request) {
     if (request.getCommand().isEmpty()) {
-      return CompletableFuture.completedFuture(
-          MetadataResult.newBuilder().setMetadata(view.get().metadata()).build());
+      return CompletableFuture.completedFuture(MetadataFollower.response(view.get(), request));
     }
     MetadataCommand command = command(request);
     Proposals.check(command);

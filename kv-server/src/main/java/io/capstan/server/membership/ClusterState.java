@@ -245,7 +245,12 @@ public final class ClusterState {
       return metadata.getMetadataGroup();
     }
     // Nothing has moved yet, so the initial nodes hold the group and later nodes hold nothing.
-    List<String> first = nodes().stream().map(Node::getId).filter(this::holdsAnything).toList();
+    List<String> first =
+        nodes().stream()
+            .map(Node::getId)
+            .filter(this::holdsAnything)
+            .limit(MetadataGroup.replicas(nodes().size()))
+            .toList();
     return Shard.newBuilder()
         .setLineage(MetadataTransition.metadataLineage(clusterId()))
         .addAllReplicas(first.subList(0, MetadataGroup.replicas(first.size())))

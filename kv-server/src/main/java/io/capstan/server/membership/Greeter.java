@@ -9,7 +9,6 @@ import io.capstan.v1.Node;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -22,7 +21,7 @@ public final class Greeter {
   private final Supplier<ClusterState> cluster;
   private final BooleanSupplier recovering;
   private final Consumer<Node> arrivals;
-  private final IntSupplier leads;
+  private final Supplier<List<Long>> leads;
 
   /**
    * Creates the handshake handler of one node.
@@ -33,7 +32,7 @@ public final class Greeter {
    *     which case no caller can be verified
    * @param arrivals called for each member that connects; throws to reject one whose address has
    *     changed
-   * @param leads supplies the number of STRONG shards that this node leads
+   * @param leads supplies the lineages of the STRONG shards that this node leads
    */
   public Greeter(
       Greeting greeting,
@@ -41,7 +40,7 @@ public final class Greeter {
       Supplier<ClusterState> cluster,
       BooleanSupplier recovering,
       Consumer<Node> arrivals,
-      IntSupplier leads) {
+      Supplier<List<Long>> leads) {
     this.greeting = greeting;
     this.expected = List.copyOf(expected);
     this.cluster = cluster;
@@ -87,6 +86,7 @@ public final class Greeter {
     } else {
       IdentityChecks.checkExpected(expected, request.getNode());
     }
+    List<Long> led = leads.get();
     return HelloResponse.newBuilder()
         .setClusterId(greeting.clusterId())
         .setNode(greeting.self())
@@ -94,7 +94,8 @@ public final class Greeter {
         .addAllMembers(state.nodes())
         .setMetadataFormat(MetadataApplier.FORMAT_MAX)
         .setEpoch(state.epoch())
-        .setLeads(leads.getAsInt())
+        .setLeads(led.size())
+        .addAllLedLineages(led)
         .build();
   }
 }

@@ -140,7 +140,11 @@ public final class MetadataFollower {
 
   /** Fetches and adopts a member's state. The stage never fails. */
   private CompletionStage<Void> fetchFrom(String member) {
-    ProposeRequest emptyProposal = ProposeRequest.newBuilder().setClusterId(clusterId).build();
+    ProposeRequest emptyProposal =
+        ProposeRequest.newBuilder()
+            .setClusterId(clusterId)
+            .setKnownEpoch(view.get().epoch())
+            .build();
     return peers
         .propose(member, emptyProposal)
         .thenAcceptAsync(answer -> accept(metadata(answer.getResult())), background)
@@ -149,6 +153,13 @@ public final class MetadataFollower {
               LOG.debug("Cannot fetch the metadata from {}", member, failure);
               return null;
             });
+  }
+
+  /** Returns the response to another node's poll, which is empty if that node is up to date. */
+  public static MetadataResult response(ClusterState state, ProposeRequest poll) {
+    return state.epoch() > poll.getKnownEpoch()
+        ? MetadataResult.newBuilder().setMetadata(state.metadata()).build()
+        : MetadataResult.getDefaultInstance();
   }
 
   private static ClusterMetadata metadata(com.google.protobuf.ByteString result) {

@@ -1,5 +1,9 @@
 package io.capstan.server.rebalance;
 
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.mapping;
+import static java.util.stream.Collectors.toList;
+
 import io.capstan.peer.v1.HelloResponse;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.membership.ClusterState;
@@ -9,20 +13,17 @@ import io.capstan.server.replication.log.StrongShard;
 import io.capstan.server.replication.ratis.RaftGroup;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.Node;
-import io.capstan.v1.Shard;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,14 +31,17 @@ import org.slf4j.LoggerFactory;
  * The balancer of STRONG shard leaders. A node that leads more than its share transfers leadership
  * to a replica on a less loaded node, one shard at a time.
  *
- * <p>To prevent oscillation, a transfer happens only if the target is still no more loaded than
- * this node afterward. No transfers happen while replicas are moving.
+ * <p>{@link LeaderLoads} chooses the transfers. None happen while replicas are moving, or in the
+ * shards of the running migration, whose copy a new leader would restart.
  *
  * <p>Thread safety: {@link #run} is called by one thread at a time.
  */
 public final class LeaderBalance {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderBalance.class);
   private static final Duration INTERVAL = Duration.ofSeconds(10);
+
+  /** The interval after this node has gained or lost a shard, so that a chain finishes quickly. */
+  private static final Duration INTERVAL_AFTER_CHANGE = Duration.ofSeconds(2);
 
   private final String self;
   private final MembershipView view;
@@ -48,8 +52,8 @@ public final class LeaderBalance {
   private final AtomicBoolean busy = new AtomicBoolean();
   private long lastRunNanos;
 
-  /** A planned transfer of a shard's leadership to another node. */
-  record Transfer(long lineage, String node) {}
+  /** The lineages that this node led in the last round, or null before the first round. */
+  private @Nullable List<Long> lastLed;
 
   /** Creates the balancer. It may block {@code blocking} for seconds. */
   public LeaderBalance(
@@ -68,19 +72,26 @@ public final class LeaderBalance {
     this.lastRunNanos = ticker.nanos();
   }
 
-  /** Returns the groups that this node currently leads. */
-  public static List<RaftGroup> led(Collection<StrongShard> shards) {
-    return shards.stream().map(StrongShard::group).filter(RaftGroup::leads).toList();
+  /** Returns the sorted lineages of the shards that this node currently leads. */
+  public static List<Long> led(Collection<StrongShard> shards) {
+    return shards.stream()
+        .map(StrongShard::group)
+        .filter(RaftGroup::leads)
+        .map(RaftGroup::lineage)
+        .sorted()
+        .toList();
   }
 
   /** Starts a balancing round if one is due. Called periodically; never blocks. */
   void run() {
-    ClusterState state = view.get();
-    if (ticker.nanos() - lastRunNanos < INTERVAL.toNanos()) {
+    List<Long> led = led(shards.get());
+    Duration interval = lastLed == null || lastLed.equals(led) ? INTERVAL : INTERVAL_AFTER_CHANGE;
+    if (ticker.nanos() - lastRunNanos < interval.toNanos()) {
       return;
     }
     lastRunNanos = ticker.nanos();
-    List<RaftGroup> led = led(shards.get());
+    lastLed = led;
+    ClusterState state = view.get();
     if (led.size() < 2
         || state.movesLeft() > 0
         || !mayImprove(state, led)
@@ -88,8 +99,8 @@ public final class LeaderBalance {
       return;
     }
     var unused =
-        Hellos.of(peers, state.nodes())
-            .thenAcceptAsync(hellos -> handOver(state, led, hellos), blocking)
+        Hellos.of(peers, LeaderLoads.candidates(state))
+            .thenAcceptAsync(this::balance, blocking)
             .whenComplete((done, failure) -> busy.set(false));
   }
 
@@ -97,69 +108,40 @@ public final class LeaderBalance {
    * Returns false if the leaders known to local replicas already rule out a transfer. Other nodes
    * lead at least those shards, so they need not be asked.
    */
-  private boolean mayImprove(ClusterState state, List<RaftGroup> led) {
-    List<String> leaders =
-        shards.get().stream().map(shard -> shard.group().leaderNodeId()).toList();
+  private boolean mayImprove(ClusterState state, List<Long> led) {
+    Map<String, List<Long>> byLeader =
+        groups()
+            .collect(groupingBy(RaftGroup::leaderNodeId, mapping(RaftGroup::lineage, toList())));
     Map<String, HelloResponse> known = new HashMap<>();
-    for (Node node : state.nodes()) {
-      int leads = Collections.frequency(leaders, node.getId());
-      known.put(node.getId(), HelloResponse.newBuilder().setLeads(leads).build());
+    for (Node node : LeaderLoads.candidates(state)) {
+      List<Long> lineages = byLeader.getOrDefault(node.getId(), List.of());
+      known.put(
+          node.getId(),
+          HelloResponse.newBuilder().setLeads(lineages.size()).addAllLedLineages(lineages).build());
     }
-    List<Long> lineages = led.stream().map(RaftGroup::lineage).toList();
-    return gift(self, state, lineages, known, (lineage, node) -> true).isPresent();
+    return new LeaderLoads(self, state, led, known).isOverloaded();
   }
 
-  private void handOver(
-      ClusterState state, List<RaftGroup> led, Map<String, HelloResponse> hellos) {
-    List<Long> lineages = led.stream().map(RaftGroup::lineage).toList();
-    BiPredicate<Long, String> current =
-        (lineage, node) ->
-            led.stream().anyMatch(group -> group.lineage() == lineage && group.isCurrent(node));
-    gift(self, state, lineages, hellos, current)
+  /** Uses the latest view, because a migration may have started while the nodes were asked. */
+  private void balance(Map<String, HelloResponse> hellos) {
+    ClusterState state = view.get();
+    new LeaderLoads(self, state, led(shards.get()), hellos)
+        .next((lineage, node) -> group(lineage).filter(group -> group.isCurrent(node)).isPresent())
         .ifPresent(
-            gift -> {
-              LOG.info("Transferring leadership of a shard to {} to balance leaders", gift.node());
-              led.stream()
-                  .filter(group -> group.lineage() == gift.lineage())
-                  .forEach(group -> group.handOver(gift.node()::equals));
+            transfer -> {
+              LOG.info(
+                  "Transferring leadership of {} to {} to balance leaders",
+                  state.nameOf(state.group(transfer.lineage())),
+                  transfer.node());
+              group(transfer.lineage()).ifPresent(group -> group.handOver(transfer.node()::equals));
             });
   }
 
-  /**
-   * Returns the leadership transfer that improves the balance, if there is one.
-   *
-   * @param current tests whether a node has nearly all committed entries of a group
-   */
-  static Optional<Transfer> gift(
-      String self,
-      ClusterState state,
-      List<Long> led,
-      Map<String, HelloResponse> hellos,
-      BiPredicate<Long, String> current) {
-    double localLoad = (led.size() - 1) / weight(state, self);
-    return state.shards().stream()
-        .filter(shard -> led.contains(shard.getLineage()))
-        .flatMap(shard -> candidates(self, shard, hellos))
-        .filter(gift -> current.test(gift.lineage(), gift.node()))
-        .filter(gift -> load(state, gift.node(), hellos) <= localLoad)
-        .min(Comparator.comparingDouble(gift -> load(state, gift.node(), hellos)));
+  private Optional<RaftGroup> group(long lineage) {
+    return groups().filter(group -> group.lineage() == lineage).findFirst();
   }
 
-  private static Stream<Transfer> candidates(
-      String self, Shard shard, Map<String, HelloResponse> hellos) {
-    return shard.getReplicasList().stream()
-        .filter(node -> !node.equals(self))
-        .filter(node -> hellos.containsKey(node) && hellos.get(node).hasLeads())
-        .map(node -> new Transfer(shard.getLineage(), node));
-  }
-
-  /** Returns the node's weighted leader count if it led one more shard. */
-  private static double load(ClusterState state, String node, Map<String, HelloResponse> hellos) {
-    HelloResponse hello = hellos.getOrDefault(node, HelloResponse.getDefaultInstance());
-    return (hello.getLeads() + 1) / weight(state, node);
-  }
-
-  private static double weight(ClusterState state, String node) {
-    return state.node(node).map(Node::getWeight).filter(weight -> weight > 0).orElse(1);
+  private Stream<RaftGroup> groups() {
+    return shards.get().stream().map(StrongShard::group);
   }
 }

@@ -20,6 +20,7 @@ import io.capstan.server.replication.quorum.crdt.StaleStates;
 import io.capstan.server.replication.quorum.replica.ReplicaWriter;
 import io.capstan.server.replication.quorum.replica.SliceRows;
 import io.capstan.v1.Keyspace;
+import io.capstan.v1.Node;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -216,8 +217,15 @@ public final class SliceTransfers {
     if (wanted.isEmpty()) {
       return;
     }
-    Map<String, Long> nodeEpochs = timeout.awaitEnd(epochs.of(state.nodes()));
-    unresponsive.note(state.nodes(), nodeEpochs.keySet());
+    List<Node> sources =
+        state.nodes().stream()
+            .filter(
+                node ->
+                    wanted.stream()
+                        .anyMatch(slice -> state.replicasOfSlice(slice).contains(node.getId())))
+            .toList();
+    Map<String, Long> nodeEpochs = timeout.awaitEnd(epochs.of(sources));
+    unresponsive.note(sources, nodeEpochs.keySet());
     corruptNodes.clear();
     IntPredicate merge = aroundMerge.apply(slice -> fetch(state, slice, nodeEpochs));
     Map<Integer, CompletableFuture<Boolean>> fetches = new TreeMap<>();

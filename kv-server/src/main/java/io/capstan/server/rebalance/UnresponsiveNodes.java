@@ -7,6 +7,7 @@ import java.util.Collection;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 
 /**
  * A failure detector that considers a member lost once it has been unresponsive for a given time.
@@ -25,8 +26,9 @@ final class UnresponsiveNodes {
     this.ticker = ticker;
   }
 
-  /** Records which members responded to the latest probe. */
+  /** Records which members responded to the latest probe, and forgets those not probed. */
   void note(Collection<Node> members, Set<String> responsive) {
+    since.keySet().retainAll(members.stream().map(Node::getId).collect(Collectors.toSet()));
     for (Node member : members) {
       if (responsive.contains(member.getId())) {
         since.remove(member.getId());

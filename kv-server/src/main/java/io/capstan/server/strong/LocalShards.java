@@ -2,6 +2,7 @@ package io.capstan.server.strong;
 
 import io.capstan.server.coordinator.ShardReplica;
 import io.capstan.server.membership.ClusterState;
+import io.capstan.server.membership.FoundingVoters;
 import io.capstan.server.replication.ReplicaRuntime;
 import io.capstan.server.replication.ShardSettings;
 import io.capstan.server.replication.log.PeerTerms;
@@ -126,9 +127,7 @@ public final class LocalShards implements AutoCloseable {
   private static GroupSpec spec(ClusterState state, Shard shard) {
     return new GroupSpec(
         shard.getLineage(),
-        shard.getReplicasList().stream()
-            .map(id -> RaftPeers.voter(state.node(id).orElseThrow()))
-            .toList());
+        FoundingVoters.of(state, shard).stream().map(RaftPeers::voter).toList());
   }
 
   private void bootstrap(ClusterState state, List<Shard> missing) {

@@ -27,13 +27,15 @@ class GreeterTest {
           view,
           recovering::get,
           arrived::add,
-          () -> 3);
+          () -> List.of(7L, 9L));
 
   @Test
   void aPeerLearnsWhoThisIsAndWhoTheMembersAre() {
     HelloResponse before = greeter.answer(hello(Clusters.node(2)));
     assertEquals(Clusters.node(1), before.getNode());
     assertEquals(List.of(), before.getMembersList());
+    assertEquals(2, before.getLeads());
+    assertEquals(List.of(7L, 9L), before.getLedLineagesList());
     view.advance(Clusters.formed());
     assertEquals(Clusters.three(), greeter.answer(hello(Clusters.node(2))).getMembersList());
   }

@@ -27,6 +27,17 @@ class MetadataFollowerTest {
   private Executor background = Runnable::run;
 
   @Test
+  void onlyANodeThatIsBehindReceivesTheMetadata() {
+    ClusterState state = new ClusterState(Clusters.formed());
+    ProposeRequest current = ProposeRequest.newBuilder().setKnownEpoch(state.epoch()).build();
+
+    assertEquals(0, MetadataFollower.response(state, current).getSerializedSize());
+    assertEquals(
+        state.metadata(),
+        MetadataFollower.response(state, ProposeRequest.getDefaultInstance()).getMetadata());
+  }
+
+  @Test
   void whatAMemberTellsIsTakenOverAndKnownAfterARestart() {
     view.introduce(Clusters.three());
     allTell(Clusters.formed());
