@@ -43,6 +43,7 @@ class FaultsArchitectureTest {
             // What the parts that have substitutes are made of.
             "io.capstan.server.coordinator",
             "io.capstan.server.core..",
+            "io.capstan.server.migration",
             "io.capstan.server.replication..",
             "io.capstan.server.storage",
             "io.capstan.error",
