@@ -286,6 +286,7 @@ final class NodeComponents {
             strong.raft(),
             strong.states().metadataLineage(),
             usage,
+            migrations,
             disk,
             space,
             new RequestedCompactions(

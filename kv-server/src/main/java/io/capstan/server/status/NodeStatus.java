@@ -14,6 +14,7 @@ import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.MembershipView;
 import io.capstan.server.metrics.RecentRequests;
 import io.capstan.server.metrics.StalenessMeters;
+import io.capstan.server.migration.Migrations;
 import io.capstan.server.replication.ratis.GroupStatus;
 import io.capstan.server.replication.ratis.RaftGroup;
 import io.capstan.server.replication.ratis.host.RaftHost;
@@ -59,6 +60,7 @@ public final class NodeStatus implements AdminService.LocalNode {
   private final RaftHost host;
   private final long metadataLineage;
   private final ReplicaUsage usage;
+  private final Migrations migrations;
   private final DiskGuard disk;
   private final NodeSpace space;
   private final RequestedCompactions compactions;
@@ -82,6 +84,7 @@ public final class NodeStatus implements AdminService.LocalNode {
       RaftHost host,
       long metadataLineage,
       ReplicaUsage usage,
+      Migrations migrations,
       DiskGuard disk,
       NodeSpace space,
       RequestedCompactions compactions,
@@ -102,6 +105,7 @@ public final class NodeStatus implements AdminService.LocalNode {
     this.host = host;
     this.metadataLineage = metadataLineage;
     this.usage = usage;
+    this.migrations = migrations;
     this.disk = disk;
     this.space = space;
     this.compactions = compactions;
@@ -232,6 +236,9 @@ public final class NodeStatus implements AdminService.LocalNode {
                         .setRowBytes(usage.diskBytes(shard))
                         .setUsage(usage.of(shard))
                         .setTimeAheadMillis(shards.timeAheadMillis(shard))));
+    status
+        .getShardsBuilderList()
+        .forEach(shard -> migrations.progress(shard.getShard()).ifPresent(shard::setMigration));
     if (request.getSpace()) {
       status.getSpaceBuilder().addAllKeyspaces(space.keyspaces());
     }

@@ -10,7 +10,7 @@ import picocli.CommandLine.Command;
 /** The {@code kv admin} command group for inspecting and operating a cluster. */
 @Command(
     name = "admin",
-    description = "Inspects the cluster, changes its membership, and repairs it.",
+    description = "Inspects the cluster, changes its members and shards, and repairs it.",
     synopsisSubcommandLabel = "COMMAND",
     footer = {
       "%nExamples:",
@@ -18,7 +18,8 @@ import picocli.CommandLine.Command;
       "  kv admin digest        do all replicas hold the same rows?",
       "  kv admin hot           which keys get the most requests?",
       "  kv admin node drain n1 moves all replicas off n1",
-      "  kv admin rebuild n2    copies n2's replicas of STRONG shards from other nodes"
+      "  kv admin rebuild n2    copies n2's replicas of STRONG shards from other nodes",
+      "  kv admin shard list    how large and how busy is each STRONG shard?"
     })
 public final class AdminCommand extends CommandGroup {
   private AdminCommand() {}
@@ -34,6 +35,7 @@ public final class AdminCommand extends CommandGroup {
             .addSubcommand(NodeCommand.create(terminal))
             .addSubcommand(new RebuildCommand(terminal))
             .addSubcommand(new ReplicationCommand(terminal))
+            .addSubcommand(ShardCommand.create(terminal))
             .addSubcommand(new UpgradeCommand(terminal));
     ServiceLoader.load(KvCommand.class).stream()
         .map(ServiceLoader.Provider::get)

@@ -2,11 +2,19 @@ package io.capstan.client.shell.admin;
 
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.CommandFailed;
+import io.capstan.ring.ShardLayout;
 import io.capstan.v1.ChangeNodesRequest.Change;
 import io.capstan.v1.Duty;
 import io.capstan.v1.GetClusterResponse;
+import io.capstan.v1.Keyspace;
 import io.capstan.v1.Node;
+import io.capstan.v1.ReplicaMove;
+import io.capstan.v1.Shard;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * A check that a membership change has taken effect after all replica moves have finished. A later
@@ -48,11 +56,35 @@ final class ChangeOutcome {
                 .formatted(id, id));
   }
 
-  private static boolean hasReplicas(String node, ClusterView cluster) {
+  /** Returns advice if some of the added nodes have no shard with slices after the moves. */
+  static Optional<String> withoutStrongData(
+      List<String> added, List<ReplicaMove> moves, ClusterView cluster) {
+    Set<String> idle = new LinkedHashSet<>(added);
+    for (ShardLayout.Part part : cluster.layout().parts(Keyspace.getDefaultInstance())) {
+      idle.removeAll(replicasAfter(moves, part.shard()));
+    }
+    return idle.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "%s will hold no STRONG data; to spread it over all nodes, run afterward: kv admin shard rebalance"
+                .formatted(String.join(", ", idle)));
+  }
+
+  private static Set<String> replicasAfter(List<ReplicaMove> moves, Shard shard) {
+    Set<String> replicas = new HashSet<>(shard.getReplicasList());
+    for (ReplicaMove move : moves) {
+      if (move.hasShard() && move.getShard() == shard.getId()) {
+        replicas.remove(move.getFrom());
+        replicas.add(move.getTo());
+      }
+    }
+    return replicas;
+  }
+
+  static boolean hasReplicas(String node, ClusterView cluster) {
     GetClusterResponse placement = cluster.toProto();
     return placement.getMetadataGroup().getReplicasList().contains(node)
-        || placement.getShardsList().stream()
-            .anyMatch(shard -> shard.getReplicasList().contains(node))
+        || cluster.shards().stream().anyMatch(shard -> shard.getReplicasList().contains(node))
         || placement.getSliceReplicasList().stream()
             .anyMatch(slice -> slice.getReplicasList().contains(node));
   }

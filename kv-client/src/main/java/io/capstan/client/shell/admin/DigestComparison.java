@@ -46,7 +46,9 @@ record DigestComparison(
       }
     }
     return new DigestComparison(
-        shards, missing(shards, view.shards()), SliceComparison.of(nodes, view));
+        shards,
+        missing(shards, view.shards().stream().filter(view.layout()::isServing).toList()),
+        SliceComparison.of(nodes, view));
   }
 
   private static List<Missing> missing(Map<Integer, List<Replica>> shards, List<Shard> placement) {

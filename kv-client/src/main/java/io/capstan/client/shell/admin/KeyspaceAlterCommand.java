@@ -9,13 +9,18 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The {@code kv keyspace alter} command. */
 @Command(
     name = "alter",
     description = "Changes the given options of a keyspace and leaves the others unchanged.",
-    footer = {"%nExamples:", "  kv keyspace alter orders --default-level strong"})
+    footer = {
+      "%nExamples:",
+      "  kv keyspace alter orders --default-level strong",
+      "  kv keyspace alter ledger --pin"
+    })
 final class KeyspaceAlterCommand implements Callable<Integer> {
   @Mixin private AdminFlags flags = new AdminFlags();
 
@@ -23,6 +28,13 @@ final class KeyspaceAlterCommand implements Callable<Integer> {
 
   @Parameters(paramLabel = "NAME", description = "The keyspace.")
   private String name = "";
+
+  @Option(
+      names = "--pin",
+      description =
+          "STRONG, permanent: keeps the rows in the initial shards when those are split. Possible"
+              + " only while every slice is in its initial shard.")
+  private boolean pin;
 
   private final Terminal terminal;
 
@@ -32,7 +44,7 @@ final class KeyspaceAlterCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    AlterKeyspaceRequest change = options.change(name);
+    AlterKeyspaceRequest change = options.change(name).toBuilder().setPin(pin).build();
     if (change.equals(AlterKeyspaceRequest.newBuilder().setName(name).build())) {
       throw CommandFailed.usage(
           "no option to change was given",

@@ -24,6 +24,7 @@ import picocli.CommandLine.Parameters;
       "%nExamples:",
       "  kv keyspace create orders",
       "  kv keyspace create carts --hash-tags",
+      "  kv keyspace create ledger --pinned",
       "  kv keyspace create config --history 10m",
       "  kv keyspace create hits --mode eventual --write-quorum one --default-level eventual",
       "  kv keyspace create flags --mode eventual --linearizable-register --default-level strong",
@@ -52,6 +53,13 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
           "STRONG, permanent: keys with the same {tag} are stored in one shard, so that atomic"
               + " batches can write them together.")
   private boolean hashTags;
+
+  @Option(
+      names = "--pinned",
+      description =
+          "STRONG, permanent: the rows stay in the initial shards when those are split, so that"
+              + " batches stay atomic. Implied by --history.")
+  private boolean pinned;
 
   @Option(
       names = "--linearizable-register",
@@ -94,9 +102,12 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
     this.terminal = terminal;
   }
 
-  @Override
-  public Integer call() {
-    KeyspaceOptions chosen = options.chosen();
+  private void checkCombination() {
+    if (pinned && mode != Replication.strong) {
+      throw CommandFailed.usage(
+          "--pinned keeps rows in their shards, which EVENTUAL keyspaces do not have",
+          "leave it out, or give --mode strong");
+    }
     if (hashTags && mode != Replication.strong) {
       throw CommandFailed.usage(
           "--hash-tags colocates rows for atomic batches, which EVENTUAL keyspaces do not support",
@@ -116,6 +127,12 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
           "--history requires ordered writes, which EVENTUAL keyspaces do not have",
           "leave it out, or give --mode strong");
     }
+  }
+
+  @Override
+  public Integer call() {
+    KeyspaceOptions chosen = options.chosen();
+    checkCombination();
     if (history != null) {
       return createWithHistory(history, chosen);
     }
@@ -124,6 +141,11 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
     }
     if (siblings) {
       return createSiblings(chosen);
+    }
+    if (pinned) {
+      return print(
+          flags.ask(
+              terminal, client -> client.admin().createPinnedKeyspace(name, hashTags, chosen)));
     }
     Keyspace created =
         flags.ask(

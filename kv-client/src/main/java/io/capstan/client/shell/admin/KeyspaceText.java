@@ -7,6 +7,7 @@ import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.ring.ShardLayout;
 import io.capstan.util.Spelling;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceSpace;
@@ -60,6 +61,7 @@ final class KeyspaceText {
         keyspace.getName(),
         mode(keyspace.getMode())
             + (keyspace.getHashTags() ? ", tags" : "")
+            + (keyspace.getPinned() ? ", pinned" : "")
             + (keyspace.getLinearizableRegister() ? ", registers" : "")
             + (keyspace.getSiblings() ? ", siblings" : "")
             + (keyspace.hasHistory() ? ", history " + RetentionText.of(keyspace.getHistory()) : "")
@@ -110,6 +112,7 @@ final class KeyspaceText {
           }
           if (keyspace.getMode() == Mode.MODE_STRONG) {
             json.writeBooleanField("hash_tags", keyspace.getHashTags());
+            json.writeBooleanField("pinned", ShardLayout.isPinned(keyspace));
           }
           if (keyspace.hasHistory()) {
             json.writeStringField("history", RetentionText.of(keyspace.getHistory()));

@@ -1,5 +1,6 @@
 package io.capstan.client.shell.admin;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.MovesLeft;
@@ -11,7 +12,9 @@ import io.capstan.client.shell.output.Table;
 import io.capstan.runtime.Poll;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.ChangeNodesResponse;
+import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.ReplicaMove;
+import java.io.IOException;
 import java.time.Duration;
 
 /** The output of a command that moves replicas: the plan, and then its progress. */
@@ -19,21 +22,14 @@ record MoveProgress(AdminFlags flags, Terminal terminal) {
   /** The poll interval. Serving a cluster view costs a node as much as several requests. */
   private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
+  private static final int POLLS_PER_MIGRATION_REPORT = 10;
+
   void show(ChangeNodesResponse planned) {
     MoveSizes sizes = flags.ask(terminal, MoveSizes::ask);
     if (flags.json()) {
       planned
           .getMovesList()
-          .forEach(
-              move ->
-                  Json.print(
-                      terminal.out(),
-                      json -> {
-                        json.writeStringField("replica_of", name(move));
-                        json.writeStringField("from", move.getFrom());
-                        json.writeStringField("to", move.getTo());
-                        json.writeNumberField("bytes", sizes.of(move));
-                      }));
+          .forEach(move -> Json.print(terminal.out(), json -> write(json, move, sizes)));
       return;
     }
     if (planned.getMovesCount() == 0) {
@@ -55,6 +51,13 @@ record MoveProgress(AdminFlags flags, Terminal terminal) {
                 .formatted(ByteSizes.text(bytes), sizes.seconds(planned.getMovesList())));
   }
 
+  static void write(JsonGenerator json, ReplicaMove move, MoveSizes sizes) throws IOException {
+    json.writeStringField("replica_of", name(move));
+    json.writeStringField("from", move.getFrom());
+    json.writeStringField("to", move.getTo());
+    json.writeNumberField("bytes", sizes.of(move));
+  }
+
   private static String name(ReplicaMove move) {
     return switch (move.getWhatCase()) {
       case SHARD -> "shard " + move.getShard();
@@ -64,15 +67,15 @@ record MoveProgress(AdminFlags flags, Terminal terminal) {
     };
   }
 
-  private static String orNone(String node) {
+  static String orNone(String node) {
     return node.isEmpty() ? "-" : node;
   }
 
-  /** Blocks until no moves remain, ignoring cluster views from stale epochs. */
+  /** Blocks until no moves or migrations remain, ignoring cluster views from stale epochs. */
   ClusterView await(long plannedEpoch) {
     long epoch = plannedEpoch;
     String message = "";
-    while (true) {
+    for (int polls = 1; ; polls++) {
       ClusterView cluster = flags.ask(terminal, CapstanClient::cluster);
       if (cluster.epoch() >= epoch) {
         epoch = cluster.epoch();
@@ -83,13 +86,24 @@ record MoveProgress(AdminFlags flags, Terminal terminal) {
         if (!left.toString().equals(message)) {
           message = left.toString();
           terminal.say(message);
+        } else if (left.migrations() > 0 && polls % POLLS_PER_MIGRATION_REPORT == 0) {
+          reportMigration();
         }
       }
       if (!new Poll(Ticker.system(), POLL_INTERVAL).pause()) {
         throw CommandFailed.unavailable(
             "interrupted",
-            "the moves continue in the background; run the command again to wait for them");
+            cluster.movesLeft().migrations() > 0
+                ? "the migrations continue in the background; see: kv admin shard list --wait"
+                : "the moves continue in the background; run the command again to wait for them");
       }
     }
+  }
+
+  private void reportMigration() {
+    NodeAnswers<GetNodeStatusResponse> nodes = flags.ask(terminal, NodeAnswers::statuses);
+    nodes.view().toProto().getMigrationsList().stream()
+        .findFirst()
+        .ifPresent(running -> terminal.say(ShardText.describe(running, nodes)));
   }
 }

@@ -1,71 +1,58 @@
 package io.capstan.client.shell.admin;
 
 import io.capstan.client.CapstanClient;
-import io.capstan.client.routing.ClusterView;
+import io.capstan.ring.ShardLayout;
+import io.capstan.ring.ShardUsages;
 import io.capstan.v1.GetNodeStatusResponse;
-import io.capstan.v1.Node;
+import io.capstan.v1.Migration;
 import io.capstan.v1.ReplicaMove;
-import io.capstan.v1.ShardStatus;
+import io.capstan.v1.Shard;
+import io.capstan.v1.ShardUsage;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Size estimates for replica moves, based on the status of the nodes that respond.
  *
- * @param shards the size in bytes of each shard
+ * @param shards the usage of each shard
  * @param slice the average size in bytes of a slice of the EVENTUAL keyspaces
  */
-record MoveSizes(Map<Integer, Long> shards, long slice) {
-  private static final long STATUS_TIMEOUT_SECONDS = 2;
+record MoveSizes(Map<Integer, ShardUsage> shards, long slice) {
 
   /** The nodes' transfer rate limit, which leaves disk and network bandwidth for clients. */
   private static final long BYTES_PER_SECOND = 64 << 20;
 
   /** Queries all members for their sizes, ignoring those that fail or time out. */
   static CompletionStage<MoveSizes> ask(CapstanClient client) {
-    return client.cluster().thenCompose(view -> ask(client, view));
+    return NodeAnswers.statuses(client).thenApply(MoveSizes::from);
   }
 
-  private static CompletionStage<MoveSizes> ask(CapstanClient client, ClusterView view) {
-    Map<String, CompletableFuture<GetNodeStatusResponse>> answers = new TreeMap<>();
-    for (Node node : view.nodes()) {
-      answers.put(
-          node.getId(),
-          client
-              .admin()
-              .nodeStatus(node.getId())
-              .toCompletableFuture()
-              .completeOnTimeout(
-                  GetNodeStatusResponse.getDefaultInstance(),
-                  STATUS_TIMEOUT_SECONDS,
-                  TimeUnit.SECONDS)
-              .exceptionally(failure -> GetNodeStatusResponse.getDefaultInstance()));
-    }
-    return CompletableFuture.allOf(answers.values().toArray(CompletableFuture<?>[]::new))
-        .thenApply(done -> of(view, answers));
-  }
-
-  private static MoveSizes of(
-      ClusterView view, Map<String, CompletableFuture<GetNodeStatusResponse>> answers) {
-    Map<Integer, Long> shards = new HashMap<>();
+  static MoveSizes from(NodeAnswers<GetNodeStatusResponse> nodes) {
     long slice = 0;
-    for (Map.Entry<String, CompletableFuture<GetNodeStatusResponse>> answer : answers.entrySet()) {
-      GetNodeStatusResponse status = answer.getValue().join();
-      for (ShardStatus shard : status.getShardsList()) {
-        shards.merge(shard.getShard(), shard.getRowBytes(), Math::max);
-      }
+    for (Map.Entry<String, GetNodeStatusResponse> node : nodes.responses().entrySet()) {
       long held =
-          view.toProto().getSliceReplicasList().stream()
-              .filter(each -> each.getReplicasList().contains(answer.getKey()))
+          nodes.view().toProto().getSliceReplicasList().stream()
+              .filter(each -> each.getReplicasList().contains(node.getKey()))
               .count();
-      slice = Math.max(slice, held == 0 ? 0 : status.getEventualBytes() / held);
+      slice = Math.max(slice, held == 0 ? 0 : node.getValue().getEventualBytes() / held);
     }
-    return new MoveSizes(shards, slice);
+    return new MoveSizes(ShardUsages.of(nodes.responses().values()), slice);
+  }
+
+  private ShardUsage usage(int shard) {
+    return shards.getOrDefault(shard, ShardUsage.getDefaultInstance());
+  }
+
+  /** Returns the estimated size of a planned migration, assuming that slices are equal in size. */
+  long of(Migration migration, ShardLayout layout) {
+    Shard source = layout.find(migration.getSource());
+    return source == null || source.getSlices() == 0
+        ? 0
+        : ShardUsages.movableBytes(usage(source.getId()))
+            * migration.getSlices().getCount()
+            / source.getSlices();
   }
 
   /** Returns the estimated number of bytes to transfer for a move. */
@@ -74,7 +61,7 @@ record MoveSizes(Map<Integer, Long> shards, long slice) {
       return 0;
     }
     return switch (move.getWhatCase()) {
-      case SHARD -> shards.getOrDefault(move.getShard(), 0L);
+      case SHARD -> usage(move.getShard()).getLiveBytes();
       case SLICES -> slice * move.getSlices();
       case METADATA, WHAT_NOT_SET -> 0;
     };

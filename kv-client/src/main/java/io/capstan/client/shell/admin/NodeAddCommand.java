@@ -1,7 +1,9 @@
 package io.capstan.client.shell.admin;
 
+import io.capstan.client.CapstanClient;
 import io.capstan.client.shell.Terminal;
 import io.capstan.v1.ChangeNodesRequest.Change;
+import io.capstan.v1.ChangeNodesResponse;
 import io.capstan.v1.Duty;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -27,5 +29,12 @@ final class NodeAddCommand extends NodeChange {
   @Override
   List<Change> changes() {
     return withDuty(nodes, Duty.DUTY_HOLDS);
+  }
+
+  @Override
+  void advise(ChangeNodesResponse planned) {
+    ChangeOutcome.withoutStrongData(
+            nodes, planned.getMovesList(), flags().ask(terminal(), CapstanClient::cluster))
+        .ifPresent(terminal()::warn);
   }
 }

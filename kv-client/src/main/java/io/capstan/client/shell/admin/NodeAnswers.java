@@ -5,17 +5,42 @@ import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Bytes;
 import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Node;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /** The responses and failures of a request sent to every node, keyed by node ID. */
 record NodeAnswers<T>(
     ClusterView view, Map<String, T> responses, Map<String, Throwable> unresponsive) {
+  private static final long STATUS_TIMEOUT_SECONDS = 2;
+
+  /** Fetches the status of all nodes, with a short timeout because it is only informational. */
+  static CompletionStage<NodeAnswers<GetNodeStatusResponse>> statuses(CapstanClient client) {
+    return ask(
+        client,
+        node ->
+            client
+                .admin()
+                .nodeStatus(node)
+                .thenApply(Optional::of)
+                .toCompletableFuture()
+                .completeOnTimeout(Optional.empty(), STATUS_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .thenApply(status -> status.orElseThrow(NodeAnswers::timedOut)));
+  }
+
+  private static CapstanException timedOut() {
+    return CapstanException.of(
+        Failure.UNAVAILABLE, "no response within %d s".formatted(STATUS_TIMEOUT_SECONDS));
+  }
+
   /** Sends the request to all nodes in parallel. */
   static <T> CompletionStage<NodeAnswers<T>> ask(
       CapstanClient client, Function<String, CompletionStage<T>> request) {

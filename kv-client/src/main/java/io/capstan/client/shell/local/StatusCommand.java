@@ -3,17 +3,21 @@ package io.capstan.client.shell.local;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
+import io.capstan.client.shell.output.ByteSizes;
 import io.capstan.client.shell.output.Durations;
 import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Recoveries;
 import io.capstan.client.shell.output.Table;
+import io.capstan.ring.ShardUsages;
 import io.capstan.runtime.Clocks;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.ShardStatus;
+import io.capstan.v1.ShardUsage;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -183,9 +187,23 @@ public final class StatusCommand implements Callable<Integer> {
     }
     table.print(terminal.out());
     var statuses = lines.stream().flatMap(line -> line.status().stream()).toList();
+    printShards(ShardUsages.of(statuses));
     CertificateStatus.expiries(statuses, Clocks.system().instant())
         .forEach(terminal.out()::println);
     lines.forEach(this::printFailures);
+  }
+
+  private void printShards(Map<Integer, ShardUsage> shards) {
+    if (shards.isEmpty()) {
+      return;
+    }
+    var table = new Table("SHARD", "SIZE", "REQUESTS/S");
+    shards.forEach(
+        (id, usage) ->
+            table.row(
+                id, ByteSizes.text(usage.getLiveBytes()), Math.round(usage.getRequestRate())));
+    terminal.out().println();
+    table.print(terminal.out());
   }
 
   private void printHandshakeFailures(ClusterDirectory directory, List<NodeLine> lines) {
@@ -277,6 +295,9 @@ public final class StatusCommand implements Callable<Integer> {
     json.writeNumberField("committed_index", shard.getCommittedIndex());
     json.writeNumberField("applied_index", shard.getAppliedIndex());
     json.writeNumberField("log_bytes", shard.getLogBytes());
+    ShardUsage usage = ShardUsages.of(shard);
+    json.writeNumberField("live_bytes", usage.getLiveBytes());
+    json.writeNumberField("requests_per_second", Math.round(usage.getRequestRate()));
     if (shard.hasCopiedBytes()) {
       json.writeNumberField("copied_bytes", shard.getCopiedBytes());
     }

@@ -11,6 +11,7 @@ import io.capstan.client.shell.Exit;
 import io.capstan.v1.ChangeNodesRequest.Change;
 import io.capstan.v1.Duty;
 import io.capstan.v1.GetClusterResponse;
+import io.capstan.v1.ReplicaMove;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -49,6 +50,19 @@ class ChangeOutcomeTest {
     assertDoesNotThrow(() -> ChangeOutcome.require(weight, cluster));
     assertTrue(ChangeOutcome.caveat(weight, cluster).orElseThrow().contains("node add n2"));
     assertEquals(Optional.empty(), ChangeOutcome.caveat(of("n1").setWeight(100).build(), cluster));
+  }
+
+  @Test
+  void anAddedNodeWithoutAShardIsAdvisedToRebalance() {
+    var move = ReplicaMove.newBuilder().setTo("n2");
+    List<String> added = List.of("n1", "n2");
+    String advice =
+        ChangeOutcome.withoutStrongData(added, List.of(move.setSlices(9).build()), cluster)
+            .orElseThrow();
+    assertTrue(advice.matches("n2 will hold no STRONG data.*kv admin shard rebalance"), advice);
+    assertEquals(
+        Optional.empty(),
+        ChangeOutcome.withoutStrongData(added, List.of(move.setShard(0).build()), cluster));
   }
 
   private static Change.Builder of(String node) {

@@ -1,0 +1,122 @@
+package io.capstan.client.shell.admin;
+
+import io.capstan.client.CapstanClient;
+import io.capstan.client.shell.CommandFailed;
+import io.capstan.client.shell.Confirmation;
+import io.capstan.client.shell.Exit;
+import io.capstan.client.shell.Terminal;
+import io.capstan.ring.ShardLayout;
+import io.capstan.ring.SliceRanges;
+import io.capstan.v1.ChangeShardsRequest;
+import io.capstan.v1.ChangeShardsResponse;
+import io.capstan.v1.Migration;
+import io.capstan.v1.Shard;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Base class for commands that migrate slices. Prints the plan, confirms it, and waits for it. */
+abstract class ShardChangeCommand implements Callable<Integer> {
+  static final String EXIT_CODES =
+      "%nExits with 2 if the change is invalid or needs --yes, with 3 if it is declined or"
+          + " canceled, and with 5 if a shard has no reachable majority.";
+
+  @Mixin private AdminFlags flags = new AdminFlags();
+
+  @Option(names = "--plan", description = "Shows the plan without changing anything.")
+  private boolean planOnly;
+
+  @Option(
+      names = "--yes",
+      description = "Confirms that batches in unpinned keyspaces may begin to cross shards.")
+  private boolean confirmed;
+
+  @Option(
+      names = "--pin",
+      paramLabel = "KEYSPACE",
+      split = ",",
+      description =
+          "Keeps these keyspaces in the initial shards permanently, so that their batches stay"
+              + " atomic. Possible only while every slice is in its initial shard.")
+  private List<String> pins = new ArrayList<>();
+
+  @Option(
+      names = "--no-wait",
+      description = "Returns once the change has started; it continues in the background.")
+  private boolean noWait;
+
+  private final Terminal terminal;
+
+  ShardChangeCommand(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  /** Sets the kind of change and its arguments. */
+  abstract void fill(ChangeShardsRequest.Builder request);
+
+  static int shardId(int id) {
+    if (id < 0) {
+      throw CommandFailed.usage("there is no shard " + id, "see: kv admin shard list");
+    }
+    return id;
+  }
+
+  /** Sends a request, unless the cluster runs a release that cannot change shards. */
+  static ChangeShardsResponse send(
+      AdminFlags flags, Terminal terminal, ChangeShardsRequest request) {
+    if (flags.ask(terminal, CapstanClient::cluster).toProto().getReplication() == 0) {
+      throw CommandFailed.refused(
+          "the node runs an earlier release, in which the shards are fixed",
+          "upgrade all nodes, then run: kv admin upgrade --finish");
+    }
+    return flags.ask(terminal, client -> client.admin().changeShards(request));
+  }
+
+  @Override
+  public final Integer call() {
+    ChangeShardsRequest.Builder request = ChangeShardsRequest.newBuilder().addAllPin(pins);
+    fill(request);
+    ChangeShardsResponse plan = send(flags, terminal, request.setPlanOnly(true).build());
+    new ShardPlanText(plan, pins, flags.ask(terminal, NodeAnswers::statuses))
+        .print(terminal.out(), flags.json());
+    if (planOnly) {
+      return Exit.OK.code();
+    }
+    boolean crosses = plan.getCrossingKeyspacesCount() > 0;
+    if (crosses && !confirmed && !confirm(plan)) {
+      terminal.say("nothing was changed");
+      return Exit.REFUSED.code();
+    }
+    request.setPlanOnly(false).setAllowCrossing(crosses || confirmed);
+    ChangeShardsResponse started = send(flags, terminal, request.build());
+    if (!noWait) {
+      await(started);
+    }
+    return Exit.OK.code();
+  }
+
+  private boolean confirm(ChangeShardsResponse plan) {
+    String keyspaces = String.join(", ", plan.getCrossingKeyspacesList());
+    return Confirmation.given(
+        terminal, "batches would begin to cross shards in: " + keyspaces, "Continue?");
+  }
+
+  private void await(ChangeShardsResponse started) {
+    ShardLayout layout = new MoveProgress(flags, terminal).await(started.getEpoch()).layout();
+    if (!started.getMigrationsList().stream().allMatch(each -> hasArrived(each, layout))) {
+      throw CommandFailed.refused(
+          "the change was canceled or overridden; migrations that had finished remain in effect",
+          "see kv admin shard list, and run the command again if it is still wanted");
+    }
+    if (!flags.json()) {
+      terminal.out().println("done");
+    }
+  }
+
+  private static boolean hasArrived(Migration migration, ShardLayout layout) {
+    Shard target = layout.find(migration.getTarget());
+    return target != null && SliceRanges.contains(SliceRanges.of(target), migration.getSlices());
+  }
+}

@@ -1,0 +1,160 @@
+package io.capstan.client.shell.admin;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.capstan.client.routing.ClusterView;
+import io.capstan.client.shell.output.ByteSizes;
+import io.capstan.client.shell.output.Json;
+import io.capstan.client.shell.output.Table;
+import io.capstan.ring.SliceRanges;
+import io.capstan.v1.ChangeShardsResponse;
+import io.capstan.v1.Duty;
+import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.Migration;
+import io.capstan.v1.Node;
+import io.capstan.v1.ReplicaMove;
+import io.capstan.v1.Shard;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** The output of a planned split, merge or rebalance: its steps, result and consequences. */
+final class ShardPlanText {
+  private final ChangeShardsResponse plan;
+  private final List<String> pins;
+  private final ClusterView view;
+  private final MoveSizes sizes;
+
+  ShardPlanText(
+      ChangeShardsResponse plan, List<String> pins, NodeAnswers<GetNodeStatusResponse> nodes) {
+    this.plan = plan;
+    this.pins = pins;
+    this.view = nodes.view();
+    this.sizes = MoveSizes.from(nodes);
+  }
+
+  void print(PrintStream out, boolean json) {
+    if (json) {
+      Json.print(out, this::write);
+      return;
+    }
+    if (plan.getMigrationsCount() + plan.getMovesCount() == 0) {
+      out.println("nothing has to move");
+    } else {
+      steps().print(out);
+      out.println();
+      result().print(out);
+      out.println();
+      out.println("About %s to copy.".formatted(ByteSizes.text(totalBytes())));
+    }
+    notes().forEach(out::println);
+  }
+
+  private Table steps() {
+    var table = new Table("MOVE", "FROM", "TO", "TO COPY");
+    for (Migration each : plan.getMigrationsList()) {
+      table.row(
+          "slices " + SliceRanges.format(each.getSlices()),
+          "shard " + each.getSource(),
+          "shard " + each.getTarget(),
+          ByteSizes.text(bytes(each)));
+    }
+    for (ReplicaMove move : plan.getMovesList()) {
+      table.row(
+          "replica of shard " + move.getShard(),
+          MoveProgress.orNone(move.getFrom()),
+          MoveProgress.orNone(move.getTo()),
+          ByteSizes.text(sizes.of(move)));
+    }
+    return table;
+  }
+
+  private Table result() {
+    var table = new Table("SHARD AFTERWARD", "SLICES", "REPLICAS");
+    for (Shard shard : ShardText.inSliceOrder(plan.getShardsList())) {
+      String id = shard.getId() + (view.layout().find(shard.getId()) == null ? " (new)" : "");
+      table.row(id, ShardText.slices(shard), String.join(" ", shard.getReplicasList()));
+    }
+    return table;
+  }
+
+  private long bytes(Migration migration) {
+    return sizes.of(migration, view.layout());
+  }
+
+  private long totalBytes() {
+    return plan.getMigrationsList().stream().mapToLong(this::bytes).sum()
+        + plan.getMovesList().stream().mapToLong(sizes::of).sum();
+  }
+
+  private List<String> notes() {
+    List<String> notes = new ArrayList<>();
+    if (!pins.isEmpty()) {
+      notes.add("To be pinned permanently, and not copied: %s.".formatted(String.join(", ", pins)));
+    }
+    plan.getShardsList().stream()
+        .filter(shard -> shard.getSlices() == 0)
+        .forEach(
+            shard ->
+                notes.add(
+                    "Shard %d remains without slices: initial shards are never removed."
+                        .formatted(shard.getId())));
+    view.nodes().stream()
+        .filter(this::isSpare)
+        .map(Node::getId)
+        .forEach(
+            id ->
+                notes.add(
+                    "%s is a spare and gets nothing. To use it, first run: kv admin node add %s"
+                        .formatted(id, id)));
+    if (plan.getMigrationsCount() > 0) {
+      notes.add(
+          "Clients of releases 1 and 2 keep working through relays, but their kv backup and restore are refused.");
+      notes.add("The cluster cannot be downgraded to those releases.");
+    }
+    if (plan.getCrossingKeyspacesCount() > 0) {
+      notes.addAll(crossingNotes());
+    }
+    return notes;
+  }
+
+  private boolean isSpare(Node node) {
+    return node.getDuty() == Duty.DUTY_UNSPECIFIED
+        && !ChangeOutcome.hasReplicas(node.getId(), view);
+  }
+
+  private List<String> crossingNotes() {
+    String keyspaces =
+        plan.getCrossingKeyspacesList().stream()
+            .map(
+                name ->
+                    view.keyspace(name).filter(Keyspace::getHashTags).isPresent()
+                        ? name + " (only batches that span hash tags)"
+                        : name)
+            .collect(Collectors.joining(", "));
+    boolean canPin = view.shards().equals(view.layout().initialShards());
+    return List.of(
+        "Batches that are atomic now may fail with CROSS_SHARD in: %s.".formatted(keyspaces),
+        canPin
+            ? "To keep a keyspace whole, add --pin KEYSPACE. That is not possible after this change."
+            : "To keep any batch atomic, use a keyspace created with --pinned.");
+  }
+
+  private void write(JsonGenerator json) throws IOException {
+    ShardText.objects(json, "migrations", plan.getMigrationsList(), this::writeMigration);
+    ShardText.objects(
+        json, "moves", plan.getMovesList(), (out, move) -> MoveProgress.write(out, move, sizes));
+    ShardText.objects(json, "shards", plan.getShardsList(), ShardText::write);
+    json.writeNumberField("bytes", totalBytes());
+    ShardText.strings(json, "pin", pins);
+    ShardText.strings(json, "crossing_keyspaces", plan.getCrossingKeyspacesList());
+    ShardText.strings(json, "notes", notes());
+  }
+
+  private void writeMigration(JsonGenerator json, Migration migration) throws IOException {
+    ShardText.write(json, migration);
+    json.writeNumberField("bytes", bytes(migration));
+  }
+}

@@ -1,0 +1,72 @@
+package io.capstan.server.membership;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.capstan.error.Failure;
+import io.capstan.log.v1.MetadataCommand;
+import io.capstan.log.v1.MetadataResult;
+import io.capstan.server.replication.Await;
+import io.capstan.server.sharding.ShardChanges;
+import io.capstan.v1.ChangeShardsRequest;
+import io.capstan.v1.ChangeShardsResponse;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A split in a cluster whose epoch advances between planning and proposing. */
+class OutdatedShardPlanTest {
+  private final MembershipView view = new MembershipView();
+  private final FakePeers peers = new FakePeers();
+  private final MetadataGroup group = new MetadataGroup(view, peers, Await.LONGEST);
+  private int plansToOutdate;
+
+  @BeforeEach
+  void form() {
+    view.advance(Clusters.formed().toBuilder().setFormat(MetadataApplier.FORMAT_MAX).build());
+    view.get().nodes().forEach(node -> peers.greets(node.getAddress(), node, List.of()));
+    group.open(new BusyLog());
+  }
+
+  @Test
+  void theSplitIsPlannedAgainAndQueuedOnce() {
+    plansToOutdate = 3;
+    ChangeShardsResponse response = Await.result(split());
+    assertEquals(1, response.getMigrationsCount());
+    assertEquals(response.getMigrationsList(), view.get().migrations());
+  }
+
+  @Test
+  void theAttemptsAreLimited() {
+    plansToOutdate = Integer.MAX_VALUE;
+    assertEquals(Failure.EPOCH_STALE, Await.code(split()));
+    assertEquals(List.of(), view.get().migrations());
+  }
+
+  private CompletionStage<ChangeShardsResponse> split() {
+    var request = ChangeShardsRequest.newBuilder().setAllowCrossing(true);
+    request.getSplitBuilder().setShard(0);
+    return new ShardChanges(view, group, peers, Runnable::run).change(request.build());
+  }
+
+  private final class BusyLog implements MetadataGroup.Log {
+    @Override
+    public CompletionStage<Object> submit(byte[] entry) {
+      MetadataCommand command =
+          assertDoesNotThrow(() -> MetadataCommand.parser().parseFrom(entry, 1, entry.length - 1));
+      if (command.hasChangeShards() && plansToOutdate-- > 0) {
+        view.advance(MetadataTransition.nextEpoch(view.get().metadata()).build());
+      }
+      MetadataResult result = MetadataTransition.apply(view.get().metadata(), command);
+      view.advance(result.getMetadata());
+      return CompletableFuture.completedFuture(result);
+    }
+
+    @Override
+    public String leader() {
+      return "n1";
+    }
+  }
+}
