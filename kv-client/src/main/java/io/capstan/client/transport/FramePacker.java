@@ -14,7 +14,9 @@ import io.capstan.v1.Receipt;
 import io.capstan.v1.RequestFrame;
 import io.capstan.v1.ResponseFrame;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 
 /**
@@ -23,12 +25,13 @@ import java.util.function.Supplier;
  * session token. Not thread-safe.
  */
 final class FramePacker {
-  /** The number of most recent packs that an operation may join, which bounds the search. */
+  /** The number of most recent packs for its replicas that an operation may join. */
   private static final int PACKS_SEARCHED = 8;
 
   private final RequestFrame.Builder frame = RequestFrame.newBuilder();
-  private final List<Pack<PackedGets.Builder>> gets = new ArrayList<>();
-  private final List<Pack<PackedPuts.Builder>> puts = new ArrayList<>();
+  // The packs by replica set, of which a node in a large cluster is in many.
+  private final Map<Integer, List<Pack<PackedGets.Builder>>> gets = new LinkedHashMap<>();
+  private final Map<Integer, List<Pack<PackedPuts.Builder>>> puts = new LinkedHashMap<>();
   private final boolean packsGets;
   private final boolean packsPuts;
   private int operations;
@@ -66,7 +69,8 @@ final class FramePacker {
     }
   }
 
-  private static <B> B packFor(List<Pack<B>> packs, Shared shared, Supplier<B> empty) {
+  private static <B> B packFor(Map<Integer, List<Pack<B>>> all, Shared shared, Supplier<B> empty) {
+    List<Pack<B>> packs = all.computeIfAbsent(shared.replicaSet(), set -> new ArrayList<>());
     for (int i = packs.size() - 1; i >= Math.max(0, packs.size() - PACKS_SEARCHED); i--) {
       if (packs.get(i).shared().equals(shared)) {
         return packs.get(i).operations();
@@ -87,8 +91,14 @@ final class FramePacker {
 
   /** Returns the frame with all its items. Must be called once. */
   RequestFrame.Builder finish() {
-    puts.forEach(pack -> frame.addItems(item(pack.shared().header()).setPuts(pack.operations())));
-    gets.forEach(pack -> frame.addItems(item(pack.shared().header()).setGets(pack.operations())));
+    for (var packs : puts.values()) {
+      packs.forEach(
+          pack -> frame.addItems(item(pack.shared().header()).setPuts(pack.operations())));
+    }
+    for (var packs : gets.values()) {
+      packs.forEach(
+          pack -> frame.addItems(item(pack.shared().header()).setGets(pack.operations())));
+    }
     return frame;
   }
 

@@ -1,5 +1,6 @@
 package io.capstan.client.transport;
 
+import java.util.stream.IntStream;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
@@ -57,6 +58,12 @@ class FramePackerTest {
     }
     return item.hasGets() ? List.copyOf(item.getGets().getIdsList()) : List.of(-item.getId());
   }
+
+@Test void manyReplicaSetsGetOnePackEach() {
+Exchange[] gets = IntStream.range(0, 60).mapToObj(i -> get(HEADER, i % 20, Get.newBuilder())).toArray(Exchange[]::new);
+
+assertEquals(20, items(true, gets).size());
+}
 
   @Test
   void getsArePackedByHeaderAndReplicaSet() {
