@@ -1,6 +1,5 @@
 package io.capstan.client.transport;
 
-import java.util.stream.IntStream;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
@@ -18,6 +17,7 @@ import io.capstan.v1.Receipt;
 import io.capstan.v1.RequestFrame;
 import io.capstan.v1.ResponseFrame;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class FramePackerTest {
@@ -59,11 +59,15 @@ class FramePackerTest {
     return item.hasGets() ? List.copyOf(item.getGets().getIdsList()) : List.of(-item.getId());
   }
 
-@Test void manyReplicaSetsGetOnePackEach() {
-Exchange[] gets = IntStream.range(0, 60).mapToObj(i -> get(HEADER, i % 20, Get.newBuilder())).toArray(Exchange[]::new);
+  @Test
+  void manyReplicaSetsGetOnePackEach() {
+    Exchange[] gets =
+        IntStream.range(0, 60)
+            .mapToObj(i -> get(HEADER, i % 20, Get.newBuilder()))
+            .toArray(Exchange[]::new);
 
-assertEquals(20, items(true, gets).size());
-}
+    assertEquals(20, items(true, gets).size());
+  }
 
   @Test
   void getsArePackedByHeaderAndReplicaSet() {

@@ -324,6 +324,9 @@ public final class Coordinator {
 
   private CompletionStage<Response> write(
       ClusterState state, Part part, Keyspace keyspace, Request request) {
+    if (request.header().hasSlices() || request.header().getRequestId().hasShard()) {
+      state.requireFormat9("a write that names slices or its session's shard");
+    }
     ShardReplica replica = replica(part.shard());
     Operation operation = request.operation();
     int keyspaceIncarnation = keyspace.getIncarnation();

@@ -173,16 +173,7 @@ public record ShardAddress(int named, List<Part> parts) {
     int slice = ShardLayout.sliceOf(keyspace.getHashTags(), keys.get(0).toByteArray());
     Shard owner = layout.shardOf(keyspace, slice);
     List<Part> parts =
-        keys.size() == 1 ? List.of(part(keyspace, owner)) : parts(layout, keyspace, keys);
-    // A client that routes for itself expects no common snapshot across the shards of a batch get.
-    boolean divisible =
-        layout.hasChanged() && request.operation().hasBatchGet() && request.isRouted();
-    if (parts.size() > 1 && !divisible) {
-      throw CapstanException.of(
-          Failure.CROSS_SHARD,
-          "the keys of the batch are in shards %d and %d; a batch is atomic only within one shard, so send one per shard"
-              .formatted(owner.getId(), parts.get(1).shard().getId()));
-    }
+        keys.size() == 1 ? List.of(part(keyspace, owner)) : ofBatch(layout, keyspace, request);
     int initial = layout.initialShardOf(slice).getId();
     checkHeader(
         header.getSlices().getCount() > 0
@@ -193,12 +184,27 @@ public record ShardAddress(int named, List<Part> parts) {
     return new ShardAddress(header.hasShard() ? header.getShard() : initial, parts);
   }
 
-  private static List<Part> parts(ShardLayout layout, Keyspace keyspace, List<ByteString> keys) {
-    return keys.stream()
-        .map(key -> layout.shardOf(keyspace, key.toByteArray()))
-        .distinct()
-        .map(shard -> part(keyspace, shard))
-        .toList();
+  private static List<Part> ofBatch(ShardLayout layout, Keyspace keyspace, Request request) {
+    List<Part> parts =
+        Routing.keys(request.operation()).stream()
+            .map(key -> layout.shardOf(keyspace, key.toByteArray()))
+            .distinct()
+            .map(shard -> part(keyspace, shard))
+            .toList();
+    boolean maySpanSplit = layout.hasChanged() && !ShardLayout.isPinned(keyspace);
+    // A client that routes for itself expects no common snapshot across the shards of a batch get.
+    if (parts.size() == 1
+        || (maySpanSplit && request.operation().hasBatchGet() && request.isRouted())) {
+      return parts;
+    }
+    boolean mayBeRetry = request.header().hasRequestId() || IdempotencyKeys.isKeyed(request);
+    if (maySpanSplit && request.operation().hasBatchWrite() && mayBeRetry) {
+      return parts.subList(0, 1); // the outcome of an earlier attempt has followed the first key
+    }
+    throw CapstanException.of(
+        Failure.CROSS_SHARD,
+        "the keys of the batch are in shards %d and %d; a batch is atomic only within one shard, so send one per shard"
+            .formatted(parts.get(0).shard().getId(), parts.get(1).shard().getId()));
   }
 
   private static Part part(Keyspace keyspace, Shard shard) {

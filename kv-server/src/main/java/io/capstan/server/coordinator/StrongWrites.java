@@ -8,7 +8,9 @@ import io.capstan.log.v1.Batch;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.Write;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.ring.ShardLayout;
 import io.capstan.ring.ShardLayout.Part;
+import io.capstan.ring.SliceRanges;
 import io.capstan.server.core.SessionTable;
 import io.capstan.v1.BatchWrite;
 import io.capstan.v1.BatchWriteResult;
@@ -53,6 +55,10 @@ final class StrongWrites {
       plain.setSlices(part.slices()).setPinned(write.header().getSlices().getCount() == 0);
     } else if (plain.hasDeleteRange()) {
       plain.setSlices(part.slices());
+    } else if (plain.hasBatch() && crossesShards(keyspace, part, write.operation())) {
+      plain
+          .setCrossesShards(true)
+          .setBatch(Batch.newBuilder().addWrites(plain.getBatch().getWrites(0)));
     }
     if (IdempotencyKeys.isKeyed(write)) {
       plain.setIdempotency(IdempotencyKeys.identity(keyspace, write));
@@ -86,6 +92,12 @@ final class StrongWrites {
       default -> throw new AssertionError(operation.getKindCase());
     }
     return command.build();
+  }
+
+  private static boolean crossesShards(Keyspace keyspace, Part part, Operation batch) {
+    return !ShardLayout.isPinned(keyspace)
+        && !Routing.keys(batch).stream()
+            .allMatch(SliceRanges.keyFilter(part.slices(), keyspace.getHashTags()));
   }
 
   private static Write put(Put put) {

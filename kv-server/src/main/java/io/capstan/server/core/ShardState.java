@@ -331,6 +331,11 @@ public final class ShardState {
   }
 
   private WriteOutcome writeBatch(Command command, LogVersion at, Rows rows) {
+    if (command.getCrossesShards()) {
+      return Outcomes.refused(
+          Failure.CROSS_SHARD,
+          "the keys of the batch are in several shards; a batch is atomic only within one shard, so send one per shard");
+    }
     int keyspace = command.getKeyspaceIncarnation();
     BatchApplied applied =
         Transition.applyBatch(

@@ -8,6 +8,7 @@ import io.capstan.server.membership.ClusterState;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.DeleteRange;
 import io.capstan.v1.DeleteRangeResult;
+import io.capstan.v1.FindOutcome;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
 import java.util.Collections;
@@ -39,9 +40,25 @@ final class DividedWrites {
     }
     Response combined =
         operation.hasFindOutcome()
-            ? Collections.min(parts, Comparator.comparing(DividedWrites::knowledge))
+            ? lookup(operation.getFindOutcome(), parts)
             : deletion(operation.getDeleteRange(), parts);
     return Sessions.with(session, combined);
+  }
+
+  private static Response lookup(FindOutcome request, List<Response> parts) {
+    Response best = Collections.min(parts, Comparator.comparing(DividedWrites::knowledge));
+    if (!best.outcome().getFindOutcome().getOutcome().hasDeleteRange()
+        || parts.stream().map(Response::outcome).allMatch(best.outcome()::equals)) {
+      return best;
+    }
+    // The other shards may not have deleted their rows.
+    Outcome.Builder partial = best.outcome().toBuilder();
+    partial
+        .getFindOutcomeBuilder()
+        .getOutcomeBuilder()
+        .getDeleteRangeBuilder()
+        .setNext(RangeDeletes.start(request.getWrite().getDeleteRange()));
+    return new Response(best.header(), partial.build());
   }
 
   private static Knowledge knowledge(Response lookup) {

@@ -77,6 +77,11 @@ final class MigrationDriver {
 
   void run() {
     while (run.stage() != Stage.DONE) {
+      if (run.onlyCleansUp()
+          && ShardTransition.isRemovedByFinish(
+              environment.latest().metadata(), migration.getId(), run.shard(migration))) {
+        run = run.withoutCleanup();
+      }
       switch (run.stage()) {
         case SWEEP_TARGET, SWEEP_SOURCE -> sweep();
         case COPY -> transfer();
@@ -151,12 +156,6 @@ final class MigrationDriver {
 
   private void sweep() {
     state = environment.latest(); // the rows are fenced, so this lists every keyspace among them
-    if (run.completed().stage() == Stage.FINISH
-        && ShardTransition.isRemovedByFinish(
-            state.metadata(), migration.getId(), run.shard(migration))) {
-      run = run.completed();
-      return;
-    }
     MigrationStep.Builder step = run.step(migration);
     migratingKeyspaces()
         .sorted(Comparator.comparing(Keyspace::getIncarnation, Integer::compareUnsigned))

@@ -39,7 +39,7 @@ final class SliceExport implements AutoCloseable {
   private final ShardKeys keys;
   private final MigratedItems items;
   private final Consumer<Item> out;
-  private final ChangedKeys changed = new ChangedKeys();
+  private final ChangedKeys changed;
 
   /** For each key prefix that is not fully scanned, the key at which the scan continues. */
   private final Map<RowKey, byte[]> unscanned = new LinkedHashMap<>();
@@ -53,6 +53,7 @@ final class SliceExport implements AutoCloseable {
     this.source = source;
     this.keys = new ShardKeys(migration.getSource());
     this.out = out;
+    this.changed = new ChangedKeys(migration.getSlices());
     source.setChangeListener(changed::add);
     try (RowStore.View view = source.snapshot()) {
       this.items = new MigratedItems(migration, keyspaces, ShardTime.of(applied(view)));

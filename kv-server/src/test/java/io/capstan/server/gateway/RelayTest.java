@@ -72,6 +72,27 @@ class RelayTest {
   }
 
   @Test
+  void aBatchThatASplitSeparatedKeepsItsOutcomeAndIsOtherwiseRefused() {
+    long session = openSession();
+    var batch = Operation.newBuilder();
+    keys("e")
+        .forEach(
+            key ->
+                batch
+                    .getBatchWriteBuilder()
+                    .addWritesBuilder()
+                    .setIncrement(increment(key).getIncrement()));
+    Outcome first = send(id(session, 1), batch).getOutcome();
+
+    reshard(2);
+
+    assertEquals(first, send(id(session, 1), batch).getOutcome());
+    assertEquals(
+        Failure.CROSS_SHARD.proto(), send(id(session, 2), batch).getOutcome().getError().getCode());
+    incrementAll("e", openSession()).forEach(sum -> assertEquals(2, sum.getIncrement().getValue()));
+  }
+
+  @Test
   void writesApplyOnceInSessionsFromBeforeAndAfterASplit() {
     long before = openSession();
     List<Outcome> first = incrementAll("a", before);
@@ -150,6 +171,15 @@ class RelayTest {
     assertEquals(whole, send(id(session, 50), deletion).getOutcome());
     long half =
         send(id(session, 51).setSlices(UPPER), deletion).getOutcome().getDeleteRange().getDeleted();
+    var lookup = Operation.newBuilder().setFindOutcome(FindOutcome.newBuilder().setWrite(deletion));
+    assertEquals(
+        prefix,
+        send(id(session, 51), lookup)
+            .getOutcome()
+            .getFindOutcome()
+            .getOutcome()
+            .getDeleteRange()
+            .getNext());
     merge();
     assertEquals(prefix, send(id(session, 51), deletion).getOutcome().getDeleteRange().getNext());
     assertEquals(

@@ -3,6 +3,7 @@ package io.capstan.server.migration;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.MetadataCommand;
@@ -27,7 +28,9 @@ import io.capstan.v1.Node;
 import io.capstan.v1.SliceRange;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Real shard and metadata state machines without Raft, as the environment of a driver. */
@@ -40,6 +43,8 @@ final class MemoryCluster implements MigrationDriver.Environment {
 
   /** The clock of each shard's leader. */
   final Map<Integer, Long> clocks = new HashMap<>();
+
+  final Set<Integer> unavailable = new HashSet<>();
 
   /** Runs before and after each of the driver's steps. */
   Runnable betweenSteps = () -> {};
@@ -122,6 +127,9 @@ final class MemoryCluster implements MigrationDriver.Environment {
 
   @Override
   public WriteOutcome write(int shard, MigrationStep step) {
+    if (unavailable.contains(shard)) {
+      throw CapstanException.of(Failure.UNAVAILABLE, "no leader");
+    }
     betweenSteps.run();
     WriteOutcome outcome = apply(shard, Command.newBuilder().setMigration(step).build());
     betweenSteps.run();

@@ -12,6 +12,7 @@ import io.capstan.log.v1.Command;
 import io.capstan.log.v1.DeleteRange;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.ResetTime;
+import io.capstan.log.v1.ShardChange;
 import io.capstan.log.v1.Write;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.ring.SliceRanges;
@@ -38,6 +39,18 @@ class MigratedStateTest {
   private static final String MOVES = keyIn(UPPER, "k");
 
   private final MemoryCluster cluster = new MemoryCluster(1);
+
+  @Test
+  void aSplitOntoLostNodesCanBeCanceled() {
+    cluster.unavailable.add(1);
+    assertThrows(CapstanException.class, () -> cluster.migrate(0, 1, UPPER));
+
+    cluster.propose(ShardChange.newBuilder().setCancel(true).build());
+    cluster.drive();
+
+    assertTrue(cluster.latest().isRetired(1));
+    assertTrue(write(0, Commands.put(MOVES, "v")).getApplied());
+  }
 
   @Test
   void rowsThatChangeDuringALongCopyArriveInTheirFinalState() {

@@ -15,6 +15,7 @@ public record MigrationRun(Stage stage, long attempt, long chunks) {
   /** The next action of a run. */
   public enum Stage {
     BEGIN,
+    WITHDRAW,
     ABORT,
     THAW,
     SWEEP_TARGET,
@@ -31,14 +32,14 @@ public record MigrationRun(Stage stage, long attempt, long chunks) {
 
   /** Starts a run from any version of the migration's metadata. */
   public static MigrationRun start(Migration migration) {
-    Stage first = migration.getCanceled() ? Stage.ABORT : Stage.BEGIN;
+    Stage first = migration.getCanceled() ? Stage.WITHDRAW : Stage.BEGIN;
     return new MigrationRun(migration.getSwitched() ? Stage.RELEASE : first, 0, 0);
   }
 
   /** Returns the shard whose log receives this stage's step. */
   public int shard(Migration migration) {
     return switch (stage) {
-      case THAW, FREEZE, RELEASE, SWEEP_SOURCE -> migration.getSource();
+      case WITHDRAW, THAW, FREEZE, RELEASE, SWEEP_SOURCE -> migration.getSource();
       default -> migration.getTarget();
     };
   }
@@ -52,6 +53,7 @@ public record MigrationRun(Stage stage, long attempt, long chunks) {
             .setAttempt(attempt);
     return switch (stage) {
       case BEGIN -> step.setBegin(true);
+      case WITHDRAW -> step.setWithdraw(true);
       case ABORT -> step.setAbort(true);
       case THAW -> step.setThaw(true);
       case SWEEP_TARGET, SWEEP_SOURCE -> step.setSweep(MigrationStep.Sweep.getDefaultInstance());
@@ -69,11 +71,23 @@ public record MigrationRun(Stage stage, long attempt, long chunks) {
       case BEGIN, ABORT ->
           new MigrationRun(
               Ownership.isActive(shard) ? Stage.SWITCH : Stage.THAW, shard.getAttempt(), 0);
+      case WITHDRAW -> new MigrationRun(Stage.ABORT, shard.getAttempt(), 0);
       case RELEASE -> new MigrationRun(Stage.SWEEP_SOURCE, shard.getAttempt(), 0);
       case COPY, COPY_REST -> new MigrationRun(stage, attempt, chunks + 1);
       case SWEEP_TARGET, SWEEP_SOURCE -> Ownership.isSweeping(shard) ? this : completed();
       default -> completed();
     };
+  }
+
+  /** Returns true if all that remains is to delete rows in this stage's shard. */
+  public boolean onlyCleansUp() {
+    boolean rollsBack = stage == Stage.ABORT || stage == Stage.SWEEP_TARGET;
+    return stage == Stage.SWEEP_SOURCE || (rollsBack && attempt == Ownership.ABORTED);
+  }
+
+  /** Skips the cleanup of a shard that is about to be removed, and may be unavailable. */
+  public MigrationRun withoutCleanup() {
+    return new MigrationRun(Stage.FINISH, attempt, chunks);
   }
 
   /** Returns the run after this stage has nothing left to do. */
@@ -89,7 +103,7 @@ public record MigrationRun(Stage stage, long attempt, long chunks) {
           case SWITCH -> Stage.RELEASE;
           case SWEEP_SOURCE -> Stage.FINISH;
           case FINISH, DONE -> Stage.DONE;
-          case BEGIN, ABORT, RELEASE ->
+          case BEGIN, WITHDRAW, ABORT, RELEASE ->
               throw new IllegalStateException(stage + " needs an outcome");
         };
     return new MigrationRun(next, attempt, chunks);

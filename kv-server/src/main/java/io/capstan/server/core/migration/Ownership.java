@@ -37,6 +37,7 @@ public final class Ownership {
     return switch (step.getKindCase()) {
       case BEGIN -> isDecided(state) ? state : begin(state);
       case ABORT -> isDecided(state) ? state : discard(state.toBuilder().setAttempt(ABORTED));
+      case WITHDRAW -> withdraw(state);
       case THAW -> isCurrent ? state : thaw(state, step.getAttempt());
       case CHUNK -> isCurrent ? receive(state, step.getChunk().getNumber()) : null;
       case FREEZE -> isCurrent ? freeze(state) : null;
@@ -96,6 +97,12 @@ public final class Ownership {
 
   private static OwnershipRecord discard(OwnershipRecord.Builder state) {
     return state.setPhase(Phase.PHASE_DISCARDING).build();
+  }
+
+  private static OwnershipRecord withdraw(OwnershipRecord state) {
+    return SliceRanges.contains(state.getServed(), state.getMigrating())
+        ? state.toBuilder().setAttempt(ABORTED).build()
+        : state;
   }
 
   /** Adopts a later attempt, whose existence proves that no earlier one can activate the target. */

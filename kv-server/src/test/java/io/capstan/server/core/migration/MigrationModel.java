@@ -67,6 +67,14 @@ record MigrationModel(
     List<Side> serving = shards.stream().filter(Side::serves).toList();
     assertTrue(serving.size() <= 1, "two shards serve the slice");
     serving.forEach(side -> assertEquals(budget.writes, side.counter, "a write was lost"));
+    for (Run run : runs) {
+      if (run.at.onlyCleansUp()
+          && !queue.isEmpty()
+          && queue.get(0).getId() == run.migration.getId()) {
+        assertTrue(
+            shards.get(1 - run.at.shard(run.migration)).serves(), "a needed shard may be removed");
+      }
+    }
   }
 
   /** Asserts that one undisturbed run ends the migration, with one copy where it is routed. */
