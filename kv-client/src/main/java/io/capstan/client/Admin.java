@@ -510,6 +510,7 @@ public final class Admin {
             .setStore(store)
             .addAllShards(shards)
             .setEpoch(view.epoch())
+            .setKnowsSplits(true)
             .build();
     String address = address(view, nodeId);
     return asRead(

@@ -1,5 +1,6 @@
 package io.capstan.backup;
 
+import io.capstan.backup.LayoutCheck.LayoutChangedException;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.backup.v1.StoredCheckpoint;
 import io.capstan.backup.v1.StoredFile;
@@ -37,6 +38,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 
 /**
  * The creation of one backup. It checkpoints one node at a time and copies the files that the
@@ -107,7 +109,7 @@ final class BackupRun {
     requireMembers(cluster);
     Set<String> unfinished = indexEarlierBackups(repository.readable(), cluster);
     manifest
-        .setFormat(Manifests.FORMAT)
+        .setFormat(Manifests.formatOf(cluster))
         .setId(BackupIds.of(start))
         .setBegun(start.toString())
         .setCluster(cluster.toProto())
@@ -137,7 +139,7 @@ final class BackupRun {
     if (has(cluster, Mode.MODE_STRONG)) {
       copyStrong(cluster);
     }
-    if (has(cluster, Mode.MODE_EVENTUAL)) {
+    if (has(new ClusterView(manifest.getCluster()), Mode.MODE_EVENTUAL)) {
       copyEventual();
     }
     BackupManifest done =
@@ -219,16 +221,44 @@ final class BackupRun {
     return unfinished;
   }
 
-  private void copyStrong(ClusterView cluster) throws IOException {
+  /** Copies the shards, and starts again if slices migrate. A later pass copies only new files. */
+  private void copyStrong(ClusterView first) throws IOException {
+    ClusterView cluster = first;
+    for (int pass = 1; pass <= PASSES; pass++) {
+      try {
+        copyShards(cluster);
+        return;
+      } catch (LayoutChangedException e) {
+        watcher.warn("shards are being split or merged; taking new checkpoints");
+      }
+      pause();
+      requireNotInterrupted();
+      cluster = await(client.admin().latestCluster());
+      manifest
+          .clearCheckpoints()
+          .setFormat(Manifests.formatOf(cluster))
+          .setCluster(cluster.toProto());
+    }
+    throw CommandFailed.unavailable(
+        "shards are still being split or merged",
+        "run the same command again when that has finished; see: kv admin shard list");
+  }
+
+  private void copyShards(ClusterView cluster) throws IOException {
+    var layout = new LayoutCheck(cluster.layout());
+    Predicate<NodeCheckpoint> consistent =
+        from -> layout.admits(from.shards(), from.ownership(), from.settledMigration());
     Map<Integer, Shard> left = new LinkedHashMap<>();
-    cluster.shards().forEach(shard -> left.put(shard.getId(), shard));
+    cluster.shards().stream()
+        .filter(cluster.layout()::isServing)
+        .forEach(shard -> left.put(shard.getId(), shard));
     Set<String> lost = new HashSet<>(without);
     while (!left.isEmpty()) {
       Map.Entry<String, List<Integer>> next = ShardCover.next(left.values(), lost);
       String reason = "it has no up-to-date replica";
       try {
         StoredCheckpoint copied =
-            copy(cluster, next.getKey(), Store.STORE_STRONG, next.getValue()).build();
+            copy(cluster, next.getKey(), Store.STORE_STRONG, next.getValue(), consistent).build();
         copied.getShardsList().forEach(left::remove);
         keep(copied);
         if (copied.getShardsCount() == next.getValue().size()) {
@@ -236,6 +266,9 @@ final class BackupRun {
         }
       } catch (CapstanException e) {
         reason = String.valueOf(e.getMessage());
+      }
+      if (layout.isOutdatedBy(await(client.cluster()).layout())) {
+        throw new LayoutChangedException();
       }
       watcher.lost(next.getKey(), reason);
       lost.add(next.getKey());
@@ -295,7 +328,7 @@ final class BackupRun {
   private StoredCheckpoint.Builder copyEventual(
       ClusterView cluster, String node, List<Integer> slices) throws IOException {
     try {
-      return copy(cluster, node, Store.STORE_EVENTUAL, slices);
+      return copy(cluster, node, Store.STORE_EVENTUAL, slices, from -> true);
     } catch (CapstanException e) {
       boolean unreachable =
           e.failure() == Failure.UNAVAILABLE || e.failure() == Failure.DEADLINE_EXCEEDED;
@@ -311,7 +344,12 @@ final class BackupRun {
 
   /** Copies one store of a node, restarting with a new checkpoint after a retryable failure. */
   private StoredCheckpoint.Builder copy(
-      ClusterView cluster, String node, Store store, List<Integer> shards) throws IOException {
+      ClusterView cluster,
+      String node,
+      Store store,
+      List<Integer> shards,
+      Predicate<NodeCheckpoint> consistent)
+      throws IOException {
     String incarnation = cluster.node(node).map(Node::getIncarnation).orElseThrow();
     // STRONG shards need few attempts, because other nodes have the same data.
     int attempts = store == Store.STORE_STRONG ? 2 : ATTEMPTS;
@@ -329,6 +367,10 @@ final class BackupRun {
           throw CapstanException.of(
               Failure.NOT_CAUGHT_UP, "its replicas are not up to date, or have moved");
         }
+        if (!consistent.test(from)) {
+          var unused = from.end();
+          throw new LayoutChangedException();
+        }
         copyFiles(from, copied);
         return copied;
       } catch (CapstanException e) {
@@ -338,6 +380,13 @@ final class BackupRun {
         watcher.waits(node, String.valueOf(e.getMessage()));
         pause();
       }
+    }
+  }
+
+  private void requireNotInterrupted() {
+    if (stop.asked()) {
+      throw CommandFailed.unavailable(
+          "interrupted", "run the same command again: it copies only what is missing");
     }
   }
 
@@ -356,10 +405,7 @@ final class BackupRun {
     watcher.copies(to.getNode(), to.getStore(), from.files().size(), bytes);
     try (Copy copy = new Copy(from, repository.storage(), watcher::copied)) {
       for (CheckpointFile file : from.files()) {
-        if (stop.asked()) {
-          throw CommandFailed.unavailable(
-              "interrupted", "run the same command again: it copies only what is missing");
-        }
+        requireNotInterrupted();
         FileId id =
             new FileId(
                 to.getIncarnation(),

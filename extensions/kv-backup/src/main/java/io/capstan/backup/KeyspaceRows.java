@@ -25,6 +25,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.PriorityQueue;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,8 +44,16 @@ final class KeyspaceRows implements RowLoad.Rows {
   private final @Nullable CrdtParts crdts;
   private long expired;
 
-  /** A store and the shards or slices to read from it, in ascending order. */
-  record Source(RowStore.View view, List<Integer> parts) {}
+  /**
+   * A store and the shards or slices to read from it, in ascending order.
+   *
+   * @param counts whether the row with an on-disk key is part of the backup
+   */
+  record Source(RowStore.View view, List<Integer> parts, Predicate<byte[]> counts) {
+    Source(RowStore.View view, List<Integer> parts) {
+      this(view, parts, key -> true);
+    }
+  }
 
   KeyspaceRows(Keyspace keyspace, List<Source> sources, InstantSource clock, boolean hasFormat9) {
     this.incarnation = keyspace.getIncarnation();
@@ -56,8 +65,11 @@ final class KeyspaceRows implements RowLoad.Rows {
   }
 
   private void advance(Cursor cursor) {
-    if (cursor.advance()) {
-      cursors.add(cursor);
+    while (cursor.advance()) {
+      if (cursor.counts.test(cursor.entry().key())) {
+        cursors.add(cursor);
+        return;
+      }
     }
   }
 
@@ -142,6 +154,7 @@ final class KeyspaceRows implements RowLoad.Rows {
   private final class Cursor implements Comparable<Cursor> {
     private final RowStore.View view;
     private final Iterator<Integer> parts;
+    private final Predicate<byte[]> counts;
     private Iterator<Entry> rows = Collections.emptyIterator();
     private @Nullable Entry at;
 
@@ -153,6 +166,7 @@ final class KeyspaceRows implements RowLoad.Rows {
 
     Cursor(Source source) {
       this.view = source.view();
+      this.counts = source.counts();
       this.parts = source.parts().iterator();
     }
 

@@ -13,13 +13,20 @@ import java.util.regex.Pattern;
 
 /** The manifest file format: Protocol Buffers text, followed by a line with its SHA-256 hash. */
 final class Manifests {
-  /** The format version of the whole backup directory. */
+  /** The format for a cluster whose shards have never been split or merged. */
   static final int FORMAT = 1;
+
+  /** The format in which a checkpoint may contain rows that belong to another shard. */
+  private static final int FORMAT_WITH_SPLITS = 2;
 
   private static final String HASH = "# sha256 ";
   private static final Pattern PLAIN_NAME = Pattern.compile("\\w[\\w.-]*");
 
   private Manifests() {}
+
+  static int formatOf(ClusterView cluster) {
+    return cluster.layout().hasChanged() ? FORMAT_WITH_SPLITS : FORMAT;
+  }
 
   /** Returns the name and incarnation of a backup's cluster, because names can be reused. */
   static String cluster(BackupManifest backup) {
@@ -53,10 +60,10 @@ final class Manifests {
     }
     BackupManifest.Builder manifest = BackupManifest.newBuilder();
     TextFormat.Parser.newBuilder().setAllowUnknownFields(true).build().merge(text, manifest);
-    if (manifest.getFormat() != FORMAT) {
+    if (manifest.getFormat() != FORMAT && manifest.getFormat() != FORMAT_WITH_SPLITS) {
       throw new IOException(
-          "it has format %d, but this kv supports format %d: use a later release"
-              .formatted(manifest.getFormat(), FORMAT));
+          "it has format %d, but this kv supports formats up to %d: use a later release"
+              .formatted(manifest.getFormat(), FORMAT_WITH_SPLITS));
     }
     requirePlainNames(manifest);
     return manifest.build();

@@ -4,10 +4,12 @@ import io.capstan.backup.storage.BackupStorage;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.backup.v1.StoredCheckpoint;
 import io.capstan.backup.v1.StoredFile;
+import io.capstan.ring.ShardLayout;
 import io.capstan.server.core.history.HistoryView;
 import io.capstan.server.replication.rows.AppliedRecords;
 import io.capstan.server.replication.rows.StoredRecords;
 import io.capstan.server.storage.RocksRowStore;
+import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ShardKeys;
 import io.capstan.server.storage.StagedRows;
@@ -27,12 +29,14 @@ import java.util.List;
  */
 final class OpenBackup implements AutoCloseable {
   private final Path temporary;
+  private final ShardLayout layout;
   private final List<OpenStore> stores = new ArrayList<>();
 
   private record OpenStore(StoredCheckpoint checkpoint, RowStore store, RowStore.View view) {}
 
   /** Opens a backup whose files are intact. */
   OpenBackup(BackupStorage storage, BackupManifest manifest) throws IOException {
+    this.layout = ShardLayout.of(manifest.getCluster());
     this.temporary = Files.createTempDirectory("capstan-restore");
     try {
       for (StoredCheckpoint checkpoint : manifest.getCheckpointsList()) {
@@ -71,9 +75,20 @@ final class OpenBackup implements AutoCloseable {
             .map(
                 open ->
                     new KeyspaceRows.Source(
-                        open.view(), open.checkpoint().getShardsList().stream().sorted().toList()))
+                        open.view(),
+                        open.checkpoint().getShardsList().stream().sorted().toList(),
+                        key -> wanted == Store.STORE_EVENTUAL || isInItsShard(keyspace, key)))
             .toList();
     return new KeyspaceRows(keyspace, sources, clock, hasFormat9);
+  }
+
+  /** Returns false for a row that a migration had staged, or had not deleted yet. */
+  private boolean isInItsShard(Keyspace keyspace, byte[] diskKey) {
+    if (!layout.hasChanged()) {
+      return true;
+    }
+    RowKey key = RowKey.parse(diskKey);
+    return layout.shardOf(keyspace, key.rest().toByteArray()).getId() == key.shard();
   }
 
   /** Returns the highest version index or revision that a STRONG keyspace had reached. */

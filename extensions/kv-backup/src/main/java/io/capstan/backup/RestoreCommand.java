@@ -337,7 +337,7 @@ final class RestoreCommand implements Callable<Integer> {
       for (Map.Entry<Keyspace, String> each : names.entrySet()) {
         String staging = temporaryName(each.getValue());
         terminal.say("restoring %s as %s".formatted(each.getValue(), staging));
-        TargetKeyspaces.make(client, each.getKey(), staging);
+        TargetKeyspaces.makeReplacement(client, each.getKey(), staging, each.getValue());
         versions.raiseReplacement(each.getKey(), staging, each.getValue());
         replacements.put(
             each.getValue(),

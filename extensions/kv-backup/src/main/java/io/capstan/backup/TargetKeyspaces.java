@@ -1,12 +1,16 @@
 package io.capstan.backup;
 
+import io.capstan.client.Admin;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.ScanPage;
 import io.capstan.client.ScanRange;
 import io.capstan.client.Scanner;
+import io.capstan.client.routing.ClusterView;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceOptions;
+import io.capstan.v1.Mode;
+import java.util.concurrent.CompletionStage;
 
 /** Administrative operations on the keyspaces that a restore writes to. All methods block. */
 final class TargetKeyspaces {
@@ -42,28 +46,38 @@ final class TargetKeyspaces {
       alter(client, name, unlimited);
       return;
     }
-    if (keyspace.hasHistory()) {
-      var created =
-          client
-              .admin()
-              .createHistoryKeyspace(
-                  name, keyspace.getHistory(), keyspace.getHashTags(), unlimited);
-      var unused = created.toCompletableFuture().join();
-      return;
+    var unused = create(client.admin(), keyspace, name, unlimited).toCompletableFuture().join();
+  }
+
+  /**
+   * Creates the keyspace that will replace {@code live}, and keeps a pin that is newer than the
+   * backup.
+   */
+  static void makeReplacement(CapstanClient client, Keyspace keyspace, String name, String live) {
+    ClusterView cluster = client.cluster().toCompletableFuture().join();
+    boolean pin =
+        keyspace.getMode() == Mode.MODE_STRONG
+            && cluster.keyspace(live).filter(Keyspace::getPinned).isPresent();
+    make(client, pin ? keyspace.toBuilder().setPinned(true).build() : keyspace, name);
+  }
+
+  private static CompletionStage<Keyspace> create(
+      Admin admin, Keyspace like, String name, KeyspaceOptions options) {
+    if (like.hasHistory()) {
+      return admin.createHistoryKeyspace(name, like.getHistory(), like.getHashTags(), options);
     }
-    if (keyspace.getLinearizableRegister() || keyspace.getSiblings()) {
-      var special =
-          keyspace.getSiblings()
-              ? client.admin().createSiblingsKeyspace(name, unlimited)
-              : client.admin().createRegisterKeyspace(name, unlimited);
-      var unused = special.toCompletableFuture().join();
-      return;
+    if (like.getPinned()) {
+      return admin.createPinnedKeyspace(name, like.getHashTags(), options);
     }
-    var created =
-        keyspace.getHashTags()
-            ? client.admin().createTaggedKeyspace(name, unlimited)
-            : client.admin().createKeyspace(name, keyspace.getMode(), unlimited);
-    var unused = created.toCompletableFuture().join();
+    if (like.getSiblings()) {
+      return admin.createSiblingsKeyspace(name, options);
+    }
+    if (like.getLinearizableRegister()) {
+      return admin.createRegisterKeyspace(name, options);
+    }
+    return like.getHashTags()
+        ? admin.createTaggedKeyspace(name, options)
+        : admin.createKeyspace(name, like.getMode(), options);
   }
 
   /** Changes the keyspace options that differ from the wanted ones. */

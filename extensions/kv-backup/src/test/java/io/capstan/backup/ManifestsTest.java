@@ -44,11 +44,11 @@ class ManifestsTest {
 
   @Test
   void aLaterFormatIsNamed() {
-    BackupManifest later = MANIFEST.toBuilder().setFormat(2).build();
+    BackupManifest later = MANIFEST.toBuilder().setFormat(3).build();
 
     String refusal = refusal(new String(Manifests.toBytes(later), UTF_8));
 
-    assertTrue(refusal.contains("format 2, but this kv supports format 1"), refusal);
+    assertTrue(refusal.contains("format 3, but this kv supports formats up to 2"), refusal);
   }
 
   @Test

@@ -16,6 +16,7 @@ import io.capstan.server.storage.StagedRows;
 import io.capstan.v1.BeginCheckpointRequest;
 import io.capstan.v1.BeginCheckpointResponse;
 import io.capstan.v1.CheckpointFile;
+import io.capstan.v1.CheckpointOwnership;
 import io.capstan.v1.ReadCheckpointRequest;
 import io.capstan.v1.ReadCheckpointResponse;
 import io.capstan.v1.Store;
@@ -119,8 +120,21 @@ public final class StoreCheckpoints implements BackupService.Checkpoints, AutoCl
     }
     List<Integer> wanted = request.getShardsList();
     return request.getStore() == Store.STORE_STRONG
-        ? strongShards(wanted)
+        ? requireUnderstood(request, strongShards(wanted))
         : create(eventual.get()).addAllShards(unmoved(wanted, request.getEpoch())).build();
+  }
+
+  /** Refuses release 2 after a split or merge, because it would omit the migrated rows. */
+  private BeginCheckpointResponse requireUnderstood(
+      BeginCheckpointRequest request, BeginCheckpointResponse response) {
+    if (!request.getKnowsSplits()
+        && (view.get().layout().hasChanged() || response.getOwnershipCount() > 0)) {
+      end(response.getCheckpoint());
+      throw CapstanException.of(
+          Failure.VERSION_UNSUPPORTED,
+          "this kv cannot back up a cluster whose shards have been split or merged; use the kv of the nodes' release");
+    }
+    return response;
   }
 
   /**
@@ -129,6 +143,7 @@ public final class StoreCheckpoints implements BackupService.Checkpoints, AutoCl
    * reopened meanwhile.
    */
   private BeginCheckpointResponse strongShards(List<Integer> wanted) {
+    ClusterState state = view.get();
     long start = ticker.nanos();
     Map<Integer, StrongShard> replicas = new TreeMap<>();
     for (int shard : wanted) {
@@ -143,13 +158,17 @@ public final class StoreCheckpoints implements BackupService.Checkpoints, AutoCl
               return replicas.values().stream().allMatch(replica -> isAsFreshAs(replica, start));
             });
     replicas.values().removeIf(replica -> !isAsFreshAs(replica, start));
+    var slices = new CheckpointSlices(strong.get(), state.layout(), replicas.keySet());
     BeginCheckpointResponse.Builder response = create(strong.get());
+    response.setSettledMigration(CheckpointSlices.settledMigration(state));
     replicas.forEach(
         (shard, replica) -> {
+          Optional<CheckpointOwnership> ownership = slices.of(shard);
           // Rows are replaced only after the group is closed, and a closed group never runs again.
           if (replica.group().running()
               && shards.apply(shard).filter(replica::equals).isPresent()) {
             response.addShards(shard);
+            ownership.ifPresent(response::addOwnership);
           }
         });
     return response.build();

@@ -58,7 +58,7 @@ final class HistoryFeed implements ChangeFeed {
             && HashTag.of(start).length < start.length;
     return KeyRanges.isOne(keys) || oneTag
         ? List.of(state.shardOf(keyspace, start).getId())
-        : state.shards().stream().map(Shard::getId).toList();
+        : state.layout().initialShards().stream().map(Shard::getId).toList();
   }
 
   /** Starts at {@code resume}, or else at {@code revision}, or at the present if that is 0. */

@@ -21,10 +21,11 @@ record Binding(
   /** Binds to an existing keyspace, or throws if it is unsuitable. */
   static Binding of(ClusterState cluster, String name) {
     Keyspace keyspace = cluster.keyspace(name, 0);
-    if (!keyspace.hasHistory() || (cluster.shards().size() > 1 && !keyspace.getHashTags())) {
+    if (!keyspace.hasHistory()
+        || (cluster.layout().initialCount() > 1 && !keyspace.getHashTags())) {
       throw Status.FAILED_PRECONDITION
           .withDescription(
-              "capstan: keyspace '%s' needs history, and hash tags if there are several shards; set etcd-keyspace to another one"
+              "capstan: keyspace '%s' needs history, and hash tags if the cluster was formed with several shards; set etcd-keyspace to another one"
                   .formatted(name))
           .asRuntimeException();
     }
@@ -44,7 +45,7 @@ record Binding(
   /** Returns the shard of the etcd keys, even if the keyspace does not exist yet. */
   static int shardIn(ClusterState cluster) {
     return cluster
-        .shardOf(Keyspace.newBuilder().setHashTags(true).build(), TAG.toByteArray())
+        .shardOf(Keyspace.newBuilder().setHashTags(true).setPinned(true).build(), TAG.toByteArray())
         .getId();
   }
 }

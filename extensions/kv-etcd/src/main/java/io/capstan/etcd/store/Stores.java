@@ -195,7 +195,7 @@ public final class Stores {
         .setName(keyspace)
         .setMode(Mode.MODE_STRONG)
         .setOptions(KeyspaceOptions.getDefaultInstance())
-        .setHashTags(cluster.shards().size() > 1)
+        .setHashTags(cluster.layout().initialCount() > 1)
         .setHistory(Retention.getDefaultInstance());
     return backend
         .metadata()

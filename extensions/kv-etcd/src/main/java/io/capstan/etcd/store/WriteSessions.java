@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.ring.SliceRanges;
 import io.capstan.server.EtcdProvider.Operations;
 import io.capstan.server.coordinator.Response;
 import io.capstan.server.security.Caller;
@@ -50,7 +51,7 @@ final class WriteSessions {
     }
     return opened.thenCompose(
         session ->
-            send(session, caller, header.toBuilder().setShard(shard), write, timeLeft.get())
+            send(session, caller, pinnedTo(shard, header), write, timeLeft.get())
                 .thenApply(
                     response -> {
                       if (session.endsWith(response.outcome())) {
@@ -58,6 +59,11 @@ final class WriteSessions {
                       }
                       return response;
                     }));
+  }
+
+  /** Names no slices, so that the session does not depend on the shards split off from this one. */
+  private static OperationHeader.Builder pinnedTo(int shard, OperationHeader header) {
+    return header.toBuilder().setShard(shard).setSlices(SliceRanges.NONE);
   }
 
   /** Bounds the writes that wait for a session, which the gateway's limit does not cover. */
@@ -93,7 +99,7 @@ final class WriteSessions {
   private CompletableFuture<Session> open(Caller caller, OperationHeader header, int shard) {
     var open = Operation.newBuilder().setOpenSession(OpenSession.newBuilder().setShard(shard));
     return gateway
-        .execute(caller, header, open.build(), OPEN_TIMEOUT)
+        .execute(caller, pinnedTo(shard, header).build(), open.build(), OPEN_TIMEOUT)
         .thenApply(response -> new Session(response.outcome()))
         .toCompletableFuture();
   }
