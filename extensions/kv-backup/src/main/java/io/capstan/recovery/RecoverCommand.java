@@ -7,7 +7,9 @@ import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.FileErrors;
 import io.capstan.client.shell.output.Json;
+import io.capstan.client.shell.output.Recoveries;
 import io.capstan.client.shell.output.Table;
+import io.capstan.ring.SliceRanges;
 import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Randoms;
 import io.capstan.server.core.EntryCodec;
@@ -17,6 +19,7 @@ import io.capstan.server.membership.ClusterState;
 import io.capstan.server.recovery.NodeRecovery;
 import io.capstan.server.replication.ratis.storage.LogEnd;
 import io.capstan.server.storage.StoreException;
+import io.capstan.v1.Migration;
 import io.capstan.v1.Node;
 import io.capstan.v1.Recovery;
 import io.capstan.v1.Shard;
@@ -108,6 +111,7 @@ final class RecoverCommand implements Callable<Integer> {
       Recovery losses = recovery.losses(Clocks.system());
       show(cluster, recovery.logEnds());
       warn(losses);
+      cluster.migrations().stream().findFirst().ifPresent(this::warn);
       if (!cluster.hasFormat9()) {
         terminal.warn(
             "a recovery also finishes the upgrade: earlier releases cannot open the result");
@@ -124,7 +128,11 @@ final class RecoverCommand implements Callable<Integer> {
         return Exit.REFUSED;
       }
     }
-    var unused = recovery.run(Clocks.system(), Randoms.system());
+    List<Recovery> all = recovery.run(Clocks.system(), Randoms.system()).getRecoveriesList();
+    Recovery latest = all.get(all.size() - 1);
+    if (latest.getLostStrongSlicesCount() > 0) {
+      terminal.warn(Recoveries.text(latest));
+    }
     terminal
         .out()
         .println(
@@ -183,6 +191,13 @@ final class RecoverCommand implements Callable<Integer> {
         ? Optional.empty()
         : Optional.of(
             Instant.ofEpochMilli(EntryCodec.decode(ByteBuffer.wrap(end.bytes())).getTimeMillis()));
+  }
+
+  private void warn(Migration running) {
+    terminal.warn(
+        "slices %s were migrating from shard %d to shard %d: their rows would be lost unless this node has a complete copy in either, which only the recovery can determine"
+            .formatted(
+                SliceRanges.format(running.getSlices()), running.getSource(), running.getTarget()));
   }
 
   private void warn(Recovery losses) {

@@ -2,10 +2,12 @@ package io.capstan.client.fake;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.CapstanClient;
+import io.capstan.ring.SliceRanges;
 import io.capstan.ring.Token;
 import io.capstan.runtime.Randoms;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.v1.GetClusterResponse;
+import io.capstan.v1.Migration;
 import io.capstan.v1.Node;
 import io.capstan.v1.Shard;
 import io.grpc.ManagedChannel;
@@ -44,6 +46,7 @@ public final class FakeCluster implements AutoCloseable {
   private final Channels channels = new Channels();
   private volatile String leader = "n1";
   private volatile int format;
+  private volatile GetClusterResponse layout = GetClusterResponse.getDefaultInstance();
   private volatile long epoch = 1;
   private volatile long incarnation = 1;
   private volatile boolean undescribedAfterAChange;
@@ -134,6 +137,22 @@ public final class FakeCluster implements AutoCloseable {
     format = newFormat;
   }
 
+  /** Reports that the only initial shard is being split in half, or has been. */
+  public void splits(boolean switched) {
+    Shard shard =
+        Shard.newBuilder().addAllReplicas(List.of("n1", "n2", "n3")).setLeader("n1").build();
+    int kept = switched ? Token.SLICES / 2 : Token.SLICES;
+    layout =
+        GetClusterResponse.newBuilder()
+            .addCurrentShards(SliceRanges.assign(shard, SliceRanges.between(0, kept)))
+            .addCurrentShards(
+                SliceRanges.assign(
+                    shard.toBuilder().setId(5).build(), SliceRanges.between(kept, Token.SLICES)))
+            .addMigrations(Migration.newBuilder().setTarget(5).setSwitched(switched))
+            .build();
+    epoch = switched ? 3 : 2;
+  }
+
   public void forgetSessions() {
     store.forgetSessions();
   }
@@ -220,7 +239,7 @@ public final class FakeCluster implements AutoCloseable {
     for (int slice = 0; slice < slices; slice++) {
       view.addSliceReplicasBuilder().addAllReplicas(List.of("n1", "n2", "n3"));
     }
-    return view.build();
+    return view.mergeFrom(layout).build();
   }
 
   @Override

@@ -25,6 +25,7 @@ public final class SingleNodeRecovery {
   public static Recovery losses(ClusterState state, String self, long nowMillis) {
     Recovery.Builder losses = Recovery.newBuilder().setNode(self).setTimeMillis(nowMillis);
     state.shards().stream()
+        .filter(state.layout()::isServing)
         .filter(shard -> !shard.getReplicasList().contains(self))
         .forEach(shard -> losses.addLostShards(shard.getId()));
     long slices =

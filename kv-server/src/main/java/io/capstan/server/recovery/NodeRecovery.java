@@ -15,6 +15,7 @@ import io.capstan.server.replication.LogPosition;
 import io.capstan.server.replication.quorum.replica.Completeness;
 import io.capstan.server.replication.ratis.storage.LogEnd;
 import io.capstan.server.replication.ratis.storage.LoneVoter;
+import io.capstan.server.replication.ratis.storage.RaftDirectory;
 import io.capstan.server.replication.ratis.transport.RaftPeerSpec;
 import io.capstan.server.replication.rows.ShardApplier;
 import io.capstan.server.storage.RocksOptions;
@@ -30,6 +31,7 @@ import io.capstan.v1.Shard;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -51,6 +53,7 @@ public final class NodeRecovery implements AutoCloseable {
   private final MembershipView view = new MembershipView();
   private final ReplicaStates states;
   private final LoneVoter groups;
+  private final MigrationRecovery migrations;
 
   /**
    * Opens a node's data directory.
@@ -65,6 +68,7 @@ public final class NodeRecovery implements AutoCloseable {
         NodeDirectory.open(
             files, root, identity.clusterId(), identity.nodeId(), () -> identity, pid);
     this.rows = open(directory);
+    this.migrations = new MigrationRecovery(rows);
     this.states =
         new ReplicaStates(
             identity.clusterId(),
@@ -103,7 +107,10 @@ public final class NodeRecovery implements AutoCloseable {
     return files.read(directory.recovery()).isPresent();
   }
 
-  /** Returns the data that recovery would lose because this node has no replica of it. */
+  /**
+   * Returns the data that recovery would lose because this node has no replica of it. During a
+   * split or merge, {@link #run} may find that more or less is lost.
+   */
   public Recovery losses(InstantSource clock) {
     return SingleNodeRecovery.losses(view.get(), identity.nodeId(), clock.millis());
   }
@@ -138,28 +145,26 @@ public final class NodeRecovery implements AutoCloseable {
   /** Applies all log entries and returns a plan with the position at which each group restarts. */
   private RecoveryPlan plan(InstantSource clock, RandomGenerator random) throws IOException {
     RecoveryPlan.Builder plan = RecoveryPlan.newBuilder();
-    LogPosition metadata = LogPosition.NOTHING;
+    Map<Long, LogPosition> ends = new HashMap<>();
     for (long lineage : groups.lineages()) {
-      LogPosition last = groups.applyAll(lineage);
-      if (lineage == states.metadataLineage()) {
-        metadata = last;
-      } else {
-        plan.addGroups(group(lineage, last));
-      }
+      ends.put(lineage, groups.applyAll(lineage));
     }
-    plan.addGroups(group(states.metadataLineage(), metadata));
-    for (Shard shard : view.get().shards()) {
-      if (plan.getGroupsList().stream()
-          .noneMatch(each -> each.getLineage() == shard.getLineage())) {
-        // The shard's rows are lost.
-        plan.addGroups(group(shard.getLineage(), LogPosition.NOTHING));
-      }
+    List<Integer> local =
+        ends.keySet().stream().flatMap(lineage -> states.shard(lineage).stream()).toList();
+    MigrationRecovery.Result found = migrations.plan(view.get(), losses(clock), local);
+    for (Shard shard : found.cluster().shards()) {
+      plan.addGroups(
+          group(
+              shard.getLineage(),
+              ends.getOrDefault(shard.getLineage(), migrations.positionOf(shard.getId()))));
     }
+    long metadata = states.metadataLineage();
+    plan.addGroups(group(metadata, ends.getOrDefault(metadata, LogPosition.NOTHING)));
     // Flush before the plan is persisted, because the logs restart from the planned positions.
     rows.flush();
     Identity next = Identity.create(identity.clusterId(), identity.nodeId(), random);
     return plan.setIncarnation(next.incarnation())
-        .setMetadata(SingleNodeRecovery.state(view.get(), losses(clock), next.incarnation()))
+        .setMetadata(SingleNodeRecovery.state(found.cluster(), found.losses(), next.incarnation()))
         .build();
   }
 
@@ -180,6 +185,7 @@ public final class NodeRecovery implements AutoCloseable {
             .toList();
     var node = plan.getMetadata().getNodes(0);
     RaftPeerSpec self = RaftPeers.voter(node);
+    removeUnplannedGroups(plan);
     groups.forgetLeft();
     for (RecoveryPlan.Group group : plan.getGroupsList()) {
       LogPosition from = new LogPosition(group.getTerm(), group.getIndex());
@@ -194,12 +200,25 @@ public final class NodeRecovery implements AutoCloseable {
       }
       groups.becomeSoleVoter(group.getLineage(), from, self);
     }
+    migrations.execute(plan.getMetadata());
+    rows.flush();
     // The operator has accepted all losses.
     Completeness.of(files, directory.root()).regained();
     Identity next =
         new Identity(
             identity.clusterId(), identity.nodeId(), plan.getIncarnation(), Identity.FORMAT_MAX);
     directory.replaceIdentity(next);
+  }
+
+  /** Removes the shards that a split had not filled yet, or that a merge had emptied. */
+  private void removeUnplannedGroups(RecoveryPlan plan) throws IOException {
+    var raft = new RaftDirectory(directory.raft(), SessionToken.fingerprint(identity.clusterId()));
+    for (long lineage : groups.lineages()) {
+      if (plan.getGroupsList().stream().noneMatch(group -> group.getLineage() == lineage)) {
+        states.remove(lineage);
+        raft.leave(lineage);
+      }
+    }
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.capstan.client.shell.output;
 
+import io.capstan.ring.SliceRanges;
 import io.capstan.v1.Recovery;
 import java.time.Instant;
 
@@ -11,6 +12,12 @@ public final class Recoveries {
     String missing = "";
     if (recovery.getLostShardsCount() > 0) {
       missing += ", and all rows of shards " + recovery.getLostShardsList();
+    }
+    if (recovery.getLostStrongSlicesCount() > 0) {
+      missing +=
+          ", and slices %s of unpinned STRONG keyspaces"
+              .formatted(
+                  recovery.getLostStrongSlicesList().stream().map(SliceRanges::format).toList());
     }
     if (recovery.getLostSlices() > 0) {
       missing += ", and " + recovery.getLostSlices() + " slices of EVENTUAL keyspaces";
