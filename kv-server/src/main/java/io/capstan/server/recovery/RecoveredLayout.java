@@ -22,14 +22,22 @@ import java.util.TreeMap;
  * The shard layout of a recovered cluster, derived from the surviving replicas, which may lag
  * behind each other and the metadata. Performs no I/O.
  *
- * <p>A replica has a complete copy of the slices that it serves or has frozen. Of two such copies,
- * the one whose shard acquired slices last is the newer. A slice without a complete copy is lost.
+ * <p>A replica has a complete copy of the slices that it serves or has frozen. The newest such copy
+ * is kept. A slice without a complete copy is lost.
  */
 final class RecoveredLayout {
   private static final int LOST = -1;
 
   /** Added to the last migration id, which the lost nodes may have exceeded. */
   private static final long MIGRATION_GAP = 1 << 20;
+
+  /**
+   * A later attempt outranks an activation, which may be in the local log without having committed.
+   */
+  private static final Comparator<OwnershipRecord> OLDEST_FIRST =
+      Comparator.comparingLong(OwnershipRecord::getMigration)
+          .thenComparingLong(OwnershipRecord::getAttempt)
+          .thenComparingLong(OwnershipRecord::getAcquired);
 
   private final ClusterState before;
   private final Map<Integer, SliceRange> slices = new TreeMap<>();
@@ -57,7 +65,7 @@ final class RecoveredLayout {
     int[] holders = new int[Token.SLICES];
     Arrays.fill(holders, LOST);
     replicas.entrySet().stream()
-        .sorted(Comparator.comparingLong(replica -> replica.getValue().getAcquired()))
+        .sorted(Map.Entry.comparingByValue(OLDEST_FIRST))
         .forEachOrdered(
             replica -> {
               SliceRange complete = completeSlices(replica.getValue());

@@ -113,12 +113,20 @@ class MigrationRecoveryTest {
   void aLaggingReplicaThatANewerOneDividesBecomesTwoShards() {
     SliceRange middle = SliceRanges.between(64, 128);
     storeSource(Source.SERVING);
-    replica(4, serving(middle).setAcquired(2), middle);
+    replica(4, serving(middle).setMigration(2).setAcquired(2), middle);
     ClusterState after = recover(metadata(Metadata.SWITCHED, true));
 
     assertEquals(List.of(0, 4, 5), after.shards().stream().map(Shard::getId).toList());
     assertRows(after, PLAIN, slice -> SliceRanges.contains(middle, slice) ? "4" : "0");
     assertRecordsMatch(after);
+  }
+
+  @Test
+  void anActivationThatNeverCommittedDoesNotHideLaterWrites() {
+    replica(0, serving(SliceRanges.ALL).setAttempt(2), SliceRanges.ALL);
+    replica(1, serving(HIGH).setAttempt(1).setAcquired(1), HIGH);
+
+    assertRows(recover(metadata(Metadata.PLANNED, true)), PLAIN, slice -> "0");
   }
 
   @Test
@@ -176,7 +184,9 @@ class MigrationRecoveryTest {
   private static ClusterState metadata(Metadata step, boolean pinned) {
     var metadata =
         ClusterMetadata.newBuilder()
-            .setClusterId("demo").setEpoch(1).setNextIncarnation(3)
+            .setClusterId("demo")
+            .setEpoch(1)
+            .setNextIncarnation(3)
             .setMetadataGroup(Shard.getDefaultInstance());
     for (int keyspace : List.of(PLAIN, PINNED)) {
       metadata

@@ -1,0 +1,94 @@
+package io.capstan.jepsen.e2e;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.capstan.client.CapstanClient;
+import io.capstan.client.Keyspace;
+import io.capstan.client.Level;
+import io.capstan.client.RequestOptions;
+import io.capstan.client.ScanRange;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
+
+/** A workload that checks its own results, and can be linked against the client of any release. */
+public final class CheckedRounds implements Callable<Long>, AutoCloseable {
+  private static final int KEYS = 24;
+
+  private final CapstanClient client;
+  private final Keyspace rows;
+  private final boolean deletesRanges;
+  private long round;
+
+  /**
+   * Creates a workload. Release 1 has no range deletions or reverse scans, so {@code deletesRanges}
+   * must be false for it.
+   */
+  public CheckedRounds(List<String> seeds, String keyspace, boolean deletesRanges) {
+    this.client = CapstanClient.builder().seeds(seeds).deadline(Duration.ofSeconds(30)).build();
+    this.rows = client.keyspace(keyspace).with(RequestOptions.DEFAULT.withLevel(Level.SESSION));
+    this.deletesRanges = deletesRanges;
+  }
+
+  /** Runs one round, and returns its number. */
+  @Override
+  public Long call() {
+    round++;
+    List<byte[]> keys =
+        IntStream.range(0, KEYS).mapToObj(i -> bytes("n/%02d".formatted(i))).toList();
+    for (byte[] key : keys) {
+      expect("increment", round, rows.increment(key, 1).value().value());
+      expect("get", round, Long.valueOf(text(rows.get(key).value().orElseThrow().bytes())));
+    }
+    rows.batchGet(keys)
+        .value()
+        .forEach(row -> expect("batch get", round, Long.valueOf(text(row.orElseThrow().bytes()))));
+    List<String> expected =
+        new ArrayList<>(keys.stream().map(key -> text(key) + "=" + round).toList());
+    expect("scan", expected, scan(ScanRange.all()));
+    if (deletesRanges) {
+      Collections.reverse(expected);
+      expect("reverse scan", expected, scan(ScanRange.all().reverse(true)));
+      deleteRange();
+    }
+    return round;
+  }
+
+  private void deleteRange() {
+    IntStream.range(0, KEYS).forEach(i -> rows.put(bytes("d/" + i), bytes("v")));
+    ScanRange range = ScanRange.prefix(bytes("d/"));
+    expect("range deletion", (long) KEYS, rows.deleteRange(range));
+    expect("scan of the deleted range", List.of(), scan(range));
+  }
+
+  private List<String> scan(ScanRange range) {
+    List<String> found = new ArrayList<>();
+    rows.scan(range.pageRows(5))
+        .forEachRemaining(row -> found.add(text(row.key()) + "=" + text(row.value())));
+    return found;
+  }
+
+  /** Compares without JUnit, which the jars of a release lack. */
+  private void expect(String operation, Object expected, Object actual) {
+    if (!expected.equals(actual)) {
+      throw new AssertionError(
+          "%s in %s returned %s, not %s".formatted(operation, rows.name(), actual, expected));
+    }
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(UTF_8);
+  }
+
+  private static String text(byte[] bytes) {
+    return new String(bytes, UTF_8);
+  }
+
+  @Override
+  public void close() {
+    client.close();
+  }
+}
