@@ -28,7 +28,8 @@ import java.util.stream.Stream;
  *   <li>Replicas on former members move to the nodes with the lowest load relative to their weight.
  *   <li>Shards that are missing a zone get a replica in that zone.
  *   <li>A node below 4/5 of its share is filled up to its share from the most loaded nodes.
- *   <li>A node above 5/4 of its share gives away the excess.
+ *   <li>A node above 5/4 of its share gives away the excess. If every shard changes its number of
+ *       replicas, the limit is the share itself.
  * </ol>
  *
  * <p>A load between 4/5 and 5/4 triggers no moves. If all other nodes are within that band, a
@@ -50,6 +51,7 @@ public final class Rebalance {
   private final Map<String, Holder> holders = new TreeMap<>();
   private final int replicasWanted;
   private final int zonesWanted;
+  private final boolean resizes;
 
   /**
    * The move of one replica to another node.
@@ -93,6 +95,7 @@ public final class Rebalance {
     Share.of(members, now.size(), replicas)
         .forEach((member, share) -> holders.put(member.id(), new Holder(member, share)));
     replicasWanted = replicas;
+    resizes = now.stream().allMatch(list -> list.nodes().size() != replicas);
     zonesWanted = (int) Math.min(replicas, members.stream().map(Member::zone).distinct().count());
     for (int shard = 0; shard < now.size(); shard++) {
       List<String> nodes = now.get(shard).nodes();
@@ -226,14 +229,18 @@ public final class Rebalance {
 
   private void shedExcess() {
     for (Holder from : holders.values()) {
-      while (from.shards.size() > from.share.bound() && giveToEmptiest(from)) {}
+      while (from.shards.size() > bound(from) && giveToEmptiest(from)) {}
     }
+  }
+
+  private int bound(Holder holder) {
+    return resizes ? (int) Math.ceil(holder.share.replicas()) : holder.share.bound();
   }
 
   private boolean giveToEmptiest(Holder from) {
     return holders.values().stream()
         .filter(to -> to.fullness(1) < from.fullness(0))
-        .filter(to -> to.shards.size() < to.share.bound())
+        .filter(to -> to.shards.size() < bound(to))
         .sorted(Comparator.comparing(to -> to.fullness(1)))
         .anyMatch(to -> move(from, to));
   }

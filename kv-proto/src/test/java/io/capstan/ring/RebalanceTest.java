@@ -14,10 +14,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class RebalanceTest {
   private static final int SEEDS = 5;
+
+  @Test
+  void aNewReplicationFactorLeavesEqualNodesEquallyLoaded() {
+    List<Member> six = IntStream.range(0, 6).mapToObj(i -> new Member("n" + i, "", 1)).toList();
+    List<PreferenceList> placement = Placement.compute(six.subList(0, 1), 256, 3, 0);
+    for (int factor : List.of(3, 5, 3, 1)) {
+      placement = Rebalance.plan(six, placement, factor).placement();
+      placement.forEach(list -> assertEquals(factor, list.nodes().size()));
+      List<String> replicas = placement.stream().flatMap(list -> list.nodes().stream()).toList();
+      int most =
+          six.stream().mapToInt(node -> Collections.frequency(replicas, node.id())).max().orElse(0);
+      assertEquals((256 * factor + 5) / 6, most);
+    }
+  }
 
   @Test
   void aNodeThatJoinsGetsItsShareAndLittleElseMoves() {

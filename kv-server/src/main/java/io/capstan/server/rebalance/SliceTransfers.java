@@ -241,7 +241,7 @@ public final class SliceTransfers {
     if (!complete.isEmpty()) {
       onSlicesReceived.run();
       var unused = timeout.awaitEnd(decisions.propose(SliceMoves.command(state, complete, false)));
-      LOG.info("Received {} slices", complete.size());
+      LOG.info("Received or consolidated {} slices", complete.size());
     }
   }
 
@@ -267,10 +267,11 @@ public final class SliceTransfers {
       ClusterState state, int slice, MoveQuorums quorums, List<String> informed) {
     List<String> remaining =
         informed.stream().filter(quorums.slice().getNextReplicasList()::contains).toList();
-    // Merging with itself proves that this replica has lost no rows, so that it may be counted.
+    // This replica may be counted: if it has lost rows, every merge fails, even that with itself.
     return remaining.indexOf(self) == 0
         && quorums.areEnoughSources(merge(state, slice, informed), this::isLost)
-        && merge(state, slice, remaining).size() >= quorums.copiesNeeded();
+        && 1 + merge(state, slice, remaining.subList(1, remaining.size())).size()
+            >= quorums.copiesNeeded();
   }
 
   private boolean isLost(String node) {
