@@ -10,13 +10,14 @@ import io.capstan.server.replication.Await;
 import io.capstan.server.sharding.ShardChanges;
 import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.ChangeShardsResponse;
+import io.capstan.v1.Shard;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A split in a cluster whose epoch advances between planning and proposing. */
+/** Shard changes in a cluster whose epoch advances between planning and proposing. */
 class OutdatedShardPlanTest {
   private final MembershipView view = new MembershipView();
   private final FakePeers peers = new FakePeers();
@@ -43,6 +44,31 @@ class OutdatedShardPlanTest {
     plansToOutdate = Integer.MAX_VALUE;
     assertEquals(Failure.EPOCH_STALE, Await.code(split()));
     assertEquals(List.of(), view.get().migrations());
+  }
+
+  @Test
+  void aRebalanceStartsItsReplicaMovesAndKeepsThoseOfEventualSlices() {
+    var crowded =
+        MetadataTransition.nextEpoch(view.get().metadata()).setReplication(1).clearShards();
+    crowded.addShardsBuilder().setLineage(1).setSlices(128).addReplicas("n1");
+    crowded
+        .addShardsBuilder()
+        .setId(1)
+        .setLineage(2)
+        .setFirstSlice(128)
+        .setSlices(128)
+        .addReplicas("n1");
+    crowded.getSlicesBuilder(9).addPlannedReplicas("n2");
+    view.advance(crowded.build());
+    plansToOutdate = 1;
+    var request = ChangeShardsRequest.newBuilder().setAllowCrossing(true);
+    request.getRebalanceBuilder().setShards(3);
+
+    Await.result(new ShardChanges(view, group, peers, Runnable::run).change(request.build()));
+
+    assertEquals(2, view.get().migrations().size());
+    assertEquals(1, view.get().shards().stream().mapToInt(Shard::getPlannedReplicasCount).sum());
+    assertEquals(List.of("n2"), view.get().metadata().getSlices(9).getPlannedReplicasList());
   }
 
   private CompletionStage<ChangeShardsResponse> split() {

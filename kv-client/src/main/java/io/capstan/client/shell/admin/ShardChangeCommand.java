@@ -5,6 +5,7 @@ import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Confirmation;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
+import io.capstan.error.CapstanException;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.SliceRanges;
 import io.capstan.v1.ChangeShardsRequest;
@@ -14,6 +15,7 @@ import io.capstan.v1.Shard;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionException;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -104,7 +106,14 @@ abstract class ShardChangeCommand implements Callable<Integer> {
   }
 
   private void await(ChangeShardsResponse started) {
-    ShardLayout layout = new MoveProgress(flags, terminal).await(started.getEpoch()).layout();
+    ShardLayout layout;
+    try {
+      layout = new MoveProgress(flags, terminal).await(started.getEpoch()).layout();
+    } catch (CompletionException | CapstanException e) {
+      // Repeating a split would split the shard again.
+      terminal.warn("the change has started and continues; see: kv admin shard list --wait");
+      throw e;
+    }
     if (!started.getMigrationsList().stream().allMatch(each -> hasArrived(each, layout))) {
       throw CommandFailed.refused(
           "the change was canceled or overridden; migrations that had finished remain in effect",
