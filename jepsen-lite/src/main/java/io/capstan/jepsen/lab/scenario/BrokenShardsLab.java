@@ -33,6 +33,9 @@ public final class BrokenShardsLab implements Lab {
   private static final Duration LENGTH = Duration.ofSeconds(30);
   private static final Sufficiency ENOUGH = new Sufficiency(1_000, 100, 1);
 
+  /** Long enough that clients are still retrying when a slow machine switches the routing. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
   @Override
   public String name() {
     return "broken-shards";
@@ -59,8 +62,8 @@ public final class BrokenShardsLab implements Lab {
     Plan plan =
         LabRuns.plan(
             bug.workload(), List.of("strong"), bug.faults(), NODES, PROCESSES, RATE, LENGTH, seed);
-    RunResult broken = LabRuns.run(plan, List.of(bug.name()), ENOUGH, context);
-    Verdict control = LabRuns.run(plan, List.of(), ENOUGH, context).verdict();
+    RunResult broken = LabRuns.run(plan, List.of(bug.name()), ENOUGH, TIMEOUT, context);
+    Verdict control = LabRuns.run(plan, List.of(), ENOUGH, TIMEOUT, context).verdict();
     Verdict verdict = broken.verdict();
     return new Outcome(
         LabRuns.acknowledged(broken),

@@ -58,11 +58,22 @@ final class LabRuns {
    */
   static RunResult run(Plan plan, List<String> serverFaults, Sufficiency enough, LabContext context)
       throws IOException {
+    return run(plan, serverFaults, enough, TIMEOUT, context);
+  }
+
+  /** Executes a plan with the given timeout for each request. */
+  static RunResult run(
+      Plan plan,
+      List<String> serverFaults,
+      Sufficiency enough,
+      Duration timeout,
+      LabContext context)
+      throws IOException {
     Instant now = Clocks.system().instant();
     RunDirectory directory = RunDirectory.create(context.directory(), plan, now);
     Harness harness =
         new Harness(
-            Stores.of(plan, serverFaults, Optional.empty(), TIMEOUT),
+            Stores.of(plan, serverFaults, Optional.empty(), timeout),
             Optional.empty(),
             enough,
             Runtime.getRuntime().maxMemory(),
