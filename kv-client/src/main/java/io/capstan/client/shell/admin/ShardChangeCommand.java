@@ -6,6 +6,7 @@ import io.capstan.client.shell.Confirmation;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.SliceRanges;
 import io.capstan.v1.ChangeShardsRequest;
@@ -73,7 +74,16 @@ abstract class ShardChangeCommand implements Callable<Integer> {
           "the node runs an earlier release, in which the shards are fixed",
           "upgrade all nodes, then run: kv admin upgrade --finish");
     }
-    return flags.ask(terminal, client -> client.admin().changeShards(request));
+    try {
+      return flags.ask(terminal, client -> client.admin().changeShards(request));
+    } catch (CompletionException | CapstanException e) {
+      if (request.getPlanOnly() && CapstanException.from(e).failure() == Failure.OUTCOME_UNKNOWN) {
+        throw CommandFailed.unavailable(
+            "no plan arrived in time, and nothing was changed",
+            "nodes may be down; see kv admin node list, or raise --timeout");
+      }
+      throw e;
+    }
   }
 
   @Override

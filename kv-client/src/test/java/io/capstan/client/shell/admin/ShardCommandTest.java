@@ -17,6 +17,7 @@ import io.capstan.v1.Migration;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Shard;
 import io.grpc.Server;
+import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
@@ -43,6 +44,7 @@ final class ShardCommandTest {
   private final List<ChangeShardsRequest> started = new CopyOnWriteArrayList<>();
   private volatile GetClusterResponse cluster;
   private volatile boolean completes = true;
+  private volatile boolean timesOut;
   private Server server;
   private CapturedTerminal terminal = CapturedTerminal.piped();
 
@@ -106,6 +108,12 @@ final class ShardCommandTest {
     kv(0, "split 0 --pin carts", "done");
     assertEquals(List.of("carts"), started.get(0).getPinList());
     assertFalse(started.get(0).getAllowCrossing());
+  }
+
+  @Test
+  void aPlanThatTimesOutHasNoUnknownOutcome() {
+    timesOut = true;
+    kv(5, "split 0 --yes", "nothing was changed");
   }
 
   @Test
@@ -180,6 +188,10 @@ final class ShardCommandTest {
     @Override
     public void changeShards(
         ChangeShardsRequest request, StreamObserver<ChangeShardsResponse> response) {
+      if (timesOut) {
+        response.onError(Status.DEADLINE_EXCEEDED.asRuntimeException());
+        return;
+      }
       var plan = ChangeShardsResponse.newBuilder().addMigrations(MIGRATION).addAllShards(HALVES);
       if (request.getPinCount() == 0) {
         plan.addCrossingKeyspaces("carts");
