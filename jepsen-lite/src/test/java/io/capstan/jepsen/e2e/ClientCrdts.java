@@ -11,18 +11,13 @@ import io.capstan.client.merge.AsyncSets;
 import io.capstan.client.merge.AsyncSiblings;
 import io.capstan.client.merge.Seen;
 import java.io.IOException;
-import java.net.URL;
-import java.net.URLClassLoader;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** {@link Crdts} through a client of its own. Uses only methods that release 2 has too. */
 public final class ClientCrdts implements Crdts {
@@ -44,23 +39,7 @@ public final class ClientCrdts implements Crdts {
   /** Returns an instance that is linked against the jars in {@code lib}, not against this build. */
   static Crdts ofRelease(Path lib, List<String> seeds, String keyspace)
       throws IOException, ReflectiveOperationException {
-    List<URL> path = new ArrayList<>();
-    try (Stream<Path> jars = Files.list(lib)) {
-      for (Path jar : jars.toList()) {
-        path.add(jar.toUri().toURL());
-      }
-    }
-    path.add(ClientCrdts.class.getProtectionDomain().getCodeSource().getLocation());
-    ClassLoader release =
-        new URLClassLoader(path.toArray(URL[]::new), ClassLoader.getPlatformClassLoader()) {
-          @Override
-          protected Class<?> findClass(String name) throws ClassNotFoundException {
-            return name.equals(Crdts.class.getName()) ? Crdts.class : super.findClass(name);
-          }
-        };
-    return release
-        .loadClass(ClientCrdts.class.getName())
-        .asSubclass(Crdts.class)
+    return Releases.link(lib, ClientCrdts.class, Crdts.class)
         .getConstructor(List.class, String.class)
         .newInstance(seeds, keyspace);
   }

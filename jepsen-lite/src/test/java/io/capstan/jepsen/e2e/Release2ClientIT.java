@@ -9,7 +9,6 @@ import io.capstan.client.CapstanClient;
 import io.capstan.client.merge.AsyncCounters;
 import io.capstan.jepsen.analyze.Shell;
 import io.capstan.jepsen.cluster.ProcessCluster;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +30,7 @@ class Release2ClientIT {
 
   @Test
   void bothClientsShareCrdtsBeforeAndAfterTheUpgradeIsFinished() throws Exception {
-    Path lib = release2();
+    Path lib = Releases.lib(Releases.SECOND);
     ProcessCluster cluster = StoredRelease2.CLUSTER.unpack(lab);
     List.copyOf(cluster.nodes()).forEach(node -> cluster.add(Folding.soon(node.plan())));
     cluster.start();
@@ -115,16 +114,5 @@ class Release2ClientIT {
     Lab.get(new AsyncCounters(rows).delete("hits".getBytes(UTF_8)));
     current.add("hits", 1);
     assertEquals(List.of(1L, 1L), List.of(old.count("hits"), current.count("hits")));
-  }
-
-  /** Returns the directory with the jars of release 2, which are built on first use. */
-  private static Path release2() throws IOException, InterruptedException {
-    Process script =
-        new ProcessBuilder("../.ci/release", "f4630a2")
-            .redirectError(ProcessBuilder.Redirect.INHERIT)
-            .start();
-    String directory = new String(script.getInputStream().readAllBytes(), UTF_8).strip();
-    assertEquals(0, script.waitFor());
-    return Path.of(directory, "lib");
   }
 }

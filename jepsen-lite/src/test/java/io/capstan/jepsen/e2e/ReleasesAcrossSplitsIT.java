@@ -32,8 +32,9 @@ class ReleasesAcrossSplitsIT {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
-  void noRequestFailsOrReturnsAWrongResult(int nodes) throws Exception {
-    ProcessCluster cluster = lab.cluster(nodes, Map.of("strong-shards", "2"));
+  void noRequestFailsOrReturnsAWrongResult(int replication) throws Exception {
+    ProcessCluster cluster =
+        lab.cluster(3, Map.of("strong-shards", "2", "replication", String.valueOf(replication)));
     var shards = new Resharding(lab.client(cluster.addresses()));
     List<Callable<?>> clients = new ArrayList<>(clients(cluster, "early"));
     during(clients, () -> {});
@@ -42,7 +43,9 @@ class ReleasesAcrossSplitsIT {
     during(clients, () -> shards.merge(2, 1));
     during(clients, () -> shards.merge(0, 1));
     during(clients, () -> shards.split(0));
-    Lab.awaitAgreement(shards.operator());
+    if (replication > 1) {
+      Lab.awaitAgreement(shards.operator());
+    }
   }
 
   @Test
