@@ -51,7 +51,16 @@ final class CompletionsTest {
   void aGroupGoesOnWithItsCommands() {
     assertEquals(List.of("list", "describe", "create", "alter", "drop"), after("keyspace "));
     assertEquals(
-        List.of("clock", "compact", "digest", "hot", "node", "rebuild", "upgrade"),
+        List.of(
+            "clock",
+            "compact",
+            "digest",
+            "hot",
+            "node",
+            "rebuild",
+            "replication",
+            "shard",
+            "upgrade"),
         after("admin "));
   }
 
