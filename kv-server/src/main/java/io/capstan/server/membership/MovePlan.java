@@ -76,7 +76,12 @@ public record MovePlan(
     List<Member> holders = holders(state, state.nodes());
     ReplicationChecks.requireValid(state, replication, holders.size());
     List<Member> usable = ReplicationChecks.usable(state, replication, holders, reachable);
-    return plan(state, List.of(), holders, usable, replication);
+    List<Node> skipped =
+        state.nodes().stream()
+            .filter(node -> state.holdsShare(node) && !reachable.test(node.getId()))
+            .map(node -> after(state, node, Change.getDefaultInstance()))
+            .toList();
+    return plan(state, skipped, holders, usable, replication);
   }
 
   private static List<Member> holders(ClusterState state, Collection<Node> members) {
@@ -277,7 +282,7 @@ public record MovePlan(
 
   /**
    * Throws UNAVAILABLE unless each group has a reachable majority among both its current and its
-   * planned replicas.
+   * planned replicas, and no slice loses its reachable majority.
    */
   public void requireMajorities(Predicate<String> reachable) {
     for (int i = 0; i < shards.size(); i++) {
@@ -285,18 +290,30 @@ public record MovePlan(
       requireMajorities("shard " + shard.getId(), shard, shards.get(i), reachable);
     }
     requireMajorities("the metadata group", state.metadataGroup(), metadata, reachable);
+    for (int slice = 0; slice < slices.size(); slice++) {
+      if (hasMajority(state.replicasOfSlice(slice), reachable)) {
+        requireMajority("slice " + slice, slices.get(slice).nodes(), reachable);
+      }
+    }
   }
 
   private static void requireMajorities(
       String name, Shard present, PreferenceList planned, Predicate<String> reachable) {
-    for (List<String> nodes : List.of(present.getReplicasList(), planned.nodes())) {
-      List<String> unreachable = nodes.stream().filter(reachable.negate()).toList();
-      if (2 * unreachable.size() >= nodes.size()) {
-        throw CapstanException.of(
-            Failure.UNAVAILABLE,
-            "%s would have no majority: of its replicas on %s, %s cannot be reached. Start or replace those nodes"
-                .formatted(name, nodes, unreachable));
-      }
+    requireMajority(name, present.getReplicasList(), reachable);
+    requireMajority(name, planned.nodes(), reachable);
+  }
+
+  private static boolean hasMajority(List<String> nodes, Predicate<String> reachable) {
+    return 2 * nodes.stream().filter(reachable).count() > nodes.size();
+  }
+
+  private static void requireMajority(
+      String name, List<String> nodes, Predicate<String> reachable) {
+    if (!hasMajority(nodes, reachable)) {
+      throw CapstanException.of(
+          Failure.UNAVAILABLE,
+          "%s would have no majority: of its replicas on %s, %s cannot be reached. Start or replace those nodes"
+              .formatted(name, nodes, nodes.stream().filter(reachable.negate()).toList()));
     }
   }
 }

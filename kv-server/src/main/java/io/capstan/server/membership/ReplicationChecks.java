@@ -59,10 +59,11 @@ final class ReplicationChecks {
   static List<Member> usable(
       ClusterState state, int replication, List<Member> holders, Predicate<String> reachable) {
     boolean reduces =
-        Stream.concat(
-                state.shards().stream().map(Shard::getReplicasCount),
-                state.metadata().getSlicesList().stream().map(Slice::getReplicasCount))
-            .anyMatch(replicas -> replicas > replication);
+        replication < state.metadata().getReplication()
+            || Stream.concat(
+                    state.shards().stream().map(Shard::getReplicasCount),
+                    state.metadata().getSlicesList().stream().map(Slice::getReplicasCount))
+                .anyMatch(replicas -> replicas > replication);
     List<Member> live = holders.stream().filter(node -> reachable.test(node.id())).toList();
     int needed = reduces ? Math.min(replication, holders.size()) : holders.size();
     if (live.size() < needed) {

@@ -3,7 +3,6 @@ package io.capstan.server.rebalance;
 import io.capstan.server.core.quorum.Quorums;
 import io.capstan.server.eventual.EventualSlices;
 import io.capstan.server.membership.ClusterState;
-import io.capstan.server.membership.SliceHolders;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Slice;
@@ -41,13 +40,21 @@ record MoveQuorums(Slice slice, List<Keyspace> keyspaces) {
    * @param lost tests whether the move may give up on a leaving replica
    */
   boolean areEnoughSources(Collection<String> merged, Predicate<String> lost) {
-    return slice.getReplicasList().stream()
-            .filter(node -> !slice.getNextReplicasList().contains(node))
-            .allMatch(lost.or(merged::contains))
+    int replicas = slice.getReplicasCount();
+    List<String> skipped =
+        slice.getReplicasList().stream()
+            .filter(node -> !slice.getNextReplicasList().contains(node) && !merged.contains(node))
+            .toList();
+    // Writes that only lost leavers have are given up, unless those could be a majority.
+    int attainable =
+        Math.max(
+            replicas - skipped.size(), Quorums.overlapping(replicas, Quorums.majority(replicas)));
+    return skipped.stream().allMatch(lost)
         && keyspaces.stream()
             .allMatch(
                 keyspace ->
-                    merged.size() >= EventualSlices.needed(keyspace, slice.getReplicasCount()));
+                    merged.size()
+                        >= Math.min(attainable, EventualSlices.needed(keyspace, replicas)));
   }
 
   /** Returns how many replicas of a shrunken set need the writes, so that every read finds them. */
@@ -67,9 +74,9 @@ record MoveQuorums(Slice slice, List<Keyspace> keyspaces) {
   boolean canFinish(Map<String, Long> nodeEpochs, Predicate<String> lost) {
     int replicas = slice.getReplicasCount();
     List<String> informed = informed(nodeEpochs);
-    if (new SliceHolders(slice).areShrinking()
+    if (slice.getNextReplicasCount() != replicas
         && replicas - informed.size() >= Quorums.majority(replicas)) {
-      return false; // The leaving replicas may be a majority on the other side of a partition.
+      return false; // They may still serve reads on the other side of a partition.
     }
     long behind =
         slice.getReplicasList().stream()

@@ -14,6 +14,7 @@ import io.capstan.log.v1.MetadataResult;
 import io.capstan.log.v1.RejoinNode;
 import io.capstan.log.v1.ReportVoters;
 import io.capstan.log.v1.ShardChange;
+import io.capstan.ring.PreferenceList;
 import io.capstan.ring.Resharding;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.Duty;
@@ -28,6 +29,38 @@ import org.junit.jupiter.api.Test;
 /** Changes of the replication factor, on six nodes in three zones. */
 class ReplicationPlanTest {
   private ClusterState state = formed(3);
+
+  @Test
+  void anIncreaseCanBeUndoneWithoutANodeThatKeepsItsDuty() {
+    state = formed(1);
+    plan(3);
+
+    MovePlan back = MovePlan.ofReplication(state, 1, node -> !node.equals("n6"));
+
+    assertEquals(List.of("n6"), back.nodes().stream().map(node -> node.getId()).toList());
+    assertEquals(Duty.DUTY_HOLDS, back.nodes().get(0).getDuty());
+  }
+
+  @Test
+  void noPlanMovesTheOnlyReplicaOfASliceToAnUnreachableNode() {
+    state = formed(1);
+    MovePlan same = MovePlan.of(state, List.of());
+    String down = state.shard(0).getReplicasList().contains("n6") ? "n5" : "n6";
+    MovePlan plan =
+        new MovePlan(
+            state,
+            List.of(),
+            1,
+            same.shards(),
+            same.metadata(),
+            Collections.nCopies(24, new PreferenceList(List.of(down))));
+
+    var refusal =
+        assertThrows(
+            CapstanException.class, () -> plan.requireMajorities(node -> !node.equals(down)));
+
+    assertTrue(refusal.error().getMessage().startsWith("slice "), refusal::toString);
+  }
 
   @Test
   void aChangeAtAnyStepOfAnotherEndsAtItsFactor() {

@@ -20,6 +20,17 @@ class MoveQuorumsTest {
   private static final int REPLICAS_MAX = 7;
 
   @Test
+  void aReductionCanDropALostMinority() {
+    for (MoveQuorums move : moves()) {
+      List<String> old = move.slice().getReplicasList();
+      List<String> next = move.slice().getNextReplicasList();
+      if (old.containsAll(next) && 2 * next.size() > old.size()) {
+        assertTrue(move.areEnoughSources(next, node -> true), move::toString);
+      }
+    }
+  }
+
+  @Test
   void theSourcesIncludeEveryMajorityWriteAndEveryWriteToALiveLeaver() {
     for (MoveQuorums move : moves()) {
       List<String> old = move.slice().getReplicasList();
@@ -60,7 +71,7 @@ class MoveQuorumsTest {
             !staleMajority && informed.size() >= minWrite(move),
             move.canFinish(epochs, node -> false),
             move::toString);
-        if (move.slice().getNextReplicasCount() < old.size()) {
+        if (move.slice().getNextReplicasCount() != old.size()) {
           assertEquals(!staleMajority, move.canFinish(epochs, node -> true), move::toString);
         }
       }
