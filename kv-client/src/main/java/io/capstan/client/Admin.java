@@ -281,11 +281,13 @@ public final class Admin {
     Set<Integer> done = new ConcurrentSkipListSet<>();
     return retrying(
         (address, limit) ->
-            shardsOtherThan(done)
-                .thenCompose(left -> call.send(address, left, limit))
+            views
+                .refresh()
+                .thenCompose(view -> call.send(address, shardsOtherThan(done, view), limit))
                 .thenAccept(adjusted -> done.addAll(adjusted.getShardsList()))
                 // A split or merge may have added or removed shards meanwhile.
-                .thenCompose(sent -> shardsOtherThan(done))
+                .thenCompose(sent -> calls.latestCluster(address, limit))
+                .thenApply(latest -> shardsOtherThan(done, new ClusterView(latest)))
                 .thenAccept(
                     left -> {
                       if (!left.isEmpty()) {
@@ -295,12 +297,8 @@ public final class Admin {
                     }));
   }
 
-  private CompletableFuture<List<Integer>> shardsOtherThan(Set<Integer> done) {
-    return views
-        .refresh()
-        .thenApply(
-            view ->
-                view.shards().stream().map(Shard::getId).filter(id -> !done.contains(id)).toList());
+  private static List<Integer> shardsOtherThan(Set<Integer> done, ClusterView view) {
+    return view.shards().stream().map(Shard::getId).filter(id -> !done.contains(id)).toList();
   }
 
   /** Returns a cluster view that includes every change acknowledged before this call. */
@@ -614,10 +612,15 @@ public final class Admin {
     return tryEach(addresses, 0, call)
         .exceptionallyCompose(
             failure ->
-                AdminCalls.mayTryElsewhere(failure) && deadlineNanos - ticker.nanos() > 0
+                AdminCalls.mayTryElsewhere(failure) && hasTimeForARound(deadlineNanos)
                     ? CompletableFuture.completedFuture(addresses)
                         .thenComposeAsync(again -> inRounds(again, call, deadlineNanos), delayed)
                     : CompletableFuture.failedFuture(failure));
+  }
+
+  /** A round with little time left would time out, and turn a refusal into an unknown outcome. */
+  private boolean hasTimeForARound(long deadlineNanos) {
+    return deadlineNanos - ticker.nanos() > deadline.toNanos() / 10;
   }
 
   private static <T> CompletableFuture<T> tryEach(

@@ -73,7 +73,9 @@ final class DigestRun {
         .thenApply(
             marked -> {
               Set<Integer> unmarked = new TreeSet<>();
-              view.shards().forEach(shard -> unmarked.add(shard.getId()));
+              view.shards().stream()
+                  .filter(view.layout()::isServing)
+                  .forEach(shard -> unmarked.add(shard.getId()));
               marked.forEach(unmarked::removeAll);
               if (!unmarked.isEmpty()) {
                 throw CapstanException.of(

@@ -12,9 +12,11 @@ import io.capstan.client.fake.FakeCluster;
 import io.capstan.client.retry.UnknownWrite;
 import io.capstan.error.Failure;
 import io.capstan.ring.SliceRanges;
+import io.capstan.ring.Token;
 import io.capstan.v1.OperationHeader;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -39,6 +41,25 @@ final class SplitRoutingTest {
   void stop() {
     client.close();
     cluster.close();
+  }
+
+  @Test
+  void aBatchIsNotRefusedByAViewFromBeforeAMerge() throws Exception {
+    byte[] staying =
+        IntStream.range(0, 99)
+            .mapToObj(i -> bytes("k" + i))
+            .filter(key -> Token.sliceOf(key) < 128)
+            .findFirst()
+            .orElseThrow();
+    List<WriteOp> batch = List.of(WriteOp.put(staying, MOVING), WriteOp.put(MOVING, MOVING));
+    cluster.splits(true);
+    assertEquals(Failure.CROSS_SHARD, failed(keyspace.batchWrite(batch)).failure());
+
+    cluster.splits(false);
+    cluster.epochIs(4);
+    done(keyspace.batchWrite(batch));
+
+    assertEquals("0: 0-255", target(received()));
   }
 
   @Test

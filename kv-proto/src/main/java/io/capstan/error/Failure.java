@@ -409,7 +409,8 @@ public enum Failure {
    */
   public boolean recorded() {
     return switch (this) {
-      case NOT_A_NUMBER,
+      case CROSS_SHARD,
+          NOT_A_NUMBER,
           NUMBER_OVERFLOW,
           OLD_VALUE_TOO_LARGE,
           REVISION_COMPACTED,

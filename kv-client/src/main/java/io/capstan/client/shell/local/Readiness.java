@@ -1,5 +1,6 @@
 package io.capstan.client.shell.local;
 
+import io.capstan.ring.ShardLayout;
 import io.capstan.v1.GetClusterResponse;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
@@ -63,7 +64,9 @@ final class Readiness {
     if (cluster.getShardsCount() == 0) {
       return Optional.of("knows no shards yet");
     }
-    return cluster.getShardsList().stream()
+    ShardLayout layout = ShardLayout.of(cluster);
+    return layout.shards().stream()
+        .filter(layout::isServing)
         .filter(shard -> shard.getReplicasList().contains(cluster.getAnsweredBy()))
         .filter(shard -> shard.getLeader().isEmpty())
         .map(Shard::getId)
