@@ -190,6 +190,10 @@ final class MigrationDriver {
   private void write(MigrationStep.Builder step) {
     environment.checkRunning();
     int shard = run.shard(migration);
+    step.clearPinned();
+    state.metadata().getKeyspacesList().stream()
+        .filter(Keyspace::getPinned)
+        .forEach(each -> step.addPinned(each.getIncarnation()));
     WriteOutcome outcome =
         environment.write(shard, step.setInitial(state.layout().initialSlices(shard)).build());
     if (!outcome.getApplied()) {

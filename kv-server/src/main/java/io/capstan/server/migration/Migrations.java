@@ -138,7 +138,7 @@ public final class Migrations {
     } catch (RuntimeException e) {
       String reason = CapstanException.from(e).error().getMessage();
       if (!reason.equals(progress.getFailure())) {
-        LOG.warn("The migration of {} was interrupted and will be resumed: {}", name, reason);
+        LOG.warn("An attempt to migrate {} was interrupted: {}", name, reason);
       }
       progress = progress.toBuilder().setFailure(reason).build();
       return;

@@ -52,20 +52,15 @@ final class MigrationRecovery {
     return new Result(after, layout.correct(losses));
   }
 
-  /**
-   * Pins the keyspaces that a plan has pinned which a shard has applied, but the metadata has not.
-   */
-  private ClusterState withMissedPins(ClusterState before, Map<Integer, OwnershipRecord> replicas) {
+  /** Adds the pins that a replica knows and the lagging metadata does not. */
+  private static ClusterState withMissedPins(
+      ClusterState before, Map<Integer, OwnershipRecord> replicas) {
     ClusterMetadata.Builder after = before.metadata().toBuilder();
-    replicas.forEach(
-        (shard, ownership) -> {
-          if (before.layout().isInitial(shard)
-              && ownership.getMigration() > after.getLastMigration()) {
-            after.getKeyspacesBuilderList().stream()
-                .filter(keyspace -> shards.treatsAsPinned(shard, ownership, keyspace.build()))
-                .forEach(keyspace -> keyspace.setPinned(true));
-          }
-        });
+    for (OwnershipRecord replica : replicas.values()) {
+      after.getKeyspacesBuilderList().stream()
+          .filter(keyspace -> replica.getPinnedList().contains(keyspace.getIncarnation()))
+          .forEach(keyspace -> keyspace.setPinned(true));
+    }
     return new ClusterState(after.build());
   }
 

@@ -44,27 +44,6 @@ final class OfflineShards {
   }
 
   /**
-   * Returns true if the shard has kept rows of migrated slices, which it does only for a pinned
-   * keyspace.
-   */
-  boolean treatsAsPinned(int shard, OwnershipRecord ownership, Keyspace keyspace) {
-    SliceRange migrating =
-        ownership.getPhase() == OwnershipRecord.Phase.PHASE_IDLE
-            ? SliceRanges.NONE
-            : ownership.getMigrating();
-    try (RowStore.View view = store.uncachedSnapshot()) {
-      for (Entry row : view.entries(prefix(Kind.ROW, keyspace, shard), PAGE)) {
-        int slice = sliceOf(keyspace, RowKey.parse(row.key()));
-        if (!SliceRanges.contains(ownership.getServed(), slice)
-            && !SliceRanges.contains(migrating, slice)) {
-          return true;
-        }
-      }
-    }
-    return false;
-  }
-
-  /**
    * Fills a new shard with the rows of its slices, and with the source's idempotency keys, versions
    * and time.
    */

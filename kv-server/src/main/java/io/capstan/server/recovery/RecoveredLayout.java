@@ -5,6 +5,7 @@ import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.SliceRanges;
 import io.capstan.ring.Token;
+import io.capstan.server.core.migration.Ownership;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.MetadataTransition;
 import io.capstan.v1.Keyspace;
@@ -22,8 +23,8 @@ import java.util.TreeMap;
  * The shard layout of a recovered cluster, derived from the surviving replicas, which may lag
  * behind each other and the metadata. Performs no I/O.
  *
- * <p>A replica has a complete copy of the slices that it serves or has frozen. The newest such copy
- * is kept. A slice without a complete copy is lost.
+ * <p>A replica has a complete copy of the slices that it serves or has not begun to delete. The
+ * newest such copy is kept. A slice without a complete copy is lost.
  */
 final class RecoveredLayout {
   private static final int LOST = -1;
@@ -68,17 +69,11 @@ final class RecoveredLayout {
         .sorted(Map.Entry.comparingByValue(OLDEST_FIRST))
         .forEachOrdered(
             replica -> {
-              SliceRange complete = completeSlices(replica.getValue());
+              SliceRange complete = Ownership.completeSlices(replica.getValue());
               Arrays.fill(
                   holders, complete.getFirst(), SliceRanges.end(complete), replica.getKey());
             });
     return holders;
-  }
-
-  private static SliceRange completeSlices(OwnershipRecord replica) {
-    return replica.getPhase() == OwnershipRecord.Phase.PHASE_FROZEN
-        ? SliceRanges.add(replica.getServed(), replica.getMigrating())
-        : replica.getServed();
   }
 
   private void keep(int holder, SliceRange range) {

@@ -9,6 +9,7 @@ import io.capstan.log.v1.AppliedRecord;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.log.v1.OwnershipRecord.Phase;
+import io.capstan.log.v1.RowCursor;
 import io.capstan.ring.SliceRanges;
 import io.capstan.ring.Token;
 import io.capstan.server.core.Row;
@@ -52,6 +53,7 @@ class MigrationRecoveryTest {
     MISSING,
     SERVING,
     FROZEN,
+    UNSWEPT,
     DISCARDING,
     RELEASED
   }
@@ -94,7 +96,10 @@ class MigrationRecoveryTest {
     ClusterState after = recover(metadata(metadata, true));
 
     String low = source == Source.MISSING ? "lost" : "0";
-    String old = source == Source.SERVING || source == Source.FROZEN ? "0" : "lost";
+    String old =
+        source == Source.SERVING || source == Source.FROZEN || source == Source.UNSWEPT
+            ? "0"
+            : "lost";
     String high = target == Target.ACTIVE ? "1" : old;
     assertRows(after, PLAIN, slice -> slice < 128 ? low : high);
     assertRows(after, PINNED, slice -> low);
@@ -131,7 +136,7 @@ class MigrationRecoveryTest {
 
   @Test
   void aPinThatTheMetadataMissedLosesNoRows() {
-    storeSource(Source.RELEASED);
+    storeSource(Source.DISCARDING);
     ClusterState after = recover(metadata(Metadata.FORMED, false));
 
     assertRows(after, PINNED, slice -> "0");
@@ -145,15 +150,25 @@ class MigrationRecoveryTest {
       }
       case SERVING -> replica(0, serving(SliceRanges.ALL), SliceRanges.ALL);
       case FROZEN -> replica(0, serving(LOW).setPhase(Phase.PHASE_FROZEN), SliceRanges.ALL);
+      case UNSWEPT -> replica(0, serving(LOW).setPhase(Phase.PHASE_DISCARDING), SliceRanges.ALL);
       case DISCARDING ->
-          replica(0, serving(LOW).setPhase(Phase.PHASE_DISCARDING), SliceRanges.between(0, 200));
+          replica(
+              0,
+              serving(LOW)
+                  .setPhase(Phase.PHASE_DISCARDING)
+                  .setCursor(RowCursor.getDefaultInstance()),
+              SliceRanges.between(0, 200));
       case RELEASED -> replica(0, serving(LOW), LOW);
     }
     putRows(0, PINNED, SliceRanges.ALL);
   }
 
   private static OwnershipRecord.Builder serving(SliceRange slices) {
-    return OwnershipRecord.newBuilder().setServed(slices).setMigration(1).setMigrating(HIGH);
+    return OwnershipRecord.newBuilder()
+        .setServed(slices)
+        .setMigration(1)
+        .setMigrating(HIGH)
+        .addPinned(PINNED);
   }
 
   private void replica(int shard, OwnershipRecord.Builder ownership, SliceRange stored) {

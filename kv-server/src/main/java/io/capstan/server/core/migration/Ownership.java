@@ -53,6 +53,17 @@ public final class Ownership {
     return state.getAcquired() == state.getMigration();
   }
 
+  /** Returns the slices of which the shard stores all rows, although it may not serve them. */
+  public static SliceRange completeSlices(OwnershipRecord state) {
+    boolean justReleased =
+        state.getPhase() == Phase.PHASE_DISCARDING
+            && !state.hasCursor()
+            && state.getAttempt() != ABORTED;
+    return justReleased || state.getPhase() == Phase.PHASE_FROZEN
+        ? SliceRanges.add(state.getServed(), state.getMigrating())
+        : state.getServed();
+  }
+
   /** Returns true if a sweep deletes rows in this state. */
   public static boolean isSweeping(OwnershipRecord state) {
     return state.getPhase() == Phase.PHASE_CLEARING || state.getPhase() == Phase.PHASE_DISCARDING;
@@ -74,6 +85,8 @@ public final class Ownership {
     return state.toBuilder()
         .setMigration(step.getMigration())
         .setMigrating(step.getSlices())
+        .clearPinned()
+        .addAllPinned(step.getPinnedList())
         .clearAttempt()
         .clearChunks()
         .build();
