@@ -48,12 +48,10 @@ public final class ShardsLab extends HarnessLab {
         FOR_BOTH_MODES.contains(workload)
             ? List.of("strong", "strong-session", "eventual-majority", "eventual-session")
             : List.of("strong", "strong-session", "http-strong");
-    // A replication change takes minutes, because busy nodes throttle the moves of slices.
-    String second = FOR_BOTH_MODES.contains(workload) ? "replication" : "split";
     List<String> faults =
         List.of(
             "split" + pick(FAILURES, seed / 2),
-            second + pick(FAILURES, seed / 3),
+            "replication" + pick(FAILURES, seed / 3),
             "merge" + pick(FAILURES, seed / 2 + 1),
             pick(LAST, seed));
     return LabRuns.plan(
