@@ -13,7 +13,15 @@ public final class FirstRelease {
       case WRITE -> knows(command.getWrite());
       case BATCH -> command.getBatch().getWritesList().stream().allMatch(FirstRelease::knows);
       case OPEN_SESSION, DROP_KEYSPACE, MARK -> true;
-      case DELETE_RANGE, FIND_OUTCOME, HISTORY, RESET_TIME, RAISE_VERSIONS, KIND_NOT_SET -> false;
+      case DELETE_RANGE,
+          FIND_OUTCOME,
+          HISTORY,
+          RESET_TIME,
+          RAISE_VERSIONS,
+          MIGRATION,
+          ADOPT_SESSION,
+          KIND_NOT_SET ->
+          false;
     };
   }
 
