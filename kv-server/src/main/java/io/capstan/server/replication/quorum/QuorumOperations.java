@@ -33,7 +33,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
   private final HintKeeper hints;
   private final Ticker ticker;
   private final ReplicaTimes times;
-  private final long hedgeNanos;
+  private final HedgeDelay hedgeDelay;
   private final IntPredicate hasRegisters;
   private final InFlightRuns runs;
 
@@ -58,7 +58,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
     this.hints = hints;
     this.ticker = ticker;
     this.times = new ReplicaTimes(ticker);
-    this.hedgeNanos = hedgeAfter.toNanos();
+    this.hedgeDelay = new HedgeDelay(hedgeAfter, ticker.nanos());
     this.runs = new InFlightRuns(ticker, timers);
   }
 
@@ -68,7 +68,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
     this.hints = all.hints;
     this.ticker = all.ticker;
     this.times = all.times;
-    this.hedgeNanos = all.hedgeNanos;
+    this.hedgeDelay = all.hedgeDelay;
     this.hasRegisters = all.hasRegisters;
     this.runs = all.runs;
   }
@@ -169,7 +169,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
   }
 
   long hedgeNanos() {
-    return hedgeNanos;
+    return hedgeDelay.nanos(now());
   }
 
   long now() {
@@ -200,7 +200,12 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
       Replica replica = replica(node);
       if (replica.isReachable()) {
         long sentNanos = ticker.nanos();
-        return call.apply(replica).whenComplete((answer, failure) -> times.note(node, sentNanos));
+        return call.apply(replica)
+            .whenComplete(
+                (answer, failure) -> {
+                  times.note(node, sentNanos);
+                  hedgeDelay.answered(node, sentNanos, now());
+                });
       }
       throw CapstanException.of(Failure.UNAVAILABLE, node + " cannot be reached");
     } catch (RuntimeException e) {
