@@ -56,7 +56,12 @@ public final class Router {
   public Optional<Node> route(
       ClusterView view, Target target, Affinity affinity, Collection<String> tried) {
     String leader = target.eventual() ? null : leaders.leader(view.holderOf(target));
-    List<Node> untried = untried(view, view.replicasOf(target), tried);
+    // Slices with the same replicas share one order, so that their requests join the same pack.
+    List<String> replicas =
+        target.eventual()
+            ? view.toProto().getSliceReplicas(view.replicaSetOf(target)).getReplicasList()
+            : view.replicasOf(target);
+    List<Node> untried = untried(view, replicas, tried);
     List<Node> healthy = filter(untried, this::isHealthy);
     List<Node> candidates = healthy.isEmpty() ? untried : healthy;
     if (candidates.isEmpty()) {
