@@ -39,7 +39,7 @@ public final class CapacityLab implements Lab {
           Duration.ofMillis(report.setting("KV_CAPACITY_PERIOD_MS", 20)),
           Duration.ofSeconds(report.setting("KV_CAPACITY_WARM_UP_SECONDS", brief ? 2 : 20)),
           Duration.ofSeconds(report.setting("KV_CAPACITY_SECONDS", brief ? 4 : 40)),
-          report.setting("KV_CAPACITY_IN_FLIGHT", 256),
+          report.setting("KV_CAPACITY_IN_FLIGHT", 1000),
           report.setting("KV_CAPACITY_JVM", "-XX:TieredStopAtLevel=1"));
       if (quota().toMillis() < 1 || period.toMillis() > 1_000) {
         throw new IllegalArgumentException(

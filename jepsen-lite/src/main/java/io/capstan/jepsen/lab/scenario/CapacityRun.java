@@ -11,8 +11,10 @@ import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.cluster.CpuGroups;
 import io.capstan.jepsen.cluster.LocalProcess;
 import io.capstan.jepsen.cluster.LoopbackNetwork;
+import io.capstan.jepsen.cluster.Members;
 import io.capstan.jepsen.cluster.NodePlan;
 import io.capstan.jepsen.cluster.ProcessCluster;
+import io.capstan.jepsen.cluster.Resharder;
 import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.cluster.ServerProcess;
 import io.capstan.jepsen.lab.LabCluster;
@@ -70,6 +72,9 @@ record CapacityRun(int nodes, CapacityLab.Settings settings, LabReport report) {
   Map<String, Sample> run(Path directory, boolean capped) throws IOException, InterruptedException {
     try (CpuGroups groups = new CpuGroups();
         LabCluster cluster = start(directory, groups, capped)) {
+      new Resharder(cluster.client())
+          .rebalance(nodes); // formation leaves the replica counts uneven
+      new Members(cluster.client()).awaitMoved();
       Map<String, Workload> workloads = workloads(cluster.client());
       // The nodes share the CPUs, so equal JIT compilation takes a time proportional to their
       // number.
