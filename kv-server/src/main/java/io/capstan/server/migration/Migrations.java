@@ -31,6 +31,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -169,6 +170,7 @@ public final class Migrations {
     private final LocalShard source;
     private final ShardWriter writer = decorator.apply(this::route);
     private long workStartedNanos = ticker.nanos();
+    private @Nullable Long frozenAtNanos;
 
     Connected(Migration migration, LocalShard source) {
       this.migration = migration;
@@ -186,6 +188,9 @@ public final class Migrations {
 
     @Override
     public WriteOutcome write(int shard, MigrationStep step) {
+      if (step.hasFreeze()) {
+        frozenAtNanos = ticker.nanos();
+      }
       WriteOutcome outcome =
           await(writer.write(shard, Command.newBuilder().setMigration(step).build()));
       if (step.hasChunk()) {
@@ -200,6 +205,12 @@ public final class Migrations {
     public void propose(ShardChange change) {
       var unused =
           await(metadata.propose(MetadataCommand.newBuilder().setChangeShards(change).build()));
+      if (change.hasSwitchRouting() && frozenAtNanos != null) {
+        LOG.info(
+            "Shard {} serves the slices after a pause of {} ms",
+            migration.getTarget(),
+            TimeUnit.NANOSECONDS.toMillis(ticker.nanos() - frozenAtNanos));
+      }
     }
 
     @Override
