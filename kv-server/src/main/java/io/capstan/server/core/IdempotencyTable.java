@@ -28,7 +28,7 @@ import java.util.function.Supplier;
  * </ul>
  */
 public final class IdempotencyTable {
-  /** How long an outcome is retained, in shard time. */
+  /** The retention of an outcome, in shard time. */
   public static final long RETENTION_MILLIS = 3_600_000;
 
   private static final ByteString OUTCOMES = ByteString.copyFrom(new byte[] {0});

@@ -23,7 +23,7 @@ final class DividedWrites {
   private static final Set<Failure> FORGOTTEN =
       Set.of(Failure.SESSION_EXPIRED, Failure.DUPLICATE_EXPIRED, Failure.SEQUENCE_TOO_FAR);
 
-  /** What one shard knows about a write, from the most decisive answer to the least. */
+  /** One shard's knowledge of a write, from the most decisive answer to the least. */
   private enum Knowledge {
     APPLIED,
     NO_ANSWER,

@@ -37,7 +37,7 @@ record ScalePlan(
   /** A stand-in for a random ID, with the length of a disk incarnation. */
   private static final String ID = "0".repeat(16);
 
-  /** How many nodes have something, and the largest amount on one of them. */
+  /** The number of nodes that hold a resource, and the largest amount on one of them. */
   record Spread(int nodes, int most) {
     private static Spread of(Stream<String> holders) {
       Map<String, Integer> counts = new HashMap<>();
