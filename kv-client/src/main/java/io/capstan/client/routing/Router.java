@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,12 +57,7 @@ public final class Router {
   public Optional<Node> route(
       ClusterView view, Target target, Affinity affinity, Collection<String> tried) {
     String leader = target.eventual() ? null : leaders.leader(view.holderOf(target));
-    // Slices with the same replicas share one order, so that their requests join the same pack.
-    List<String> replicas =
-        target.eventual()
-            ? view.toProto().getSliceReplicas(view.replicaSetOf(target)).getReplicasList()
-            : view.replicasOf(target);
-    List<Node> untried = untried(view, replicas, tried);
+    List<Node> untried = untried(view, replicas(view, target, leader), tried);
     List<Node> healthy = filter(untried, this::isHealthy);
     List<Node> candidates = healthy.isEmpty() ? untried : healthy;
     if (candidates.isEmpty()) {
@@ -71,6 +67,20 @@ public final class Router {
         affinity == Affinity.LEADER
             ? named(candidates, leader).orElse(candidates.get(0))
             : reader(candidates, affinity, leader));
+  }
+
+  private static List<String> replicas(ClusterView view, Target target, @Nullable String leader) {
+    if (target.eventual()) {
+      // Slices with the same replicas share one order, so that their requests join the same pack.
+      return view.toProto().getSliceReplicas(view.replicaSetOf(target)).getReplicasList();
+    }
+    List<String> listed = view.replicasOf(target);
+    // A new voter can win an election before the metadata lists it as a replica.
+    boolean isNew =
+        leader != null
+            && !listed.contains(leader)
+            && view.holderOf(target).getNextReplicasList().contains(leader);
+    return isNew ? Stream.concat(listed.stream(), Stream.of(leader)).toList() : listed;
   }
 
   private Node reader(List<Node> candidates, Affinity affinity, @Nullable String leader) {

@@ -28,9 +28,14 @@ class RouterTest {
 
   /** Returns the nodes that many requests go to, in a shard that n1 leads. */
   private static Set<String> chosen(String open, Optional<String> preferred, Affinity affinity) {
+    return chosen(NODES, open, preferred, affinity);
+  }
+
+  private static Set<String> chosen(
+      List<String> replicas, String open, Optional<String> preferred, Affinity affinity) {
     var cluster = GetClusterResponse.newBuilder();
     NODES.forEach(id -> cluster.addNodes(Node.newBuilder().setId(id).setAddress(id)));
-    cluster.addShardsBuilder().addAllReplicas(NODES).setLeader("n1");
+    cluster.addShardsBuilder().addAllReplicas(replicas).addAllNextReplicas(NODES).setLeader("n1");
     ClusterView view = new ClusterView(cluster.build());
     Router router =
         new Router(
@@ -42,6 +47,11 @@ class RouterTest {
         .mapToObj(i -> router.route(view, Target.shard(0), affinity, List.of()))
         .map(node -> node.orElseThrow().getId())
         .collect(Collectors.toSet());
+  }
+
+  @Test
+  void aLeaderThatIsNotYetAListedReplicaIsUsed() {
+    assertEquals(Set.of("n1"), chosen(List.of("n2", "n3"), "", Optional.empty(), Affinity.LEADER));
   }
 
   @Test

@@ -205,8 +205,12 @@ public final class GroupMoves {
         new Poll(ticker, COMMIT_POLL)
             .until(COMMIT_PROPAGATION_MAX, () -> lagging(replica, voters, planned).isEmpty());
     requireStayingVoters(replica, voters, planned);
-    if (!target(group).contains(self) && voters.stream().anyMatch(planned::contains)) {
-      replica.handOver(target(group)::contains); // The next leader continues the move.
+    // Clients look for the leader among the reported replicas, so a new voter is reported first.
+    List<String> successors =
+        target(group).stream().filter(group.getReplicasList()::contains).toList();
+    if (!target(group).contains(self)
+        && peerIds(view.get(), successors).stream().anyMatch(voters::contains)) {
+      replica.handOver(successors::contains); // The next leader continues the move.
       return CompletableFuture.completedFuture(null);
     }
     ReportVoters report =
