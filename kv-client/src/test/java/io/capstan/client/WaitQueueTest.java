@@ -19,7 +19,7 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -28,13 +28,13 @@ class WaitQueueTest {
   @Test
   void aWaiterThatFailsGoesOnTryingToRemoveItsRow() throws Exception {
     // Time stands still until the waiter has joined, which must not run into the short deadline.
-    AtomicBoolean timeRuns = new AtomicBoolean();
-    long start = Ticker.system().nanos();
-    Ticker ticker = () -> timeRuns.get() ? Ticker.system().nanos() : start;
+    AtomicLong stoppedAt = new AtomicLong(Long.MAX_VALUE);
+    Ticker ticker = () -> Math.min(Ticker.system().nanos(), stoppedAt.get());
     try (FakeCluster cluster = new FakeCluster(1);
         CapstanClient client =
             cluster.client().ticker(ticker).deadline(Duration.ofMillis(500)).build()) {
       client.connect(Duration.ofSeconds(10));
+      stoppedAt.set(ticker.nanos());
       Outcome joined =
           Outcome.newBuilder().setHistoryWrite(HistoryResult.newBuilder().setRevision(5)).build();
       for (int node = 1; node <= 3; node++) {
@@ -48,7 +48,7 @@ class WaitQueueTest {
       CompletableFuture<?> turn = queue.awaitTurn(7, ByteString.EMPTY);
       assertTrue(cluster.node(1).received().getOperation().hasHistoryWrite());
       assertTrue(cluster.node(1).received().getOperation().hasHistoryRead());
-      timeRuns.set(true);
+      stoppedAt.set(Long.MAX_VALUE);
 
       assertThrows(CompletionException.class, turn::join);
       Set<RequestId> removals = new HashSet<>();
