@@ -126,12 +126,14 @@ public final class PlacedGroups {
     return metadata
         .latest()
         .thenAcceptAsync(latest -> leave(latest, lineage), background)
-        .whenComplete(
+        // A closing host holds its lock while it waits for the thread that fails the read.
+        .whenCompleteAsync(
             (done, failure) -> {
               if (failure != null) {
                 host.stay(lineage);
               }
-            });
+            },
+            background);
   }
 
   private void leave(ClusterState latest, long lineage) {
