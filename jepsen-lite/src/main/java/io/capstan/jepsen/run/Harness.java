@@ -11,6 +11,7 @@ import io.capstan.jepsen.nemesis.FaultyNetwork;
 import io.capstan.jepsen.nemesis.Injection;
 import io.capstan.jepsen.nemesis.Link;
 import io.capstan.jepsen.nemesis.Nemesis;
+import io.capstan.jepsen.nemesis.ScalingFault;
 import io.capstan.jepsen.store.Target;
 import io.capstan.jepsen.workload.Guarantee;
 import io.capstan.jepsen.workload.Lane;
@@ -142,6 +143,11 @@ public record Harness(
         plan.steps().stream()
             .anyMatch(
                 step -> Faults.isClockFault(step.fault()) || Faults.isLongPauseFault(step.fault()));
+    // Session guarantees order keys only within a shard, and a split can separate any two.
+    boolean splits =
+        plan.steps().stream()
+            .flatMap(step -> ScalingFault.of(step.fault()).stream())
+            .anyMatch(ScalingFault::migrates);
     boolean suitsUsual = target.lanes().stream().filter(target::isUsual).anyMatch(workload::suits);
     for (Lane lane : target.lanes()) {
       boolean chosen =
@@ -151,6 +157,7 @@ public record Harness(
       if (chosen && workload.suits(lane)) {
         Lane kept = losesData ? target.withReplicaDataLoss(lane) : lane;
         kept = skewsClocks ? kept.without(Guarantee.LEASE_TIME) : kept;
+        kept = splits ? kept.withSessionsPerKey() : kept;
         lanes.add(promised.map(lane::promising).orElse(kept));
       } else if (chosen && !plan.lanes().isEmpty()) {
         throw new IllegalArgumentException(

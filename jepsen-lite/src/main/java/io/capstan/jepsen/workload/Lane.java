@@ -101,6 +101,22 @@ public record Lane(
         Set.of());
   }
 
+  /** Returns this lane with session guarantees that apply to each key separately. */
+  public Lane withSessionsPerKey() {
+    return new Lane(
+        name,
+        mode,
+        reads,
+        promised,
+        stalenessMax,
+        conditional,
+        true,
+        localReads,
+        levels,
+        merges,
+        coordinates);
+  }
+
   /**
    * Returns true if a read reflects the state of the node that it targeted. A single-replica read
    * does so only if that node served it.

@@ -137,6 +137,7 @@ final class ShardPlanText {
     boolean canPin = view.shards().equals(view.layout().initialShards());
     return List.of(
         "Batches that are atomic now may fail with CROSS_SHARD in: %s.".formatted(keyspaces),
+        "Their SESSION reads follow the order of another session's writes only within a shard.",
         canPin
             ? "To keep a keyspace whole, add --pin KEYSPACE. That is not possible after this change."
             : "To keep any batch atomic, use a keyspace created with --pinned.");
