@@ -13,6 +13,7 @@ import io.capstan.client.RequestOptions;
 import io.capstan.client.WriteOutcome;
 import io.capstan.client.WriteResult;
 import io.capstan.client.retry.UnknownWrite;
+import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.cluster.ServerProcess;
 import java.time.Duration;
@@ -104,7 +105,15 @@ class LeaderChangesIT {
     for (ServerProcess leader = Lab.leader(cluster, 0);
         leader != wanted;
         leader = Lab.leader(cluster, 0)) {
+      // A leader hands over to a responsive follower, and always to the same one of two equals.
+      List<ServerProcess> rivals =
+          cluster.othersThan(leader.id()).stream()
+              .filter(node -> node != wanted && node.isAlive())
+              .toList();
+      rivals.forEach(ServerProcess::pause);
+      Await.sleep(Duration.ofSeconds(2));
       leader.stop();
+      rivals.forEach(ServerProcess::resume);
       leader.start();
       cluster.awaitReady(leader.id());
     }
