@@ -77,7 +77,7 @@ public enum Failure {
       NEVER_HAPPENS,
       FINAL,
       Exit.REFUSED,
-      "The keys of an atomic batch are in different shards."),
+      "The keys are in different shards of a keyspace with history, or an upgrade is unfinished."),
   NOT_A_NUMBER(
       ErrorCode.ERROR_CODE_NOT_A_NUMBER,
       Status.Code.FAILED_PRECONDITION,
@@ -409,8 +409,7 @@ public enum Failure {
    */
   public boolean recorded() {
     return switch (this) {
-      case CROSS_SHARD,
-          NOT_A_NUMBER,
+      case NOT_A_NUMBER,
           NUMBER_OVERFLOW,
           OLD_VALUE_TOO_LARGE,
           REVISION_COMPACTED,

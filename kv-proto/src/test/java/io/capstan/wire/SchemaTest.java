@@ -13,6 +13,7 @@ import com.google.protobuf.Descriptors.OneofDescriptor;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.log.v1.CrdtState;
 import io.capstan.log.v1.HistoryHead;
+import io.capstan.log.v1.Intent;
 import io.capstan.log.v1.MigrationStep;
 import io.capstan.log.v1.ShardEntry;
 import io.capstan.peer.v1.RaftFrame;
@@ -57,7 +58,8 @@ final class SchemaTest {
           CrdtUpdate.getDescriptor().getFile(),
           CrdtState.getDescriptor().getFile(),
           RaftFrame.getDescriptor().getFile(),
-          MigrationStep.getDescriptor().getFile());
+          MigrationStep.getDescriptor().getFile(),
+          Intent.getDescriptor().getFile());
 
   private static final String INDENT = "  ";
 

@@ -97,7 +97,10 @@ final class Listeners {
             new TermCheckHandler(parts.strong.raft(), parts.greeting.clusterId())::answer,
             new FreshnessHandler(parts.shards::byLineage, parts.greeting.clusterId(), parts.runtime)
                 ::answer,
-            parts.eventual.requests()::answer,
+            request ->
+                request.hasShardCommand()
+                    ? parts.leaders.answer(request)
+                    : parts.eventual.requests().answer(request),
             request ->
                 parts.strong.snapshots().answer(request).toBuilder()
                     .setBusy(parts.workerLag.isHigh())
@@ -105,7 +108,6 @@ final class Listeners {
             () -> MetadataApplier.replica(parts.rows.get()),
             parts.strong.check()::answer,
             request -> StaleDiskCheck.answer(request, parts.strong.raft(), parts.view.get()),
-            parts.leaderWrites::answer,
             parts.runtime.clock(),
             parts.threads.workers());
     this.peerService = peerService;

@@ -94,6 +94,7 @@ public final class Node implements AutoCloseable {
   private void submitPeriodicTasks() {
     List.<Runnable>of(
             this::runHousekeeping,
+            parts.resolver::sweep,
             parts.liveness::beat,
             parts.requests::keep,
             parts.connections::refresh)

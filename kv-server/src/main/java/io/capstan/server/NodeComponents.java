@@ -21,7 +21,6 @@ import io.capstan.server.metrics.Metric;
 import io.capstan.server.metrics.Metrics;
 import io.capstan.server.metrics.RecentRequests;
 import io.capstan.server.metrics.WorkerLagProbe;
-import io.capstan.server.migration.LeaderWrites;
 import io.capstan.server.migration.Migrations;
 import io.capstan.server.rebalance.GroupMoves;
 import io.capstan.server.rebalance.LeaderBalance;
@@ -33,6 +32,7 @@ import io.capstan.server.recovery.StoreCheckpoints;
 import io.capstan.server.replication.LogDisk;
 import io.capstan.server.replication.ReplicaRuntime;
 import io.capstan.server.replication.clock.PeerClocks;
+import io.capstan.server.replication.log.LockWaits;
 import io.capstan.server.replication.quorum.PeerTimeout;
 import io.capstan.server.replication.quorum.replica.Completeness;
 import io.capstan.server.security.Access;
@@ -48,9 +48,14 @@ import io.capstan.server.storage.BoundedRowCache;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.SpaceReclaimer;
 import io.capstan.server.strong.ClusterClock;
+import io.capstan.server.strong.LeaderCalls;
 import io.capstan.server.strong.LocalShards;
 import io.capstan.server.strong.StrongRows;
 import io.capstan.server.tracing.Tracing;
+import io.capstan.server.transaction.Leaders;
+import io.capstan.server.transaction.Participant;
+import io.capstan.server.transaction.Resolver;
+import io.capstan.server.transaction.TransactionCoordinator;
 import io.capstan.server.transport.FormatRanges;
 import io.capstan.server.transport.Greeting;
 import io.capstan.server.transport.GrpcPeerClient;
@@ -61,6 +66,7 @@ import io.capstan.transport.ChannelFactory;
 import io.capstan.v1.GetNodeStatusRequest;
 import java.io.IOException;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -101,7 +107,10 @@ final class NodeComponents {
   final AddressChanges addressChanges;
   final StrongShards strong;
   final LocalShards shards;
-  final LeaderWrites leaderWrites;
+  final LockWaits lockWaits;
+  final LeaderCalls leaders;
+  final Resolver resolver;
+  final TransactionCoordinator transactions;
   final Migrations migrations;
   final WorkerLagProbe workerLag;
   final MemberChanges changes;
@@ -175,7 +184,9 @@ final class NodeComponents {
             new NodeEvents(metrics, readiness),
             seams.substitutes().logDisk(LogDisk.SYSTEM),
             shardClock);
-    reads = new StrongReads(id, threads.workers(), () -> Instant.ofEpochMilli(shardClock.millis()));
+    InstantSource shardTime = () -> Instant.ofEpochMilli(shardClock.millis());
+    lockWaits = new LockWaits(seams.ticker(), threads.workers());
+    reads = new StrongReads(id, threads.workers(), shardTime, lockWaits);
     metadata = new MetadataGroup(view, peers, config.timeouts().requestDeadlineMax());
     upgrade =
         new Upgrade(
@@ -199,20 +210,6 @@ final class NodeComponents {
             workerLag,
             threads);
     shards = strong.local();
-    leaderWrites = new LeaderWrites(id, view, shards, peers, disk, runtime);
-    migrations =
-        new Migrations(
-            view,
-            metadata,
-            peers,
-            shards,
-            leaderWrites,
-            substitutes::migrationSteps,
-            workerLag,
-            runtime.ticker(),
-            threads.migrating());
-    Decisions decisions = new MetadataDecisions(strong.raft(), view, metadata);
-    KnownEpochs epochs = members -> Hellos.epochs(peers, members);
     ReplicaLinks links =
         new ReplicaLinks(
             channels,
@@ -223,6 +220,34 @@ final class NodeComponents {
             runtime.ticker(),
             runtime.timers());
     view.listen(state -> links.refresh());
+    Leaders known = new Leaders(id, shards::leader);
+    Participant participant =
+        new Participant(shards::replica, known, lockWaits, disk, shardTime, threads.workers());
+    leaders = new LeaderCalls(id, view, shards::leader, participant, links, runtime);
+    resolver = new Resolver(view, shards::replica, known, leaders, seams.ticker());
+    transactions =
+        new TransactionCoordinator(
+            known,
+            substitutes.transactionCalls(leaders),
+            resolver,
+            lockWaits,
+            seams.ticker(),
+            seams.random().nextLong());
+    migrations =
+        new Migrations(
+            view,
+            metadata,
+            peers,
+            shards,
+            leaders::call,
+            lockWaits,
+            substitutes::migrationSteps,
+            workerLag,
+            runtime.ticker(),
+            threads.migrating());
+    Decisions decisions = new MetadataDecisions(strong.raft(), view, metadata);
+    KnownEpochs epochs = members -> Hellos.epochs(peers, members);
+
     eventual =
         new EventualShards(
             config,
@@ -336,6 +361,7 @@ final class NodeComponents {
     metrics.watch(Metric.DISK_REFUSING, () -> disk.writesAllowed() ? 0 : 1);
     connections.watch(metrics);
     strong.watch(metrics);
+    transactions.watch(metrics);
     eventual.watch(metrics);
     metrics.watch(Metric.RAFT_LEADERLESS, status::leaderlessGroups);
     metrics.watch(Metric.RAFT_FAILED, status::failedGroups);

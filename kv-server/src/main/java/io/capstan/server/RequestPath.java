@@ -5,6 +5,7 @@ import io.capstan.error.Failure;
 import io.capstan.server.api.CheckedOperations;
 import io.capstan.server.coordinator.Coordinator;
 import io.capstan.server.coordinator.SlowRequests;
+import io.capstan.server.coordinator.StrongOperations;
 import io.capstan.server.gateway.Dispatcher;
 import io.capstan.server.gateway.Gateway;
 import io.capstan.server.membership.ClusterState;
@@ -32,7 +33,7 @@ record RequestPath(Coordinator coordinator, CheckedOperations operations, Gatewa
         new Gateway(
             () -> stateIfStarted(parts, started),
             nodes,
-            parts.leaderWrites,
+            parts.leaders::call,
             parts.config.timeouts(),
             parts.config.limits().inFlightBytes(),
             parts.runtime.ticker(),
@@ -70,14 +71,18 @@ record RequestPath(Coordinator coordinator, CheckedOperations operations, Gatewa
 
   private static Coordinator coordinator(NodeComponents parts) {
     return new Coordinator(
-        parts.self.getId(),
         parts.view,
         parts.eventual.placements(),
-        parts.shards::replica,
         parts.disk,
         parts.inFlight,
         parts.rates,
-        parts.reads,
+        new StrongOperations(
+            parts.self.getId(),
+            parts.shards::replica,
+            parts.reads,
+            parts.lockWaits,
+            parts.transactions,
+            parts.runtime.ticker()),
         parts.eventual.operations(),
         parts.metrics,
         new SlowRequests(parts.config.log().slowRequests(), parts.eventual.replicaTimes()::longest),

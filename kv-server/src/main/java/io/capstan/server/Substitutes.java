@@ -13,6 +13,7 @@ import io.capstan.server.storage.RocksOptions;
 import io.capstan.server.storage.RowCache;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
+import io.capstan.server.strong.ShardCalls;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -36,6 +37,11 @@ public interface Substitutes {
 
   /** Overrides the writer of a migration's steps. Called for every run. */
   default ShardWriter migrationSteps(ShardWriter own) {
+    return own;
+  }
+
+  /** Overrides the calls that the coordinator of a transaction makes before its decision. */
+  default ShardCalls transactionCalls(ShardCalls own) {
     return own;
   }
 
@@ -122,6 +128,11 @@ public interface Substitutes {
       @Override
       public ShardWriter migrationSteps(ShardWriter own) {
         return others.migrationSteps(first.migrationSteps(own));
+      }
+
+      @Override
+      public ShardCalls transactionCalls(ShardCalls own) {
+        return others.transactionCalls(first.transactionCalls(own));
       }
 
       @Override

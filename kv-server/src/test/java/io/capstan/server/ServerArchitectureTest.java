@@ -79,13 +79,18 @@ class ServerArchitectureTest {
   void theCoreKnowsOnlyPureThings() {
     classes()
         .that()
-        .resideInAnyPackage(SERVER + ".core", SERVER + ".core.history", SERVER + ".core.migration")
+        .resideInAnyPackage(
+            SERVER + ".core",
+            SERVER + ".core.history",
+            SERVER + ".core.migration",
+            SERVER + ".core.transaction")
         .should()
         .onlyDependOnClassesThat()
         .resideInAnyPackage(
             SERVER + ".core",
             SERVER + ".core.history",
             SERVER + ".core.migration",
+            SERVER + ".core.transaction",
             "io.capstan.error",
             "io.capstan.limits",
             "io.capstan.ring",

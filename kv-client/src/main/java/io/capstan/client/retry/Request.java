@@ -53,6 +53,9 @@ public record Request(
   /** Returns whether the operation modifies rows, and so needs an identity for safe retries. */
   public boolean isWrite() {
     return switch (operation.getKindCase()) {
+      case TRANSACT ->
+          operation.getTransact().getStepsList().stream()
+              .anyMatch(step -> !step.hasCheck() && !step.hasGet());
       case GET,
           BATCH_GET,
           SCAN,

@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.server.coordinator.Coordinator;
 import io.capstan.server.coordinator.Request;
 import io.capstan.server.coordinator.Response;
+import io.capstan.server.coordinator.TransactionRequests;
 import io.capstan.server.gateway.LocalOperations;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.Caller;
@@ -41,7 +42,18 @@ public final class CheckedOperations implements LocalOperations {
   /** Authorizes the operation, or throws UNAUTHENTICATED, PERMISSION_DENIED or EPOCH_STALE. */
   void check(Caller caller, RequestContext context, OperationHeader header, Operation operation) {
     try {
-      access.check(caller, need(caller, header, operation));
+      if (operation.hasTransact()) {
+        operation.getTransact().getStepsList().stream()
+            .map(
+                step ->
+                    Need.of(
+                        TransactionRequests.writes(step) ? Role.ROLE_WRITE : Role.ROLE_READ,
+                        TransactionRequests.keyspace(header, step)))
+            .distinct()
+            .forEach(need -> access.check(caller, need));
+      } else {
+        access.check(caller, need(caller, header, operation));
+      }
     } catch (CapstanException refusal) {
       coordinator.checkKnows(context); // this node may not have seen a recent grant yet
       throw refusal;

@@ -39,6 +39,8 @@ import io.capstan.v1.ScanRequest;
 import io.capstan.v1.ScanResponse;
 import io.capstan.v1.TouchRequest;
 import io.capstan.v1.TouchResponse;
+import io.capstan.v1.TransactRequest;
+import io.capstan.v1.TransactResponse;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -170,6 +172,20 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
             IncrementResponse.newBuilder()
                 .setHeader(done.header())
                 .setResult(done.outcome().getIncrement())
+                .build());
+  }
+
+  @Override
+  public void transact(TransactRequest request, StreamObserver<TransactResponse> answer) {
+    serve(
+        request.getContext(),
+        request.getHeader(),
+        Operation.newBuilder().setTransact(request.getTransact()).build(),
+        answer,
+        done ->
+            TransactResponse.newBuilder()
+                .setHeader(done.header())
+                .setResult(done.outcome().getTransact())
                 .build());
   }
 

@@ -31,8 +31,6 @@ import io.capstan.peer.v1.ReplicaFrame;
 import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
-import io.capstan.peer.v1.WriteShardRequest;
-import io.capstan.peer.v1.WriteShardResponse;
 import io.capstan.server.membership.Greeter;
 import io.capstan.server.membership.MembershipView;
 import io.capstan.server.membership.MetadataFollower;
@@ -64,7 +62,6 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
   private final Supplier<ByteString> metadataReplica;
   private final Function<HashOfShardRequest, HashOfShardResponse> digests;
   private final Function<KnownEntriesRequest, KnownEntriesResponse> knownEntries;
-  private final Function<WriteShardRequest, CompletionStage<WriteShardResponse>> shardWrites;
   private final InstantSource clock;
   private final Executor workers;
   private final Set<ReplicaAnswerStream> streams = ConcurrentHashMap.newKeySet();
@@ -80,7 +77,6 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
    * @param metadataReplica supplies a snapshot of the local metadata replica; may block
    * @param digests handles requests for a shard's digest; must not block
    * @param knownEntries handles requests from a starting node that checks whether its disk is stale
-   * @param shardWrites handles the commands of migrations; may block
    */
   public PeerService(
       Greeter greeter,
@@ -93,7 +89,6 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
       Supplier<ByteString> metadataReplica,
       Function<HashOfShardRequest, HashOfShardResponse> digests,
       Function<KnownEntriesRequest, KnownEntriesResponse> knownEntries,
-      Function<WriteShardRequest, CompletionStage<WriteShardResponse>> shardWrites,
       InstantSource clock,
       Executor workers) {
     this.greeter = greeter;
@@ -106,7 +101,6 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     this.metadataReplica = metadataReplica;
     this.digests = digests;
     this.knownEntries = knownEntries;
-    this.shardWrites = shardWrites;
     this.clock = clock;
     this.workers = workers;
   }
@@ -171,16 +165,6 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
                       CopyMetadataResponse.newBuilder().setRecord(metadataReplica.get()).build());
                 },
                 answer));
-  }
-
-  @Override
-  public void writeShard(WriteShardRequest request, StreamObserver<WriteShardResponse> answer) {
-    Responses.send(
-        () -> {
-          checkCluster(request.getClusterId());
-          return CompletableFuture.completedFuture(request).thenComposeAsync(shardWrites, workers);
-        },
-        answer);
   }
 
   @Override

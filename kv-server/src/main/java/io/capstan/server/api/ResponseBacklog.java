@@ -3,6 +3,7 @@ package io.capstan.server.api;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
+import io.capstan.server.coordinator.Coordinator;
 import io.capstan.server.coordinator.Response;
 import io.capstan.server.coordinator.Scans;
 import io.capstan.v1.Operation;
@@ -78,6 +79,7 @@ final class ResponseBacklog {
   private static boolean isRead(Operation operation) {
     return operation.hasGet()
         || operation.hasBatchGet()
+        || (operation.hasTransact() && !Coordinator.isWrite(operation))
         || Scans.isScan(operation)
         || operation.hasHistoryRead()
         || operation.hasReadChanges();

@@ -5,7 +5,9 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.ring.SliceRanges;
+import io.capstan.server.coordinator.TransactionRequests;
 import io.capstan.v1.BatchWrite;
+import io.capstan.v1.Check;
 import io.capstan.v1.CompareAndSet;
 import io.capstan.v1.DeleteRange;
 import io.capstan.v1.FindOutcome;
@@ -16,7 +18,10 @@ import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Put;
 import io.capstan.v1.RequestId;
 import io.capstan.v1.Scan;
+import io.capstan.v1.Transact;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /** Validation of client requests. A limit error names the limit and the offending value. */
@@ -52,6 +57,7 @@ final class Validation {
         count("keys", operation.getBatchGet().getKeysCount());
         operation.getBatchGet().getKeysList().forEach(Validation::key);
       }
+      case TRANSACT -> transaction(header, operation.getTransact());
       case BATCH_WRITE -> batch(operation.getBatchWrite());
       case DELETE_RANGE -> deleteRange(operation.getDeleteRange());
       case SCAN -> scan(operation.getScan());
@@ -170,6 +176,40 @@ final class Validation {
       bytes += write.getSerializedSize();
     }
     Limits.checkFrame(bytes);
+  }
+
+  private static void transaction(OperationHeader header, Transact request) {
+    List<Transact.Step> steps = request.getStepsList();
+    count("steps", steps.size());
+    Limits.checkFrame(request.getSerializedSize());
+    if (!TransactionRequests.keyspace(header, steps.get(0)).equals(header.getKeyspace())) {
+      throw invalid("the header must name the keyspace of the transaction's first step");
+    }
+    Set<Map.Entry<String, ByteString>> keys = new HashSet<>();
+    for (Transact.Step step : steps) {
+      step(step);
+      if (!keys.add(
+          Map.entry(TransactionRequests.keyspace(header, step), TransactionRequests.key(step)))) {
+        throw invalid(
+            "a transaction may name each key once; to check and write a key, use a compare-and-set");
+      }
+    }
+    if (steps.stream().anyMatch(Transact.Step::hasGet)
+        && steps.stream().anyMatch(TransactionRequests::writes)) {
+      throw invalid(
+          "a transaction cannot both get and write; get the rows first, then check their versions");
+    }
+  }
+
+  private static void step(Transact.Step step) {
+    if (step.hasCheck()
+        && step.getCheck().getExpectedCase() == Check.ExpectedCase.EXPECTED_NOT_SET) {
+      throw invalid("a check needs a condition: a version, a value, present, or absent");
+    }
+    if (step.getKindCase() == Transact.Step.KindCase.KIND_NOT_SET) {
+      throw invalid("the transaction contains an unknown kind of step");
+    }
+    check(OperationHeader.getDefaultInstance(), TransactionRequests.asOperation(step));
   }
 
   private static void scan(Scan scan) {

@@ -3,8 +3,6 @@ package io.capstan.server.coordinator;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.log.v1.Command;
-import io.capstan.ring.ShardLayout.Part;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.coordinator.PackedPutsResponse.Answered;
 import io.capstan.server.coordinator.PackedPutsResponse.Deferred;
@@ -14,7 +12,6 @@ import io.capstan.server.metrics.Metrics;
 import io.capstan.server.storage.CorruptRowException;
 import io.capstan.server.storage.StoreClosedException;
 import io.capstan.server.storage.StoreUnreadableException;
-import io.capstan.server.tracing.Span;
 import io.capstan.server.tracing.Tracing;
 import io.capstan.v1.Error;
 import io.capstan.v1.Keyspace;
@@ -25,15 +22,14 @@ import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.PackedPuts;
 import io.capstan.v1.RequestContext;
-import io.capstan.v1.Shard;
+import io.capstan.v1.Transact;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.function.IntFunction;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,43 +46,37 @@ import org.slf4j.LoggerFactory;
 public final class Coordinator {
   private static final Logger LOG = LoggerFactory.getLogger(Coordinator.class);
 
-  private final String self;
   private final Supplier<ClusterState> cluster;
   private final Placements placements;
-  private final IntFunction<@Nullable ShardReplica> replicas;
+
   private final DiskGuard disk;
   private final InFlight inFlight;
   private final RequestRates rates;
-  private final StrongReads reads;
+  private final StrongOperations strong;
   private final EventualOperations eventual;
   private final Metrics metrics;
   private final SlowRequests slow;
   private final Tracing tracing;
   private final Ticker ticker;
 
-  /** Creates the coordinator. {@code replicas} returns null for a shard not open on this node. */
   public Coordinator(
-      String self,
       Supplier<ClusterState> cluster,
       Placements placements,
-      IntFunction<@Nullable ShardReplica> replicas,
       DiskGuard disk,
       InFlight inFlight,
       RequestRates rates,
-      StrongReads reads,
+      StrongOperations strong,
       EventualOperations eventual,
       Metrics metrics,
       SlowRequests slow,
       Tracing tracing,
       Ticker ticker) {
-    this.self = self;
     this.cluster = cluster;
     this.placements = placements;
-    this.replicas = replicas;
     this.disk = disk;
     this.inFlight = inFlight;
     this.rates = rates;
-    this.reads = reads;
+    this.strong = strong;
     this.eventual = eventual;
     this.metrics = metrics;
     this.slow = slow;
@@ -218,7 +208,7 @@ public final class Coordinator {
       }
       Routing.checkStrong(header, first.operation());
       if (Routing.areInNamedShard(state, keyspace, header, keys)) {
-        return reads.getAll(state, replica(state.shard(header.getShard())), keyspace, first, keys);
+        return strong.getAll(state, keyspace, first, keys);
       }
     }
     return CompletableFuture.completedFuture(PackedResponse.ALL_DEFERRED);
@@ -294,8 +284,7 @@ public final class Coordinator {
     Routing.checkEpoch(state, request);
     Operation operation = request.operation();
     if (Routing.isOnSession(operation)) {
-      Keyspace none = Keyspace.getDefaultInstance();
-      return write(state, ShardAddress.of(state, none, request).direct(), none, request);
+      return strong.execute(state, Keyspace.getDefaultInstance(), request);
     }
     boolean isWrite = StrongWrites.isWrite(operation);
     if (isWrite && IdempotencyKeys.isKeyed(request)) {
@@ -304,7 +293,11 @@ public final class Coordinator {
     }
     OperationHeader header = request.header();
     Keyspace keyspace = state.keyspace(header.getKeyspace(), header.getKeyspaceIncarnation());
-    rates.admit(keyspace.getName(), operation);
+    if (operation.hasTransact()) {
+      admitSteps(state, header, operation.getTransact());
+    } else {
+      rates.admit(keyspace.getName(), operation);
+    }
     HistoryWrites.requireHistory(state, keyspace, operation);
     SiblingsOperations.checkCrdtKey(keyspace, operation);
     if (isWrite) {
@@ -315,59 +308,24 @@ public final class Coordinator {
       return eventual.execute(state, keyspace, request);
     }
     Routing.checkStrong(header, operation);
-    Part part = ShardAddress.of(state, keyspace, request).direct();
-    request.span().note(RequestSpans.SHARD, part.shard().getId());
-    return isWrite
-        ? write(state, part, keyspace, request)
-        : reads.read(state, replica(part.shard()), part, keyspace, request, ticker);
+    return strong.execute(state, keyspace, request);
   }
 
-  private CompletionStage<Response> write(
-      ClusterState state, Part part, Keyspace keyspace, Request request) {
-    if (request.header().hasSlices() || request.header().getRequestId().hasShard()) {
-      state.requireFormat9("a write that names slices or its session's shard");
+  /** Checks each step of a transaction against the limits of its own keyspace. */
+  private void admitSteps(ClusterState state, OperationHeader header, Transact transaction) {
+    state.requireFormat9("a transaction");
+    Set<String> admitted = new HashSet<>();
+    for (Transact.Step step : transaction.getStepsList()) {
+      Keyspace keyspace = TransactionRequests.resolve(state, header, step);
+      Operation single = TransactionRequests.asOperation(step);
+      SiblingsOperations.checkCrdtKey(keyspace, single);
+      checkValues(keyspace, single);
+      if (admitted.add(keyspace.getName())) {
+        rates.admit(keyspace.getName(), single);
+      } else {
+        rates.count(keyspace.getName(), TransactionRequests.key(step));
+      }
     }
-    ShardReplica replica = replica(part.shard());
-    Operation operation = request.operation();
-    int keyspaceIncarnation = keyspace.getIncarnation();
-    Command command = StrongWrites.command(keyspace, part, request);
-    Receipts receipts = new Receipts(state, self, request, replica);
-    Span commit = request.span().begin(Span.Kind.INTERNAL, "commit", "");
-    return commit
-        .endWith(replica.log().write(command, request.deadlineNanos()))
-        .thenCompose(
-            written -> {
-              Response response = receipts.written(operation, part.slices(), written);
-              return response.outcome().getHistoryWrite().hasTransaction()
-                  ? reads
-                      .history(replica, keyspaceIncarnation)
-                      .withRows(
-                          operation.getHistoryWrite().getTransaction(),
-                          written.outcome().getHistory(),
-                          response)
-                  : reads.withPresent(
-                      replica,
-                      new ServedSlices(state.layout(), keyspace, part, replica.rows()),
-                      operation,
-                      receipts,
-                      response);
-            });
-  }
-
-  private ShardReplica replica(Shard shard) {
-    ShardReplica replica = replicas.apply(shard.getId());
-    if (replica != null) {
-      return replica;
-    }
-    if (shard.getReplicasList().contains(self)) {
-      throw CapstanException.of(
-          Failure.UNAVAILABLE, "shard %d is still opening on this node".formatted(shard.getId()));
-    }
-    throw CapstanException.of(
-            Failure.NOT_A_REPLICA,
-            "shard %d is held by %s, not by this node"
-                .formatted(shard.getId(), shard.getReplicasList()))
-        .withTryNode(shard.getReplicas(0));
   }
 
   private void checkWrite(Keyspace keyspace, Operation operation) {
@@ -377,6 +335,10 @@ public final class Coordinator {
       throw CapstanException.of(
           Failure.DISK_FULL, disk.refusal() + " (reads and deletes are still served)");
     }
+    checkValues(keyspace, operation);
+  }
+
+  private static void checkValues(Keyspace keyspace, Operation operation) {
     int longest = keyspace.getOptions().getMaxValueBytes();
     int seen = longest == 0 ? 0 : StrongWrites.longestValue(operation);
     if (seen > longest) {

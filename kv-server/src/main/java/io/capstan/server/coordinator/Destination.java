@@ -52,7 +52,10 @@ public record Destination(
       // A thin client sends all floors. Without a shard, the read would be served as STRONG.
       header = header.toBuilder().setShard(shard.getId()).build();
     }
-    boolean needsLeader = isWrite || StrongReads.level(header, keyspace) == Level.LEVEL_STRONG;
+    boolean needsLeader =
+        isWrite
+            || request.operation().hasTransact()
+            || StrongReads.level(header, keyspace) == Level.LEVEL_STRONG;
     return new Destination(keyspace, shard.getReplicasList(), shard, needsLeader, header);
   }
 

@@ -2,6 +2,8 @@ package io.capstan.server.coordinator;
 
 import com.google.protobuf.ByteString;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.transaction.Claim;
+import io.capstan.server.replication.rows.LockQueue;
 import io.capstan.server.storage.CorruptRowException;
 import io.capstan.server.storage.StoreException;
 import io.capstan.v1.GetResult;
@@ -24,17 +26,25 @@ final class PackedLookups {
   static final int KEYS_PER_TASK = 128;
 
   private final Function<ByteString, @Nullable Row> rows;
+  private final LockQueue locks;
+  private final int keyspace;
   private final InstantSource clock;
   private final AtomicLong bytesLeft = new AtomicLong(PackedResponse.BYTES_MAX);
 
-  PackedLookups(Function<ByteString, @Nullable Row> rows, InstantSource clock) {
+  PackedLookups(
+      Function<ByteString, @Nullable Row> rows,
+      LockQueue locks,
+      int keyspace,
+      InstantSource clock) {
+    this.locks = locks;
+    this.keyspace = keyspace;
     this.rows = rows;
     this.clock = clock;
   }
 
   /**
    * Reads the keys on the calling thread and on {@code workers}. A key's result is null if its row
-   * is unreadable, needs a tick to expire, or does not fit in the response.
+   * is unreadable, may be locked, needs a tick to expire, or does not fit in the response.
    */
   CompletionStage<List<@Nullable GetResult>> read(List<ByteString> keys, Executor workers) {
     int size = keys.size();
@@ -56,6 +66,10 @@ final class PackedLookups {
   }
 
   private @Nullable GetResult lookUp(ByteString key) {
+    long stamp = locks.stamp();
+    if (!locks.isFreeSince(stamp) && locks.blocks(Claim.reading(keyspace, List.of(key)))) {
+      return null;
+    }
     Row row;
     try {
       row = rows.apply(key);
@@ -63,7 +77,8 @@ final class PackedLookups {
       return null;
     }
     if (row == null) {
-      return GetResult.getDefaultInstance();
+      // The row may have expired under a lock that was taken since the check.
+      return locks.isFreeSince(stamp) ? GetResult.getDefaultInstance() : null;
     }
     boolean needsTick = row.expiryMillis() != 0 && !row.isLiveAt(clock.millis());
     return needsTick || bytesLeft.getAndAdd(-row.payload().size()) <= 0

@@ -1,11 +1,13 @@
 package io.capstan.server.coordinator;
 
 import com.google.protobuf.ByteString;
+import io.capstan.log.v1.LogFloor;
 import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.replication.log.ReadPoint;
 import io.capstan.server.replication.log.Written;
+import io.capstan.session.SessionToken;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
@@ -38,14 +40,16 @@ final class Receipts {
             ? RangeDeletes.forSlices(operation.getDeleteRange(), slices, written.outcome())
             : written.outcome();
     Outcome outcome = StrongWrites.outcome(operation, done);
-    var header = OutcomeHeader.newBuilder().setSession(sessionPart(written.position().index()));
+    var header =
+        OutcomeHeader.newBuilder()
+            .setSession(withFloors(sessionPart(written.position().index()), done));
     if (request.header().getWantReceipt()) {
       header.setReceipt(
           common()
               .setLevelAsked(Level.LEVEL_UNSPECIFIED)
               .setLevelGiven(Level.LEVEL_STRONG)
               .setByLeader(true)
-              .setLogIndex(written.position().index())
+              .setLogIndex(Math.max(0, written.position().index()))
               .setTerm(written.position().term())
               .setVersion(written.outcome().getVersion())
               .setPath(Receipt.Path.PATH_LOG));
@@ -78,6 +82,34 @@ final class Receipts {
       header.setReceipt(receipt);
     }
     return new Response(header.build(), outcome);
+  }
+
+  /**
+   * Builds the response to a transaction without writes, whose primary had the given read point.
+   */
+  Response snapshot(ReadPoint point, WriteOutcome rows) {
+    Response read =
+        read(
+            point,
+            Level.LEVEL_STRONG,
+            replica.log().visibleIndex(),
+            ByteString.EMPTY,
+            StrongWrites.outcome(request.operation(), rows));
+    return new Response(
+        read.header().toBuilder().setSession(withFloors(read.header().getSession(), rows)).build(),
+        read.outcome());
+  }
+
+  /** Adds the other shards of a transaction to a session token fragment. */
+  private ByteString withFloors(ByteString fragment, WriteOutcome outcome) {
+    if (outcome.getFloorsCount() == 0) {
+      return fragment;
+    }
+    SessionToken token = state.session(fragment);
+    for (LogFloor floor : outcome.getFloorsList()) {
+      token = token.withStrong(floor.getLineage(), floor.getIndex());
+    }
+    return ByteString.copyFrom(token.toBytes());
   }
 
   /** Advances the header's session token, for a response with rows read at a later index. */

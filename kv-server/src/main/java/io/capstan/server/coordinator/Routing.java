@@ -108,13 +108,16 @@ final class Routing {
     }
   }
 
-  /** Returns the keys of a single-row operation or a batch. */
+  /**
+   * Returns the keys of a single-row operation or a batch, or the key that routes a transaction.
+   */
   static List<ByteString> keys(Operation operation) {
     ByteString key = onlyKey(operation);
     if (key != null) {
       return List.of(key);
     }
     return switch (operation.getKindCase()) {
+      case TRANSACT -> List.of(TransactionRequests.key(operation.getTransact().getSteps(0)));
       case BATCH_GET -> operation.getBatchGet().getKeysList();
       case BATCH_WRITE -> StrongWrites.keys(operation.getBatchWrite());
       default ->

@@ -44,7 +44,7 @@ public record ShardAddress(int named, List<Part> parts) {
           ofHistory(state, keyspace, request, operation.getHistoryRead().getShard());
       case READ_CHANGES ->
           ofHistory(state, keyspace, request, operation.getReadChanges().getShard());
-      default -> ofKeys(state.layout(), keyspace, request);
+      default -> ofKeys(state, keyspace, request);
     };
   }
 
@@ -167,13 +167,13 @@ public record ShardAddress(int named, List<Part> parts) {
     return address;
   }
 
-  private static ShardAddress ofKeys(ShardLayout layout, Keyspace keyspace, Request request) {
+  private static ShardAddress ofKeys(ClusterState state, Keyspace keyspace, Request request) {
+    ShardLayout layout = state.layout();
     OperationHeader header = request.header();
     List<ByteString> keys = Routing.keys(request.operation());
     int slice = ShardLayout.sliceOf(keyspace.getHashTags(), keys.get(0).toByteArray());
     Shard owner = layout.shardOf(keyspace, slice);
-    List<Part> parts =
-        keys.size() == 1 ? List.of(part(keyspace, owner)) : ofBatch(layout, keyspace, request);
+    checkBatch(state, keyspace, request.operation());
     int initial = layout.initialShardOf(slice).getId();
     checkHeader(
         header.getSlices().getCount() > 0
@@ -181,30 +181,24 @@ public record ShardAddress(int named, List<Part> parts) {
             : names(header, keyspace, initial) || names(header, keyspace, owner.getId()),
         keyspace,
         owner.getId());
-    return new ShardAddress(header.hasShard() ? header.getShard() : initial, parts);
+    return new ShardAddress(
+        header.hasShard() ? header.getShard() : initial, List.of(part(keyspace, owner)));
   }
 
-  private static List<Part> ofBatch(ShardLayout layout, Keyspace keyspace, Request request) {
-    List<Part> parts =
-        Routing.keys(request.operation()).stream()
-            .map(key -> layout.shardOf(keyspace, key.toByteArray()))
-            .distinct()
-            .map(shard -> part(keyspace, shard))
-            .toList();
-    boolean maySpanSplit = layout.hasChanged() && !ShardLayout.isPinned(keyspace);
-    // A client that routes for itself expects no common snapshot across the shards of a batch get.
-    if (parts.size() == 1
-        || (maySpanSplit && request.operation().hasBatchGet() && request.isRouted())) {
-      return parts;
+  /**
+   * Rejects a batch that spans shards and cannot run as a transaction from the shard of its first
+   * key.
+   */
+  private static void checkBatch(ClusterState state, Keyspace keyspace, Operation operation) {
+    if ((keyspace.hasHistory() || !state.hasFormat9())
+        && TransactionRequests.spansShards(state, keyspace, operation)) {
+      throw CapstanException.of(
+          Failure.CROSS_SHARD,
+          "the keys of the batch are in several shards; send one per shard, or "
+              + (keyspace.hasHistory()
+                  ? "use a keyspace without history"
+                  : "run kv admin upgrade --finish"));
     }
-    boolean mayBeRetry = request.header().hasRequestId() || IdempotencyKeys.isKeyed(request);
-    if (maySpanSplit && request.operation().hasBatchWrite() && mayBeRetry) {
-      return parts.subList(0, 1); // the outcome of an earlier attempt has followed the first key
-    }
-    throw CapstanException.of(
-        Failure.CROSS_SHARD,
-        "the keys of the batch are in shards %d and %d; a batch is atomic only within one shard, so send one per shard"
-            .formatted(parts.get(0).shard().getId(), parts.get(1).shard().getId()));
   }
 
   private static Part part(Keyspace keyspace, Shard shard) {

@@ -11,8 +11,11 @@ import io.capstan.ring.SliceRanges;
 import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.membership.ClusterState;
+import io.capstan.server.replication.log.LockWaits;
 import io.capstan.server.replication.log.ReadPoint;
+import io.capstan.server.replication.rows.LockQueue;
 import io.capstan.server.replication.rows.RowReader;
 import io.capstan.server.storage.ScanOrder;
 import io.capstan.session.SessionToken;
@@ -53,11 +56,13 @@ public final class StrongReads {
   private final String self;
   private final Executor readers;
   private final InstantSource clock;
+  private final LockWaits waits;
   private final RecentChanges<HistoryReads.Watched> recent = new RecentChanges<>();
   private final CoalescedGets gets = new CoalescedGets();
 
   /** Creates the read path. Reads that wait for their read point resume on {@code readers}. */
-  public StrongReads(String self, Executor readers, InstantSource clock) {
+  public StrongReads(String self, Executor readers, InstantSource clock, LockWaits waits) {
+    this.waits = waits;
     this.self = self;
     this.readers = readers;
     this.clock = clock;
@@ -85,12 +90,15 @@ public final class StrongReads {
     Shard shard = state.shard(first.header().getShard());
     Answer answer =
         new Answer(state, replica, new Part(shard, SliceRanges.of(shard)), keyspace, first);
-    PackedLookups lookups =
-        new PackedLookups(key -> replica.rows().get(keyspace.getIncarnation(), key), clock);
+
     return answer.afterReadPoint(
         at -> {
           OwnershipRecord before = replica.rows().ownership();
-          return lookups
+          return new PackedLookups(
+                  key -> replica.rows().get(keyspace.getIncarnation(), key),
+                  answer.locks,
+                  keyspace.getIncarnation(),
+                  clock)
               .read(keys, readers)
               .thenApply(
                   results ->
@@ -147,7 +155,8 @@ public final class StrongReads {
         readers);
   }
 
-  static GetResult found(Row row) {
+  /** Converts a live row to the result of a get. */
+  public static GetResult found(Row row) {
     return GetResult.newBuilder()
         .setFound(true)
         .setValue(row.payload())
@@ -184,7 +193,9 @@ public final class StrongReads {
     private final long floor;
     private final Level given;
     private final Receipts receipts;
+    private final LockQueue locks;
     private boolean sawExpiredRow;
+    private boolean sawIntents;
 
     Answer(
         ClusterState state, ShardReplica replica, Part part, Keyspace keyspace, Request request) {
@@ -192,6 +203,7 @@ public final class StrongReads {
       this.replica = replica;
       this.incarnation = keyspace.getIncarnation();
       this.request = request;
+      this.locks = replica.rows().transactions().locks();
       Level level = level(request.header(), keyspace);
       this.floor = level == Level.LEVEL_SESSION ? floor(state, replica, keyspace, request) : 0;
       this.given = floor == SessionToken.READ_STRONG ? Level.LEVEL_STRONG : level;
@@ -230,10 +242,48 @@ public final class StrongReads {
     }
 
     CompletionStage<Response> at(ReadPoint point) {
-      Response response = read(point);
-      return sawExpiredRow
-          ? replica.log().tick(request.deadlineNanos()).thenApplyAsync(this::read, readers)
-          : CompletableFuture.completedFuture(response);
+      return readPastIntents(point)
+          .thenCompose(
+              response ->
+                  sawExpiredRow
+                      ? replica
+                          .log()
+                          .tick(request.deadlineNanos())
+                          .thenComposeAsync(this::readPastIntents, readers)
+                      : CompletableFuture.completedFuture(response));
+    }
+
+    /** Reads once the intents that the level must observe are resolved (protocols.md R23). */
+    private CompletionStage<Response> readPastIntents(ReadPoint point) {
+      long stamp = locks.stamp();
+      boolean isHistory = served.keyspace().hasHistory();
+      if (isHistory || locks.isFreeSince(stamp)) {
+        Response response = read(point);
+        if (isHistory || given != Level.LEVEL_STRONG || locks.isFreeSince(stamp)) {
+          return CompletableFuture.completedFuture(response);
+        }
+      }
+      sawIntents = true;
+      Claim claim = claim(request.operation());
+      long deadline = request.deadlineNanos();
+      return switch (given) {
+        case LEVEL_STRONG -> waits.read(locks, claim, deadline, () -> read(point));
+        case LEVEL_BOUNDED ->
+            waits
+                .awaitResolved(locks, claim, Long.MAX_VALUE, deadline)
+                .thenApply(done -> read(point));
+        default ->
+            waits
+                .awaitResolved(locks, claim, floor, deadline)
+                .thenApply(done -> read(locks.blocks(claim) ? point.withoutBound() : point));
+      };
+    }
+
+    private Claim claim(Operation read) {
+      Scan scan = Scans.of(read);
+      return Scans.isScan(read)
+          ? Claim.range(incarnation, scan.getPrefix(), scan.getStart(), scan.getEnd(), false)
+          : Claim.reading(incarnation, Routing.keys(read));
     }
 
     CompletionStage<Response> changes(ReadPoint point, Ticker ticker) {
@@ -265,7 +315,11 @@ public final class StrongReads {
       switch (request.operation().getKindCase()) {
         case GET -> {
           ByteString key = request.operation().getGet().getKey();
-          GetResult result = result(gets.get(replica.rows(), incarnation, key, point));
+          GetResult result =
+              result(
+                  sawIntents
+                      ? replica.rows().get(incarnation, key)
+                      : gets.get(replica.rows(), incarnation, key, point));
           version = result.getVersion();
           outcome.setGet(result);
         }

@@ -8,9 +8,7 @@ import io.capstan.log.v1.Batch;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.Write;
 import io.capstan.log.v1.WriteOutcome;
-import io.capstan.ring.ShardLayout;
 import io.capstan.ring.ShardLayout.Part;
-import io.capstan.ring.SliceRanges;
 import io.capstan.server.core.SessionTable;
 import io.capstan.v1.BatchWrite;
 import io.capstan.v1.BatchWriteResult;
@@ -55,10 +53,6 @@ final class StrongWrites {
       plain.setSlices(part.slices()).setPinned(write.header().getSlices().getCount() == 0);
     } else if (plain.hasDeleteRange()) {
       plain.setSlices(part.slices());
-    } else if (plain.hasBatch() && crossesShards(keyspace, part, write.operation())) {
-      plain
-          .setCrossesShards(true)
-          .setBatch(Batch.newBuilder().addWrites(plain.getBatch().getWrites(0)));
     }
     if (IdempotencyKeys.isKeyed(write)) {
       plain.setIdempotency(IdempotencyKeys.identity(keyspace, write));
@@ -84,6 +78,7 @@ final class StrongWrites {
       case GET_AND_SET -> command.setWrite(getAndSet(operation.getGetAndSet()));
       case BATCH_WRITE -> command.setBatch(batch(operation.getBatchWrite()));
       case DELETE_RANGE -> command.setDeleteRange(deleteRange(operation.getDeleteRange()));
+      case TRANSACT -> {} // the commit protocol adds the steps
       case HISTORY_WRITE -> command.getHistoryBuilder().setRequest(operation.getHistoryWrite());
       case OPEN_SESSION ->
           command.setOpenSession(io.capstan.log.v1.OpenSession.getDefaultInstance());
@@ -92,12 +87,6 @@ final class StrongWrites {
       default -> throw new AssertionError(operation.getKindCase());
     }
     return command.build();
-  }
-
-  private static boolean crossesShards(Keyspace keyspace, Part part, Operation batch) {
-    return !ShardLayout.isPinned(keyspace)
-        && !Routing.keys(batch).stream()
-            .allMatch(SliceRanges.keyFilter(part.slices(), keyspace.getHashTags()));
   }
 
   private static Write put(Put put) {
@@ -166,7 +155,7 @@ final class StrongWrites {
         .build();
   }
 
-  private static Batch batch(BatchWrite request) {
+  static Batch batch(BatchWrite request) {
     var batch = Batch.newBuilder();
     for (BatchWrite.Write write : request.getWritesList()) {
       batch.addWrites(
@@ -215,6 +204,10 @@ final class StrongWrites {
       case DELETE_RANGE ->
           outcome.setDeleteRange(
               DeleteRangeResult.newBuilder().setDeleted(done.getNumber()).setNext(done.getNext()));
+      case TRANSACT -> outcome.setTransact(TransactionRequests.result(done));
+      case BATCH_GET ->
+          done.getPartsList()
+              .forEach(part -> outcome.getBatchGetBuilder().addResults(part.getRow()));
       case BATCH_WRITE -> outcome.setBatchWrite(batched(operation.getBatchWrite(), done));
       case HISTORY_WRITE ->
           outcome.setHistoryWrite(
@@ -295,6 +288,11 @@ final class StrongWrites {
       case HISTORY_WRITE ->
           operation.getHistoryWrite().hasGrant()
               || !HistoryWrites.puts(operation.getHistoryWrite()).isEmpty();
+      case TRANSACT ->
+          operation.getTransact().getStepsList().stream()
+              .anyMatch(
+                  step ->
+                      step.hasPut() || step.hasIncrement() || step.getCompareAndSet().hasValue());
       case OPEN_SESSION, FIND_OUTCOME -> false;
       default -> true;
     };
@@ -339,6 +337,8 @@ final class StrongWrites {
           OPEN_SESSION,
           FIND_OUTCOME ->
           true;
+      case TRANSACT ->
+          operation.getTransact().getStepsList().stream().anyMatch(TransactionRequests::writes);
       case GET, BATCH_GET, SCAN, REVERSE_SCAN, HISTORY_READ, READ_CHANGES -> false;
       case KIND_NOT_SET ->
           throw CapstanException.of(

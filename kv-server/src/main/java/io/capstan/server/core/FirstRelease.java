@@ -20,6 +20,7 @@ public final class FirstRelease {
           RAISE_VERSIONS,
           MIGRATION,
           ADOPT_SESSION,
+          TRANSACTION,
           KIND_NOT_SET ->
           false;
     };
@@ -33,7 +34,8 @@ public final class FirstRelease {
             case ABSENT, VERSION -> true;
             case PRESENT, EXPECTED_VALUE, EXPECTED_NOT_SET -> false;
           };
-      case INCREMENT_OR_BEGIN, TOUCH, GET_AND_SET, GET_AND_DELETE, KIND_NOT_SET -> false;
+      case INCREMENT_OR_BEGIN, TOUCH, GET_AND_SET, GET_AND_DELETE, CHECK, GET, KIND_NOT_SET ->
+          false;
     };
   }
 }

@@ -4,7 +4,7 @@ import io.capstan.log.v1.Command;
 import io.capstan.log.v1.Write;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.SliceRanges;
-import io.capstan.ring.Token;
+import io.capstan.server.core.transaction.Steps;
 import io.capstan.v1.SliceRange;
 import java.util.BitSet;
 import java.util.List;
@@ -12,12 +12,23 @@ import java.util.List;
 /** The slices that a command reads or writes. */
 final class Footprint {
   /** The pseudo-slice of pinned keyspaces, which never migrates. */
-  static final int PINNED = Token.SLICES;
+  static final int PINNED = Steps.PINNED_SLICE;
 
   private Footprint() {}
 
   static BitSet of(Command command) {
+    BitSet slices = ofRequestId(command);
+    command.getTransaction().getStepsList().forEach(step -> slices.set(step.getSlice()));
+    return slices;
+  }
+
+  /** Returns the slices with which the outcome of an earlier attempt would have migrated. */
+  static BitSet ofRequestId(Command command) {
     BitSet slices = new BitSet(PINNED + 1);
+    if (command.getTransaction().hasDecide()) {
+      slices.set(command.getTransaction().getDecide().getSlice());
+      return slices;
+    }
     boolean pinned = command.getPinned() || command.hasHistory();
     slices.set(PINNED, pinned);
     if (pinned && !command.hasFindOutcome()) {

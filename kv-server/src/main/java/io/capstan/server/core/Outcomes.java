@@ -27,9 +27,18 @@ final class Outcomes {
     return WriteOutcome.newBuilder().setError(failure.proto()).setMessage(message).build();
   }
 
-  /** Returns false if the command exceeded its entry's budget, so that a retry must run again. */
+  static WriteOutcome dropped(int keyspace) {
+    return refused(
+        Failure.KEYSPACE_GONE,
+        "keyspace incarnation " + Integer.toUnsignedString(keyspace) + " was dropped");
+  }
+
+  /**
+   * Returns false if the command met a lock or exceeded its entry's budget, so that a retry must
+   * run again.
+   */
   static boolean isFinal(WriteOutcome outcome) {
-    return outcome.getError() != Failure.OVERLOADED.proto();
+    return outcome.getError() != Failure.OVERLOADED.proto() && !outcome.getConflict();
   }
 
   static boolean isFence(WriteOutcome outcome) {

@@ -102,7 +102,7 @@ public final class SessionState {
 
   /** Returns true if the session would have the outcome of any earlier attempt of the command. */
   boolean covers(Command command) {
-    return unknownSlices.isEmpty() || !unknownSlices.intersects(Footprint.of(command));
+    return unknownSlices.isEmpty() || !unknownSlices.intersects(Footprint.ofRequestId(command));
   }
 
   void cover(BitSet slices) {

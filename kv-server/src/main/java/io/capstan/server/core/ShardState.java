@@ -1,6 +1,5 @@
 package io.capstan.server.core;
 
-import io.capstan.error.Failure;
 import io.capstan.log.v1.AppliedRecord;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.HistoryHead;
@@ -16,6 +15,7 @@ import io.capstan.server.core.SessionTable.Eviction;
 import io.capstan.server.core.history.History;
 import io.capstan.server.core.history.Records;
 import io.capstan.server.core.migration.Ownership;
+import io.capstan.server.core.transaction.Steps;
 import io.capstan.v1.SliceRange;
 import io.capstan.version.LogVersion;
 import java.util.ArrayList;
@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The replicated state machine of a STRONG shard. It holds the shard time, the client sessions, the
- * served slices and the set of dropped keyspaces, and is the only place where log entries change
- * this state and the rows. Confined to the apply thread.
+ * served slices, the unfinished transactions and the set of dropped keyspaces, and is the only
+ * place where log entries change this state and the rows. Confined to the apply thread.
  *
  * <p>Commands are applied sequentially, as if each were a separate entry. Writes, batches and range
  * deletes are deduplicated. The session lookup precedes the keyspace check, so a retry of a write
@@ -56,9 +56,11 @@ public final class ShardState {
   private int rangeRowsMax;
   // Whether outcomes of the entry being applied may have fields that release 2 would not record.
   private boolean format2;
+  private long entryIndex;
   private final ShardSessions sessions = new ShardSessions();
   private final Histories histories = new Histories();
   private final IdempotencyTable idempotency = new IdempotencyTable();
+  private final TransactionTable transactions = new TransactionTable();
   private Map<Integer, History.Added> added = Map.of();
   private final TreeSet<Integer> droppedKeyspaces = new TreeSet<>(Integer::compareUnsigned);
 
@@ -68,6 +70,7 @@ public final class ShardState {
   public static ShardState fromRecord(AppliedRecord row) {
     ShardState state = new ShardState();
     state.time = ShardTime.of(row);
+    state.transactions.restore(row);
     state.versionOffset = row.getVersionOffset();
     state.ownership = row.hasOwnership() ? row.getOwnership() : null;
     state.droppedKeyspaces.addAll(row.getDroppedKeyspacesList());
@@ -131,6 +134,10 @@ public final class ShardState {
     return ownership;
   }
 
+  public TransactionTable transactions() {
+    return transactions;
+  }
+
   public int sessionCount() {
     return sessions.size();
   }
@@ -151,6 +158,7 @@ public final class ShardState {
             .setLeasePauseMillis(time.leasePauseMillis())
             .setVersionOffset(versionOffset)
             .addAllDroppedKeyspaces(droppedKeyspaces);
+    transactions.save(row);
     return (ownership == null ? row : row.setOwnership(ownership)).build();
   }
 
@@ -184,6 +192,7 @@ public final class ShardState {
     histories.begin(time.leaseMillis(), index + versionOffset, rows);
     rangeRowsMax = rangeRowsMax(entry);
     format2 = EntryCodec.isFormat2(entry);
+    entryIndex = index;
     List<WriteOutcome> outcomes = new ArrayList<>(entry.getCommandsCount());
     for (int position = 0; position < entry.getCommandsCount(); position++) {
       LogVersion at = new LogVersion(index + versionOffset, position);
@@ -197,6 +206,7 @@ public final class ShardState {
     int written = 0;
     for (Command command : entry.getCommandsList()) {
       written += command.hasBatch() ? command.getBatch().getWritesCount() : 1;
+      written += command.getTransaction().getStepsCount();
     }
     return Math.max(EXPIRED_ROWS_MIN, 2 * written);
   }
@@ -224,13 +234,32 @@ public final class ShardState {
       case RAISE_VERSIONS -> raiseVersions(command.getRaiseVersions(), at, rows);
       case MARK -> Outcomes.DONE;
       case FIND_OUTCOME -> sessions.once(command, time.millis(), () -> Outcomes.FENCED);
-      case MIGRATION -> migrate(command.getMigration(), at, rows);
+      case TRANSACTION ->
+          transactions.apply(
+              command, context(at, rows), () -> deduplicatedWrite(command, at, rows));
+      case MIGRATION ->
+          awaitsTransactions(command) ? Steps.CONFLICT : migrate(command.getMigration(), at, rows);
       case ADOPT_SESSION -> {
         sessions.adopt(command, time.millis());
         yield Outcomes.DONE;
       }
       case KIND_NOT_SET -> throw new UnknownCommandException("unknown kind of command");
     };
+  }
+
+  private TransactionTable.At context(LogVersion at, Rows rows) {
+    return new TransactionTable.At(entryIndex, at, time.millis(), rows, droppedKeyspaces);
+  }
+
+  /** Intents do not migrate, and a shard that will be removed must first finish its commits. */
+  private boolean awaitsTransactions(Command command) {
+    MigrationStep step = command.getMigration();
+    boolean retires =
+        step.hasRelease()
+            && step.getInitial().getCount() == 0
+            && ownership != null
+            && ownership.getServed().getCount() == 0;
+    return retires ? transactions.hasCommitRecords() : transactions.blocks(command);
   }
 
   private WriteOutcome migrate(MigrationStep step, LogVersion at, Rows rows) {
@@ -294,9 +323,13 @@ public final class ShardState {
   private WriteOutcome write(Command command, LogVersion at, Rows rows) {
     int keyspace = command.getKeyspaceIncarnation();
     if (droppedKeyspaces.contains(keyspace)) {
-      return Outcomes.refused(
-          Failure.KEYSPACE_GONE,
-          "keyspace incarnation " + Integer.toUnsignedString(keyspace) + " was dropped");
+      return Outcomes.dropped(keyspace);
+    }
+    if (transactions.blocks(command)) {
+      return Steps.CONFLICT;
+    }
+    if (command.hasTransaction()) {
+      return transactions.decide(command.getTransaction(), context(at, rows));
     }
     if (command.hasHistory()) {
       return histories.apply(command.getHistory(), keyspace, at, rangeRowsMax, rows);
@@ -331,11 +364,7 @@ public final class ShardState {
   }
 
   private WriteOutcome writeBatch(Command command, LogVersion at, Rows rows) {
-    if (command.getCrossesShards()) {
-      return Outcomes.refused(
-          Failure.CROSS_SHARD,
-          "the keys of the batch are in several shards; a batch is atomic only within one shard, so send one per shard");
-    }
+
     int keyspace = command.getKeyspaceIncarnation();
     BatchApplied applied =
         Transition.applyBatch(

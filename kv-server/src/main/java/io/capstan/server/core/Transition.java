@@ -52,6 +52,8 @@ public final class Transition {
       case TOUCH -> touch(expiryMillis, live, version);
       case GET_AND_SET -> withOldValue(live, stored(write.getGetAndSet(), expiryMillis, version));
       case GET_AND_DELETE -> withOldValue(live, delete(live, version));
+      case CHECK -> unchanged(holds(write.getCheck(), live), live);
+      case GET -> unchanged(true, live);
       case KIND_NOT_SET -> throw new UnknownCommandException("unknown kind of write");
     };
   }
@@ -113,11 +115,7 @@ public final class Transition {
   private static Applied compareAndSet(
       CompareAndSet change, long expiryMillis, @Nullable Row current, LogVersion version) {
     if (!holds(change, current)) {
-      WriteOutcome.Builder outcome = WriteOutcome.newBuilder();
-      if (current != null) {
-        outcome.setVersion(bytes(current));
-      }
-      return new Applied(outcome.build(), Effect.NONE);
+      return unchanged(false, current);
     }
     return switch (change.getUpdateCase()) {
       case VALUE -> stored(change.getValue(), expiryMillis, version);
@@ -125,6 +123,12 @@ public final class Transition {
       case UPDATE_NOT_SET ->
           throw new UnknownCommandException("unknown kind of compare-and-set update");
     };
+  }
+
+  private static Applied unchanged(boolean holds, @Nullable Row current) {
+    ByteString version = current == null ? ByteString.EMPTY : bytes(current);
+    return new Applied(
+        WriteOutcome.newBuilder().setApplied(holds).setVersion(version).build(), Effect.NONE);
   }
 
   private static boolean holds(CompareAndSet change, @Nullable Row current) {

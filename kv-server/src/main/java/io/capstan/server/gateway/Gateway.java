@@ -89,8 +89,7 @@ public final class Gateway {
                 state,
                 caller,
                 request,
-                SplitBatchGet.of(
-                    state, request.header().getKeyspace(), operation.getBatchGet().getKeysList()));
+                new SplitBatchGet(state, operation.getBatchGet().getKeysList()));
           }
           SessionToken session = state.session(request.header().getSession());
           return relay

@@ -90,12 +90,7 @@ final class Relay {
   private CompletionStage<Response> divide(
       ClusterState state, Caller caller, Request request, ShardAddress address) {
     Operation operation = request.operation();
-    if (operation.hasBatchGet()) {
-      SplitRead gets =
-          SplitBatchGet.of(
-              state, request.header().getKeyspace(), operation.getBatchGet().getKeysList());
-      return read(state, caller, request, gets, i -> request.header());
-    }
+
     List<OperationHeader> headers =
         address.parts().stream().map(part -> narrow(request, address, part.slices())).toList();
     if (Scans.isScan(operation)) {

@@ -131,6 +131,7 @@ final class RoutedCall {
   private boolean suitsOlderNodes() {
     Operation operation = request.operation();
     return caller.proof() == Caller.Proof.NOT_NEEDED
+        && !operation.hasTransact()
         && (!Coordinator.isWrite(operation)
             || operation.hasOpenSession()
             || (operation.hasHistoryWrite() && !hasKey()));

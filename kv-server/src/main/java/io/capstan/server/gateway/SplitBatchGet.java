@@ -7,42 +7,24 @@ import io.capstan.server.membership.ClusterState;
 import io.capstan.v1.BatchGet;
 import io.capstan.v1.BatchGetResult;
 import io.capstan.v1.GetResult;
-import io.capstan.v1.Keyspace;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
-/** A batch get with one part per shard or, in an EVENTUAL keyspace, per set of replicas. */
+/** A batch get in an EVENTUAL keyspace, with one part per set of replicas. */
 final class SplitBatchGet implements SplitRead {
   private final List<ByteString> keys;
   private final List<List<Integer>> positions;
   private final BatchGetResult.Builder results = BatchGetResult.newBuilder();
   private long bytes;
 
-  static SplitBatchGet of(ClusterState state, String name, List<ByteString> keys) {
-    if (state.isEventual(name)) {
-      return new SplitBatchGet(
-          keys,
-          SplitRead.groupByReplicas(
-              state, keys.size(), i -> Token.sliceOf(keys.get(i).toByteArray())));
-    }
-    Keyspace keyspace = state.keyspace(name, 0);
-    var byShard =
-        IntStream.range(0, keys.size())
-            .boxed()
-            .collect(
-                Collectors.groupingBy(
-                    i -> state.shardOf(keyspace, keys.get(i).toByteArray()).getId()));
-    return new SplitBatchGet(keys, List.copyOf(byShard.values()));
-  }
-
-  private SplitBatchGet(List<ByteString> keys, List<List<Integer>> positions) {
+  SplitBatchGet(ClusterState state, List<ByteString> keys) {
     this.keys = keys;
-    this.positions = positions;
+    this.positions =
+        SplitRead.groupByReplicas(
+            state, keys.size(), i -> Token.sliceOf(keys.get(i).toByteArray()));
     results.addAllResults(Collections.nCopies(keys.size(), GetResult.getDefaultInstance()));
   }
 

@@ -144,6 +144,36 @@ public enum Metric {
       Kind.COUNTER,
       Labels.NONE,
       "attempts to migrate slices that this node has started; a failure or a new leader causes another"),
+  TRANSACTION_COMMITS(
+      "capstan_transaction_commits_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "successful transactions, including batches and multi-gets across shards, that this node coordinated"),
+  TRANSACTION_CONFLICTS(
+      "capstan_transaction_conflicts_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "transactions that had no effect because a condition failed, usually because a row changed after it was read"),
+  TRANSACTION_ABORTS(
+      "capstan_transaction_aborts_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "attempts to commit across shards that were aborted because of a lock or an error"),
+  TRANSACTION_LOCK_WAITS(
+      "capstan_transaction_lock_waits_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "times that a request waited for the locks of a transaction"),
+  TRANSACTION_RECOVERIES(
+      "capstan_transaction_recoveries_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "attempts to finish or abort a transaction that its coordinator left unfinished"),
+  TRANSACTION_INTENTS(
+      "capstan_transaction_pending_intents",
+      Kind.GAUGE,
+      Labels.NONE,
+      "prepared transactions that hold locks on this node's replicas"),
   COPIED(
       "capstan_cluster_copied_bytes_total",
       Kind.COUNTER,

@@ -196,6 +196,10 @@ final class MigrationDriver {
         .forEach(each -> step.addPinned(each.getIncarnation()));
     WriteOutcome outcome =
         environment.write(shard, step.setInitial(state.layout().initialSlices(shard)).build());
+    while (outcome.getConflict()) { // the source has unfinished transactions
+      environment.checkRunning();
+      outcome = environment.write(shard, step.build());
+    }
     if (!outcome.getApplied()) {
       throw CapstanException.of(
           Failure.UNAVAILABLE,

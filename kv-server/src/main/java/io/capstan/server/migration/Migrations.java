@@ -13,7 +13,9 @@ import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.Hellos;
 import io.capstan.server.membership.MetadataGroup;
 import io.capstan.server.metrics.WorkerLagProbe;
+import io.capstan.server.replication.log.LockWaits;
 import io.capstan.server.replication.log.Written;
+import io.capstan.server.strong.LeaderCalls;
 import io.capstan.server.strong.LocalShard;
 import io.capstan.server.strong.LocalShards;
 import io.capstan.server.transport.PeerClient;
@@ -22,6 +24,7 @@ import io.capstan.v1.MigrationProgress;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
@@ -48,6 +51,7 @@ public final class Migrations {
   private final PeerClient peers;
   private final LocalShards shards;
   private final ShardWriter leaders;
+  private final LockWaits waits;
   private final UnaryOperator<ShardWriter> decorator;
   private final WorkerLagProbe workerLag;
   private final Ticker ticker;
@@ -69,6 +73,7 @@ public final class Migrations {
       PeerClient peers,
       LocalShards shards,
       ShardWriter leaders,
+      LockWaits waits,
       UnaryOperator<ShardWriter> decorator,
       WorkerLagProbe workerLag,
       Ticker ticker,
@@ -78,6 +83,7 @@ public final class Migrations {
     this.peers = peers;
     this.shards = shards;
     this.leaders = leaders;
+    this.waits = waits;
     this.decorator = decorator;
     this.workerLag = workerLag;
     this.ticker = ticker;
@@ -153,7 +159,7 @@ public final class Migrations {
     try {
       return stage
           .toCompletableFuture()
-          .get(2 * LeaderWrites.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+          .get(2 * LeaderCalls.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException e) {
       throw CapstanException.from(Objects.requireNonNullElse(e.getCause(), e));
     } catch (TimeoutException e) {
@@ -179,9 +185,12 @@ public final class Migrations {
 
     private CompletionStage<WriteOutcome> route(int shard, Command command) {
       return shard == migration.getSource()
-          ? source
-              .log()
-              .write(command, ticker.nanos() + LeaderWrites.TIMEOUT.toNanos())
+          ? waits
+              .write(
+                  source.log(),
+                  source.applier().transactions().locks(),
+                  command,
+                  ticker.nanos() + LeaderCalls.TIMEOUT.toNanos())
               .thenApply(Written::outcome)
           : leaders.write(shard, command);
     }
@@ -193,6 +202,11 @@ public final class Migrations {
       }
       WriteOutcome outcome =
           await(writer.write(shard, Command.newBuilder().setMigration(step).build()));
+      if (outcome.getConflict()) { // delays the repetition of the step
+        return await(
+            new CompletableFuture<WriteOutcome>()
+                .completeOnTimeout(outcome, PAUSE_MAX.toMillis(), TimeUnit.MILLISECONDS));
+      }
       if (step.hasChunk()) {
         int bytes = step.getChunk().getSerializedSize();
         copiedBytes.add(bytes);

@@ -56,6 +56,8 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
     HISTORY(8),
     /** A record of an idempotency key. The suffix is defined by {@code IdempotencyTable}. */
     IDEMPOTENCY(9),
+    /** An unfinished transaction. The suffix is defined by {@code TransactionRecords}. */
+    TRANSACTION(10),
     /**
      * One of several versions of an EVENTUAL row. The suffix is a {@link VersionKey}; with nothing
      * appended, it identifies a write that lost a conflict.

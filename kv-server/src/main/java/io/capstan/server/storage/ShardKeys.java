@@ -91,6 +91,11 @@ public final class ShardKeys {
         rest.hasRemaining() ? Short.toUnsignedInt(rest.getShort()) : SessionKey.OWN, id);
   }
 
+  /** Returns the key of a transaction's record or, for an empty suffix, the prefix of all. */
+  public RowKey transaction(ByteString suffix) {
+    return new RowKey(Kind.TRANSACTION, 0, shard, suffix);
+  }
+
   public RowKey applied() {
     return new RowKey(Kind.APPLIED, 0, shard, ByteString.EMPTY);
   }

@@ -22,8 +22,6 @@ import io.capstan.peer.v1.ProposeRequest;
 import io.capstan.peer.v1.ProposeResponse;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
-import io.capstan.peer.v1.WriteShardRequest;
-import io.capstan.peer.v1.WriteShardResponse;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.config.Timeouts;
 import io.capstan.transport.ChannelFactory;
@@ -128,11 +126,6 @@ public final class GrpcPeerClient implements PeerClient {
   public CompletionStage<CopyMetadataResponse> copyMetadata(
       String nodeId, CopyMetadataRequest request) {
     return member(nodeId, PeerGrpc.getCopyMetadataMethod(), request, timeouts.peerCall());
-  }
-
-  @Override
-  public CompletionStage<WriteShardResponse> writeShard(String nodeId, WriteShardRequest request) {
-    return member(nodeId, PeerGrpc.getWriteShardMethod(), request, timeouts.peerCall());
   }
 
   @Override

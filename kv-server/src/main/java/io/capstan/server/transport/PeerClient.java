@@ -17,8 +17,6 @@ import io.capstan.peer.v1.ProposeRequest;
 import io.capstan.peer.v1.ProposeResponse;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
-import io.capstan.peer.v1.WriteShardRequest;
-import io.capstan.peer.v1.WriteShardResponse;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.ReadMergesRequest;
@@ -68,9 +66,6 @@ public interface PeerClient extends AutoCloseable {
    * node.
    */
   CompletionStage<KnownEntriesResponse> knownEntries(String nodeId, KnownEntriesRequest request);
-
-  /** Writes an internal command to a shard that the member should lead. */
-  CompletionStage<WriteShardResponse> writeShard(String nodeId, WriteShardRequest request);
 
   /** Proposes a metadata change to a member, which should be the metadata leader. */
   CompletionStage<ProposeResponse> propose(String nodeId, ProposeRequest request);

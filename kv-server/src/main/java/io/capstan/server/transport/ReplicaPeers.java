@@ -4,7 +4,7 @@ import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
 import java.util.concurrent.CompletionStage;
 
-/** The transport to other nodes' EVENTUAL replicas; see {@link ReplicaLinks}. Thread-safe. */
+/** The transport to other nodes' replicas; see {@link ReplicaLinks}. Thread-safe. */
 public interface ReplicaPeers extends AutoCloseable {
   /** Returns true if the member's replicas currently appear reachable. */
   boolean isReachable(String nodeId);

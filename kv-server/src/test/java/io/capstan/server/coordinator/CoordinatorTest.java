@@ -240,12 +240,12 @@ class CoordinatorTest {
   }
 
   @Test
-  void aBatchOverTwoShardsIsRefused() {
+  void aBatchOverTwoShardsIsRefusedUntilTheUpgradeIsFinished() {
     String here = keyIn(0);
     String there = keyIn(1);
     assertRefused(
         Failure.CROSS_SHARD,
-        "in shards 0 and 1",
+        "upgrade --finish",
         node.outcome(batch(put(here, "1"), delete(there))));
     assertRefused(
         Failure.CROSS_SHARD, "one per shard", node.outcome(batchGet(List.of(there, here))));

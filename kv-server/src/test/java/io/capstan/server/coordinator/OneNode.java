@@ -19,6 +19,7 @@ import io.capstan.server.membership.MembershipView;
 import io.capstan.server.membership.MetadataTransition;
 import io.capstan.server.metrics.Metrics;
 import io.capstan.server.replication.clock.PeerClocks;
+import io.capstan.server.replication.log.LockWaits;
 import io.capstan.server.replication.quorum.FakeReplica;
 import io.capstan.server.replication.quorum.QuorumOperations;
 import io.capstan.server.replication.quorum.hints.HintStore;
@@ -30,6 +31,10 @@ import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ShardKeys;
 import io.capstan.server.tracing.Tracing;
+import io.capstan.server.transaction.Leaders;
+import io.capstan.server.transaction.Participant;
+import io.capstan.server.transaction.Resolver;
+import io.capstan.server.transaction.TransactionCoordinator;
 import io.capstan.v1.Node;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
@@ -125,19 +130,32 @@ public final class OneNode {
             diskChecks);
     coordinator =
         new Coordinator(
-            "n1",
             this::state,
             placements,
-            replicas::get,
             guard,
             new InFlight(IN_FLIGHT_BYTES, Duration.ZERO, Ticker.system()),
             new RequestRates(0, Map.of(), Ticker.system()),
-            new StrongReads("n1", Runnable::run, clock),
+            strong(guard),
             eventual(),
             metrics,
             new SlowRequests(Duration.ZERO, Map::of),
             Tracing.OFF,
             Ticker.system());
+  }
+
+  private StrongOperations strong(DiskGuard guard) {
+    Ticker ticker = Ticker.system();
+    LockWaits waits = new LockWaits(ticker, Runnable::run);
+    Leaders leaders = new Leaders("n1", id -> "n1");
+    Participant local = new Participant(replicas::get, leaders, waits, guard, clock, Runnable::run);
+    Resolver resolver = new Resolver(this::state, replicas::get, leaders, local, ticker);
+    return new StrongOperations(
+        "n1",
+        replicas::get,
+        new StrongReads("n1", Runnable::run, clock, waits),
+        waits,
+        new TransactionCoordinator(leaders, local, resolver, waits, ticker, 0),
+        ticker);
   }
 
   /** Of replicas on n1 and n2. */

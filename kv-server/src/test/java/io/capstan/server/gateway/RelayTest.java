@@ -72,7 +72,7 @@ class RelayTest {
   }
 
   @Test
-  void aBatchThatASplitSeparatedKeepsItsOutcomeAndIsOtherwiseRefused() {
+  void aBatchThatASplitSeparatedKeepsItsOutcomeAndOtherwiseCommitsAcrossShards() {
     long session = openSession();
     var batch = Operation.newBuilder();
     keys("e")
@@ -87,9 +87,12 @@ class RelayTest {
     reshard(2);
 
     assertEquals(first, send(id(session, 1), batch).getOutcome());
-    assertEquals(
-        Failure.CROSS_SHARD.proto(), send(id(session, 2), batch).getOutcome().getError().getCode());
-    incrementAll("e", openSession()).forEach(sum -> assertEquals(2, sum.getIncrement().getValue()));
+    Outcome second = send(id(session, 2), batch).getOutcome();
+    assertTrue(second.getBatchWrite().getApplied(), second::toString);
+    assertEquals(second, send(id(session, 2), batch).getOutcome());
+    merge();
+    assertEquals(second, send(id(session, 2), batch).getOutcome());
+    incrementAll("e", openSession()).forEach(sum -> assertEquals(3, sum.getIncrement().getValue()));
   }
 
   @Test

@@ -19,8 +19,6 @@ import io.capstan.peer.v1.ProposeRequest;
 import io.capstan.peer.v1.ProposeResponse;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
-import io.capstan.peer.v1.WriteShardRequest;
-import io.capstan.peer.v1.WriteShardResponse;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
@@ -134,11 +132,6 @@ public final class FakePeers implements PeerClient {
   public CompletionStage<KnownEntriesResponse> knownEntries(
       String nodeId, KnownEntriesRequest request) {
     throw new AssertionError("the membership knows no logs");
-  }
-
-  @Override
-  public CompletionStage<WriteShardResponse> writeShard(String nodeId, WriteShardRequest request) {
-    throw new UnsupportedOperationException();
   }
 
   @Override

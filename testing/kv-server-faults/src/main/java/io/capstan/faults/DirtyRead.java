@@ -11,6 +11,7 @@ import io.capstan.server.replication.log.ForwardingShardLog;
 import io.capstan.server.replication.log.ShardLog;
 import io.capstan.server.replication.log.Written;
 import io.capstan.server.replication.rows.HistoryReader;
+import io.capstan.server.replication.rows.PendingTransactions;
 import io.capstan.server.replication.rows.RowReader;
 import io.capstan.server.replication.rows.RowReader.At;
 import io.capstan.server.replication.rows.RowReader.Page;
@@ -84,6 +85,11 @@ public final class DirtyRead implements BrokenMode {
     @Override
     public @Nullable OwnershipRecord ownership() {
       return own.ownership();
+    }
+
+    @Override
+    public PendingTransactions transactions() {
+      return own.transactions();
     }
 
     @Override

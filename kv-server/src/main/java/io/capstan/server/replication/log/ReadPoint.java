@@ -33,6 +33,10 @@ public record ReadPoint(
     return new ReadPoint(index, term, byLeader, replicas, path, stalenessBoundMillis, micros);
   }
 
+  public ReadPoint withoutBound() {
+    return new ReadPoint(index, term, byLeader, replicas, path, OptionalLong.empty(), waitedMicros);
+  }
+
   public enum Path {
     /** A majority confirmed the leader's term. */
     TERM_CHECK,

@@ -187,6 +187,16 @@ final class PendingRows implements Rows {
     }
   }
 
+  /** Returns true if the entry removes a row, or stores one that will expire. */
+  boolean removesRows() {
+    for (Effect effect : effects.values()) {
+      if (!(effect instanceof Effect.Store stored) || stored.row().expiryMillis() != 0) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** Passes the keys of the changed rows and idempotency records to the action. */
   void forEachChanged(Consumer<RowKey> action) {
     effects.keySet().forEach(action);

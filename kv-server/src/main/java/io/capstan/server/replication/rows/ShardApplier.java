@@ -10,6 +10,7 @@ import io.capstan.server.core.EntryCodec;
 import io.capstan.server.core.SessionKey;
 import io.capstan.server.core.ShardState;
 import io.capstan.server.core.ShardTime;
+import io.capstan.server.core.TransactionTable;
 import io.capstan.server.core.history.HistoryView;
 import io.capstan.server.replication.LogApplier;
 import io.capstan.server.replication.LogPosition;
@@ -22,6 +23,7 @@ import io.capstan.server.storage.ShardKeys;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
@@ -51,6 +53,7 @@ public final class ShardApplier implements LogApplier {
   private final ShardKeys keys;
   private final DigestMarks marks;
   private final ChangeWaiters waiters = new ChangeWaiters();
+  private final PendingTransactions transactions = new PendingTransactions();
   private ShardState state = new ShardState();
   private ExpiryIndex expiries;
   private Health health = Health.NOT_RESTORED;
@@ -98,11 +101,13 @@ public final class ShardApplier implements LogApplier {
       state = row.map(ShardState::fromRecord).orElseGet(ShardState::new);
       restoreSessions(view);
       restoreKeyspaces(view);
+      TransactionRecords.read(view, keys, state.transactions()::add, state.transactions()::add);
       expiries = ExpiryIndex.of(view, keys);
       recorded = row.map(AppliedRecords::position).orElse(LogPosition.NOTHING);
       complete = row.map(AppliedRecord::getComplete).orElse(false);
     }
     ownership = state.ownership();
+    transactions.restored(state.transactions(), recorded.index());
     position = recorded;
     sessions = state.sessionCount();
     dropped = state.droppedKeyspaces();
@@ -130,7 +135,7 @@ public final class ShardApplier implements LogApplier {
       // publish first, so that readers see the drop rather than missing rows
       dropped = state.droppedKeyspaces();
     }
-    store.write(batch(rows, at));
+    write(rows, at);
     // Published after the write, because a target may serve only complete rows. A source deletes
     // rows only in later entries.
     ownership = state.ownership();
@@ -239,6 +244,10 @@ public final class ShardApplier implements LogApplier {
     return store.uncachedSnapshot();
   }
 
+  public PendingTransactions transactions() {
+    return transactions;
+  }
+
   public ChangeWaiters waiters() {
     return waiters;
   }
@@ -288,6 +297,16 @@ public final class ShardApplier implements LogApplier {
               + " and cannot apply the out-of-order entry "
               + next);
     }
+  }
+
+  private void write(PendingRows rows, LogPosition at) {
+    RowStore.Batch batch = batch(rows, at);
+    TransactionTable.Changes changes = state.transactions().takeChanges();
+    TransactionRecords.addTo(batch, keys, changes);
+    if (rows.removesRows() || !Objects.equals(ownership, state.ownership())) {
+      transactions.removing(at.index());
+    }
+    transactions.publish(changes, state.transactions().lastIntent(), () -> store.write(batch));
   }
 
   private RowStore.Batch batch(PendingRows rows, LogPosition at) {

@@ -14,7 +14,7 @@ public final class ShardContents {
 
   /**
    * Returns the prefixes of all of a shard's keys, in key order: rows, client sessions, the applied
-   * record, the expiry index, histories and idempotency keys.
+   * record, the expiry index, histories, idempotency keys and transactions.
    */
   public static List<RowKey> prefixes(RowStore.View view, ShardKeys keys) {
     List<RowKey> prefixes = new ArrayList<>();
@@ -32,6 +32,7 @@ public final class ShardContents {
     for (int keyspace : StoredKeyspaces.of(view, Kind.IDEMPOTENCY)) {
       prefixes.add(keys.idempotency(keyspace));
     }
+    prefixes.add(keys.transaction(ByteString.EMPTY));
     return prefixes;
   }
 

@@ -15,8 +15,9 @@ import java.util.function.BooleanSupplier;
 
 /**
  * A SHA-256 hash of one shard's contents in a store snapshot. It covers the rows, the expiry index,
- * histories, idempotency keys, the deduplication table and the applied record, each in key order.
- * Every key and value is prefixed with its length (4 bytes, big-endian). Confined to one thread.
+ * histories, idempotency keys, transactions, the deduplication table and the applied record, each
+ * in key order. Every key and value is prefixed with its length (4 bytes, big-endian). Confined to
+ * one thread.
  */
 final class ShardHash {
   private static final PageLimit PAGE = new PageLimit(1000, 1 << 20);
@@ -39,6 +40,7 @@ final class ShardHash {
     addAllKeyspaces(RowKey.Kind.EXPIRY);
     addAllKeyspaces(RowKey.Kind.HISTORY);
     addAllKeyspaces(RowKey.Kind.IDEMPOTENCY);
+    addAllUnder(keys.transaction(ByteString.EMPTY));
     addAllUnder(keys.sessions());
     addAllUnder(keys.applied());
     return new Digest(position, rows, ByteString.copyFrom(sha256.digest()));

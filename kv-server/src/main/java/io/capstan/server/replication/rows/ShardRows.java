@@ -48,22 +48,29 @@ public final class ShardRows implements RowReader, HistoryReader {
   private final IntPredicate dropped;
   private final ChangeWaiters waiters;
   private final Supplier<@Nullable OwnershipRecord> ownership;
+  private final PendingTransactions transactions;
   private volatile boolean closed;
 
   /**
-   * Creates a reader of a shard that takes part in no migration.
+   * Creates a reader of a shard that takes part in no migration or transaction.
    *
    * @param dropped tests whether a keyspace incarnation was dropped; must become true before its
    *     rows are deleted
    * @param waiters the waiters that the replica's applier notifies
    */
   public ShardRows(RowStore store, ShardKeys keys, IntPredicate dropped, ChangeWaiters waiters) {
-    this(store, keys, dropped, waiters, () -> null);
+    this(store, keys, dropped, waiters, () -> null, new PendingTransactions());
   }
 
   /** Creates a reader of the rows that an applier writes. */
   public ShardRows(RowStore store, ShardKeys keys, ShardApplier applier) {
-    this(store, keys, applier::hasDropped, applier.waiters(), applier::ownership);
+    this(
+        store,
+        keys,
+        applier::hasDropped,
+        applier.waiters(),
+        applier::ownership,
+        applier.transactions());
   }
 
   private ShardRows(
@@ -71,7 +78,9 @@ public final class ShardRows implements RowReader, HistoryReader {
       ShardKeys keys,
       IntPredicate dropped,
       ChangeWaiters waiters,
-      Supplier<@Nullable OwnershipRecord> ownership) {
+      Supplier<@Nullable OwnershipRecord> ownership,
+      PendingTransactions transactions) {
+    this.transactions = transactions;
     this.ownership = ownership;
     this.waiters = waiters;
     this.store = store;
@@ -139,6 +148,11 @@ public final class ShardRows implements RowReader, HistoryReader {
   @Override
   public @Nullable OwnershipRecord ownership() {
     return ownership.get();
+  }
+
+  @Override
+  public PendingTransactions transactions() {
+    return transactions;
   }
 
   @Override

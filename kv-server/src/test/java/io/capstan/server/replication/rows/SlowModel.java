@@ -147,6 +147,7 @@ final class SlowModel {
   private WriteOutcome write(int keyspace, Write write, ByteString version) {
     RowId id = new RowId(keyspace, write.getKey());
     return switch (write.getKindCase()) {
+      case CHECK, GET -> throw new AssertionError("only transactions have these steps");
       case PUT -> put(id, version, write.getPut(), expiry(write));
       case DELETE -> done().setVersion(version).setExisted(rows.remove(id) != null).build();
       case COMPARE_AND_SET -> compareAndSet(id, write, version);

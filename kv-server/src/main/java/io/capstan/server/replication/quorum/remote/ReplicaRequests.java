@@ -136,7 +136,7 @@ public final class ReplicaRequests {
       case REMOVABLE ->
           CompletableFuture.completedFuture(
               ReplicaAnswer.newBuilder().setRemovable(encode(purge.removableFromMillis())));
-      case KIND_NOT_SET ->
+      case SHARD_COMMAND, KIND_NOT_SET ->
           throw CapstanException.of(
               Failure.OPERATION_UNSUPPORTED, "this node does not support the request");
     };

@@ -1,0 +1,7 @@
+/**
+ * The pure parts of the commit protocol (protocols.md R22): locks, and the steps of a coordinator.
+ */
+@NullMarked
+package io.capstan.server.core.transaction;
+
+import org.jspecify.annotations.NullMarked;

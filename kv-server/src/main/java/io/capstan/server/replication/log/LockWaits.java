@@ -1,0 +1,153 @@
+package io.capstan.server.replication.log;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.log.v1.Command;
+import io.capstan.log.v1.TransactionCommand;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.core.transaction.Claim;
+import io.capstan.server.core.transaction.Steps;
+import io.capstan.server.replication.LogPosition;
+import io.capstan.server.replication.rows.LockQueue;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * The execution of reads and writes that may have to wait in a {@link LockQueue}. Thread-safe;
+ * never blocks.
+ */
+public final class LockWaits {
+  private static final long WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+
+  /** The result of a command that was never submitted. */
+  private static final Written LOCKED = new Written(Steps.CONFLICT, LogPosition.NOTHING);
+
+  private final Ticker ticker;
+  private final Executor workers;
+  private final LongAdder waits = new LongAdder();
+
+  /** Creates an instance whose requests resume on {@code workers}. */
+  public LockWaits(Ticker ticker, Executor workers) {
+    this.ticker = ticker;
+    this.workers = workers;
+  }
+
+  /** Returns the number of times that a request has had to wait. */
+  public long count() {
+    return waits.sum();
+  }
+
+  /** Writes a command once its keys are free. If they stay locked, the outcome is a conflict. */
+  public CompletionStage<Written> write(
+      ShardLog log, LockQueue locks, Command command, long deadlineNanos) {
+    if (locks.count() > 0 || command.getTransaction().hasPrepare()) {
+      return writeInTurn(log, locks, command, deadlineNanos);
+    }
+    return log.write(command, deadlineNanos)
+        .thenCompose(
+            written ->
+                written.outcome().getConflict()
+                    ? writeInTurn(log, locks, command, deadlineNanos)
+                    : CompletableFuture.completedFuture(written));
+  }
+
+  private CompletionStage<Written> writeInTurn(
+      ShardLog log, LockQueue locks, Command command, long deadlineNanos) {
+    TransactionCommand message = command.getTransaction();
+    long until = message.getNoWait() ? ticker.nanos() : waitUntil(deadlineNanos);
+    LockQueue.Turn turn = locks.enter(Claim.of(command), message.hasPrepare());
+    return inTurn(
+            turn,
+            until,
+            () -> log.write(command, deadlineNanos),
+            written -> written.outcome().getConflict())
+        .whenComplete((written, failure) -> turn.close())
+        .thenApply(written -> written.orElse(LOCKED));
+  }
+
+  /**
+   * Reads at a moment when no intent conflicts with the claim, or fails with UNAVAILABLE. The read
+   * may run more than once.
+   */
+  public <T> CompletionStage<T> read(
+      LockQueue locks, Claim claim, long deadlineNanos, Supplier<T> read) {
+    LockQueue.Turn turn = locks.enter(claim, false);
+    return read(turn, deadlineNanos, read).whenComplete((result, failure) -> turn.close());
+  }
+
+  /** Reads in a turn that the caller keeps. */
+  public <T> CompletionStage<T> read(LockQueue.Turn turn, long deadlineNanos, Supplier<T> read) {
+    return inTurn(
+            turn,
+            waitUntil(deadlineNanos),
+            () -> CompletableFuture.completedFuture(read.get()),
+            result -> true)
+        .thenApply(result -> result.orElseThrow(LockWaits::locked));
+  }
+
+  /** Waits for the conflicting intents at or below a log index, or fails with UNAVAILABLE. */
+  public CompletionStage<?> awaitResolved(
+      LockQueue locks, Claim claim, long index, long deadlineNanos) {
+    return await(locks.resolved(claim, index), waitUntil(deadlineNanos))
+        .thenAccept(
+            passed -> {
+              if (!passed) {
+                throw locked();
+              }
+            });
+  }
+
+  /**
+   * Runs the action when the turn allows, and again if a new intent may have invalidated its
+   * result. Empty on timeout.
+   */
+  private <T> CompletionStage<Optional<T>> inTurn(
+      LockQueue.Turn turn,
+      long untilNanos,
+      Supplier<CompletionStage<T>> action,
+      Predicate<T> repeatable) {
+    CompletableFuture<?> obstacle = turn.obstacle();
+    if (obstacle != null) {
+      return await(obstacle, untilNanos)
+          .thenCompose(
+              passed ->
+                  passed
+                      ? inTurn(turn, untilNanos, action, repeatable)
+                      : CompletableFuture.completedFuture(Optional.empty()));
+    }
+    return CompletableFuture.completedFuture(action)
+        .thenCompose(Supplier::get)
+        .thenCompose(
+            result ->
+                turn.wasOvertaken() && repeatable.test(result)
+                    ? inTurn(turn, untilNanos, action, repeatable)
+                    : CompletableFuture.completedFuture(Optional.of(result)));
+  }
+
+  private CompletionStage<Boolean> await(CompletableFuture<?> event, long untilNanos) {
+    long left = untilNanos - ticker.nanos();
+    if (event.isDone() || left <= 0) {
+      return CompletableFuture.completedFuture(event.isDone() && !event.isCompletedExceptionally());
+    }
+    waits.increment();
+    return event
+        .orTimeout(left, TimeUnit.NANOSECONDS)
+        .handleAsync((done, failure) -> failure == null, workers);
+  }
+
+  /** A refusal must reach the caller before its deadline. */
+  private long waitUntil(long deadlineNanos) {
+    long now = ticker.nanos();
+    return now + Math.min(WAIT_NANOS_MAX, (deadlineNanos - now) / 4 * 3);
+  }
+
+  private static CapstanException locked() {
+    return CapstanException.of(Failure.UNAVAILABLE, Steps.CONFLICT.getMessage());
+  }
+}

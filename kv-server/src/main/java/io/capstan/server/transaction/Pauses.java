@@ -1,0 +1,67 @@
+package io.capstan.server.transaction;
+
+import io.capstan.log.v1.TransactionCommand;
+import io.capstan.log.v1.WriteOutcome;
+import io.capstan.server.coordinator.ShardReplica;
+import io.capstan.server.core.transaction.Claim;
+import io.capstan.server.core.transaction.Steps;
+import io.capstan.server.replication.log.LockWaits;
+import io.capstan.server.replication.rows.LockQueue;
+import io.capstan.server.replication.rows.PendingTransactions;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The pauses that backups hold on the shards that this node leads (protocols.md R24). Thread-safe.
+ */
+final class Pauses {
+  private record Id(int shard, long pause) {}
+
+  private final LockWaits waits;
+
+  /** The future of each pause, which ends the pause when it completes. */
+  private final Map<Id, CompletableFuture<Boolean>> active = new ConcurrentHashMap<>();
+
+  Pauses(LockWaits waits) {
+    this.waits = waits;
+  }
+
+  /** Starts or ends a pause on a replica that has reached a STRONG read point. */
+  CompletionStage<WriteOutcome> apply(
+      ShardReplica replica, TransactionCommand.Pause pause, long deadlineNanos) {
+    PendingTransactions pending = replica.rows().transactions();
+    Id id = new Id(replica.shard().getId(), pause.getId());
+    WriteOutcome atEnd = lastIntent(pending); // must precede the prepares that the end releases
+    Optional.ofNullable(active.get(id)).ifPresent(earlier -> earlier.complete(true));
+    if (pause.getMillis() == 0) {
+      return CompletableFuture.completedFuture(atEnd);
+    }
+    // Entering as a prepare also waits for the prepares that are in flight.
+    LockQueue.Turn turn = pending.locks().enter(Claim.ALL_SHARED, true);
+    CompletableFuture<Boolean> end = new CompletableFuture<>();
+    active.put(id, end);
+    var unused =
+        end.completeOnTimeout(true, pause.getMillis(), TimeUnit.MILLISECONDS)
+            .thenRun(
+                () -> {
+                  active.remove(id, end);
+                  turn.close();
+                });
+    return waits
+        .read(turn, deadlineNanos, () -> lastIntent(pending))
+        .whenComplete(
+            (outcome, failure) -> {
+              if (failure != null) {
+                end.complete(true);
+              }
+            });
+  }
+
+  private static WriteOutcome lastIntent(PendingTransactions pending) {
+    return Steps.NONE_YET.toBuilder().setNumber(pending.lastIntent()).build();
+  }
+}

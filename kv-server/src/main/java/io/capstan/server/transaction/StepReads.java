@@ -1,0 +1,95 @@
+package io.capstan.server.transaction;
+
+import io.capstan.limits.Limits;
+import io.capstan.log.v1.OwnershipRecord;
+import io.capstan.log.v1.TransactionStep;
+import io.capstan.log.v1.WriteOutcome;
+import io.capstan.ring.SliceRanges;
+import io.capstan.server.coordinator.StrongReads;
+import io.capstan.server.core.Evaluation;
+import io.capstan.server.core.Row;
+import io.capstan.server.core.transaction.Steps;
+import io.capstan.server.replication.rows.RowReader;
+import io.capstan.v1.GetResult;
+import io.capstan.version.LogVersion;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The evaluation of read-only steps outside the log. Each keyspace is read from one snapshot. */
+record StepReads(RowReader rows, List<TransactionStep> steps) {
+  private static final LogVersion NO_VERSION = new LogVersion(0, 0);
+
+  /** The outcome of a read that the coordinator must repeat with locks. */
+  private static final WriteOutcome UNUSABLE = WriteOutcome.newBuilder().setNumber(-1).build();
+
+  /** Evaluates the steps as described at {@code TransactionCommand.read}. */
+  WriteOutcome withoutLocks(long clockMillis) {
+    OwnershipRecord ownership = rows.ownership();
+    long removalBefore = rows.transactions().lastRemoval();
+    Map<Integer, Row> found = read();
+    long removal = rows.transactions().lastRemoval();
+    boolean needsTick = found.values().stream().anyMatch(row -> !row.isLiveAt(clockMillis));
+    if (needsTick
+        || !serves(ownership)
+        || !Objects.equals(ownership, rows.ownership())
+        || (removal != removalBefore && found.size() < steps.size())) {
+      return UNUSABLE;
+    }
+    WriteOutcome outcome =
+        Evaluation.of(steps, step -> found.get(step.getPosition()), NO_VERSION, 0).outcome();
+    return (outcome.getApplied() ? withRows(outcome, found) : outcome)
+        .toBuilder().setNumber(removal).build();
+  }
+
+  /** Adds the rows to the outcome of a prepare. Its locks keep them unchanged. */
+  WriteOutcome underLocks(WriteOutcome vote) {
+    return vote.getApplied() ? withRows(vote, read()) : vote;
+  }
+
+  private boolean serves(@Nullable OwnershipRecord ownership) {
+    return ownership == null
+        || steps.stream()
+            .map(TransactionStep::getSlice)
+            .allMatch(
+                slice ->
+                    slice == Steps.PINNED_SLICE
+                        || SliceRanges.contains(ownership.getServed(), slice));
+  }
+
+  private WriteOutcome withRows(WriteOutcome outcome, Map<Integer, Row> found) {
+    WriteOutcome.Builder filled = outcome.toBuilder();
+    for (int i = 0; i < steps.size(); i++) {
+      if (steps.get(i).getWrite().hasGet()) {
+        Row row = found.get(steps.get(i).getPosition());
+        GetResult result = row == null ? GetResult.getDefaultInstance() : StrongReads.found(row);
+        filled.getPartsBuilder(i).setRow(result).setVersion(result.getVersion());
+      }
+    }
+    return filled.build();
+  }
+
+  /** Returns the existing rows, by the position of their step. */
+  private Map<Integer, Row> read() {
+    Map<Integer, Row> found = new HashMap<>();
+    steps.stream()
+        .collect(Collectors.groupingBy(TransactionStep::getKeyspaceIncarnation))
+        .forEach(
+            (keyspace, own) -> {
+              Iterator<Optional<Row>> stored =
+                  rows.getAll(keyspace, own.stream().map(step -> step.getWrite().getKey()).toList())
+                      .rows()
+                      .iterator();
+              own.forEach(
+                  step -> stored.next().ifPresent(row -> found.put(step.getPosition(), row)));
+              Limits.checkBatchAnswer(
+                  found.values().stream().mapToLong(row -> row.payload().size()).sum());
+            });
+    return found;
+  }
+}

@@ -1,0 +1,176 @@
+package io.capstan.server.transaction;
+
+import io.capstan.limits.Limits;
+import io.capstan.log.v1.AttemptId;
+import io.capstan.log.v1.Command;
+import io.capstan.log.v1.WriteOutcome;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.coordinator.ShardReplica;
+import io.capstan.server.coordinator.TransactionRunner;
+import io.capstan.server.core.transaction.CommitRun;
+import io.capstan.server.core.transaction.Plan;
+import io.capstan.server.metrics.Metric;
+import io.capstan.server.metrics.Metrics;
+import io.capstan.server.replication.LogPosition;
+import io.capstan.server.replication.log.LockWaits;
+import io.capstan.server.replication.log.Written;
+import io.capstan.server.strong.ShardCalls;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * The driver of {@link CommitRun}s up to their outcome, on the leader of their primary.
+ * Thread-safe; never blocks.
+ */
+public final class TransactionCoordinator implements TransactionRunner {
+  /** The longest wait for another shard. Recovery would abort a slower attempt anyway. */
+  private static final long CALL_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
+
+  private final Leaders leaders;
+  private final ShardCalls shards;
+  private final Resolver resolver;
+  private final LockWaits waits;
+  private final Ticker ticker;
+  private final AtomicLong nonces;
+  private final LongAdder commits = new LongAdder();
+  private final LongAdder conflicts = new LongAdder();
+  private final LongAdder aborts = new LongAdder();
+
+  /** Creates the coordinator. {@code firstNonce} must be random, to make attempt ids unique. */
+  public TransactionCoordinator(
+      Leaders leaders,
+      ShardCalls shards,
+      Resolver resolver,
+      LockWaits waits,
+      Ticker ticker,
+      long firstNonce) {
+    this.leaders = leaders;
+    this.shards = shards;
+    this.resolver = resolver;
+    this.waits = waits;
+    this.ticker = ticker;
+    this.nonces = new AtomicLong(firstNonce);
+  }
+
+  /** Registers the metrics of transactions. */
+  public void watch(Metrics metrics) {
+    metrics.count(Metric.TRANSACTION_COMMITS, commits::sum);
+    metrics.count(Metric.TRANSACTION_CONFLICTS, conflicts::sum);
+    metrics.count(Metric.TRANSACTION_ABORTS, aborts::sum);
+    metrics.count(Metric.TRANSACTION_LOCK_WAITS, waits::count);
+    metrics.count(Metric.TRANSACTION_RECOVERIES, resolver::recoveries);
+    metrics.watch(Metric.TRANSACTION_INTENTS, resolver::intents);
+  }
+
+  @Override
+  public CompletionStage<Written> commit(Plan plan, ShardReplica primary, long deadlineNanos) {
+    leaders.requireLeading(plan.primary());
+    Execution execution = new Execution(plan, primary, deadlineNanos);
+    CompletionStage<WriteOutcome> outcome =
+        plan.parts().size() == 1
+            ? execution.decide(plan.asOneCommand())
+            : execution.attempt(false).thenCompose(execution::retryIfContended);
+    return outcome.thenApply(done -> new Written(counted(done), execution.decidedAt));
+  }
+
+  @Override
+  public CompletionStage<WriteOutcome> read(Plan plan, ShardReplica primary, long deadlineNanos) {
+    leaders.requireLeading(plan.primary());
+    Execution execution = new Execution(plan, primary, deadlineNanos);
+    return new OptimisticRead(plan, shards, execution.callDeadline())
+        .run()
+        .thenCompose(execution::retryIfContended)
+        .thenApply(
+            outcome -> {
+              Limits.checkBatchAnswer(
+                  outcome.getPartsList().stream()
+                      .mapToLong(part -> part.getRow().getValue().size())
+                      .sum());
+              return counted(outcome);
+            });
+  }
+
+  private WriteOutcome counted(WriteOutcome outcome) {
+    if (outcome.getErrorValue() == 0) {
+      (outcome.getApplied() ? commits : conflicts).increment();
+    }
+    return outcome;
+  }
+
+  /** The attempts of one request, whose stages run one after another. */
+  private final class Execution {
+    private final Plan plan;
+    private final ShardReplica primary;
+    private final long deadlineNanos;
+    private LogPosition decidedAt = LogPosition.NOTHING;
+    private boolean hasWaited;
+
+    Execution(Plan plan, ShardReplica primary, long deadlineNanos) {
+      this.plan = plan;
+      this.primary = primary;
+      this.deadlineNanos = deadlineNanos;
+    }
+
+    CompletionStage<WriteOutcome> attempt(boolean contended) {
+      AttemptId id =
+          AttemptId.newBuilder()
+              .setPrimary(plan.primary())
+              .setBegun(Math.max(0, primary.log().visibleIndex()))
+              .setNonce(nonces.incrementAndGet())
+              .build();
+      CommitRun run = CommitRun.start(id, plan, contended);
+      hasWaited = run.ordered();
+      return drive(run);
+    }
+
+    CompletionStage<WriteOutcome> retryIfContended(WriteOutcome outcome) {
+      return outcome.getConflict() && !hasWaited
+          ? attempt(true)
+          : CompletableFuture.completedFuture(outcome);
+    }
+
+    private CompletionStage<WriteOutcome> drive(CommitRun run) {
+      if (!run.hasOutcome()) {
+        return Rounds.send(run.commands(), this::send)
+            .thenApply(run::next)
+            .thenCompose(this::drive);
+      }
+      if (run.outcome().getErrorValue() != 0 && run.stage() == CommitRun.Stage.RESOLVE) {
+        aborts.increment();
+      }
+      var unused = resolver.finish(run);
+      return CompletableFuture.completedFuture(run.outcome());
+    }
+
+    private CompletionStage<WriteOutcome> send(int shard, Command command) {
+      return command.getTransaction().hasDecide()
+          ? decide(command)
+          : shards.call(shard, command, callDeadline());
+    }
+
+    /** Writes to the local log only, because a decision must not be repeated. */
+    CompletionStage<WriteOutcome> decide(Command command) {
+      Command.Builder sent = command.toBuilder();
+      sent.getTransactionBuilder().addAllForget(resolver.takeForgettable(plan.primary()));
+      return waits
+          .write(primary.log(), primary.rows().transactions().locks(), sent.build(), deadlineNanos)
+          .thenApply(
+              written -> {
+                decidedAt = written.position();
+                if (written.outcome().getConflict()) {
+                  resolver.forgetLater(sent.getTransaction().getForgetList());
+                }
+                return written.outcome();
+              });
+    }
+
+    /** Leaves time to tell the client that nothing was written. */
+    long callDeadline() {
+      long now = ticker.nanos();
+      return now + Math.min(CALL_NANOS_MAX, (deadlineNanos - now) / 4 * 3);
+    }
+  }
+}
