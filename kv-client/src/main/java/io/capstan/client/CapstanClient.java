@@ -19,6 +19,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -87,6 +89,21 @@ public final class CapstanClient implements AutoCloseable {
   /** Like {@link #keyspaceAsync}, but returns a blocking view. */
   public Keyspace keyspace(String name) {
     return new Keyspace(keyspaceAsync(name));
+  }
+
+  /** Runs {@code body} as a transaction, retrying on conflict. See {@link Transactions#run}. */
+  public void transact(Consumer<TransactionContext> body) {
+    transactions().run(body);
+  }
+
+  /** Like {@link #transact}, but returns the result of the attempt that committed. */
+  public <T> T transactAndGet(Function<TransactionContext, T> body) {
+    return transactions().call(body);
+  }
+
+  /** Returns the factory for transactions with their own options, session or explicit commit. */
+  public Transactions transactions() {
+    return new Transactions(wiring, fresh, RequestOptions.DEFAULT, deadline, Optional.empty());
   }
 
   /** Returns the conflict journal of an EVENTUAL keyspace that keeps one. */

@@ -147,7 +147,7 @@ final class Operations {
     return builder.build();
   }
 
-  private static Put putOf(ByteString key, ByteString value, Duration ttl) {
+  static Put putOf(ByteString key, ByteString value, Duration ttl) {
     Limits.checkKey(key.size());
     Limits.checkValue(value.size());
     return Put.newBuilder().setKey(key).setValue(value).setTtlMillis(ttlMillis(ttl)).build();
@@ -161,7 +161,7 @@ final class Operations {
     return rounded;
   }
 
-  private static Delete deleteOf(ByteString key) {
+  static Delete deleteOf(ByteString key) {
     Limits.checkKey(key.size());
     return Delete.newBuilder().setKey(key).build();
   }

@@ -94,6 +94,7 @@ final class Results {
       case GET_AND_SET -> exchanged(outcome.getGetAndSet());
       case DELETE_RANGE -> rangeDeleted(outcome.getDeleteRange());
       case BATCH_WRITE -> new WriteResult.Batch(batch(outcome.getBatchWrite()));
+      case TRANSACT -> new WriteResult.Commit(outcome.getTransact().getApplied());
       case HISTORY_WRITE -> new WriteResult.History(outcome.getHistoryWrite());
       default -> throw new AssertionError("not the outcome of a write: " + outcome.getKindCase());
     };

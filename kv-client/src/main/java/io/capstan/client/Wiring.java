@@ -74,6 +74,7 @@ final class Wiring implements AutoCloseable {
   private final ClusterViews views;
   private final Requests requests;
   private final CrdtWriter crdts;
+  private final ConflictBackoff conflictBackoff;
 
   /**
    * The settings collected by the builder.
@@ -102,6 +103,7 @@ final class Wiring implements AutoCloseable {
     this.ticker = ticker;
     this.clock = clock;
     this.crdts = new CrdtWriter(clock);
+    this.conflictBackoff = new ConflictBackoff(random);
     this.healths = new NodeHealths(ticker, settings.nodes());
     this.nodes = new Nodes(channels, Events::new);
     this.adminCalls = new AdminCalls(nodes, random);
@@ -167,6 +169,10 @@ final class Wiring implements AutoCloseable {
 
   CrdtWriter crdts() {
     return crdts;
+  }
+
+  ConflictBackoff conflictBackoff() {
+    return conflictBackoff;
   }
 
   Requests requests() {

@@ -66,6 +66,13 @@ public sealed interface WriteResult {
 
   record Batch(BatchOutcome outcome) implements WriteResult {}
 
-  /** The result of a transaction, compaction or lease operation. */
+  /**
+   * The result of a transaction's commit.
+   *
+   * @param applied false if a row had changed since it was read, so nothing was written
+   */
+  record Commit(boolean applied) implements WriteResult {}
+
+  /** The result of a transaction, compaction or lease operation in a keyspace with history. */
   record History(HistoryResult result) implements WriteResult {}
 }

@@ -253,6 +253,13 @@ public enum Failure {
       FINAL,
       Exit.UNKNOWN,
       "The waiting thread was interrupted; the request continues without it."),
+  TRANSACTION_CONFLICT(
+      ErrorCode.ERROR_CODE_TRANSACTION_CONFLICT,
+      Status.Code.ABORTED,
+      NEVER_HAPPENS,
+      FINAL,
+      Exit.REFUSED,
+      "Rows that a transaction read changed before it could commit; run it again."),
   SESSION_EXPIRED(
       ErrorCode.ERROR_CODE_SESSION_EXPIRED,
       Status.Code.FAILED_PRECONDITION,

@@ -1,0 +1,61 @@
+package io.capstan.client;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A transaction with an explicit commit and a single attempt. It holds nothing in the cluster
+ * before the commit, so abandoning it is harmless. Thread-safe.
+ */
+public final class OpenTransaction implements TransactionContext, AutoCloseable {
+  /** The longest time from {@link Transactions#begin} to the commit. */
+  public static final Duration DURATION_MAX = Duration.ofMinutes(10);
+
+  private final TransactionAttempt attempt;
+
+  OpenTransaction(TransactionAttempt attempt) {
+    this.attempt = attempt;
+  }
+
+  @Override
+  public List<Optional<byte[]>> getAll(String keyspace, List<byte[]> keys) {
+    return attempt.getAll(keyspace, keys);
+  }
+
+  @Override
+  public void put(String keyspace, byte[] key, byte[] value, Duration ttl) {
+    attempt.put(keyspace, key, value, ttl);
+  }
+
+  @Override
+  public void delete(String keyspace, byte[] key) {
+    attempt.delete(keyspace, key);
+  }
+
+  /**
+   * Atomically validates the reads and applies the writes. The transaction ends even if this fails.
+   *
+   * @throws CapstanException TRANSACTION_CONFLICT if a row changed after it was read, or any
+   *     failure of a write. Retrying or looking up an unknown outcome yields a {@link
+   *     WriteResult.Commit}.
+   * @throws IllegalStateException if the transaction has already ended
+   */
+  public void commit() {
+    Optional<TransactionKey> changed = attempt.commit();
+    if (changed.isPresent()) {
+      throw CapstanException.of(
+          Failure.TRANSACTION_CONFLICT,
+          "%s changed after the transaction read it, so nothing was written; run the transaction again"
+              .formatted(changed.get().describe()));
+    }
+  }
+
+  /** Ends the transaction and discards its writes, unless {@link #commit} was called. */
+  @Override
+  public void close() {
+    attempt.end();
+  }
+}

@@ -1,0 +1,88 @@
+package io.capstan.client;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** The retry loop around a transaction's body. Confined to the calling thread. */
+final class TransactionRun<T> {
+  /**
+   * No attempt starts in the last tenth of the deadline. A commit with no time for its response
+   * would turn a definite failure into an unknown outcome.
+   */
+  private static final int RESERVE_DIVISOR = 10;
+
+  private final TransactionCalls calls;
+  private final ConflictBackoff backoff;
+  private final Duration deadline;
+  private final Function<TransactionContext, T> body;
+  private int conflicts;
+
+  TransactionRun(
+      TransactionCalls calls,
+      ConflictBackoff backoff,
+      Duration deadline,
+      Function<TransactionContext, T> body) {
+    this.calls = calls;
+    this.backoff = backoff;
+    this.deadline = deadline;
+    this.body = body;
+  }
+
+  T run() {
+    try {
+      return untilCommitted();
+    } catch (RuntimeException e) {
+      if (!failureOf(e).equals(Optional.of(Failure.KEYSPACE_GONE))) {
+        throw e;
+      }
+      return untilCommitted(); // the cached view predated the keyspace, and has been refreshed
+    }
+  }
+
+  private T untilCommitted() {
+    for (var attempt = new TransactionAttempt(calls); ; attempt = attempt.next()) {
+      long leftAtStart = calls.leftNanos();
+      T result;
+      try {
+        result = body.apply(attempt);
+      } catch (RuntimeException | AssertionError e) {
+        attempt.end();
+        // A failed request says nothing about the reads, but other exceptions may stem from them.
+        Optional<TransactionKey> changed =
+            failureOf(e).isPresent() ? Optional.empty() : attempt.validate();
+        if (changed.isEmpty()) {
+          throw e;
+        }
+        awaitRetry(changed.get(), leftAtStart);
+        continue;
+      }
+      Optional<TransactionKey> changed = attempt.commit();
+      if (changed.isEmpty()) {
+        return result;
+      }
+      awaitRetry(changed.get(), leftAtStart);
+    }
+  }
+
+  private void awaitRetry(TransactionKey changed, long leftAtStart) {
+    conflicts++;
+    long left = calls.leftNanos();
+    long usable = left - deadline.toNanos() / RESERVE_DIVISOR;
+    if (usable <= 0) {
+      throw CapstanException.of(
+          Failure.TRANSACTION_CONFLICT,
+          "the transaction conflicted in all %d attempts within %d ms, last on %s, and wrote nothing; read fewer contended keys, or allow a longer deadline"
+              .formatted(conflicts, deadline.toMillis(), changed.describe()));
+    }
+    backoff.pause(conflicts, leftAtStart - left, usable);
+  }
+
+  /** Returns the code of a failed request, whose exception the body may have wrapped. */
+  private static Optional<Failure> failureOf(Throwable thrown) {
+    Throwable cause = thrown instanceof CapstanException ? thrown : thrown.getCause();
+    return cause instanceof CapstanException e ? Optional.of(e.failure()) : Optional.empty();
+  }
+}

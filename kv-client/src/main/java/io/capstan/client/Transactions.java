@@ -1,0 +1,100 @@
+package io.capstan.client;
+
+import io.capstan.client.session.HeldToken;
+import io.capstan.error.CapstanException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * A factory for strictly serializable transactions over any keys of STRONG keyspaces without
+ * history. Transactions are optimistic: the commit checks that no row has changed since it was
+ * read. Immutable.
+ */
+public final class Transactions {
+  private static final ThreadLocal<Boolean> IN_BODY = ThreadLocal.withInitial(() -> false);
+
+  private final Wiring wiring;
+  private final FreshViews fresh;
+  private final RequestOptions options;
+  private final Duration deadline;
+  private final Optional<HeldToken> session;
+
+  Transactions(
+      Wiring wiring,
+      FreshViews fresh,
+      RequestOptions options,
+      Duration deadline,
+      Optional<HeldToken> session) {
+    this.wiring = wiring;
+    this.fresh = fresh;
+    this.deadline = options.deadline().orElse(deadline);
+    this.options =
+        new RequestOptions(
+            Level.STRONG,
+            false,
+            Optional.of(this.deadline),
+            Quorum.KEYSPACE_DEFAULT,
+            options.traceparent());
+    this.session = session;
+  }
+
+  /** Returns a factory with the given deadline and trace context. Other options are ignored. */
+  public Transactions with(RequestOptions options) {
+    return new Transactions(wiring, fresh, options, deadline, session);
+  }
+
+  /** Returns a factory whose transactions belong to {@code session} instead of the default one. */
+  public Transactions in(Session session) {
+    return new Transactions(wiring, fresh, options, deadline, Optional.of(session.held()));
+  }
+
+  /**
+   * Runs {@code body} on this thread and commits its writes. After a conflict, the body runs again,
+   * so it must have no other side effects. The deadline covers all attempts.
+   *
+   * <p>If the body throws, nothing is written. The exception propagates if the body's reads were
+   * consistent; otherwise, the body runs again. It never runs again after an unknown outcome.
+   *
+   * @throws CapstanException TRANSACTION_CONFLICT if conflicts last until the deadline, or any
+   *     other failure of {@link OpenTransaction#commit}
+   * @throws IllegalStateException if called from the body of another transaction
+   */
+  public void run(Consumer<TransactionContext> body) {
+    var unused =
+        call(
+            tx -> {
+              body.accept(tx);
+              return true;
+            });
+  }
+
+  /** Like {@link #run}, but returns the result of the attempt that committed. */
+  public <T> T call(Function<TransactionContext, T> body) {
+    TransactionCalls calls = start(deadline);
+    IN_BODY.set(true);
+    try {
+      return new TransactionRun<>(calls, wiring.conflictBackoff(), deadline, body).run();
+    } finally {
+      IN_BODY.remove();
+    }
+  }
+
+  /**
+   * Begins a transaction that the caller commits. The deadline applies to each of its requests.
+   *
+   * @throws IllegalStateException if called from the body of another transaction
+   */
+  public OpenTransaction begin() {
+    return new OpenTransaction(new TransactionAttempt(start(OpenTransaction.DURATION_MAX)));
+  }
+
+  private TransactionCalls start(Duration limit) {
+    if (IN_BODY.get()) {
+      throw new IllegalStateException(
+          "transactions cannot be nested; pass the outer transaction to the inner code");
+    }
+    return new TransactionCalls(wiring.requests(), fresh, options, session, limit);
+  }
+}
