@@ -179,9 +179,8 @@ public final class Admin {
   }
 
   /**
-   * Creates a STRONG keyspace that stays in the cluster's initial shards, so that no split makes
-   * its batches cross shards. Fails with VERSION_UNSUPPORTED until an upgrade from release 2 is
-   * finished.
+   * Creates a STRONG keyspace that stays in the cluster's initial shards when those are split.
+   * Fails with VERSION_UNSUPPORTED until an upgrade from release 2 is finished.
    */
   public CompletionStage<Keyspace> createPinnedKeyspace(
       String name, boolean hashTags, KeyspaceOptions options) {

@@ -32,7 +32,7 @@ class EtcdAcrossSplitsTest {
       var leases = LeaseGrpc.newBlockingStub(node.channel);
       long lease = leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build()).getID();
       Requests.fill(kv, "k/", 20, 1, lease);
-      var change = ChangeShardsRequest.newBuilder().setAllowCrossing(true);
+      var change = ChangeShardsRequest.newBuilder();
       // Nearly all slices migrate, including that of the hash tag.
       var split = change.setSplit(ChangeShardsRequest.Split.newBuilder().setAtSlice(1)).build();
       var merge = change.setMerge(ChangeShardsRequest.Merge.newBuilder().setOther(1)).build();

@@ -45,7 +45,6 @@ public record Resharder(CapstanClient client) {
 
   /** Sends the request, and repeats it only if a failed attempt turns out to have had no effect. */
   private void queue(ChangeShardsRequest.Builder request, int shardsAfter) {
-    request.setAllowCrossing(true);
     var unused =
         Retried.get(
             "the change to " + shardsAfter + " shards is queued",

@@ -16,13 +16,13 @@ record Resharding(CapstanClient operator) {
   }
 
   int startSplit(int shard) {
-    var request = ChangeShardsRequest.newBuilder().setAllowCrossing(true);
+    var request = ChangeShardsRequest.newBuilder();
     request.getSplitBuilder().setShard(shard);
     return get(operator.admin().changeShards(request.build())).getMigrations(0).getTarget();
   }
 
   void merge(int shard, int other) {
-    var request = ChangeShardsRequest.newBuilder().setAllowCrossing(true);
+    var request = ChangeShardsRequest.newBuilder();
     request.getMergeBuilder().setShard(shard).setOther(other);
     get(operator.admin().changeShards(request.build()));
     awaitEnd();

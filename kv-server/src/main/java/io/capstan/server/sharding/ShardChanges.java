@@ -85,9 +85,6 @@ public final class ShardChanges {
     if (request.getPlanOnly()) {
       return CompletableFuture.completedFuture(plan.response());
     }
-    if (!request.getAllowCrossing()) {
-      plan.requireNoCrossing();
-    }
     // The moves go first: a repeated request continues them, whereas queued migrations refuse it.
     return propose(plan.moveCommand(), plan.state().metadata())
         .thenCompose(moving -> propose(plan.migrateCommand(moving.getEpoch()), moving))

@@ -6,12 +6,8 @@ import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.PlanReplicas;
 import io.capstan.log.v1.ShardChange;
-import io.capstan.ring.ShardLayout;
 import io.capstan.server.membership.ClusterState;
-import io.capstan.server.membership.ShardTransition;
 import io.capstan.v1.ChangeShardsResponse;
-import io.capstan.v1.Keyspace;
-import io.capstan.v1.Mode;
 import io.capstan.v1.Shard;
 import java.util.Collection;
 import java.util.HashSet;
@@ -34,35 +30,6 @@ record ShardPlan(
     ShardChange.Plan change,
     Map<Integer, List<String>> moved,
     ClusterMetadata outcome) {
-
-  /** Returns the unpinned STRONG keyspaces if the plan separates keys that share a shard now. */
-  List<Keyspace> crossingKeyspaces() {
-    boolean separates =
-        change.getMigrationsList().stream()
-            .anyMatch(
-                each -> each.getSlices().getCount() < state.shard(each.getSource()).getSlices());
-    return outcome.getKeyspacesList().stream()
-        .filter(
-            keyspace ->
-                separates
-                    && keyspace.getMode() == Mode.MODE_STRONG
-                    && !ShardLayout.isPinned(keyspace))
-        .toList();
-  }
-
-  /** Throws INVALID_ARGUMENT if batches of any keyspace would begin to cross shards. */
-  void requireNoCrossing() {
-    List<Keyspace> crossing = crossingKeyspaces();
-    if (!crossing.isEmpty()) {
-      boolean canPin = ShardTransition.pinProblem(state.metadata(), crossing.get(0)).isEmpty();
-      throw CapstanException.of(
-          Failure.INVALID_ARGUMENT,
-          "batches that are atomic now may fail with CROSS_SHARD in keyspaces %s (with hash tags, only batches that span tags); confirm that with allow_crossing%s"
-              .formatted(
-                  crossing.stream().map(Keyspace::getName).toList(),
-                  canPin ? ", or pin the keyspaces" : ""));
-    }
-  }
 
   /** Throws UNAVAILABLE unless every shard in the plan has a reachable majority, now and later. */
   void requireMajorities(Set<String> reachable) {
@@ -105,7 +72,6 @@ record ShardPlan(
         ChangeShardsResponse.newBuilder()
             .addAllMigrations(change.getMigrationsList())
             .addAllShards(shards());
-    crossingKeyspaces().forEach(keyspace -> response.addCrossingKeyspaces(keyspace.getName()));
     moved.forEach(
         (id, replicas) -> {
           List<String> removed = without(state.shard(id).getReplicasList(), replicas);

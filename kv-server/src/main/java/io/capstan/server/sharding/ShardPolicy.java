@@ -118,7 +118,7 @@ record ShardPolicy(
   }
 
   private static Decision split(Shard shard, int atSlice, String setting) {
-    var request = ChangeShardsRequest.newBuilder().setAllowCrossing(true);
+    var request = ChangeShardsRequest.newBuilder();
     request.getSplitBuilder().setShard(shard.getId()).setAtSlice(atSlice);
     return new Decision(
         request.build(), "Splitting shard %d, which exceeds %s".formatted(shard.getId(), setting));

@@ -232,7 +232,7 @@ class RelayTest {
   }
 
   private static void reshard(int shards) {
-    var request = ChangeShardsRequest.newBuilder().setAllowCrossing(true);
+    var request = ChangeShardsRequest.newBuilder();
     request.getRebalanceBuilder().setShards(shards);
     admin.changeShards(request.build());
     Await.until("the migrations have finished", () -> cluster().getMigrationsCount() == 0);

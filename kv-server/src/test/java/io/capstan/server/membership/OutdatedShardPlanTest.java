@@ -61,7 +61,7 @@ class OutdatedShardPlanTest {
     crowded.getSlicesBuilder(9).addPlannedReplicas("n2");
     view.advance(crowded.build());
     plansToOutdate = 1;
-    var request = ChangeShardsRequest.newBuilder().setAllowCrossing(true);
+    var request = ChangeShardsRequest.newBuilder();
     request.getRebalanceBuilder().setShards(3);
 
     Await.result(new ShardChanges(view, group, peers, Runnable::run).change(request.build()));
@@ -72,7 +72,7 @@ class OutdatedShardPlanTest {
   }
 
   private CompletionStage<ChangeShardsResponse> split() {
-    var request = ChangeShardsRequest.newBuilder().setAllowCrossing(true);
+    var request = ChangeShardsRequest.newBuilder();
     request.getSplitBuilder().setShard(0);
     return new ShardChanges(view, group, peers, Runnable::run).change(request.build());
   }

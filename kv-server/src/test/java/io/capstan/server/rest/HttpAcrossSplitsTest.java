@@ -30,7 +30,7 @@ class HttpAcrossSplitsTest {
       ApiClient.createWithHistory(node, "config", 1000);
       KEYS.forEach(key -> api.put("strong/keys/" + key, "old", "Idempotency-Key", key).expect(200));
       KEYS.forEach(key -> api.put("strong/keys/" + key, key).expect(200));
-      var change = ChangeShardsRequest.newBuilder().setAllowCrossing(true);
+      var change = ChangeShardsRequest.newBuilder();
       readAcross(
           node, api, change.setSplit(ChangeShardsRequest.Split.getDefaultInstance()).build());
       readAcross(

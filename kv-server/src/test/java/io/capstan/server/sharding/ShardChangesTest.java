@@ -26,7 +26,7 @@ class ShardChangesTest {
   private static final String SERIES = "capstan_shard_live_bytes{shard=\"1\"}";
 
   @Test
-  void aSplitNeedsAPinOrConfirmationAndAMergeEndsTheShardsMetrics(@TempDir Path directory)
+  void aPlanChangesNothingAndAMergeEndsTheShardsMetrics(@TempDir Path directory)
       throws IOException {
     try (TestNode node = new TestNode(directory)) {
       node.start();
@@ -34,8 +34,7 @@ class ShardChangesTest {
       ChangeShardsRequest split = Clusters.split(0, 0);
 
       var plan = admin.changeShards(split.toBuilder().setPlanOnly(true).build());
-      assertEquals(List.of("strong"), plan.getCrossingKeyspacesList());
-      assertRefused("or pin the keyspaces", () -> admin.changeShards(split));
+      assertEquals(1, plan.getMigrationsCount());
       assertEquals(0, cluster(admin).getCurrentShardsCount());
 
       change(admin, split.toBuilder().addPin("strong").build());

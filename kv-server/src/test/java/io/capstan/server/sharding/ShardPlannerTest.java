@@ -16,7 +16,6 @@ import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.ChangeShardsResponse;
 import io.capstan.v1.Duty;
 import io.capstan.v1.Keyspace;
-import io.capstan.v1.Mode;
 import io.capstan.v1.Shard;
 import java.util.Collections;
 import java.util.List;
@@ -82,21 +81,6 @@ class ShardPlannerTest {
         after(after(Clusters.of(3, 3, 3, 3), rebalance(between)), rebalance(3)).layout();
 
     assertEquals(layout.initialShards(), layout.shards());
-  }
-
-  @Test
-  void onlyUnpinnedStrongKeyspacesCrossAndOnlyIfKeysAreSeparated() {
-    var metadata = ONE_SHARD.metadata().toBuilder();
-    metadata.addKeyspacesBuilder().setName("tags").setMode(Mode.MODE_STRONG).setHashTags(true);
-    metadata.addKeyspacesBuilder().setName("pinned").setMode(Mode.MODE_STRONG).setPinned(true);
-    metadata.addKeyspacesBuilder().setName("history").setMode(Mode.MODE_STRONG).getHistoryBuilder();
-    metadata.addKeyspacesBuilder().setName("eventual").setMode(Mode.MODE_EVENTUAL);
-    ClusterState state = new ClusterState(metadata.build());
-
-    assertEquals(List.of("plain", "tags"), crossing(state, split(0, 0)));
-    assertEquals(List.of("tags"), crossing(state, split(0, 0).toBuilder().addPin("plain").build()));
-    assertEquals(List.of(), crossing(after(state, rebalance(6)), rebalance(3)));
-    assertEquals(List.of("plain", "tags"), crossing(after(state, rebalance(6)), rebalance(4)));
   }
 
   @Test
@@ -199,10 +183,6 @@ class ShardPlannerTest {
     return shards.stream()
         .flatMap(shard -> shard.getReplicasList().stream())
         .collect(Collectors.groupingBy(node -> node, Collectors.counting()));
-  }
-
-  private static List<String> crossing(ClusterState state, ChangeShardsRequest request) {
-    return ShardPlanner.plan(state, request).response().getCrossingKeyspacesList();
   }
 
   private static void assertRefused(

@@ -148,7 +148,7 @@ class ShardPolicyTest {
   }
 
   private static ChangeShardsRequest split(int shard, int at) {
-    return Clusters.split(shard, at).toBuilder().setAllowCrossing(true).build();
+    return Clusters.split(shard, at);
   }
 
   private static ShardUsage size(long bytes) {

@@ -57,8 +57,8 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
   @Option(
       names = "--pinned",
       description =
-          "STRONG, permanent: the rows stay in the initial shards when those are split, so that"
-              + " batches stay atomic. Implied by --history.")
+          "STRONG, permanent: the rows stay in the initial shards when those are split."
+              + " Implied by --history.")
   private boolean pinned;
 
   @Option(

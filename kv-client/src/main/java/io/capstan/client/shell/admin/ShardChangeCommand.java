@@ -2,7 +2,6 @@ package io.capstan.client.shell.admin;
 
 import io.capstan.client.CapstanClient;
 import io.capstan.client.shell.CommandFailed;
-import io.capstan.client.shell.Confirmation;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.error.CapstanException;
@@ -20,11 +19,11 @@ import java.util.concurrent.CompletionException;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Base class for commands that migrate slices. Prints the plan, confirms it, and waits for it. */
+/** Base class for commands that migrate slices. Prints the plan and waits for it. */
 abstract class ShardChangeCommand implements Callable<Integer> {
   static final String EXIT_CODES =
-      "%nExits with 2 if the change is invalid or needs --yes, with 3 if it is declined or"
-          + " canceled, and with 5 if a shard has no reachable majority.";
+      "%nExits with 2 if the change is invalid, with 3 if it is canceled, and with 5 if a shard has"
+          + " no reachable majority.";
 
   @Mixin private AdminFlags flags = new AdminFlags();
 
@@ -32,17 +31,12 @@ abstract class ShardChangeCommand implements Callable<Integer> {
   private boolean planOnly;
 
   @Option(
-      names = "--yes",
-      description = "Confirms that batches in unpinned keyspaces may begin to cross shards.")
-  private boolean confirmed;
-
-  @Option(
       names = "--pin",
       paramLabel = "KEYSPACE",
       split = ",",
       description =
-          "Keeps these keyspaces in the initial shards permanently, so that their batches stay"
-              + " atomic. Possible only while every slice is in its initial shard.")
+          "Keeps these keyspaces in the initial shards permanently. Possible only while every"
+              + " slice is in its initial shard.")
   private List<String> pins = new ArrayList<>();
 
   @Option(
@@ -96,23 +90,11 @@ abstract class ShardChangeCommand implements Callable<Integer> {
     if (planOnly) {
       return Exit.OK.code();
     }
-    boolean crosses = plan.getCrossingKeyspacesCount() > 0;
-    if (crosses && !confirmed && !confirm(plan)) {
-      terminal.say("nothing was changed");
-      return Exit.REFUSED.code();
-    }
-    request.setPlanOnly(false).setAllowCrossing(crosses || confirmed);
-    ChangeShardsResponse started = send(flags, terminal, request.build());
+    ChangeShardsResponse started = send(flags, terminal, request.setPlanOnly(false).build());
     if (!noWait) {
       await(started);
     }
     return Exit.OK.code();
-  }
-
-  private boolean confirm(ChangeShardsResponse plan) {
-    String keyspaces = String.join(", ", plan.getCrossingKeyspacesList());
-    return Confirmation.given(
-        terminal, "batches would begin to cross shards in: " + keyspaces, "Continue?");
   }
 
   private void await(ChangeShardsResponse started) {

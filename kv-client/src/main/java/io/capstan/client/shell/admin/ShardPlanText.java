@@ -9,7 +9,6 @@ import io.capstan.ring.SliceRanges;
 import io.capstan.v1.ChangeShardsResponse;
 import io.capstan.v1.Duty;
 import io.capstan.v1.GetNodeStatusResponse;
-import io.capstan.v1.Keyspace;
 import io.capstan.v1.Migration;
 import io.capstan.v1.Node;
 import io.capstan.v1.ReplicaMove;
@@ -18,7 +17,6 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /** The output of a planned split, merge or rebalance: its steps, result and consequences. */
 final class ShardPlanText {
@@ -110,12 +108,7 @@ final class ShardPlanText {
                     "%s is a spare and gets nothing. To use it, first run: kv admin node add %s"
                         .formatted(id, id)));
     if (plan.getMigrationsCount() > 0) {
-      notes.add(
-          "Clients of releases 1 and 2 keep working through relays, but their kv backup and restore are refused.");
-      notes.add("The cluster cannot be downgraded to those releases.");
-    }
-    if (plan.getCrossingKeyspacesCount() > 0) {
-      notes.addAll(crossingNotes());
+      notes.addAll(consequences());
     }
     return notes;
   }
@@ -125,22 +118,14 @@ final class ShardPlanText {
         && !ChangeOutcome.hasReplicas(node.getId(), view);
   }
 
-  private List<String> crossingNotes() {
-    String keyspaces =
-        plan.getCrossingKeyspacesList().stream()
-            .map(
-                name ->
-                    view.keyspace(name).filter(Keyspace::getHashTags).isPresent()
-                        ? name + " (only batches that span hash tags)"
-                        : name)
-            .collect(Collectors.joining(", "));
+  private List<String> consequences() {
     boolean canPin = view.shards().equals(view.layout().initialShards());
     return List.of(
-        "Batches that are atomic now may fail with CROSS_SHARD in: %s.".formatted(keyspaces),
-        "Their SESSION reads follow the order of another session's writes only within a shard.",
+        "Clients of releases 1 and 2 keep working through relays, but their kv backup and restore are refused.",
+        "SESSION reads follow the order of another session's writes only within a shard.",
         canPin
             ? "To keep a keyspace whole, add --pin KEYSPACE. That is not possible after this change."
-            : "To keep any batch atomic, use a keyspace created with --pinned.");
+            : "To keep a keyspace whole, create it with --pinned.");
   }
 
   private void write(JsonGenerator json) throws IOException {
@@ -150,7 +135,6 @@ final class ShardPlanText {
     ShardText.objects(json, "shards", plan.getShardsList(), ShardText::write);
     json.writeNumberField("bytes", totalBytes());
     ShardText.strings(json, "pin", pins);
-    ShardText.strings(json, "crossing_keyspaces", plan.getCrossingKeyspacesList());
     ShardText.strings(json, "notes", notes());
   }
 

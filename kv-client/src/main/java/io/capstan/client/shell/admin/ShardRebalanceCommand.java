@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
     footer = {
       "%nExamples:",
       "  kv admin shard rebalance --plan",
-      "  kv admin shard rebalance --shards 3 --yes",
+      "  kv admin shard rebalance --shards 3",
       ShardChangeCommand.EXIT_CODES
     })
 final class ShardRebalanceCommand extends ShardChangeCommand {

@@ -16,7 +16,7 @@ import picocli.CommandLine.Parameters;
     footer = {
       "%nExamples:",
       "  kv admin shard split 0 --plan",
-      "  kv admin shard split 0 --at 64 --pin ledger --yes",
+      "  kv admin shard split 0 --at 64 --pin ledger",
       ShardChangeCommand.EXIT_CODES
     })
 final class ShardSplitCommand extends ShardChangeCommand {

@@ -1,7 +1,6 @@
 package io.capstan.client.shell.admin;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.client.shell.CapturedTerminal;
@@ -76,50 +75,27 @@ final class ShardCommandTest {
 
   @Test
   void aPlanStatesItsSizeAndConsequencesAndStartsNothing() {
-    kv(
-        0,
-        "split 0 --plan",
-        "About 400 B",
-        "carts (only batches that span hash tags)",
-        "add --pin",
-        "kv backup",
-        "downgraded");
-    kv(
-        0,
-        "rebalance --plan --json",
-        "\"slices\":128,\"bytes\":400",
-        "\"crossing_keyspaces\":[\"carts\"]");
+    kv(0, "split 0 --plan", "About 400 B", "only within a shard", "add --pin", "kv backup");
+    kv(0, "rebalance --plan --json", "\"slices\":128,\"bytes\":400");
     assertEquals(List.of(), started);
   }
 
   @Test
-  void crossingNeedsConfirmation() {
-    kv(2, "split 0", "add --yes");
-    terminal = CapturedTerminal.typing("n\n");
-    kv(3, "split 0", "nothing was changed");
-    assertEquals(List.of(), started);
-    terminal = CapturedTerminal.typing("y\n");
-    kv(0, "split 0", "done");
-    assertTrue(started.get(0).getAllowCrossing());
-  }
-
-  @Test
-  void aPinReplacesTheConfirmation() {
+  void aSplitStartsWithItsPins() {
     kv(0, "split 0 --pin carts", "done");
     assertEquals(List.of("carts"), started.get(0).getPinList());
-    assertFalse(started.get(0).getAllowCrossing());
   }
 
   @Test
   void aPlanThatTimesOutHasNoUnknownOutcome() {
     timesOut = true;
-    kv(5, "split 0 --yes", "nothing was changed");
+    kv(5, "split 0", "nothing was changed");
   }
 
   @Test
   void aChangeThatWasCanceledIsNotDone() {
     completes = false;
-    kv(3, "split 0 --yes", "canceled");
+    kv(3, "split 0", "canceled");
   }
 
   @Test
@@ -193,9 +169,6 @@ final class ShardCommandTest {
         return;
       }
       var plan = ChangeShardsResponse.newBuilder().addMigrations(MIGRATION).addAllShards(HALVES);
-      if (request.getPinCount() == 0) {
-        plan.addCrossingKeyspaces("carts");
-      }
       if (!request.getPlanOnly()) {
         started.add(request);
         cluster =
