@@ -66,7 +66,7 @@ public final class TestNode implements AutoCloseable {
   }
 
   /** Starts a node, and waits until it is ready. */
-  Node start(Seams seams, String... flags) throws IOException {
+  public Node start(Seams seams, String... flags) throws IOException {
     Node node = new Node(config(flags), seams);
     open.add(node);
     node.start();

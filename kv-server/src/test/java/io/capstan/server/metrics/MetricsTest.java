@@ -204,6 +204,13 @@ class MetricsTest {
     metrics.count(Metric.REQUEST_FORWARDED, () -> 1);
     metrics.count(Metric.REQUEST_RELAYED, () -> 1);
     metrics.count(Metric.MIGRATION_BYTES, () -> 1);
+    Stream.of(
+            Metric.TRANSACTION_COMMITS,
+            Metric.TRANSACTION_CONFLICTS,
+            Metric.TRANSACTION_ABORTS,
+            Metric.TRANSACTION_LOCK_WAITS,
+            Metric.TRANSACTION_RECOVERIES)
+        .forEach(metric -> metrics.count(metric, () -> 1));
     metrics.count(Metric.MIGRATION_ATTEMPTS, () -> 1);
     metrics.count(Metric.REQUEST_COALESCED, () -> 1);
     metrics.count(Metric.ROW_CACHE_LOOKUPS, () -> 1);

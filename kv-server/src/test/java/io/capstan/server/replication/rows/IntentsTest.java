@@ -1,0 +1,167 @@
+package io.capstan.server.replication.rows;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.log.v1.AttemptId;
+import io.capstan.log.v1.Command;
+import io.capstan.log.v1.DeleteRange;
+import io.capstan.log.v1.MigrationStep;
+import io.capstan.log.v1.TransactionCommand;
+import io.capstan.log.v1.WriteOutcome;
+import io.capstan.ring.SliceRanges;
+import io.capstan.server.core.Commands;
+import io.capstan.server.core.transaction.Claim;
+import io.capstan.server.core.transaction.Plans;
+import io.capstan.server.core.transaction.Steps;
+import io.capstan.server.storage.MemoryRowStore;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Test;
+
+/** Intents in a replica, together with its other commands and its lock queue. */
+class IntentsTest {
+  private static final Claim READ = Claim.reading(Replica.KEYSPACE, List.of(Plans.KEY));
+  private static final Command PUT = Commands.in(Replica.KEYSPACE, Commands.put("k", "7"));
+
+  private final MemoryRowStore store = new MemoryRowStore();
+  private final Replica replica = new Replica(store);
+  private final LockQueue locks = replica.applier.transactions().locks();
+
+  @Test
+  void aBlockedWriteIsNotRecordedAsItsOutcome() {
+    Command put = Commands.by(replica.openSession(), 1, 1, PUT);
+    long index = prepare("0+");
+
+    assertTrue(replica.one(put).getConflict());
+    assertTrue(
+        replica
+            .one(Commands.batchIn(Replica.KEYSPACE, Commands.put("j", ""), Commands.delete("k")))
+            .getConflict());
+    assertTrue(
+        replica
+            .one(
+                Commands.deleteRangeIn(
+                    Replica.KEYSPACE, DeleteRange.newBuilder().setStart(Plans.KEY)))
+            .getConflict());
+    assertTrue(
+        replica
+            .one(
+                Commands.deleteRangeIn(
+                    Replica.KEYSPACE, DeleteRange.newBuilder().setEnd(Plans.KEY)))
+            .getApplied());
+    resolve(index);
+
+    assertEquals("1", replica.get("k"));
+    assertTrue(replica.one(put).getApplied());
+  }
+
+  @Test
+  void aConditionOnAnExpiringRowBlocksReads() {
+    replica.one(Commands.in(Replica.KEYSPACE, Commands.withTtl(Commands.put("k", "1"), 10)));
+    prepare("0?");
+
+    assertTrue(locks.blocks(READ));
+  }
+
+  @Test
+  void aRowThatExpiredUnderItsLockStaysExpired() {
+    replica.one(Commands.in(Replica.KEYSPACE, Commands.withTtl(Commands.put("k", "1"), 10)));
+    long index = prepare("0+");
+    replica.apply(Commands.entry(20));
+
+    resolve(index);
+
+    assertNull(replica.get("k"));
+    assertEquals(0, replica.digest().rows());
+  }
+
+  @Test
+  void aCommitWritesNothingToADroppedKeyspace() {
+    long index = prepare("0+");
+    replica.one(Commands.drop(Replica.KEYSPACE));
+
+    resolve(index);
+
+    assertNull(replica.get("k"));
+    assertEquals(0, locks.count());
+  }
+
+  @Test
+  void aShardFreezesWithoutIntentsAndRetiresWithoutCommitRecords() {
+    migrate(1, step -> step.setBegin(true));
+    migrate(1, step -> step.setActivate(MigrationStep.Activate.getDefaultInstance()));
+    migrate(2, step -> step.setThaw(true));
+    long index = prepare("0+");
+    var decide = message();
+    decide.getDecideBuilder().setPrepared(Steps.NONE_YET).addIntentsBuilder().setIndex(index);
+    apply(decide);
+
+    assertTrue(migrate(2, step -> step.setFreeze(true)).getConflict());
+    resolve(index);
+    assertTrue(migrate(2, step -> step.setFreeze(true)).getApplied());
+    assertEquals(0, prepare("0+"));
+    assertFalse(apply(decide.setAttempt(AttemptId.getDefaultInstance())).getApplied());
+    assertTrue(migrate(2, step -> step.setRelease(true)).getConflict());
+    apply(message().setCleanUp(true).addForget(message().getAttempt()));
+    assertTrue(migrate(2, step -> step.setRelease(true)).getApplied());
+  }
+
+  @Test
+  void aReadNoticesAnIntentThatCameAndWent() {
+    long stamp = locks.stamp();
+    LockQueue.Turn read = locks.enter(READ, false);
+    assertNull(read.obstacle());
+
+    resolve(prepare("0+"));
+
+    assertFalse(locks.isFreeSince(stamp));
+    assertTrue(read.wasOvertaken());
+  }
+
+  @Test
+  void onlyPreparesQueueBehindOtherRequests() {
+    LockQueue.Turn scan = locks.enter(Claim.ALL_SHARED, false);
+    LockQueue.Turn first = locks.enter(Claim.of(PUT), true);
+    LockQueue.Turn second = locks.enter(Claim.of(PUT), true);
+
+    assertNull(locks.enter(Claim.of(PUT), false).obstacle());
+    assertNotNull(first.obstacle());
+    scan.close();
+    assertNull(first.obstacle());
+    assertNotNull(second.obstacle());
+    first.close();
+    assertNull(second.obstacle());
+  }
+
+  private long prepare(String step) {
+    return apply(message().setPrepare(true).addAllSteps(Plans.of(0, step).steps(0))).getNumber();
+  }
+
+  private void resolve(long index) {
+    apply(message().setResolve(index));
+  }
+
+  private WriteOutcome migrate(long id, UnaryOperator<MigrationStep.Builder> kind) {
+    return replica.one(
+        Command.newBuilder()
+            .setMigration(
+                kind.apply(
+                    MigrationStep.newBuilder()
+                        .setMigration(id)
+                        .setAttempt(1)
+                        .setSlices(SliceRanges.ALL)))
+            .build());
+  }
+
+  private WriteOutcome apply(TransactionCommand.Builder message) {
+    return replica.one(Command.newBuilder().setTransaction(message).build());
+  }
+
+  private static TransactionCommand.Builder message() {
+    return TransactionCommand.newBuilder().setAttempt(AttemptId.newBuilder().setNonce(1));
+  }
+}

@@ -1,0 +1,160 @@
+package io.capstan.server.transaction;
+
+import static io.capstan.server.transaction.FaultyNode.absent;
+import static io.capstan.server.transaction.FaultyNode.assertRefused;
+import static io.capstan.server.transaction.FaultyNode.get;
+import static io.capstan.server.transaction.FaultyNode.header;
+import static io.capstan.server.transaction.FaultyNode.put;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.Failure;
+import io.capstan.log.v1.TransactionCommand;
+import io.capstan.v1.BatchGet;
+import io.capstan.v1.BatchGetRequest;
+import io.capstan.v1.DeleteRange;
+import io.capstan.v1.DeleteRangeRequest;
+import io.capstan.v1.GetResponse;
+import io.capstan.v1.KeyValueGrpc;
+import io.capstan.v1.Level;
+import io.capstan.v1.OperationHeader;
+import io.capstan.v1.PutRequest;
+import io.capstan.v1.RequestFrame;
+import io.capstan.v1.ResponseFrame;
+import io.capstan.v1.Scan;
+import io.capstan.v1.ScanRequest;
+import io.grpc.CallOptions;
+import io.grpc.stub.ClientCalls;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Requests that meet the intents of a coordinator that has stopped. */
+class AbandonedIntentsTest {
+  @TempDir private static Path directory;
+  private static FaultyNode node;
+  private ByteString a;
+  private ByteString b;
+  private ByteString c;
+
+  @BeforeAll
+  static void start() throws IOException {
+    node = new FaultyNode(directory);
+  }
+
+  @AfterAll
+  static void stop() {
+    node.close();
+  }
+
+  @BeforeEach
+  void chooseKeys() {
+    a = node.keyIn(0);
+    b = node.keyIn(1);
+    c = node.keyIn(2);
+  }
+
+  @AfterEach
+  void heal() {
+    node.dropped = command -> false;
+    node.calls = own -> own;
+  }
+
+  @Test
+  void nothingThatMustSeeATransactionPassesItsIntentsUntilTheyAreRecovered() {
+    ByteString aborted = node.keyIn(1);
+    node.dropped = command -> command.hasResolve() || command.hasDecide();
+    assertRefused(
+        Failure.DISK_FULL, "dropped", () -> node.transact(put(a, "never"), put(aborted, "never")));
+    node.dropped = TransactionCommand::hasResolve;
+    ByteString session =
+        node.transact(header(), put(a, "new"), put(b, "new"), absent(c)).getHeader().getSession();
+
+    assertEquals(3, node.metric("pending_intents"));
+    assertEquals("", node.read(c), "a condition does not block reads");
+    assertEquals("", node.read(node.keyIn(1)));
+    assertWeakReadsPass(aborted);
+    assertWeakReadsPass(b);
+    assertReadsWait(session);
+    assertWritesWait();
+
+    heal();
+    node.awaitFinished();
+    assertEquals(
+        List.of("new", "new", ""), List.of(node.read(a), node.read(b), node.read(aborted)));
+    assertTrue(node.metric("recoveries_total") >= 3);
+    assertTrue(node.metric("aborts_total") >= 1);
+  }
+
+  private static void assertWeakReadsPass(ByteString key) {
+    for (Level level : List.of(Level.LEVEL_EVENTUAL, Level.LEVEL_SESSION)) {
+      GetResponse read = node.read(once(level).setWantReceipt(true), key);
+      assertFalse(read.getResult().getFound());
+      assertFalse(read.getHeader().getReceipt().hasStalenessBoundMillis());
+    }
+  }
+
+  private void assertReadsWait(ByteString session) {
+    var strong = once(Level.LEVEL_STRONG);
+    assertLocked(() -> node.read(strong, b));
+    assertLocked(() -> node.read(once(Level.LEVEL_SESSION).setSession(session), b));
+    assertLocked(() -> node.read(once(Level.LEVEL_BOUNDED).setMaxStalenessMillis(100), b));
+    assertLocked(
+        () ->
+            node.data.scan(
+                ScanRequest.newBuilder()
+                    .setHeader(strong)
+                    .setScan(Scan.newBuilder().setShard(1).setPrefix(b))
+                    .build()));
+    assertLocked(
+        () ->
+            node.data.batchGet(
+                BatchGetRequest.newBuilder()
+                    .setHeader(strong)
+                    .setBatchGet(BatchGet.newBuilder().addKeys(b))
+                    .build()));
+    assertLocked(() -> node.transact(strong, get(a), get(b)));
+    var packed = RequestFrame.newBuilder().setFormat(1);
+    packed.addItemsBuilder().setHeader(strong.setShard(1)).getGetsBuilder().addIds(1).addKeys(b);
+    ResponseFrame answer =
+        ClientCalls.blockingUnaryCall(
+            node.data.getChannel(),
+            KeyValueGrpc.getPipelineMethod(),
+            CallOptions.DEFAULT,
+            packed.build());
+    assertEquals(Failure.UNAVAILABLE.proto(), answer.getItems(0).getOutcome().getError().getCode());
+  }
+
+  private void assertWritesWait() {
+    var once = once(Level.LEVEL_UNSPECIFIED);
+    assertLocked(
+        () ->
+            node.data.put(
+                PutRequest.newBuilder().setHeader(once).setPut(put(c, "").getPut()).build()));
+    assertLocked(
+        () ->
+            node.data.deleteRange(
+                DeleteRangeRequest.newBuilder()
+                    .setHeader(once)
+                    .setDeleteRange(DeleteRange.newBuilder().setShard(1).setPrefix(b))
+                    .build()));
+    assertLocked(() -> node.transact(once, put(node.keyIn(2), ""), absent(b)));
+  }
+
+  private static OperationHeader.Builder once(Level level) {
+    return header().setNoForwarding(true).setLevel(level);
+  }
+
+  private static void assertLocked(Executable request) {
+    assertRefused(Failure.UNAVAILABLE, "locked the rows", request);
+  }
+}
