@@ -94,12 +94,12 @@ public final class Node implements AutoCloseable {
   private void submitPeriodicTasks() {
     List.<Runnable>of(
             this::runHousekeeping,
-            parts.resolver::sweep,
             parts.liveness::beat,
             parts.requests::keep,
             parts.connections::refresh)
         .forEach(parts.threads.membership()::execute);
     parts.threads.purging().execute(parts.strong.purges()::run);
+    parts.threads.workers().execute(parts.resolver::sweep);
   }
 
   private void follow(ClusterState state) {

@@ -197,6 +197,9 @@ public final class StrongReads {
     private boolean sawExpiredRow;
     private boolean sawIntents;
 
+    /** The value of {@code next} beyond which a scan must not read, or empty. */
+    private ByteString pageEnd = ByteString.EMPTY;
+
     Answer(
         ClusterState state, ShardReplica replica, Part part, Keyspace keyspace, Request request) {
       this.served = new ServedSlices(state.layout(), keyspace, part, replica.rows());
@@ -264,7 +267,12 @@ public final class StrongReads {
         }
       }
       sawIntents = true;
-      Claim claim = claim(request.operation());
+      if (Scans.isScan(request.operation()) && locks.blocks(claim())) {
+        // A trial read finds the end of the page, so that locks beyond it do not matter.
+        Outcome page = read(point).outcome();
+        pageEnd = (page.hasScan() ? page.getScan() : page.getReverseScan()).getNext();
+      }
+      Claim claim = claim();
       long deadline = request.deadlineNanos();
       return switch (given) {
         case LEVEL_STRONG -> waits.read(locks, claim, deadline, () -> read(point));
@@ -279,8 +287,20 @@ public final class StrongReads {
       };
     }
 
-    private Claim claim(Operation read) {
-      Scan scan = Scans.of(read);
+    private Scan range() {
+      Scan scan = Scans.of(request.operation());
+      if (pageEnd.isEmpty()) {
+        return scan;
+      }
+      return (request.operation().hasScan()
+              ? scan.toBuilder().setEnd(pageEnd)
+              : scan.toBuilder().setStart(pageEnd))
+          .build();
+    }
+
+    private Claim claim() {
+      Operation read = request.operation();
+      Scan scan = range();
       return Scans.isScan(read)
           ? Claim.range(incarnation, scan.getPrefix(), scan.getStart(), scan.getEnd(), false)
           : Claim.reading(incarnation, Routing.keys(read));
@@ -325,9 +345,8 @@ public final class StrongReads {
         }
         case BATCH_GET ->
             outcome.setBatchGet(batch(request.operation().getBatchGet().getKeysList()));
-        case SCAN -> outcome.setScan(scan(request.operation().getScan(), ScanOrder.FORWARD));
-        case REVERSE_SCAN ->
-            outcome.setReverseScan(scan(request.operation().getReverseScan(), ScanOrder.REVERSE));
+        case SCAN -> outcome.setScan(scan(range(), ScanOrder.FORWARD));
+        case REVERSE_SCAN -> outcome.setReverseScan(scan(range(), ScanOrder.REVERSE));
         case HISTORY_READ ->
             outcome.setHistoryRead(
                 history(replica, incarnation)
@@ -362,7 +381,7 @@ public final class StrongReads {
       int limit = scan.getLimit() == 0 ? Limits.SCAN_ROWS_MAX : scan.getLimit();
       var bounds = new RowReader.ScanLimit(limit, Limits.SCAN_BYTES_MAX, scan.getKeysOnly());
       RowReader.Page page = replica.rows().scan(range, bounds).rows();
-      var result = ScanResult.newBuilder();
+      var result = ScanResult.newBuilder().setNext(pageEnd);
       for (RowReader.KeyedRow found : page.rows()) {
         noteExpiry(found.row());
         result.addRows(

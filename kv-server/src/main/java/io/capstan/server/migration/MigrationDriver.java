@@ -98,8 +98,9 @@ final class MigrationDriver {
     List<Shard> live = environment.allKnow(known) ? known.shards() : List.of();
     try (SliceExport export = new SliceExport(migration, source, this::keyspace, this::send)) {
       copy(export);
-      run = run.completed();
-      write(run.step(migration));
+      do {
+        catchUp(export);
+      } while (!tryFreeze());
       AppliedRecord frozen = export.exportRest();
       flush();
       run = run.completed();
@@ -113,6 +114,19 @@ final class MigrationDriver {
       export.exportChanges();
       environment.pace();
     }
+  }
+
+  /** Freezes the slices, or returns to copying if the source still has intents. */
+  private boolean tryFreeze() {
+    MigrationRun copying = run;
+    run = run.completed();
+    write(run.step(migration));
+    boolean frozen = run.stage() != Stage.FREEZE;
+    run = frozen ? run : copying;
+    return frozen;
+  }
+
+  private void catchUp(SliceExport export) {
     var unused = environment.latest(); // do not freeze unless the routing can be switched
     for (int round = 0; round < CATCH_UP_ROUNDS_MAX; round++) {
       long before = run.chunks();
@@ -196,9 +210,8 @@ final class MigrationDriver {
         .forEach(each -> step.addPinned(each.getIncarnation()));
     WriteOutcome outcome =
         environment.write(shard, step.setInitial(state.layout().initialSlices(shard)).build());
-    while (outcome.getConflict()) { // the source has unfinished transactions
-      environment.checkRunning();
-      outcome = environment.write(shard, step.build());
+    if (outcome.getConflict()) {
+      return; // the source has unfinished transactions, so the run stays at this stage
     }
     if (!outcome.getApplied()) {
       throw CapstanException.of(

@@ -28,6 +28,11 @@ import org.jspecify.annotations.Nullable;
 
 /** The execution of internal commands on this node's replicas. Thread-safe. */
 public final class Participant implements ShardCalls {
+  /**
+   * The vote on a repeated prepare. Unlike a conflict, it makes the coordinator release the intent.
+   */
+  private static final WriteOutcome DUPLICATE = Steps.CONFLICT.toBuilder().clearConflict().build();
+
   private final IntFunction<@Nullable ShardReplica> replicas;
   private final Leaders leaders;
   private final LockWaits waits;
@@ -128,12 +133,15 @@ public final class Participant implements ShardCalls {
     TransactionCommand message = command.getTransaction();
     LockQueue locks = replica.rows().transactions().locks();
     if (locks.has(message.getAttempt())) {
-      // The first response was lost. Unlike a conflict, this error makes the coordinator release
-      // the intent.
-      return CompletableFuture.completedFuture(Steps.CONFLICT.toBuilder().clearConflict().build());
+      return CompletableFuture.completedFuture(DUPLICATE);
     }
     CompletionStage<WriteOutcome> vote =
-        waits.write(replica.log(), locks, command, deadlineNanos).thenApply(Written::outcome);
+        waits
+            .write(replica.log(), locks, command, deadlineNanos)
+            .thenApply(Written::outcome)
+            .thenApply(
+                outcome ->
+                    outcome.getConflict() && locks.has(message.getAttempt()) ? DUPLICATE : outcome);
     if (message.getStepsList().stream().anyMatch(step -> step.getWrite().hasGet())) {
       vote =
           vote.thenApplyAsync(

@@ -33,8 +33,11 @@ import org.jspecify.annotations.Nullable;
  * node coordinated the attempt or its coordinator has failed. Thread-safe; never blocks.
  */
 public final class Resolver {
-  /** The number of sweeps, one per second, that must see a record before it is recovered. */
-  private static final int SWEEPS_TO_RECOVER = 3;
+  /** The time since a sweep first saw a record, after which the next sweep recovers it. */
+  private static final long RECOVER_NANOS = TimeUnit.MILLISECONDS.toNanos(1500);
+
+  /** The time after which a recovery has evidently failed. */
+  private static final long OVERDUE_NANOS = TimeUnit.MILLISECONDS.toNanos(2500);
 
   /** The timeout of one stage. A later sweep repeats a stage that fails. */
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -51,10 +54,10 @@ public final class Resolver {
   private final LongAdder recoveries = new LongAdder();
 
   /**
-   * For the recovery of each unfinished record, the number of sweeps that have seen the record.
-   * Confined to the sweeping thread.
+   * The ticker time at which each unfinished record was first seen, by its recovery. Guarded by
+   * this.
    */
-  private Map<CommitRun, Integer> ages = Map.of();
+  private Map<CommitRun, Long> firstSeen = Map.of();
 
   /** Creates the resolver. {@code replicas} returns null for a shard not open on this node. */
   public Resolver(
@@ -80,18 +83,15 @@ public final class Resolver {
     return openReplicas().mapToLong(replica -> replica.rows().transactions().locks().count()).sum();
   }
 
-  /**
-   * Recovers the abandoned attempts in the shards that this node leads. Called every second by one
-   * thread.
-   */
-  public void sweep() {
+  /** Recovers the abandoned attempts in the shards that this node leads. Called every second. */
+  public synchronized void sweep() {
     toForget.keySet().forEach(this::forgetNow);
-    Map<CommitRun, Integer> seen = new HashMap<>();
+    Map<CommitRun, Long> seen = new HashMap<>();
     openReplicas().forEach(replica -> sweep(replica, seen));
-    ages = seen;
+    firstSeen = seen;
   }
 
-  private void sweep(ShardReplica replica, Map<CommitRun, Integer> seen) {
+  private void sweep(ShardReplica replica, Map<CommitRun, Long> seen) {
     int shard = replica.shard().getId();
     PendingTransactions pending = replica.rows().transactions();
     List<CommitRun> unfinished =
@@ -101,12 +101,13 @@ public final class Resolver {
                 pending.commits().stream().map(CommitRun::recover))
             .toList();
     for (CommitRun run : unfinished) {
-      int age = ages.getOrDefault(run, 0) + 1;
-      seen.put(run, age);
-      if (age > SWEEPS_TO_RECOVER) {
+      long now = ticker.nanos();
+      long age = now - firstSeen.getOrDefault(run, now);
+      seen.put(run, now - age);
+      if (age >= OVERDUE_NANOS) {
         pending.locks().markOverdue(run.attempt());
       }
-      if (age >= SWEEPS_TO_RECOVER && leaders.isLeading(shard) && recovering.add(run)) {
+      if (age >= RECOVER_NANOS && leaders.isLeading(shard) && recovering.add(run)) {
         recoveries.increment();
         var unused = finish(run).whenComplete((done, failure) -> recovering.remove(run));
       }

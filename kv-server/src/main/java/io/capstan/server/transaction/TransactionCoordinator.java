@@ -80,17 +80,28 @@ public final class TransactionCoordinator implements TransactionRunner {
   public CompletionStage<WriteOutcome> read(Plan plan, ShardReplica primary, long deadlineNanos) {
     leaders.requireLeading(plan.primary());
     Execution execution = new Execution(plan, primary, deadlineNanos);
-    return new OptimisticRead(plan, shards, execution.callDeadline())
+    return new OptimisticRead(plan, limitingRows(), execution.callDeadline())
         .run()
         .thenCompose(execution::retryIfContended)
-        .thenApply(
-            outcome -> {
-              Limits.checkBatchAnswer(
-                  outcome.getPartsList().stream()
-                      .mapToLong(part -> part.getRow().getValue().size())
-                      .sum());
-              return counted(outcome);
-            });
+        .thenApply(this::counted);
+  }
+
+  /** Returns calls that fail as soon as their rows together exceed the limit of a response. */
+  private ShardCalls limitingRows() {
+    AtomicLong bytes = new AtomicLong();
+    return (shard, command, deadline) ->
+        shards
+            .call(shard, command, deadline)
+            .thenApply(
+                reply -> {
+                  reply
+                      .getPartsList()
+                      .forEach(
+                          part ->
+                              Limits.checkBatchAnswer(
+                                  bytes.addAndGet(part.getRow().getValue().size())));
+                  return reply;
+                });
   }
 
   private WriteOutcome counted(WriteOutcome outcome) {
@@ -105,6 +116,7 @@ public final class TransactionCoordinator implements TransactionRunner {
     private final Plan plan;
     private final ShardReplica primary;
     private final long deadlineNanos;
+    private final ShardCalls participants = limitingRows();
     private LogPosition decidedAt = LogPosition.NOTHING;
     private boolean hasWaited;
 
@@ -148,7 +160,7 @@ public final class TransactionCoordinator implements TransactionRunner {
     private CompletionStage<WriteOutcome> send(int shard, Command command) {
       return command.getTransaction().hasDecide()
           ? decide(command)
-          : shards.call(shard, command, callDeadline());
+          : participants.call(shard, command, callDeadline());
     }
 
     /** Writes to the local log only, because a decision must not be repeated. */

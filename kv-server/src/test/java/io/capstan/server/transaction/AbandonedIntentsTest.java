@@ -25,11 +25,14 @@ import io.capstan.v1.RequestFrame;
 import io.capstan.v1.ResponseFrame;
 import io.capstan.v1.Scan;
 import io.capstan.v1.ScanRequest;
+import io.capstan.v1.ScanResult;
+import io.capstan.v1.Transact.Step;
 import io.grpc.CallOptions;
 import io.grpc.stub.ClientCalls;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -86,6 +89,7 @@ class AbandonedIntentsTest {
     assertWeakReadsPass(b);
     assertReadsWait(session);
     assertWritesWait();
+    assertPagesBeforeTheLocksPass();
 
     heal();
     node.awaitFinished();
@@ -132,6 +136,23 @@ class AbandonedIntentsTest {
             CallOptions.DEFAULT,
             packed.build());
     assertEquals(Failure.UNAVAILABLE.proto(), answer.getItems(0).getOutcome().getError().getCode());
+  }
+
+  private static void assertPagesBeforeTheLocksPass() {
+    for (String prefix : List.of("a", "z")) {
+      node.transact(
+          Stream.generate(() -> put(node.keyIn(1, prefix), "")).limit(2).toArray(Step[]::new));
+      var request =
+          ScanRequest.newBuilder()
+              .setHeader(once(Level.LEVEL_STRONG))
+              .setScan(Scan.newBuilder().setShard(1).setLimit(1))
+              .build();
+      ScanResult page =
+          (prefix.equals("a") ? node.data.scan(request) : node.data.reverseScan(request))
+              .getResult();
+      assertEquals(1, page.getRowsCount());
+      assertTrue(page.getNext().toStringUtf8().startsWith(prefix));
+    }
   }
 
   private void assertWritesWait() {

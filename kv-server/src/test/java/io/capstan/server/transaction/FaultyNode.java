@@ -98,7 +98,11 @@ final class FaultyNode implements Substitutes, AutoCloseable {
 
   /** Returns an unused key in one of the initial shards. */
   ByteString keyIn(int shard) {
-    return Stream.generate(() -> Commands.text("k" + keys++ + "."))
+    return keyIn(shard, "k");
+  }
+
+  ByteString keyIn(int shard, String prefix) {
+    return Stream.generate(() -> Commands.text(prefix + keys++ + "."))
         .filter(key -> Shards.shardOfSlice(Token.sliceOf(key.toByteArray()), 3) == shard)
         .findFirst()
         .orElseThrow();

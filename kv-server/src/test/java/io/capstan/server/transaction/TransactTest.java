@@ -151,6 +151,15 @@ class TransactTest {
     assertEquals(
         Collections.nCopies(4, large),
         values(node.transact(keys.stream().map(FaultyNode::get).toArray(Step[]::new))));
+    node.transact(put(c, large));
+    assertRefused(
+        Failure.LIMIT_EXCEEDED,
+        "fewer keys",
+        () ->
+            node.transact(
+                Stream.concat(keys.stream(), Stream.of(c))
+                    .map(FaultyNode::get)
+                    .toArray(Step[]::new)));
   }
 
   /**
