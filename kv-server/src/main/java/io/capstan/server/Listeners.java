@@ -121,6 +121,7 @@ final class Listeners {
             parts.metadata,
             parts.changes,
             parts.shardChanges,
+            parts.earlierClients,
             parts.status,
             parts.access,
             users,

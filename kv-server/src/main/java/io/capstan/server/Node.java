@@ -166,6 +166,7 @@ public final class Node implements AutoCloseable {
     parts.strong.raft().reopen(parts.rows::reopen);
     parts.upgrade.follow();
     parts.placement.run();
+    parts.earlierClients.flush();
     parts.shardPolicy.run();
     parts.addressChanges.run();
     parts.strong.restore().begin();

@@ -36,6 +36,7 @@ import io.capstan.server.replication.log.LockWaits;
 import io.capstan.server.replication.quorum.PeerTimeout;
 import io.capstan.server.replication.quorum.replica.Completeness;
 import io.capstan.server.security.Access;
+import io.capstan.server.sharding.EarlierClientDetector;
 import io.capstan.server.sharding.ShardChanges;
 import io.capstan.server.sharding.ShardPolicyTask;
 import io.capstan.server.status.NodeEvents;
@@ -116,6 +117,7 @@ final class NodeComponents {
   final MemberChanges changes;
   final ShardChanges shardChanges;
   final ShardPolicyTask shardPolicy;
+  final EarlierClientDetector earlierClients;
   final PlacementKeeper placement;
   final StoreCheckpoints checkpoints;
   final NodeStatus status;
@@ -320,17 +322,19 @@ final class NodeComponents {
             rates,
             metrics.staleness(),
             strong.check()::differences,
+            this::shardPolicyStatus,
             upgrade,
             readiness,
             connections.certificates(),
             seams.ticker());
+    earlierClients = new EarlierClientDetector(view, metadata::propose, seams.clock());
     shardPolicy =
         new ShardPolicyTask(
             config.shardPolicy(),
             view,
             status::leadsMetadata,
             node -> peers.nodeStatus(node, GetNodeStatusRequest.getDefaultInstance()),
-            shardChanges::change,
+            shardChanges::changeAutomatically,
             seams.ticker());
     checkpoints =
         new StoreCheckpoints(
@@ -345,6 +349,10 @@ final class NodeComponents {
     liveness = new LivenessCheck(seams.ticker());
     access = new Access(view, seams.clock());
     watch();
+  }
+
+  private String shardPolicyStatus() {
+    return shardPolicy.status();
   }
 
   private void watch() {

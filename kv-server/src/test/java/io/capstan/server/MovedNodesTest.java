@@ -68,7 +68,7 @@ class MovedNodesTest {
                   () ->
                       asked
                           .admin()
-                          .getCluster(GetClusterRequest.getDefaultInstance())
+                          .getCluster(GetClusterRequest.newBuilder().setKnowsSplits(true).build())
                           .getNodesList()
                           .stream()
                           .map(Node::getAddress)

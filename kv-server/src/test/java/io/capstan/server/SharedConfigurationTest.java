@@ -57,6 +57,8 @@ class SharedConfigurationTest {
   }
 
   private static int members(TestNode node) {
-    return node.admin().getCluster(GetClusterRequest.getDefaultInstance()).getNodesCount();
+    return node.admin()
+        .getCluster(GetClusterRequest.newBuilder().setKnowsSplits(true).build())
+        .getNodesCount();
   }
 }

@@ -119,7 +119,7 @@ public final class FaultyCluster implements AutoCloseable {
     try {
       return AdminGrpc.newBlockingStub(channel)
           .withDeadlineAfter(REQUEST_MAX.toSeconds(), TimeUnit.SECONDS)
-          .getCluster(GetClusterRequest.getDefaultInstance())
+          .getCluster(GetClusterRequest.newBuilder().setKnowsSplits(true).build())
           .getKeyspacesList()
           .stream()
           .anyMatch(candidate -> candidate.getName().equals(keyspace));

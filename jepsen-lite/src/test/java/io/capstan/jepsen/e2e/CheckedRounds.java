@@ -2,21 +2,34 @@ package io.capstan.jepsen.e2e;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.capstan.client.BatchOutcome;
 import io.capstan.client.CapstanClient;
+import io.capstan.client.Expected;
 import io.capstan.client.Keyspace;
 import io.capstan.client.Level;
 import io.capstan.client.RequestOptions;
 import io.capstan.client.ScanRange;
+import io.capstan.client.WriteOp;
+import io.capstan.ring.Shards;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 /** A workload that checks its own results, and can be linked against the client of any release. */
 public final class CheckedRounds implements Callable<Long>, AutoCloseable {
   private static final int KEYS = 24;
+
+  /** Keys in the first of two initial shards: earlier clients send no batch that spans those. */
+  private static final List<byte[]> BATCH =
+      IntStream.iterate(0, i -> i + 1)
+          .mapToObj(i -> bytes("b/" + i))
+          .filter(key -> Shards.shardOf(key, 2) == 0)
+          .limit(KEYS)
+          .toList();
 
   private final CapstanClient client;
   private final Keyspace rows;
@@ -48,13 +61,40 @@ public final class CheckedRounds implements Callable<Long>, AutoCloseable {
         .forEach(row -> expect("batch get", round, Long.valueOf(text(row.orElseThrow().bytes()))));
     List<String> expected =
         new ArrayList<>(keys.stream().map(key -> text(key) + "=" + round).toList());
-    expect("scan", expected, scan(ScanRange.all()));
+    ScanRange counters = ScanRange.prefix(bytes("n/"));
+    expect("scan", expected, scan(counters));
     if (deletesRanges) {
       Collections.reverse(expected);
-      expect("reverse scan", expected, scan(ScanRange.all().reverse(true)));
+      expect("reverse scan", expected, scan(counters.reverse(true)));
       deleteRange();
     }
+    writeBatches();
     return round;
+  }
+
+  /** Checks that a batch applies once and entirely, and that no batch get sees a part of it. */
+  private void writeBatches() {
+    List<WriteOp> increments = BATCH.stream().map(key -> WriteOp.increment(key, 1)).toList();
+    var written = CompletableFuture.supplyAsync(() -> rows.batchWrite(increments).value());
+    while (!written.isDone()) {
+      expect("counting the distinct values during a batch", 1, distinctValues().size());
+    }
+    expect("batch", true, written.join().applied());
+
+    List<WriteOp> failing = new ArrayList<>(increments);
+    int step = (int) (round % KEYS);
+    failing.set(step, WriteOp.compareAndSet(BATCH.get(step), Expected.absent(), bytes("0")));
+    BatchOutcome refused = rows.batchWrite(failing).value();
+    expect("batch with a false condition", false, refused.applied());
+    expect("counting the results of that batch", step + 1, refused.results().size());
+    expect("batch get after the batches", List.of(Long.toString(round)), distinctValues());
+  }
+
+  private List<String> distinctValues() {
+    return rows.batchGet(BATCH).value().stream()
+        .map(row -> row.map(value -> text(value.bytes())).orElse("absent"))
+        .distinct()
+        .toList();
   }
 
   private void deleteRange() {

@@ -49,7 +49,7 @@ record NodeCalls(ManagedChannel channel) implements AutoCloseable {
   }
 
   GetClusterResponse cluster() {
-    return admin().getCluster(GetClusterRequest.getDefaultInstance());
+    return admin().getCluster(GetClusterRequest.newBuilder().setKnowsSplits(true).build());
   }
 
   static GetRequest get(String keyspace, String key, Level level) {

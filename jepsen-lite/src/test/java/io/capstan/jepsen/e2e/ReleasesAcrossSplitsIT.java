@@ -57,6 +57,7 @@ class ReleasesAcrossSplitsIT {
     byte[] key = "hello".getBytes(UTF_8);
     client.keyspace("strong").put(key, key);
     release2(0, "", "backup", "create", backups, server);
+    AutomaticGrowthIT.awaitStatus(cluster, "a client of release 1 or 2 connected");
     new Resharding(client).split(0);
 
     Shell kv = new Shell();

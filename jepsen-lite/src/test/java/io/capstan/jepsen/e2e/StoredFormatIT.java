@@ -112,6 +112,7 @@ class StoredFormatIT {
         0, kv.run("admin", "upgrade", "--finish", "--server", server, "--timeout", "1m"), kv::err);
 
     assertTrue(Files.readString(identity).startsWith("format=2"));
+    AutomaticGrowthIT.awaitStatus(cluster, "off because an earlier release formed the cluster");
     assertEquals(0, kv.run(replace), kv::err);
     assertEquals(expected, permanentRows(lab.client(cluster.addresses())));
   }

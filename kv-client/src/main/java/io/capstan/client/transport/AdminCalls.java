@@ -72,12 +72,15 @@ public final class AdminCalls {
 
   public CompletableFuture<GetClusterResponse> cluster(String address, Duration limit) {
     return call(
-        stub(address, limit), AdminStub::getCluster, GetClusterRequest.getDefaultInstance());
+        stub(address, limit),
+        AdminStub::getCluster,
+        GetClusterRequest.newBuilder().setKnowsSplits(true).build());
   }
 
   /** Fetches a cluster view that includes every metadata change committed before this call. */
   public CompletableFuture<GetClusterResponse> latestCluster(String address, Duration limit) {
-    GetClusterRequest request = GetClusterRequest.newBuilder().setLatest(true).build();
+    GetClusterRequest request =
+        GetClusterRequest.newBuilder().setKnowsSplits(true).setLatest(true).build();
     return call(stub(address, limit), AdminStub::getCluster, request);
   }
 

@@ -3,10 +3,8 @@ package io.capstan.server.api;
 import com.google.protobuf.TextFormat;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.error.GrpcErrors;
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.MetadataCommand;
-import io.capstan.ring.Token;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.MemberChanges;
 import io.capstan.server.membership.MetadataGroup;
@@ -14,6 +12,7 @@ import io.capstan.server.security.Access;
 import io.capstan.server.security.Caller;
 import io.capstan.server.security.Need;
 import io.capstan.server.security.UserAccounts;
+import io.capstan.server.sharding.EarlierClientDetector;
 import io.capstan.server.sharding.ShardChanges;
 import io.capstan.v1.AdjustedShards;
 import io.capstan.v1.AdminGrpc;
@@ -66,17 +65,14 @@ import io.capstan.v1.RotateTokenRequest;
 import io.capstan.v1.SetReplicationRequest;
 import io.capstan.v1.SetUserRequest;
 import io.capstan.v1.SetUserResponse;
-import io.capstan.v1.Shard;
 import io.capstan.v1.ShardDigest;
 import io.capstan.v1.SliceDigest;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -135,7 +131,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     CompletionStage<ReadMergesResponse> merges(int keyspaceIncarnation, ReadMergesRequest request);
   }
 
-  private final String self;
+  private final ClusterDiscovery discovery;
+  private final DigestStreams digests;
   private final Supplier<ClusterState> cluster;
   private final MetadataGroup metadata;
   private final MemberChanges members;
@@ -151,11 +148,13 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
       MetadataGroup metadata,
       MemberChanges members,
       ShardChanges shardChanges,
+      EarlierClientDetector earlierClients,
       LocalNode local,
       Access access,
       UserAccounts users,
       Executor workers) {
-    this.self = self;
+    this.discovery = new ClusterDiscovery(self, cluster, metadata, local, earlierClients);
+    this.digests = new DigestStreams(local, access, workers);
     this.cluster = cluster;
     this.metadata = metadata;
     this.members = members;
@@ -168,13 +167,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
   @Override
   public void getCluster(GetClusterRequest request, StreamObserver<GetClusterResponse> answer) {
-    onWorker(
-        Need.KNOWN,
-        () ->
-            request.getLatest()
-                ? metadata.latest().thenApply(this::clusterResponse)
-                : CompletableFuture.completedFuture(clusterResponse(cluster.get())),
-        answer);
+    onWorker(Need.KNOWN, () -> discovery.answer(request), answer);
   }
 
   @Override
@@ -332,55 +325,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
   @Override
   public void digest(DigestRequest request, StreamObserver<DigestResponse> answer) {
-    var stream = (ServerCallStreamObserver<DigestResponse>) answer;
-    CompletableFuture<Void> ended = new CompletableFuture<>();
-    stream.setOnCancelHandler(() -> ended.complete(null));
-    Caller caller = Caller.current();
-    workers.execute(
-        () -> {
-          try {
-            access.check(caller, Need.of(Role.ROLE_ADMIN, ""));
-            List<CompletableFuture<ShardDigest>> shards = local.digest(request.getNonce());
-            var unused = ended.thenRun(() -> shards.forEach(shard -> shard.cancel(false)));
-            stream.onNext(DigestResponse.newBuilder().setArmed(true).build());
-            send(shards, local.slices(), stream, ended);
-          } catch (RuntimeException failure) {
-            stream.onError(GrpcErrors.toStatus(Responses.error(failure)));
-            ended.complete(null);
-          }
-        });
-  }
-
-  /** Streams the shard digests in order, then the slice digests. Stops at the first failure. */
-  private static void send(
-      List<CompletableFuture<ShardDigest>> shards,
-      CompletionStage<List<SliceDigest>> slices,
-      StreamObserver<DigestResponse> answer,
-      CompletableFuture<Void> ended) {
-    CompletionStage<Void> sent = CompletableFuture.completedFuture(null);
-    for (CompletableFuture<ShardDigest> shard : shards) {
-      sent =
-          sent.thenCompose(before -> shard)
-              .thenAccept(
-                  digest -> answer.onNext(DigestResponse.newBuilder().setDigest(digest).build()));
-    }
-    sent =
-        sent.thenCompose(before -> slices)
-            .thenAccept(
-                all ->
-                    all.forEach(
-                        slice ->
-                            answer.onNext(DigestResponse.newBuilder().setSlice(slice).build())));
-    var unused =
-        sent.whenComplete(
-            (done, failure) -> {
-              if (failure == null) {
-                answer.onCompleted();
-              } else if (!ended.isDone()) {
-                answer.onError(GrpcErrors.toStatus(Responses.error(failure)));
-              }
-              ended.complete(null);
-            });
+    digests.open(request, answer);
   }
 
   @Override
@@ -550,35 +495,6 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
           "keyspace '%s' has no conflict journal; enable one with kv keyspace alter %s --conflict-journal 10000"
               .formatted(keyspace.getName(), keyspace.getName()));
     }
-  }
-
-  private GetClusterResponse clusterResponse(ClusterState state) {
-    if (!state.formed()) {
-      throw CapstanException.of(
-          Failure.UNAVAILABLE, "this node has not formed or joined a cluster yet; try again");
-    }
-    Function<Shard, Shard> withLeader =
-        shard -> shard.toBuilder().setLeader(local.leader(shard.getId())).build();
-    return GetClusterResponse.newBuilder()
-        .setClusterId(state.clusterId())
-        .setEpoch(state.epoch())
-        .addAllNodes(state.nodes().stream().map(local::located).toList())
-        .addAllKeyspaces(state.metadata().getKeyspacesList())
-        .addAllShards(state.layout().initialShards().stream().map(withLeader).toList())
-        .addAllCurrentShards(
-            state.layout().hasChanged()
-                ? state.shards().stream().map(withLeader).toList()
-                : List.of())
-        .addAllMigrations(state.migrations())
-        .setReplication(state.metadata().getReplication())
-        .setSlices(Token.SLICES)
-        .addAllSliceReplicas(state.metadata().getSlicesList())
-        .setAnsweredBy(self)
-        .setFormat(state.metadata().getFormat())
-        .setClusterIncarnation(state.incarnation())
-        .setMetadataGroup(state.metadataGroup())
-        .addAllRecoveries(state.metadata().getRecoveriesList())
-        .build();
   }
 
   private static void checkOptions(Level level, int maxValueBytes) {

@@ -61,7 +61,7 @@ public record ClusterConfig(
           "strong-shards",
           ValueTypes.integer(1, 64),
           "1",
-          "initial number of Raft groups for STRONG keyspaces; kv admin shard changes it later",
+          "initial number of Raft groups for STRONG keyspaces; a number above 1 turns the shard policy off, and kv admin shard changes both later",
           "each group has its own threads and log, and more groups mean smaller batches");
 
   static final Setting<Integer> REPLICATION =

@@ -4,21 +4,13 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Settings for splitting and merging STRONG shards automatically.
+ * The thresholds of the shard policy. Whether the policy is on is part of the cluster metadata.
  *
  * @param splitBytes the size of unpinned data above which a shard is split
  * @param splitRate the requests per second above which a shard is split
  * @param window how long a condition must hold, which is also the pause after each change
  */
-public record ShardPolicyConfig(boolean enabled, long splitBytes, int splitRate, Duration window) {
-  static final Setting<Boolean> ENABLED =
-      Setting.of(
-          "shard-policy",
-          ValueTypes.bool(),
-          "false",
-          "splits large or busy STRONG shards and merges small, idle ones; the same on every node",
-          "after a split, batches in unpinned keyspaces may fail with CROSS_SHARD; true confirms that");
-
+public record ShardPolicyConfig(long splitBytes, int splitRate, Duration window) {
   static final Setting<Long> SPLIT_SIZE =
       Setting.of(
           "shard-split-size",
@@ -41,14 +33,14 @@ public record ShardPolicyConfig(boolean enabled, long splitBytes, int splitRate,
           "shard-policy-window",
           ValueTypes.duration("10s", "24h"),
           "10min",
-          "how long a shard must stay beyond a threshold, and the pause after any split, merge or move",
+          "how long a condition must hold before the policy acts, and the pause after any split, merge or move; see kv admin shard policy",
           "a burst of requests should not trigger a copy of the shard");
 
   static final Section SECTION =
-      new Section("Shard policy", List.of(ENABLED, SPLIT_SIZE, SPLIT_RATE, WINDOW), List.of());
+      new Section("Shard policy", List.of(SPLIT_SIZE, SPLIT_RATE, WINDOW), List.of());
 
   static ShardPolicyConfig of(Values values) {
     return new ShardPolicyConfig(
-        values.get(ENABLED), values.get(SPLIT_SIZE), values.get(SPLIT_RATE), values.get(WINDOW));
+        values.get(SPLIT_SIZE), values.get(SPLIT_RATE), values.get(WINDOW));
   }
 }

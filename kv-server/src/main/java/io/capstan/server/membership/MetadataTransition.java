@@ -112,6 +112,9 @@ public final class MetadataTransition {
             .map(node -> new Member(node.getId(), node.getZone(), node.getWeight()))
             .toList();
     int shards = command.getStrongShards();
+    if (command.getFormat() >= MetadataApplier.FORMAT_OF_RECOVERY) {
+      state.setShardPolicy(ShardPolicyTransition.initial(shards));
+    }
     long seed = SessionToken.fingerprint(command.getClusterId());
     List<PreferenceList> placement =
         Placement.compute(members, shards, command.getReplication(), seed);

@@ -40,6 +40,10 @@ public final class ShardTransition {
             case SWITCH_ROUTING -> switchRouting(metadata, change.getSwitchRouting());
             case FINISH -> finish(metadata, change.getFinish());
             case CANCEL -> cancel(metadata);
+            case POLICY -> ShardPolicyTransition.set(metadata, change.getPolicy());
+            case EARLIER_CLIENT_MILLIS ->
+                ShardPolicyTransition.recordEarlierClient(
+                    metadata, change.getEarlierClientMillis());
             case KIND_NOT_SET -> throw invalid("this release does not support the change");
           });
     } catch (CapstanException refusal) {
@@ -71,6 +75,9 @@ public final class ShardTransition {
     }
     ClusterMetadata.Builder after = MetadataTransition.nextEpoch(state.metadata());
     plan.getPinList().forEach(name -> pin(state, name, after));
+    if (plan.getManual()) {
+      ShardPolicyTransition.yieldToOperator(after);
+    }
     if (plan.getMigrationsCount() == 0) {
       return after.build();
     }
@@ -192,8 +199,9 @@ public final class ShardTransition {
       return state;
     }
     Migration.Builder running = state.getMigrations(0).toBuilder().setCanceled(true);
-    return withoutUnusedShards(
-        MetadataTransition.nextEpoch(state).clearMigrations().addMigrations(running));
+    ClusterMetadata.Builder after = MetadataTransition.nextEpoch(state);
+    ShardPolicyTransition.yieldToOperator(after);
+    return withoutUnusedShards(after.clearMigrations().addMigrations(running));
   }
 
   private static boolean isRunning(ClusterMetadata state, long id) {

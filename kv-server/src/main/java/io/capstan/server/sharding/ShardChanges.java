@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /** The handler of requests to split, merge or rebalance shards. Thread-safe. */
 public final class ShardChanges {
@@ -51,9 +52,32 @@ public final class ShardChanges {
     if (request.getCancel()) {
       return latest().thenCompose(state -> cancel(request, state));
     }
+    if (request.hasPolicy()) {
+      return latest().thenCompose(state -> setPolicy(request));
+    }
+    boolean choosesShards = !request.hasRebalance() || request.getRebalance().getShards() != 0;
+    return planAndStart(request, plan -> choosesShards ? plan.manual() : plan);
+  }
+
+  /** Starts a change for the shard policy, unless the latest metadata suspends the policy. */
+  public CompletionStage<ChangeShardsResponse> changeAutomatically(ChangeShardsRequest request) {
+    return planAndStart(request, ShardChanges::requireActivePolicy);
+  }
+
+  private static ShardPlan requireActivePolicy(ShardPlan plan) {
+    // A plan commits only in its own epoch, so this check cannot be outdated.
+    Optional<String> hold = PolicyHolds.ofPolicy(plan.state().metadata().getShardPolicy());
+    if (hold.isPresent()) {
+      throw CapstanException.of(Failure.UNAVAILABLE, hold.get());
+    }
+    return plan;
+  }
+
+  private CompletionStage<ChangeShardsResponse> planAndStart(
+      ChangeShardsRequest request, UnaryOperator<ShardPlan> review) {
     return latest()
         .thenCompose(state -> Hellos.of(peers, state.nodes()))
-        .thenCompose(hellos -> attempt(request, hellos.keySet(), 1));
+        .thenCompose(hellos -> attempt(request, review, hellos.keySet(), 1));
   }
 
   private CompletionStage<ClusterState> latest() {
@@ -67,15 +91,19 @@ public final class ShardChanges {
   }
 
   private CompletionStage<ChangeShardsResponse> attempt(
-      ChangeShardsRequest request, Set<String> reachable, int number) {
+      ChangeShardsRequest request,
+      UnaryOperator<ShardPlan> review,
+      Set<String> reachable,
+      int number) {
     return latest()
         .thenComposeAsync(
-            state -> start(request, ShardPlanner.plan(state, request), reachable), workers)
+            state -> start(request, review.apply(ShardPlanner.plan(state, request)), reachable),
+            workers)
         .exceptionallyCompose(
             failure ->
                 number < ATTEMPTS_MAX
                         && CapstanException.from(failure).failure() == Failure.EPOCH_STALE
-                    ? attempt(request, reachable, number + 1)
+                    ? attempt(request, review, reachable, number + 1)
                     : CompletableFuture.failedFuture(failure));
   }
 
@@ -102,6 +130,20 @@ public final class ShardChanges {
     return command.isEmpty()
         ? CompletableFuture.completedFuture(unchanged)
         : metadata.propose(command.get()).thenApply(MetadataResult::getMetadata);
+  }
+
+  private CompletionStage<ChangeShardsResponse> setPolicy(ChangeShardsRequest request) {
+    if (request.getPlanOnly() || request.getPinCount() > 0) {
+      throw CapstanException.of(
+          Failure.INVALID_ARGUMENT,
+          "a request to set the policy has no plan; omit plan_only and pin");
+    }
+    var change = ShardChange.newBuilder().setPolicy(request.getPolicy());
+    return metadata
+        .propose(MetadataCommand.newBuilder().setChangeShards(change).build())
+        .thenApply(
+            done ->
+                ChangeShardsResponse.newBuilder().setEpoch(done.getMetadata().getEpoch()).build());
   }
 
   /** Cancels the unfinished migrations, and responds with them and the shards that serve now. */

@@ -9,6 +9,7 @@ import io.capstan.log.v1.ShardChange;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.v1.ChangeShardsResponse;
 import io.capstan.v1.Shard;
+import io.capstan.v1.ShardPolicyState.Activation;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -30,6 +31,12 @@ record ShardPlan(
     ShardChange.Plan change,
     Map<Integer, List<String>> moved,
     ClusterMetadata outcome) {
+
+  /** Returns this plan as an operator's choice, which turns the shard policy off. */
+  ShardPlan manual() {
+    boolean isOn = state.metadata().getShardPolicy().getActivation() == Activation.ACTIVATION_ON;
+    return new ShardPlan(state, change.toBuilder().setManual(isOn).build(), moved, outcome);
+  }
 
   /** Throws UNAVAILABLE unless every shard in the plan has a reachable majority, now and later. */
   void requireMajorities(Set<String> reachable) {
@@ -108,11 +115,11 @@ record ShardPlan(
     return Optional.of(MetadataCommand.newBuilder().setPlanReplicas(plan).build());
   }
 
-  /** Returns the command that pins keyspaces and queues the migrations, if there are any. */
+  /** Returns the command that pins keyspaces and queues the migrations, if it has any effect. */
   Optional<MetadataCommand> migrateCommand(long epoch) {
     ShardChange.Builder command =
         ShardChange.newBuilder().setPlan(change.toBuilder().setEpoch(epoch));
-    return change.getMigrationsCount() + change.getPinCount() == 0
+    return change.getMigrationsCount() + change.getPinCount() == 0 && !change.getManual()
         ? Optional.empty()
         : Optional.of(MetadataCommand.newBuilder().setChangeShards(command).build());
   }

@@ -53,8 +53,8 @@ final class ShardPlanner {
       case SPLIT -> planner.split(request.getSplit());
       case MERGE -> planner.merge(request.getMerge());
       case REBALANCE -> planner.rebalance(request.getRebalance().getShards());
-      case CANCEL, CHANGE_NOT_SET ->
-          throw invalid("the request must set one of split, merge, rebalance and cancel");
+      case CANCEL, POLICY, CHANGE_NOT_SET ->
+          throw invalid("the request must set one of split, merge, rebalance, cancel and policy");
     }
     ShardChange.Plan change = planner.change.build();
     return new ShardPlan(state, change, planner.moved, ShardTransition.outcome(state, change));

@@ -1,11 +1,14 @@
 package io.capstan.server.sharding;
 
+import io.capstan.ring.Resharding;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.ShardUsages;
 import io.capstan.server.config.ShardPolicyConfig;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.Keyspace;
+import io.capstan.v1.Mode;
+import io.capstan.v1.Node;
 import io.capstan.v1.Shard;
 import io.capstan.v1.ShardUsage;
 import java.util.Comparator;
@@ -17,7 +20,8 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 
 /**
- * The pure decision whether to split or merge a shard. A condition must hold in every sample.
+ * The pure decision whether to rebalance, split or merge shards. A condition must hold in every
+ * sample.
  *
  * @param samples the usage of each shard by id, measured at least once in the current layout
  */
@@ -31,6 +35,12 @@ record ShardPolicy(
   /** With this many shards per node, further splits would shrink batches and add no capacity. */
   private static final int BUSY_SHARDS_PER_NODE = 2;
 
+  /** The limit for splits by size, which give up some throughput for faster snapshot transfers. */
+  private static final int LARGE_SHARDS_PER_NODE = 4;
+
+  /** The ratio of a shard's share to a node's fair share that justifies copying rows. */
+  private static final double IMBALANCE = 1.5;
+
   /** A change, and a description for the log. */
   record Decision(ChangeShardsRequest request, String description) {}
 
@@ -39,17 +49,50 @@ record ShardPolicy(
         state.layout().parts(Keyspace.getDefaultInstance()).stream()
             .map(ShardLayout.Part::shard)
             .toList();
-    long nodes = state.nodes().stream().filter(state::holdsShare).count();
     List<Shard> divisible =
         shards.stream()
             .filter(shard -> shard.getSlices() > 1 && shards.size() < ShardLayout.SHARDS_MAX)
             .toList();
-    boolean mayAddLeaders = shards.size() < BUSY_SHARDS_PER_NODE * nodes;
-    // Keeping one shard per node preserves an operator's rebalance while the cluster is idle.
-    boolean mayMerge = shards.size() > Math.max(nodes, state.layout().initialCount());
-    return splitLargest(divisible)
-        .or(() -> mayAddLeaders ? splitBusiest(divisible) : Optional.empty())
-        .or(() -> mayMerge ? mergeSmall(shards) : Optional.empty());
+    int nodes = holders().size();
+    // If every node replicates every shard, more shards only make write batches smaller.
+    boolean scalesOut = nodes > state.metadata().getReplication();
+    int largeMax = scalesOut ? LARGE_SHARDS_PER_NODE * nodes : nodes;
+    int busyMax = BUSY_SHARDS_PER_NODE * nodes;
+    // Merges stop where splits by load do, so a daily load cycle cannot alternate between them.
+    int mergedMin = Math.max(scalesOut ? busyMax : nodes, state.layout().initialCount());
+    return (scalesOut ? spread(shards) : Optional.<Decision>empty())
+        .or(() -> shards.size() < largeMax ? splitLargest(divisible) : Optional.empty())
+        .or(() -> scalesOut && shards.size() < busyMax ? splitBusiest(divisible) : Optional.empty())
+        .or(() -> shards.size() > mergedMin ? mergeSmall(shards) : Optional.empty());
+  }
+
+  private List<String> holders() {
+    return state.nodes().stream().filter(state::holdsShare).map(Node::getId).toList();
+  }
+
+  /** Rebalances to one shard per node once the nodes clearly outnumber the shards. */
+  private Optional<Decision> spread(List<Shard> shards) {
+    int wanted = Resharding.defaultShards(holders().size());
+    boolean usesAllNodes =
+        shards.stream()
+            .flatMap(shard -> shard.getReplicasList().stream())
+            .toList()
+            .containsAll(holders());
+    boolean outnumbered =
+        usesAllNodes ? wanted >= IMBALANCE * shards.size() : wanted > shards.size();
+    if (!outnumbered || !hasMovableKeyspace()) {
+      return Optional.empty();
+    }
+    var request = ChangeShardsRequest.newBuilder();
+    request.getRebalanceBuilder().setShards(wanted);
+    return Optional.of(
+        new Decision(
+            request.build(), "rebalancing to %d shards to use all nodes".formatted(wanted)));
+  }
+
+  private boolean hasMovableKeyspace() {
+    return state.metadata().getKeyspacesList().stream()
+        .anyMatch(each -> each.getMode() == Mode.MODE_STRONG && !ShardLayout.isPinned(each));
   }
 
   private Optional<Decision> splitLargest(List<Shard> shards) {
@@ -58,7 +101,13 @@ record ShardPolicy(
   }
 
   private Optional<Decision> splitBusiest(List<Shard> shards) {
-    return highestAbove(config.splitRate(), shards, ShardPolicy::divisibleRate)
+    // A split gains nothing unless other nodes are less busy.
+    double total =
+        state.shards().stream()
+            .mapToDouble(shard -> over(shard, ShardUsage::getRequestRate).getAverage())
+            .sum();
+    long threshold = Math.max(config.splitRate(), Math.round(IMBALANCE * total / holders().size()));
+    return highestAbove(threshold, shards, ShardPolicy::divisibleRate)
         .map(shard -> split(shard, medianOfLoad(shard), "shard-split-rate"));
   }
 
@@ -121,7 +170,7 @@ record ShardPolicy(
     var request = ChangeShardsRequest.newBuilder();
     request.getSplitBuilder().setShard(shard.getId()).setAtSlice(atSlice);
     return new Decision(
-        request.build(), "Splitting shard %d, which exceeds %s".formatted(shard.getId(), setting));
+        request.build(), "splitting shard %d, which exceeds %s".formatted(shard.getId(), setting));
   }
 
   private static Decision merge(int shard, int other) {
@@ -129,6 +178,6 @@ record ShardPolicy(
     request.getMergeBuilder().setShard(shard).setOther(other);
     return new Decision(
         request.build(),
-        "Merging shards %d and %d, which are small and idle".formatted(shard, other));
+        "merging shards %d and %d, which are small and idle".formatted(shard, other));
   }
 }

@@ -8,8 +8,10 @@ import io.capstan.server.membership.ClusterState;
 import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.ChangeShardsResponse;
 import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.Node;
 import io.capstan.v1.Shard;
 import io.capstan.v1.ShardUsage;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -28,14 +30,16 @@ import org.slf4j.LoggerFactory;
  * The task that samples the usage of all shards and applies the {@link ShardPolicy}. It acts only
  * on the leader of the metadata group.
  *
- * <p>A decision needs an unbroken window of samples. A migration, a replica move, an unresponsive
- * node or a change of leader starts a new window, which provides the cooldown without stored state.
+ * <p>A decision needs an unbroken window of samples. Any of the {@link PolicyHolds}, or a change of
+ * the shards, members or leader, starts a new window, which provides the cooldown without stored
+ * state.
  *
  * <p>Thread safety: {@link #run} is called by one thread at a time, and rounds do not overlap.
  */
 public final class ShardPolicyTask {
   private static final Logger LOG = LoggerFactory.getLogger(ShardPolicyTask.class);
   private static final int INTERVALS_PER_WINDOW = 10;
+  private static final String FIRST_SAMPLE = "waiting for the first sample of the shards";
 
   private final ShardPolicyConfig config;
   private final Supplier<ClusterState> cluster;
@@ -44,10 +48,12 @@ public final class ShardPolicyTask {
   private final Function<ChangeShardsRequest, CompletionStage<ChangeShardsResponse>> changes;
   private final Ticker ticker;
   private final AtomicBoolean busy = new AtomicBoolean();
+  private volatile String lastRound = FIRST_SAMPLE;
 
   // Used only while busy.
   private final Deque<Map<Integer, ShardUsage>> samples = new ArrayDeque<>();
   private List<Shard> sampledShards = List.of();
+  private List<Node> sampledNodes = List.of();
   private long lastRoundNanos;
 
   public ShardPolicyTask(
@@ -66,9 +72,16 @@ public final class ShardPolicyTask {
     this.lastRoundNanos = ticker.nanos();
   }
 
+  /** Returns why the policy is or is not acting, or an empty string if another node runs it. */
+  public String status() {
+    return leadsMetadata.getAsBoolean()
+        ? PolicyHolds.ofCluster(cluster.get()).orElse(lastRound)
+        : "";
+  }
+
   /** Takes a sample and starts a change if either is due. Called periodically; never blocks. */
   public void run() {
-    if (!config.enabled() || !busy.compareAndSet(false, true)) {
+    if (!busy.compareAndSet(false, true)) {
       return;
     }
     var unused =
@@ -77,58 +90,91 @@ public final class ShardPolicyTask {
             .whenComplete(
                 (done, failure) -> {
                   if (failure != null) {
-                    samples.clear();
-                    LOG.info(
-                        "The shard policy cannot act now: {}",
-                        CapstanException.from(failure).getMessage());
+                    restartWindow(
+                        "the last change failed: " + CapstanException.from(failure).getMessage());
+                    LOG.info("Shard policy: {}", lastRound);
                   }
                   busy.set(false);
                 });
   }
 
+  private void restartWindow(String reason) {
+    samples.clear();
+    lastRound = reason;
+  }
+
   private CompletionStage<Void> round(ClusterState state) {
-    boolean mayAct =
-        state.hasFormat9()
-            && leadsMetadata.getAsBoolean()
-            && state.migrations().isEmpty()
-            && state.movesLeft() == 0;
-    if (!mayAct || !state.shards().equals(sampledShards)) {
-      samples.clear();
+    boolean mayAct = leadsMetadata.getAsBoolean() && PolicyHolds.ofCluster(state).isEmpty();
+    if (!mayAct || !state.shards().equals(sampledShards) || !state.nodes().equals(sampledNodes)) {
+      restartWindow(FIRST_SAMPLE);
       sampledShards = state.shards();
+      sampledNodes = state.nodes();
     }
-    long interval = config.window().toNanos() / INTERVALS_PER_WINDOW;
-    if (!mayAct || ticker.nanos() - lastRoundNanos < interval) {
+    if (!mayAct || ticker.nanos() - lastRoundNanos < interval().toNanos()) {
       return CompletableFuture.completedFuture(null);
     }
     lastRoundNanos = ticker.nanos();
-    return sample(state).thenCompose(sample -> act(state, sample));
+    return statuses(state)
+        .thenCompose(
+            nodes ->
+                evaluate(state, nodes)
+                    .map(this::start)
+                    .orElseGet(() -> CompletableFuture.completedFuture(null)));
   }
 
-  private CompletionStage<Map<Integer, ShardUsage>> sample(ClusterState state) {
+  private Duration interval() {
+    return config.window().dividedBy(INTERVALS_PER_WINDOW);
+  }
+
+  private CompletionStage<List<GetNodeStatusResponse>> statuses(ClusterState state) {
     List<CompletableFuture<GetNodeStatusResponse>> statuses =
-        state.shards().stream()
-            .flatMap(shard -> shard.getReplicasList().stream())
-            .distinct()
-            .map(node -> statusOfNode.apply(node).toCompletableFuture())
+        state.nodes().stream()
+            .filter(state::holdsShare)
+            .map(node -> statusOrNotReady(node.getId()))
             .toList();
     return CompletableFuture.allOf(statuses.toArray(CompletableFuture<?>[]::new))
-        .thenApply(done -> ShardUsages.of(statuses.stream().map(CompletableFuture::join).toList()));
+        .thenApply(done -> statuses.stream().map(CompletableFuture::join).toList());
   }
 
-  private CompletionStage<Void> act(ClusterState state, Map<Integer, ShardUsage> sample) {
-    samples.addLast(sample);
-    if (samples.size() <= INTERVALS_PER_WINDOW) {
-      return CompletableFuture.completedFuture(null);
+  private CompletableFuture<GetNodeStatusResponse> statusOrNotReady(String node) {
+    return statusOfNode
+        .apply(node)
+        .toCompletableFuture()
+        .exceptionally(
+            failure ->
+                GetNodeStatusResponse.newBuilder()
+                    .setNodeId(node)
+                    .setNotReadyBecause("it does not respond")
+                    .build());
+  }
+
+  /** Adds a sample, updates the status, and returns the change to start now, if any. */
+  private Optional<ShardPolicy.Decision> evaluate(
+      ClusterState state, List<GetNodeStatusResponse> nodes) {
+    if (samples.size() > INTERVALS_PER_WINDOW) {
+      samples.removeFirst();
     }
+    samples.addLast(ShardUsages.of(nodes));
     Optional<ShardPolicy.Decision> decision =
         new ShardPolicy(config, state, List.copyOf(samples)).decide();
-    samples.removeFirst();
-    if (decision.isEmpty()) {
-      return CompletableFuture.completedFuture(null);
+    Optional<String> hold =
+        PolicyHolds.ofNodes(nodes).or(() -> decision.flatMap(due -> PolicyHolds.ofDisks(nodes)));
+    if (hold.isPresent()) {
+      restartWindow(hold.get());
+      return Optional.empty();
     }
-    samples.clear();
+    Duration left = interval().multipliedBy(INTERVALS_PER_WINDOW + 1L - samples.size());
+    lastRound =
+        decision
+            .map(due -> "due in about %d s: %s".formatted(left.toSeconds(), due.description()))
+            .orElse("no change is due for the current nodes, shard sizes and load");
+    return left.isZero() ? decision : Optional.empty();
+  }
+
+  private CompletionStage<Void> start(ShardPolicy.Decision decision) {
+    restartWindow(decision.description());
     return changes
-        .apply(decision.get().request())
-        .thenRun(() -> LOG.info("{}", decision.get().description()));
+        .apply(decision.request())
+        .thenRun(() -> LOG.info("Shard policy: {}", decision.description()));
   }
 }

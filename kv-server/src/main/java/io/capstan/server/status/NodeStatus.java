@@ -44,6 +44,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The status and administrative operations that a node exposes to operators. Thread-safe. */
@@ -68,6 +69,7 @@ public final class NodeStatus implements AdminService.LocalNode {
   private final RequestRates rates;
   private final StalenessMeters staleness;
   private final LongSupplier differences;
+  private final Supplier<String> shardPolicy;
   private final Upgrade upgrade;
   private final Readiness readiness;
   private final Optional<NodeCertificates> certificates;
@@ -92,6 +94,7 @@ public final class NodeStatus implements AdminService.LocalNode {
       RequestRates rates,
       StalenessMeters staleness,
       LongSupplier differences,
+      Supplier<String> shardPolicy,
       Upgrade upgrade,
       Readiness readiness,
       Optional<NodeCertificates> certificates,
@@ -113,6 +116,7 @@ public final class NodeStatus implements AdminService.LocalNode {
     this.rates = rates;
     this.staleness = staleness;
     this.differences = differences;
+    this.shardPolicy = shardPolicy;
     this.upgrade = upgrade;
     this.readiness = readiness;
     this.certificates = certificates;
@@ -221,6 +225,7 @@ public final class NodeStatus implements AdminService.LocalNode {
             .addAllRecoveries(view.get().metadata().getRecoveriesList())
             .setCopiedBytes(copiedBytes())
             .setDifferingReplicas(differences.getAsLong())
+            .setShardPolicyStatus(shardPolicy.get())
             .setUpgradeFinished(upgrade.isFinished())
             .addAllHotKeys(request.getHotKeys() ? rates.hottest() : List.of())
             .addAllStaleness(staleness.totals())

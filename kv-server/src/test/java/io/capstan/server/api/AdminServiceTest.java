@@ -17,6 +17,7 @@ import io.capstan.server.replication.Await;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.KnownUser;
 import io.capstan.server.security.UserAccounts;
+import io.capstan.server.sharding.EarlierClientDetector;
 import io.capstan.server.sharding.ShardChanges;
 import io.capstan.v1.AdjustedShards;
 import io.capstan.v1.AdminGrpc;
@@ -85,6 +86,7 @@ class AdminServiceTest {
         metadata,
         members,
         new ShardChanges(view, metadata, peers, Runnable::run),
+        new EarlierClientDetector(view, metadata::propose, InstantSource.system()),
         new TwoShards(),
         new Access(view, InstantSource.system()),
         new UserAccounts(view, metadata, peers, InstantSource.system()),

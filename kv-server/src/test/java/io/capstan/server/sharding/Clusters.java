@@ -7,6 +7,8 @@ import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.Duty;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Node;
+import io.capstan.v1.ShardPolicyState.Activation;
+import io.capstan.v1.ShardPolicyState.EarlierClients;
 
 /** Cluster states and requests for the tests of this package. */
 final class Clusters {
@@ -41,6 +43,10 @@ final class Clusters {
           .addAllReplicas(
               metadata.getNodesList().stream().limit(replication).map(Node::getId).toList());
     }
+    metadata
+        .getShardPolicyBuilder()
+        .setActivation(Activation.ACTIVATION_ON)
+        .setEarlierClients(EarlierClients.EARLIER_CLIENTS_NONE);
     metadata.addKeyspacesBuilder().setName("plain").setIncarnation(1).setMode(Mode.MODE_STRONG);
     return new ClusterState(metadata.build());
   }

@@ -11,7 +11,9 @@ import io.capstan.v1.AdminGrpc.AdminBlockingStub;
 import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.GetClusterRequest;
 import io.capstan.v1.GetClusterResponse;
+import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.RaiseVersionsRequest;
+import io.capstan.v1.ShardPolicyState.EarlierClients;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -49,13 +51,38 @@ class ShardChangesTest {
     }
   }
 
+  @Test
+  void anEarlierClientIsRememberedAcrossARestart(@TempDir Path directory) throws IOException {
+    try (TestNode node = new TestNode(directory)) {
+      var running = node.start();
+      AdminBlockingStub admin = node.admin();
+      assertEquals(
+          EarlierClients.EARLIER_CLIENTS_NONE, cluster(admin).getShardPolicy().getEarlierClients());
+      var unused = admin.getCluster(GetClusterRequest.getDefaultInstance());
+      awaitSuspension(admin);
+      running.close();
+      node.start();
+      awaitSuspension(node.admin());
+    }
+  }
+
+  private static void awaitSuspension(AdminBlockingStub admin) {
+    Await.until(
+        "the policy is suspended",
+        () ->
+            admin
+                .getNodeStatus(GetNodeStatusRequest.getDefaultInstance())
+                .getShardPolicyStatus()
+                .contains("a client of release 1 or 2 connected"));
+  }
+
   private static void change(AdminBlockingStub admin, ChangeShardsRequest request) {
     assertEquals(1, admin.changeShards(request).getMigrationsCount());
     Await.until("the migration has finished", () -> cluster(admin).getMigrationsCount() == 0);
   }
 
   private static GetClusterResponse cluster(AdminBlockingStub admin) {
-    return admin.getCluster(GetClusterRequest.getDefaultInstance());
+    return admin.getCluster(GetClusterRequest.newBuilder().setKnowsSplits(true).build());
   }
 
   private static void assertRefused(String message, Runnable call) {

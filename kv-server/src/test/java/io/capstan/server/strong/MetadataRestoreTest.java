@@ -79,7 +79,7 @@ class MetadataRestoreTest {
   }
 
   private static GetClusterResponse cluster(TestNode node) {
-    return node.admin().getCluster(GetClusterRequest.getDefaultInstance());
+    return node.admin().getCluster(GetClusterRequest.newBuilder().setKnowsSplits(true).build());
   }
 
   private static void create(ThreeNodes nodes, String keyspace) {

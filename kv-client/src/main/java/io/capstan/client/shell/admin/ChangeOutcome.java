@@ -63,11 +63,13 @@ final class ChangeOutcome {
     for (ShardLayout.Part part : cluster.layout().parts(Keyspace.getDefaultInstance())) {
       idle.removeAll(replicasAfter(moves, part.shard()));
     }
+    String advice =
+        ShardPolicyCommand.isOn(cluster.toProto().getShardPolicy())
+            ? "%s will hold no STRONG data until the shards are split; see when with kv admin shard policy, or run afterward: kv admin shard rebalance"
+            : "%s will hold no STRONG data; to spread it over all nodes, run afterward: kv admin shard rebalance";
     return idle.isEmpty()
         ? Optional.empty()
-        : Optional.of(
-            "%s will hold no STRONG data; to spread it over all nodes, run afterward: kv admin shard rebalance"
-                .formatted(String.join(", ", idle)));
+        : Optional.of(advice.formatted(String.join(", ", idle)));
   }
 
   private static Set<String> replicasAfter(List<ReplicaMove> moves, Shard shard) {

@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
       "Cancels the unfinished migrations of a split, merge or rebalance.",
       "",
       "The running migration rolls back unless its target already serves the slices. Finished",
-      "migrations, pins and replica moves are not undone."
+      "migrations, pins and replica moves are not undone. Canceling turns the shard policy off."
     },
     footer = {"%nExamples:", "  kv admin shard cancel --plan", "  kv admin shard cancel"})
 final class ShardCancelCommand implements Callable<Integer> {

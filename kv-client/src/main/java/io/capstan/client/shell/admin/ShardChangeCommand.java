@@ -85,7 +85,7 @@ abstract class ShardChangeCommand implements Callable<Integer> {
     ChangeShardsRequest.Builder request = ChangeShardsRequest.newBuilder().addAllPin(pins);
     fill(request);
     ChangeShardsResponse plan = send(flags, terminal, request.setPlanOnly(true).build());
-    new ShardPlanText(plan, pins, flags.ask(terminal, NodeAnswers::statuses))
+    new ShardPlanText(plan, request.build(), flags.ask(terminal, NodeAnswers::statuses))
         .print(terminal.out(), flags.json());
     if (planOnly) {
       return Exit.OK.code();

@@ -18,6 +18,7 @@ import picocli.CommandLine.Command;
     footer = {
       "%nExamples:",
       "  kv admin shard list                  how large and how busy is each shard?",
+      "  kv admin shard policy                will the shards change automatically?",
       "  kv admin shard rebalance --plan      how would the data spread over all nodes?",
       "  kv admin shard split 0 --pin ledger  splits shard 0, but keeps ledger whole",
       "  kv admin shard merge 0 1             merges shard 1 into shard 0"
@@ -30,6 +31,7 @@ final class ShardCommand extends CommandGroup {
         .addSubcommand(new ShardCancelCommand(terminal))
         .addSubcommand(new ShardListCommand(terminal))
         .addSubcommand(new ShardMergeCommand(terminal))
+        .addSubcommand(new ShardPolicyCommand(terminal))
         .addSubcommand(new ShardRebalanceCommand(terminal))
         .addSubcommand(new ShardSplitCommand(terminal));
   }

@@ -6,6 +6,7 @@ import io.capstan.client.shell.output.ByteSizes;
 import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
 import io.capstan.ring.SliceRanges;
+import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.ChangeShardsResponse;
 import io.capstan.v1.Duty;
 import io.capstan.v1.GetNodeStatusResponse;
@@ -22,13 +23,17 @@ import java.util.List;
 final class ShardPlanText {
   private final ChangeShardsResponse plan;
   private final List<String> pins;
+  private final boolean choosesShards;
   private final ClusterView view;
   private final MoveSizes sizes;
 
   ShardPlanText(
-      ChangeShardsResponse plan, List<String> pins, NodeAnswers<GetNodeStatusResponse> nodes) {
+      ChangeShardsResponse plan,
+      ChangeShardsRequest request,
+      NodeAnswers<GetNodeStatusResponse> nodes) {
     this.plan = plan;
-    this.pins = pins;
+    this.pins = request.getPinList();
+    this.choosesShards = !request.hasRebalance() || request.getRebalance().getShards() != 0;
     this.view = nodes.view();
     this.sizes = MoveSizes.from(nodes);
   }
@@ -109,6 +114,10 @@ final class ShardPlanText {
                         .formatted(id, id)));
     if (plan.getMigrationsCount() > 0) {
       notes.addAll(consequences());
+    }
+    if (choosesShards && ShardPolicyCommand.isOn(view.toProto().getShardPolicy())) {
+      notes.add(
+          "This turns automatic splits and merges off until you run: kv admin shard policy on");
     }
     return notes;
   }

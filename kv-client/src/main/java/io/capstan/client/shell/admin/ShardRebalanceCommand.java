@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
     description = {
       "Divides STRONG data into equal shards, and spreads them over the nodes.",
       "",
-      "Run it after adding or draining nodes. It follows weights and zones, and",
+      "It does not wait for the shard policy. It follows weights and zones, and",
       "changes nothing if the shards are already balanced."
     },
     footer = {

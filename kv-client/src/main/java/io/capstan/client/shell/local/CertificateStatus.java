@@ -54,7 +54,7 @@ final class CertificateStatus {
       var unused =
           AdminGrpc.newBlockingStub(channels.open(address))
               .withDeadlineAfter(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
-              .getCluster(GetClusterRequest.getDefaultInstance());
+              .getCluster(GetClusterRequest.newBuilder().setKnowsSplits(true).build());
       return Optional.empty();
     } catch (StatusRuntimeException e) {
       return TlsFailures.describe(e);

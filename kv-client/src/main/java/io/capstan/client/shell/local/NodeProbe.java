@@ -46,7 +46,9 @@ final class NodeProbe {
 
   /** Requests the node's cluster view. The result is empty on failure or timeout. */
   Supplier<Optional<GetClusterResponse>> cluster(String address) {
-    return send(address, admin -> admin.getCluster(GetClusterRequest.getDefaultInstance()));
+    return send(
+        address,
+        admin -> admin.getCluster(GetClusterRequest.newBuilder().setKnowsSplits(true).build()));
   }
 
   private <T> Supplier<Optional<T>> send(

@@ -15,6 +15,9 @@ import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Migration;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Shard;
+import io.capstan.v1.ShardPolicyState;
+import io.capstan.v1.ShardPolicyState.Activation;
+import io.capstan.v1.ShardPolicyState.EarlierClients;
 import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
@@ -128,6 +131,22 @@ final class ShardCommandTest {
     kv(3, "merge 0 1", "earlier release");
   }
 
+  @Test
+  void thePolicyIsShownAndOnlyTheGivenPartsAreChanged() {
+    kv(0, "policy", "policy:           off", "assumed", "no change is due");
+    kv(0, "policy --json", "{\"policy\":\"off\",\"earlier_clients\":\"assumed\"");
+    kv(2, "policy maybe", "maybe");
+    kv(0, "policy on");
+    kv(0, "policy --earlier-clients ignored");
+    assertEquals(
+        List.of(
+            ShardPolicyState.newBuilder().setActivation(Activation.ACTIVATION_ON).build(),
+            ShardPolicyState.newBuilder()
+                .setEarlierClients(EarlierClients.EARLIER_CLIENTS_IGNORED)
+                .build()),
+        started.stream().map(ChangeShardsRequest::getPolicy).toList());
+  }
+
   private void kv(int exit, String words, String... expected) {
     int code =
         terminal.kv(
@@ -154,7 +173,7 @@ final class ShardCommandTest {
     @Override
     public void getNodeStatus(
         GetNodeStatusRequest request, StreamObserver<GetNodeStatusResponse> response) {
-      var status = GetNodeStatusResponse.newBuilder();
+      var status = GetNodeStatusResponse.newBuilder().setShardPolicyStatus("no change is due");
       var shard = status.addShardsBuilder().setLeader("n1");
       shard.getUsageBuilder().setLiveBytes(900).setPinnedBytes(100).setRequestRate(32);
       shard.getMigrationBuilder().setId(7).setCopiedBytes(50).setFailure("no leader");
