@@ -61,8 +61,13 @@ record Analysis(History history, Format format, String model, List<KeyFinding> k
 
   @Override
   public void write(JsonGenerator json) throws IOException {
-    json.writeStringField("verdict", verdict().kind().name());
-    json.writeStringField("reason", verdict().reason());
+    write(json, verdict());
+  }
+
+  /** Writes the fields with the given overall verdict. */
+  void write(JsonGenerator json, Verdict verdict) throws IOException {
+    json.writeStringField("verdict", verdict.kind().name());
+    json.writeStringField("reason", verdict.reason());
     json.writeStringField("format", format.word());
     json.writeStringField("model", model);
     json.writeArrayFieldStart("keys");

@@ -2,12 +2,18 @@ package io.capstan.jepsen.analyze;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.jepsen.checker.Verdict;
+import io.capstan.jepsen.checker.transaction.Anomaly;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.util.List;
 
 /** The printable result of checking a history. */
-sealed interface AnalysisResult permits Analysis, LaneAnalyses {
+sealed interface AnalysisResult permits Analysis, LaneAnalyses, TransactionAnalysis {
   Verdict verdict();
+
+  default List<Anomaly> anomalies() {
+    return List.of();
+  }
 
   void print(PrintStream out);
 

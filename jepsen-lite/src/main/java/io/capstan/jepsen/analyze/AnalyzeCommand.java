@@ -4,12 +4,15 @@ import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Durations;
 import io.capstan.client.shell.output.Json;
+import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.linear.Bounds;
 import io.capstan.jepsen.checker.linear.Linearizability;
 import io.capstan.jepsen.checker.model.Specs;
+import io.capstan.jepsen.checker.transaction.Anomaly;
 import io.capstan.jepsen.history.Format;
 import io.capstan.jepsen.history.History;
 import io.capstan.jepsen.history.HistoryReader;
+import io.capstan.jepsen.report.AnomalyReport;
 import io.capstan.jepsen.report.Report;
 import io.capstan.jepsen.report.TextReport;
 import io.capstan.jepsen.run.RunDirectory;
@@ -17,14 +20,20 @@ import io.capstan.jepsen.run.RunResult;
 import io.capstan.runtime.Ticker;
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -32,13 +41,13 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "analyze",
     description = {
-      "Repeats the checks of a stored kv jepsen run, or checks whether each key of any other",
-      "recorded history is linearizable."
+      "Repeats the checks of a stored kv jepsen run, or checks any other recorded history:",
+      "single keys for linearizability, and transactions for serializability."
     },
     exitCodeListHeading = "%nExit codes:%n",
     exitCodeList = {
-      "0:VALID: every guarantee held, or every key is linearizable",
-      "1:INVALID: a guarantee was violated, or a key is not linearizable",
+      "0:VALID: every guarantee held",
+      "1:INVALID: a guarantee was violated",
       "2:invalid command line or input",
       "4:UNKNOWN: too few operations, or a checker limit was reached",
     },
@@ -47,6 +56,8 @@ import picocli.CommandLine.Parameters;
       "  kv jepsen analyze jepsen-runs/latest",
       "  kv jepsen analyze history.jsonl",
       "  kv jepsen analyze etcd.log --model cas-register --json",
+      "  kv jepsen analyze elle.edn --model list-append --html cycles.html",
+      "  kv jepsen analyze bank.json --model bank --total 100",
       "%nA run directory, or the history.jsonl inside it, is checked against the guarantees of the",
       "run. A standalone history with several lanes, such as that of a killed run, is checked",
       "lane by lane for linearizability, regardless of what each lane guarantees.",
@@ -65,7 +76,9 @@ final class AnalyzeCommand implements Callable<Integer> {
   @Option(
       names = "--model",
       paramLabel = "M",
-      description = "register, cas-register, kv, mutex, counter, set or list-append.")
+      description =
+          "register, cas-register, kv, mutex, counter or set; for transactions,"
+              + " list-append, rw-register, multi-register or bank.")
   private @Nullable String model;
 
   @Option(names = "--format", paramLabel = "F", description = "One of ${COMPLETION-CANDIDATES}.")
@@ -76,7 +89,7 @@ final class AnalyzeCommand implements Callable<Integer> {
       paramLabel = "VALUE",
       description =
           "Initial value of registers and keys, or nil for none. Default: 0; the empty string for"
-              + " kv; nil for the capstan and log formats.")
+              + " kv; nil for rw-register, and for the capstan and log formats.")
   private @Nullable String initial;
 
   @Option(
@@ -90,6 +103,14 @@ final class AnalyzeCommand implements Callable<Integer> {
   @Option(names = "--json", description = "Prints one JSON object.")
   private boolean json;
 
+  @Option(
+      names = "--html",
+      paramLabel = "FILE",
+      description = "Writes the verdict, and a picture of each dependency cycle, to a new file.")
+  private @Nullable Path html;
+
+  @Mixin private final TransactionFlags transactions = new TransactionFlags();
+
   AnalyzeCommand(Terminal terminal) {
     this.terminal = terminal;
   }
@@ -101,6 +122,7 @@ final class AnalyzeCommand implements Callable<Integer> {
     }
     AnalysisResult found =
         InputFile.read(file, "specify a complete, readable history", this::analyze);
+    writeHtml(found.verdict(), found.anomalies());
     if (json) {
       Json.print(terminal.out(), found::write);
     } else {
@@ -109,13 +131,30 @@ final class AnalyzeCommand implements Callable<Integer> {
     return Exits.of(found.verdict().kind());
   }
 
+  private void writeHtml(Verdict verdict, List<Anomaly> anomalies) {
+    if (html == null) {
+      return;
+    }
+    try {
+      Files.writeString(
+          html,
+          new AnomalyReport(anomalies).page(file.toString(), verdict),
+          StandardOpenOption.CREATE_NEW);
+    } catch (FileAlreadyExistsException e) {
+      throw CommandFailed.usage(html + " already exists", "remove it, or give --html another name");
+    } catch (IOException e) {
+      throw CommandFailed.usage(
+          "cannot write " + html + ": " + e, "give --html a file in a writable directory");
+    }
+  }
+
   private boolean isStoredRun() {
-    boolean foreign = model != null || format != null || initial != null;
+    boolean foreign = model != null || format != null || initial != null || transactions.areSet();
     if (Files.isDirectory(file)) {
       if (foreign) {
         throw CommandFailed.usage(
             file + " is a run directory, which defines its own checks",
-            "omit --model, --format and --initial");
+            "omit --model, --format and --initial, and the options for transactions");
       }
       return true;
     }
@@ -125,6 +164,9 @@ final class AnalyzeCommand implements Callable<Integer> {
 
   private int run(RunDirectory directory) {
     RunResult result = RunFiles.read(directory).result(bounds());
+    writeHtml(
+        result.verdict(),
+        result.lanes().stream().flatMap(lane -> lane.judgement().anomalies().stream()).toList());
     if (json) {
       terminal.out().print(Report.json(result, StoreFlags.Carried.replay(directory)));
     } else {
@@ -140,7 +182,15 @@ final class AnalyzeCommand implements Callable<Integer> {
         inputFormat == Format.CAPSTAN ? LaneAnalyses.lanes(history) : Map.of();
     Bounds bounds = bounds().together();
     if (lanes.size() < 2) {
-      return analyze(history, inputFormat, bounds);
+      String name = model == null ? TransactionFlags.guess(history) : model;
+      return transactions.applyTo(name, history)
+          ? transactions.analyze(history, inputFormat, name, initial, bounds)
+          : analyze(history, inputFormat, bounds);
+    }
+    if (transactions.applyTo(model == null ? Specs.guess(history) : model, history)) {
+      throw CommandFailed.usage(
+          file + " has several lanes, but transactions are checked on one",
+          "keep only the events of one level, or specify the run's directory");
     }
     var unused = history.operations();
     Map<String, Analysis> found = new LinkedHashMap<>();
@@ -152,7 +202,11 @@ final class AnalyzeCommand implements Callable<Integer> {
     String name = model == null ? Specs.guess(history) : model;
     if (!Specs.NAMES.contains(name)) {
       throw CommandFailed.usage(
-          "unknown model \"" + name + "\"", "choose one of " + String.join(", ", Specs.NAMES));
+          "unknown model \"" + name + "\"",
+          "choose one of "
+              + Stream.concat(Specs.NAMES.stream(), TransactionFlags.MODELS.stream())
+                  .distinct()
+                  .collect(Collectors.joining(", ")));
     }
     String initialValue = initial == null ? Specs.usualInitial(name, inputFormat) : initial;
     var spec = Specs.named(name, "nil".equals(initialValue) ? null : initialValue);

@@ -1,5 +1,7 @@
 package io.capstan.jepsen.report;
 
+import static org.junit.jupiter.api.Assertions.fail;
+
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.capstan.jepsen.checker.linear.KeyFinding;
@@ -41,6 +43,9 @@ final class LaneJson {
         .forEach((name, service) -> service(services.putObject(name), service));
     judgement.staleness().ifPresent(stale -> staleness(json.putObject("staleness"), stale));
     rates(json);
+    if (!judgement.anomalies().isEmpty()) {
+      json.set("anomalies", new AnomalyReport(judgement.anomalies()).json());
+    }
     ArrayNode keys = json.putArray("keys");
     judgement.findings().forEach(finding -> finding(keys.addObject(), finding));
   }

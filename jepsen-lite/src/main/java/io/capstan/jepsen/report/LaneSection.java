@@ -39,6 +39,7 @@ final class LaneSection {
     }
     guarantees();
     new ConflictSection(html, plot.clock(), lane).write();
+    new AnomalyReport(lane.result().judgement().anomalies()).write(html);
     if (lane.result().operations().isEmpty()) {
       html.element("p.note", "No requests were made on this lane.");
     } else {

@@ -87,7 +87,7 @@ final class Page {
     html.open("div").element("dt", word).element("dd", meaning).close();
   }
 
-  private static String css() {
+  static String css() {
     try (InputStream in = Page.class.getResourceAsStream("report.css")) {
       return new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8);
     } catch (IOException e) {

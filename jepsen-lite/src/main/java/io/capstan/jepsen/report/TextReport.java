@@ -145,6 +145,7 @@ public final class TextReport {
     if (lane.promises(Guarantee.LINEARIZABLE)) {
       lane.broken().forEach(finding -> conflict(lines, finding));
     }
+    lines.addAll(new AnomalyReport(lane.result().judgement().anomalies()).lines());
     if (!lines.isEmpty()) {
       out.println();
       out.println("lane " + lane.name());

@@ -100,8 +100,8 @@ class AnalyzeCommandTest {
         text(err)
             .contains("line 1, column 1: operation \"write\" is not supported by the set model"),
         text(err));
-    assertEquals(2, analyze(VALID, "--model", "bank"));
-    assertTrue(text(err).contains("unknown model \"bank\""), text(err));
+    assertEquals(2, analyze(VALID, "--model", "queue"));
+    assertTrue(text(err).contains("unknown model \"queue\""), text(err));
     assertEquals(2, run(directory.resolve("missing")));
     assertTrue(text(err).contains("missing: no such file"), text(err));
     Files.write(directory.resolve("history"), new byte[] {(byte) 0xff});

@@ -1,7 +1,7 @@
 package io.capstan.jepsen.checker.linear;
 
-/** The remaining resources for the analysis of one key. Not thread-safe. */
-final class Budget {
+/** The remaining resources for one search. Not thread-safe. */
+public final class Budget {
   /** The number of steps between clock reads. */
   private static final int STEPS_PER_CLOCK_READ = 1024;
 
@@ -10,13 +10,18 @@ final class Budget {
   private long steps;
   private String exhausted = "";
 
+  /** Creates a budget whose time starts now. */
+  public Budget(Bounds bounds) {
+    this(bounds, bounds.analysisEndNanos());
+  }
+
   Budget(Bounds bounds, long endNanos) {
     this.bounds = bounds;
     this.endNanos = endNanos;
   }
 
   /** Counts a step. Returns false if the step limit or time limit is exceeded. */
-  boolean step() {
+  public boolean step() {
     steps++;
     if (steps > bounds.stepsMax()) {
       return exhaust("more than " + bounds.stepsMax() + " steps");
@@ -29,7 +34,7 @@ final class Budget {
   }
 
   /** Returns true if a table of this size fits the memory limit; otherwise exhausts the budget. */
-  boolean words(long words) {
+  public boolean words(long words) {
     return words <= bounds.memoryWordsMax()
         || exhaust("more than " + bounds.memoryWordsMax() + " words of memory");
   }
@@ -39,7 +44,7 @@ final class Budget {
   }
 
   /** Returns a description of the exceeded limit, or an empty string if there is none. */
-  String exhausted() {
+  public String exhausted() {
     return exhausted;
   }
 

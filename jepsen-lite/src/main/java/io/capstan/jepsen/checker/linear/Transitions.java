@@ -29,6 +29,7 @@ final class Transitions<S, T> {
   private final List<S> states = new ArrayList<>();
   private final Map<S, Integer> numberOfState = new HashMap<>();
   private final List<int[]> rows = new ArrayList<>();
+  private long largeStateWords;
 
   Transitions(Model<S, T> model) {
     this.model = model;
@@ -83,7 +84,7 @@ final class Transitions<S, T> {
     long stepCount = steps.size();
     long row = stepCount / 2 + WORDS_PER_OBJECT;
     long state = stepCount / Long.SIZE + 4L * WORDS_PER_OBJECT;
-    return rows.size() * row + states.size() * state;
+    return rows.size() * row + states.size() * state + largeStateWords;
   }
 
   String describe(int state) {
@@ -114,6 +115,7 @@ final class Transitions<S, T> {
       return existing;
     }
     states.add(state);
+    largeStateWords += model.words(state);
     return states.size() - 1;
   }
 }

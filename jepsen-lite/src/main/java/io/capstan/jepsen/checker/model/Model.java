@@ -21,4 +21,9 @@ public interface Model<S, T> {
 
   /** Returns true if the step is read-only: it never changes a state in which it is allowed. */
   boolean observes(T step);
+
+  /** Returns the estimated size of a large state in 8-byte words, or 0 if states are small. */
+  default long words(S state) {
+    return 0;
+  }
 }

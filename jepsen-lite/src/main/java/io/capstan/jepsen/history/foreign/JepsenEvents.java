@@ -7,6 +7,7 @@ import io.capstan.jepsen.history.Position;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -32,6 +33,9 @@ public final class JepsenEvents {
   /** The functions whose values are sequences even in a history without keys. */
   private static final Set<String> NEVER_KEYED = Set.of("cas", "txn");
 
+  private static final List<String> FIELDS =
+      List.of("type", "process", "f", "value", "time", "key");
+
   private record Client(Position position, Map<String, Datum> fields) {}
 
   private JepsenEvents() {}
@@ -47,12 +51,30 @@ public final class JepsenEvents {
       if (!(form.datum() instanceof Datum.Table table)) {
         throw new MalformedHistoryException(form.position(), "not a map of fields");
       }
-      Client client = new Client(form.position(), table.fields());
+      Client client = new Client(form.position(), compact(table.fields()));
       if (isNumber(name(client, "process", "0"))) {
         clients.add(client);
       }
     }
     return history(clients, isKeyed(clients));
+  }
+
+  /** Keeps the known fields, with collections as text, which needs a fraction of the memory. */
+  private static Map<String, Datum> compact(Map<String, Datum> fields) {
+    Map<String, Datum> kept = new HashMap<>();
+    for (String name : FIELDS) {
+      Datum value = fields.get(name);
+      if (value instanceof Datum.Items pair && pair.items().size() == 2) {
+        kept.put(name, new Datum.Items(pair.items().stream().map(JepsenEvents::flat).toList()));
+      } else if (value != null) {
+        kept.put(name, flat(value));
+      }
+    }
+    return Map.copyOf(kept);
+  }
+
+  private static Datum flat(Datum value) {
+    return value instanceof Datum.Text ? value : new Datum.Atom(value.edn());
   }
 
   private static History history(List<Client> clients, boolean keyed) {

@@ -1,0 +1,60 @@
+package io.capstan.jepsen.analyze;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.capstan.client.html.Markup;
+import io.capstan.jepsen.checker.Verdict;
+import io.capstan.jepsen.checker.transaction.Anomaly;
+import io.capstan.jepsen.checker.transaction.TransactionFindings;
+import io.capstan.jepsen.history.Event;
+import io.capstan.jepsen.report.AnomalyReport;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.util.List;
+
+/**
+ * The result of checking a history of multi-key transactions.
+ *
+ * @param perKey the history, its format and model, and any results for single keys
+ * @param consistency the name of the checked guarantee
+ */
+record TransactionAnalysis(Analysis perKey, String consistency, TransactionFindings findings)
+    implements AnalysisResult {
+  @Override
+  public Verdict verdict() {
+    // One list can refute a history on which the search across keys gave up.
+    boolean refuted = anomalies().isEmpty() && perKey.verdict().kind() == Verdict.Kind.INVALID;
+    return refuted ? perKey.verdict() : findings.verdict();
+  }
+
+  @Override
+  public List<Anomaly> anomalies() {
+    return findings.anomalies();
+  }
+
+  private long transactions() {
+    return perKey.history().events().stream()
+        .filter(event -> event.type() == Event.Type.INVOKE)
+        .count();
+  }
+
+  @Override
+  public void print(PrintStream out) {
+    out.printf(
+        "%d transactions, format %s, model %s, %s%n",
+        transactions(), perKey.format().word(), perKey.model(), consistency);
+    if (anomalies().isEmpty()) {
+      out.println(Markup.visible(verdict().reason()));
+    }
+    new AnomalyReport(anomalies()).lines().forEach(out::println);
+    out.println(verdict().kind());
+  }
+
+  @Override
+  public void write(JsonGenerator json) throws IOException {
+    perKey.write(json, verdict());
+    json.writeStringField("consistency", consistency);
+    json.writeNumberField("transactions", transactions());
+    json.writeFieldName("anomalies");
+    json.writeRawValue(new AnomalyReport(anomalies()).json().toString());
+  }
+}

@@ -1,0 +1,149 @@
+package io.capstan.jepsen.analyze;
+
+import io.capstan.client.shell.CommandFailed;
+import io.capstan.jepsen.checker.linear.Bounds;
+import io.capstan.jepsen.checker.linear.KeyFinding;
+import io.capstan.jepsen.checker.linear.Linearizability;
+import io.capstan.jepsen.checker.model.Specs;
+import io.capstan.jepsen.checker.transaction.BankChecker;
+import io.capstan.jepsen.checker.transaction.DataModel;
+import io.capstan.jepsen.checker.transaction.Serializability;
+import io.capstan.jepsen.checker.transaction.TransactionFindings;
+import io.capstan.jepsen.history.Event;
+import io.capstan.jepsen.history.Format;
+import io.capstan.jepsen.history.History;
+import io.capstan.jepsen.history.MalformedHistoryException;
+import java.math.BigInteger;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options of {@code kv jepsen analyze} that select and configure a transactional checker. */
+final class TransactionFlags {
+  private static final String BANK = "bank";
+  private static final String LISTS = "list-append";
+  private static final String RW_REGISTER = "rw-register";
+  private static final String MULTI_REGISTER = "multi-register";
+  private static final String STRICT = "strict-serializable";
+  private static final String SERIALIZABLE = "serializable";
+
+  static final List<String> MODELS = List.of(LISTS, RW_REGISTER, MULTI_REGISTER, BANK);
+
+  /** The verb of a write step, which identifies the model. */
+  private static final Pattern WRITE = Pattern.compile("\\[\"?:?(append|write|w)\"? ");
+
+  /** Limits on the additional check of each list on its own. */
+  private static final int PER_KEY_EVENTS_MAX = 20_000;
+
+  private static final int PER_KEY_STEPS_MAX = 100_000;
+
+  @Option(
+      names = {"--consistency", "--consistency-models"},
+      paramLabel = "C",
+      description =
+          "For transactions: strict-serializable (default), or serializable to ignore real time.")
+  private @Nullable String consistency;
+
+  @Option(
+      names = "--total",
+      paramLabel = "N",
+      description = "For bank: the sum of all balances. Default: the sum that most reads show.")
+  private @Nullable BigInteger total;
+
+  @Option(
+      names = "--allow-negative-balances",
+      description = "For bank: accepts overdrawn accounts.")
+  private boolean allowNegative;
+
+  boolean areSet() {
+    return consistency != null || total != null || allowNegative;
+  }
+
+  /** Infers the model from the operations. */
+  static String guess(History history) {
+    for (Event event : history.events()) {
+      if (event.operation().equals("transfer")) {
+        return BANK;
+      }
+      Matcher write = WRITE.matcher(String.valueOf(event.value()));
+      if (event.operation().equals("txn") && write.find()) {
+        return switch (write.group(1)) {
+          case "w" -> RW_REGISTER;
+          case "write" -> MULTI_REGISTER;
+          default -> LISTS;
+        };
+      }
+    }
+    return Specs.guess(history);
+  }
+
+  /**
+   * Returns true if the history needs a transactional checker. Rejects options that do not apply.
+   */
+  boolean applyTo(String model, History history) {
+    if (consistency != null && !List.of(STRICT, SERIALIZABLE).contains(consistency)) {
+      throw CommandFailed.usage(
+          "unknown consistency \"" + consistency + "\"",
+          "choose " + STRICT + " or " + SERIALIZABLE);
+    } else if (consistency != null && (model.equals(BANK) || !MODELS.contains(model))) {
+      throw CommandFailed.usage(
+          "--consistency does not apply to the model " + model,
+          "omit it, or choose --model list-append, rw-register or multi-register");
+    } else if ((total != null || allowNegative) && !model.equals(BANK)) {
+      throw CommandFailed.usage(
+          "--total and --allow-negative-balances do not apply to the model " + model,
+          "omit them, or choose --model bank");
+    }
+    return model.equals(LISTS)
+        ? areSet() || history.events().stream().anyMatch(TransactionFlags::startsTransaction)
+        : MODELS.contains(model);
+  }
+
+  private static boolean startsTransaction(Event event) {
+    return event.operation().equals("txn")
+        || (event.type() == Event.Type.INVOKE && Serializability.isTransaction(event));
+  }
+
+  TransactionAnalysis analyze(
+      History recorded, Format format, String model, @Nullable String initial, Bounds bounds) {
+    History history = Serializability.withInvocations(recorded);
+    if (model.equals(BANK)) {
+      return new TransactionAnalysis(
+          new Analysis(history, format, model, List.of()),
+          "constant-total",
+          new BankChecker(Optional.ofNullable(total), allowNegative).check(history));
+    }
+    boolean strict = !SERIALIZABLE.equals(consistency);
+    DataModel data = dataModel(model, format, initial);
+    TransactionFindings findings = new Serializability(data, strict).check(history, bounds);
+    List<KeyFinding> keys = strict && data.lists() ? perKey(history, bounds) : List.of();
+    return new TransactionAnalysis(
+        new Analysis(history, format, model, keys), strict ? STRICT : SERIALIZABLE, findings);
+  }
+
+  private static DataModel dataModel(String model, Format format, @Nullable String initial) {
+    String usual = model.equals(MULTI_REGISTER) ? Specs.usualInitial(model, format) : null;
+    return model.equals(LISTS)
+        ? DataModel.LISTS
+        : DataModel.registers(initial == null ? Objects.requireNonNullElse(usual, "nil") : initial);
+  }
+
+  /** Checks each list for linearizability, if the history is small and in Elle's plain form. */
+  private static List<KeyFinding> perKey(History history, Bounds bounds) {
+    if (history.events().size() > PER_KEY_EVENTS_MAX
+        || history.events().stream()
+            .anyMatch(event -> startsTransaction(event) && !event.key().isEmpty())) {
+      return List.of();
+    }
+    try {
+      return Linearizability.check(
+          history, Specs.named(LISTS, null), bounds.atMost(PER_KEY_STEPS_MAX));
+    } catch (MalformedHistoryException notPlain) {
+      return List.of();
+    }
+  }
+}

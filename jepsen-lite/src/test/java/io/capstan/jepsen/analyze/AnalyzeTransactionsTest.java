@@ -1,0 +1,122 @@
+package io.capstan.jepsen.analyze;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class AnalyzeTransactionsTest {
+  private static final String STALE_READ =
+      """
+      {:process 0 :type :invoke :f :txn :value [[:append "<b>" 1]]}
+      {:process 0 :type :ok :f :txn :value [[:append "<b>" 1]]}
+      {:process 1 :type :invoke :f :txn :value [[:r "<b>" nil]]}
+      {:process 1 :type :ok :f :txn :value [[:r "<b>" []]]}
+      """;
+
+  private final Shell shell = new Shell();
+  @TempDir private Path directory = Path.of("");
+
+  @Test
+  void aCycleIsExplainedAsTextAndAsAnEscapedPicture() throws IOException {
+    Path page = directory.resolve("cycle.html");
+    assertEquals(1, analyze(STALE_READ, "--html", page));
+    assertTrue(
+        shell.out().contains("T1 -realtime-> T3: T1 completed before T3 began"), shell.out());
+    assertTrue(shell.out().contains("T3 -rw-> T1: T3 read [] from key <b>"), shell.out());
+    String html = Files.readString(page);
+    assertTrue(html.contains("append &lt;b&gt; 1</text>"), html);
+    assertFalse(html.contains("<b>"), html);
+    assertEquals(2, analyze(STALE_READ, "--html", page));
+    assertTrue(shell.err().contains("already exists"), shell.err());
+  }
+
+  @Test
+  void jsonHasTheCycleAndTheResultOfEachKey() throws IOException {
+    assertEquals(1, analyze(STALE_READ, "--json"));
+    JsonNode json = new ObjectMapper().readTree(shell.out());
+    assertEquals("G-single-realtime", json.at("/anomalies/0/type").asText());
+    assertEquals("rw", json.at("/anomalies/0/cycle/1/kind").asText());
+    assertEquals("INVALID", json.at("/keys/0/verdict").asText());
+  }
+
+  @Test
+  void aStaleReadIsSerializable() throws IOException {
+    assertEquals(0, analyze(STALE_READ, "--consistency", "serializable"));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "0 | {0 3, 1 7} | --total=10 | constant total",
+        "1 | {0 3, 1 7} | --total=11 | 10 instead of 11",
+        "1 | {0 3, 1 8} | --json | wrong-total",
+        "1 | {0 10, 1 nil} | --json | nil-balance",
+        "1 | {0 11, 1 -1} | --json | negative-balance",
+        "0 | {0 11, 1 -1} | --allow-negative-balances | constant total",
+        "2 | {0 :many} | --json | map of accounts to integers",
+      })
+  void aBankKeepsItsTotal(int exit, String balances, String option, String message)
+      throws IOException {
+    String history =
+        "{:type :ok :f :read :value {0 5, 1 5}} {:type :ok :f :read :value " + balances + "}";
+    assertEquals(exit, analyze(history, "--model=bank", option));
+    assertTrue((shell.out() + shell.err()).contains(message), shell.out() + shell.err());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--consistency=causal, choose strict-serializable or serializable",
+    "--total=3, choose --model bank",
+    "--model=bank, not supported by the bank model",
+    "--model=rw-register, not supported by the register models"
+  })
+  void anOptionThatDoesNotFitIsRefused(String option, String message) throws IOException {
+    assertEquals(2, analyze(STALE_READ, option));
+    assertTrue(shell.err().contains(message), shell.err());
+  }
+
+  @Test
+  void publicHistoriesGetTheirKnownVerdicts() throws IOException {
+    Path manifest =
+        Path.of(System.getProperty("capstan.histories", "../../shared/histories"), "MANIFEST.tsv");
+    Assumptions.assumeTrue(Files.exists(manifest), "-Dcapstan.histories names the directory");
+    Set<String> models = new HashSet<>();
+    for (String line : Files.readAllLines(manifest)) {
+      String[] row = line.split("\t", -1);
+      String model = row[1].split(" ", -1)[0];
+      if (TransactionFlags.MODELS.contains(model) && !row[2].startsWith("none")) {
+        String option = row[1].endsWith(" serializable") ? "--consistency=serializable" : "--json";
+        int exit =
+            shell.run(
+                "jepsen", "analyze", manifest.resolveSibling(row[0]), "--model", model, option);
+        // Elle accepts this history although it reads a value that nobody wrote.
+        boolean garbage = row[0].contains("elle__rw-register.");
+        assertEquals(
+            row[2].equals("true") && !garbage ? 0 : 1, exit, row[0] + shell.out() + shell.err());
+        models.add(model);
+      }
+    }
+    assertEquals(Set.copyOf(TransactionFlags.MODELS), models);
+  }
+
+  private int analyze(String history, Object... options) throws IOException {
+    Path file = Files.writeString(directory.resolve("history"), history);
+    return shell.run(
+        Stream.concat(Stream.of("jepsen", "analyze", file), Stream.of(options)).toArray());
+  }
+}
