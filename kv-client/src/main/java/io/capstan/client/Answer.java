@@ -7,7 +7,7 @@ import java.util.Optional;
  * The result of one call, with its receipts if they were requested.
  *
  * @param value the result of the operation
- * @param receipts one receipt per shard involved, in shard order; empty unless {@link
+ * @param receipts one receipt per request that the call was divided into; empty unless {@link
  *     RequestOptions#receipt()} is set
  */
 public record Answer<T>(T value, List<Receipt> receipts) {

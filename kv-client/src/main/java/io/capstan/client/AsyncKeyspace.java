@@ -240,8 +240,9 @@ public final class AsyncKeyspace {
   }
 
   /**
-   * Reads several keys, with one request per shard. Each request sees its shard at a single point
-   * in time.
+   * Reads several keys. At level STRONG in a STRONG keyspace, all rows come from one point in time.
+   * Each shard is read at its own point instead at weaker levels, in a keyspace with history, if
+   * the rows exceed 4 MiB, or until an upgrade from release 2 is finished.
    *
    * @return the rows in the order of {@code keys}
    */
@@ -250,8 +251,8 @@ public final class AsyncKeyspace {
   }
 
   /**
-   * Atomically writes several keys of one shard. Fails with CROSS_SHARD, before sending anything,
-   * if the keys span several shards.
+   * Atomically writes several keys of a STRONG keyspace. Keys in different shards fail with
+   * CROSS_SHARD in a keyspace with history, or until an upgrade from release 2 is finished.
    */
   public CompletionStage<Answer<BatchOutcome>> batchWrite(List<WriteOp> writes) {
     Operation operation;
@@ -260,10 +261,10 @@ public final class AsyncKeyspace {
     } catch (CapstanException e) {
       return CompletableFuture.failedFuture(e);
     }
-    List<ByteString> keys = writes.stream().map(WriteOp::key).toList();
+    ByteString first = writes.get(0).key();
     return submit(
         operation,
-        view -> Operations.oneTarget(view, name, keys),
+        view -> view.targetOf(name, first),
         outcome -> Results.batch(outcome.getBatchWrite()));
   }
 
@@ -353,6 +354,10 @@ public final class AsyncKeyspace {
 
   CompletionStage<ClusterView> view() {
     return requests.viewWith(name, deadlineNanos);
+  }
+
+  Optional<HeldToken> session() {
+    return session;
   }
 
   Duration deadline() {

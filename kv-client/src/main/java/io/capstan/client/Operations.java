@@ -1,10 +1,6 @@
 package io.capstan.client;
 
 import com.google.protobuf.ByteString;
-import io.capstan.client.routing.ClusterView;
-import io.capstan.client.routing.Target;
-import io.capstan.error.CapstanException;
-import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.v1.BatchGet;
 import io.capstan.v1.BatchWrite;
@@ -106,29 +102,6 @@ final class Operations {
     Limits.checkFrame(parts.stream().mapToInt(BatchWrite.Write::getSerializedSize).sum());
     BatchWrite.Builder batch = BatchWrite.newBuilder().addAllWrites(parts);
     return Operation.newBuilder().setBatchWrite(batch).build();
-  }
-
-  /**
-   * Returns the shard that contains all the keys, or throws CROSS_SHARD. For an EVENTUAL or unknown
-   * keyspace, returns the first key's target and leaves the error to the node.
-   */
-  static Target oneTarget(ClusterView view, String keyspace, List<ByteString> keys) {
-    if (view.isEventual(keyspace) || view.keyspace(keyspace).isEmpty()) {
-      return view.targetOf(keyspace, keys.get(0));
-    }
-    List<Target> shards =
-        keys.stream().map(key -> view.targetOf(keyspace, key)).distinct().toList();
-    if (shards.size() > 1) {
-      throw CapstanException.of(
-          Failure.CROSS_SHARD,
-          "the batch's "
-              + keys.size()
-              + " keys span "
-              + shards.size()
-              + " shards, but a batch is atomic only within one shard; give the keys the same hash"
-              + " tag in a keyspace with hash tags, or send one batch per shard");
-    }
-    return shards.get(0);
   }
 
   private static BatchWrite.Write writeOf(WriteOp write) {

@@ -11,6 +11,8 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.v1.GetResult;
+import io.capstan.v1.Level;
+import io.capstan.v1.Mode;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Scan;
@@ -21,6 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -62,6 +65,52 @@ final class ShardedReads {
   }
 
   private CompletionStage<Answer<List<Optional<Value>>>> batchGet(
+      ClusterView view, List<ByteString> keys, long endNanos) {
+    if (!wantsSnapshot(view)) {
+      return readPerTarget(view, keys, endNanos);
+    }
+    return readSnapshot(keys, endNanos)
+        .exceptionallyCompose(
+            failure ->
+                switch (CapstanException.from(failure).failure()) {
+                  case CROSS_SHARD, LIMIT_EXCEEDED -> readPerTarget(view, keys, endNanos);
+                  default -> CompletableFuture.failedFuture(failure);
+                });
+  }
+
+  private boolean wantsSnapshot(ClusterView view) {
+    return view.keyspace(header.getKeyspace())
+        .filter(keyspace -> keyspace.getMode() != Mode.MODE_EVENTUAL && !keyspace.hasHistory())
+        .map(
+            keyspace ->
+                header.getLevel() == Level.LEVEL_UNSPECIFIED
+                    ? keyspace.getOptions().getDefaultLevel()
+                    : header.getLevel())
+        .equals(Optional.of(Level.LEVEL_STRONG));
+  }
+
+  /** Sends all keys to the first key's shard, whose leader reads the other shards. */
+  private CompletionStage<Answer<List<Optional<Value>>>> readSnapshot(
+      List<ByteString> keys, long endNanos) {
+    Request request =
+        new Request(
+            Operations.batchGet(keys),
+            header,
+            view -> view.targetOf(header.getKeyspace(), keys.get(0)),
+            requests.leftUntil(endNanos),
+            session);
+    return requests
+        .submit(request)
+        .thenApply(
+            done ->
+                new Answer<>(
+                    done.outcome().getBatchGet().getResultsList().stream()
+                        .map(Results::value)
+                        .collect(Collectors.toList()),
+                    receipts(List.of(done))));
+  }
+
+  private CompletionStage<Answer<List<Optional<Value>>>> readPerTarget(
       ClusterView view, List<ByteString> keys, long endNanos) {
     Map<Target, List<Integer>> positions = new LinkedHashMap<>();
     for (int i = 0; i < keys.size(); i++) {

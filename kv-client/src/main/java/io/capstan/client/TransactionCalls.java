@@ -152,7 +152,7 @@ final class TransactionCalls {
     Request request = request(keys.get(0), Operation.newBuilder().setTransact(transact).build());
     Supplier<CompletionStage<Completion>> call = () -> requests.submit(request);
     try {
-      return (request.isWrite() ? Waiting.onWrite(call) : Waiting.onRead(call))
+      return (request.isWrite() ? Waiting.onCommit(call) : Waiting.onRead(call))
           .outcome()
           .getTransact();
     } catch (CapstanException e) {

@@ -3,8 +3,10 @@ package io.capstan.client;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** The retry loop around a transaction's body. Confined to the calling thread. */
 final class TransactionRun<T> {
@@ -13,6 +15,8 @@ final class TransactionRun<T> {
    * would turn a definite failure into an unknown outcome.
    */
   private static final int RESERVE_DIVISOR = 10;
+
+  private static final int CAUSES_MAX = 16;
 
   private final TransactionCalls calls;
   private final ConflictBackoff backoff;
@@ -50,9 +54,8 @@ final class TransactionRun<T> {
         result = body.apply(attempt);
       } catch (RuntimeException | AssertionError e) {
         attempt.end();
-        // A failed request says nothing about the reads, but other exceptions may stem from them.
         Optional<TransactionKey> changed =
-            failureOf(e).isPresent() ? Optional.empty() : attempt.validate();
+            mayStemFromReads(e) ? attempt.validate() : Optional.empty();
         if (changed.isEmpty()) {
           throw e;
         }
@@ -80,9 +83,19 @@ final class TransactionRun<T> {
     backoff.pause(conflicts, leftAtStart - left, usable);
   }
 
+  /** Returns false for an outage or an unknown outcome, which inconsistent reads cannot cause. */
+  private static boolean mayStemFromReads(Throwable thrown) {
+    return failureOf(thrown)
+        .map(failure -> failure.definite() && !failure.retryable())
+        .orElse(true);
+  }
+
   /** Returns the code of a failed request, whose exception the body may have wrapped. */
   private static Optional<Failure> failureOf(Throwable thrown) {
-    Throwable cause = thrown instanceof CapstanException ? thrown : thrown.getCause();
-    return cause instanceof CapstanException e ? Optional.of(e.failure()) : Optional.empty();
+    return Stream.iterate(thrown, Objects::nonNull, Throwable::getCause)
+        .limit(CAUSES_MAX)
+        .filter(CapstanException.class::isInstance)
+        .map(cause -> ((CapstanException) cause).failure())
+        .findFirst();
   }
 }

@@ -51,6 +51,16 @@ public final class Transactions {
   }
 
   /**
+   * Returns true if {@code keyspace} has selected a session that these transactions do not advance.
+   */
+  public boolean isInOtherSession(AsyncKeyspace keyspace) {
+    return keyspace
+        .session()
+        .filter(selected -> !selected.equals(session.orElse(wiring.token())))
+        .isPresent();
+  }
+
+  /**
    * Runs {@code body} on this thread and commits its writes. After a conflict, the body runs again,
    * so it must have no other side effects. The deadline covers all attempts.
    *

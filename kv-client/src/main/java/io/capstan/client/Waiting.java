@@ -3,6 +3,7 @@ package io.capstan.client;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Threads;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Supplier;
@@ -19,6 +20,22 @@ final class Waiting {
   /** Blocks for a write. An interrupt does not cancel it, so the outcome is then unknown. */
   static <T> T onWrite(Supplier<CompletionStage<T>> request) {
     return on(request, Failure.OUTCOME_UNKNOWN);
+  }
+
+  /**
+   * Blocks for a commit. Once it is sent, an interrupt is deferred so that the outcome is not lost.
+   */
+  static <T> T onCommit(Supplier<CompletionStage<T>> request) {
+    if (Thread.currentThread().isInterrupted()) {
+      throw CapstanException.of(
+          Failure.INTERRUPTED, "interrupted before the commit; nothing was written");
+    }
+    return onWrite(
+        () -> {
+          CompletableFuture<T> commit = request.get().toCompletableFuture();
+          var unused = commit.handle((result, failure) -> true).join();
+          return commit;
+        });
   }
 
   private static <T> T on(Supplier<CompletionStage<T>> request, Failure interrupted) {

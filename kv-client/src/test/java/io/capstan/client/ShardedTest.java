@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.client.fake.Behaviour;
 import io.capstan.client.fake.FakeCluster;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
@@ -133,13 +134,18 @@ final class ShardedTest {
   }
 
   @Test
-  void aBatchAcrossShardsIsRefusedBeforeItIsSent() throws Exception {
-    List<WriteOp> writes =
-        IntStream.range(0, 20).mapToObj(i -> WriteOp.put(bytes("key" + i), bytes("v"))).toList();
-    CapstanException failure = failed(client.keyspaceAsync("k").batchWrite(writes));
-    assertEquals(Failure.CROSS_SHARD, failure.failure());
-    assertTrue(failure.error().getMessage().contains("3 shards"), failure.error().getMessage());
-    assertEquals(0, cluster.node(1).receivedCount());
+  void aStrongBatchGetIsOneRequestUnlessTheServerRefusesToCrossShards() throws Exception {
+    keyspace.put(bytes("key7"), bytes("v"));
+    List<byte[]> keys = IntStream.range(0, 20).mapToObj(i -> bytes("key" + i)).toList();
+    Keyspace strong =
+        keyspace.with(RequestOptions.DEFAULT.withLevel(Level.STRONG).withReceipt(true));
+    var snapshot = strong.batchGet(keys);
+    assertEquals(1, snapshot.receipts().size());
+
+    cluster.node(1).next(Behaviour.refuse(Failure.CROSS_SHARD));
+    var perShard = strong.batchGet(keys);
+    assertEquals(3, perShard.receipts().size());
+    assertEquals(snapshot.value(), perShard.value());
   }
 
   @Test

@@ -44,22 +44,16 @@ final class SplitRoutingTest {
   }
 
   @Test
-  void aBatchIsNotRefusedByAViewFromBeforeAMerge() throws Exception {
+  void aBatchAcrossShardsGoesToTheShardOfItsFirstKey() throws Exception {
     byte[] staying =
         IntStream.range(0, 99)
             .mapToObj(i -> bytes("k" + i))
             .filter(key -> Token.sliceOf(key) < 128)
             .findFirst()
             .orElseThrow();
-    List<WriteOp> batch = List.of(WriteOp.put(staying, MOVING), WriteOp.put(MOVING, MOVING));
     cluster.splits(true);
-    assertEquals(Failure.CROSS_SHARD, failed(keyspace.batchWrite(batch)).failure());
-
-    cluster.splits(false);
-    cluster.epochIs(4);
-    done(keyspace.batchWrite(batch));
-
-    assertEquals("0: 0-255", target(received()));
+    done(keyspace.batchWrite(List.of(WriteOp.put(MOVING, MOVING), WriteOp.put(staying, MOVING))));
+    assertEquals("5: 128-255", target(received()));
   }
 
   @Test

@@ -1,8 +1,6 @@
 package io.capstan;
 
 import com.google.protobuf.ByteString;
-import io.capstan.client.Answer;
-import io.capstan.client.CasOutcome;
 import io.capstan.client.Expected;
 import io.capstan.client.RangeDeletion;
 import io.capstan.client.Row;
@@ -19,7 +17,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -147,8 +144,7 @@ public final class AsyncKeyspace<K, V> {
   }
 
   /**
-   * Reads the values of the keys that exist, in the order of {@code wanted}. The result is not a
-   * consistent snapshot.
+   * Reads the values of the keys that exist, in the order of {@code wanted}.
    *
    * @see Keyspace#getAll
    */
@@ -246,7 +242,7 @@ public final class AsyncKeyspace<K, V> {
     return caller.write(
         "putIfAbsent",
         key,
-        sender -> with(sender).compareAndSet(key, Expected.absent(), value, ttl));
+        sender -> updates(sender).compareAndSet(key, Expected.absent(), value, ttl));
   }
 
   /**
@@ -267,7 +263,7 @@ public final class AsyncKeyspace<K, V> {
     return caller.write(
         "putIfPresent",
         key,
-        sender -> with(sender).compareAndSet(key, Expected.present(), value, ttl));
+        sender -> updates(sender).compareAndSet(key, Expected.present(), value, ttl));
   }
 
   /**
@@ -288,7 +284,7 @@ public final class AsyncKeyspace<K, V> {
     return caller.write(
         "replaceValue",
         key,
-        sender -> with(sender).compareAndSet(key, Expected.value(value(expected)), value, ttl));
+        sender -> updates(sender).compareAndSet(key, Expected.value(value(expected)), value, ttl));
   }
 
   /**
@@ -310,16 +306,7 @@ public final class AsyncKeyspace<K, V> {
         "replace",
         key,
         sender ->
-            with(sender).compareAndSet(key, Expected.version(expected.toBytes()), value, ttl));
-  }
-
-  private CompletionStage<Conditional<V>> compareAndSet(
-      K key, Expected expected, V value, Duration ttl) {
-    return caller
-        .keyspace()
-        .compareAndSetOrGet(key(key), expected, value(value), ttl)
-        .thenApply(caller::answered)
-        .thenApply(outcome -> conditional(key, outcome));
+            updates(sender).compareAndSet(key, Expected.version(expected.toBytes()), value, ttl));
   }
 
   /**
@@ -357,7 +344,7 @@ public final class AsyncKeyspace<K, V> {
     return caller.write(
         "delete",
         key,
-        sender -> with(sender).compareAndDelete(key, Expected.version(expected.toBytes())));
+        sender -> updates(sender).compareAndDelete(key, Expected.version(expected.toBytes())));
   }
 
   /**
@@ -369,20 +356,7 @@ public final class AsyncKeyspace<K, V> {
     return caller.write(
         "deleteValue",
         key,
-        sender -> with(sender).compareAndDelete(key, Expected.value(value(expected))));
-  }
-
-  private CompletionStage<Conditional<V>> compareAndDelete(K key, Expected expected) {
-    return caller
-        .keyspace()
-        .compareAndDeleteOrGet(key(key), expected)
-        .thenApply(caller::answered)
-        .thenApply(outcome -> conditional(key, outcome));
-  }
-
-  private Conditional<V> conditional(K key, CasOutcome outcome) {
-    return new Conditional<>(
-        outcome.applied(), outcome.version().map(Version::new), value(key, outcome.present()));
+        sender -> updates(sender).compareAndDelete(key, Expected.value(value(expected))));
   }
 
   /**
@@ -428,17 +402,7 @@ public final class AsyncKeyspace<K, V> {
    * @see Keyspace#getAndSet(Object, Object, Duration)
    */
   public CompletableFuture<Optional<V>> getAndSet(K key, V value, Duration ttl) {
-    return caller.write(
-        "getAndSet",
-        key,
-        sender -> {
-          byte[] bytes = value(value);
-          var change = new ReadModifyWrite.Change(Optional.of(bytes), ttl);
-          return oldValue(
-              key,
-              sender.keyspace().getAndSet(key(key), bytes, ttl),
-              with(sender).exchange(key, before -> Optional.of(change), Runnable::run));
-        });
+    return caller.write("getAndSet", key, sender -> updates(sender).getAndSet(key, value, ttl));
   }
 
   /**
@@ -447,29 +411,7 @@ public final class AsyncKeyspace<K, V> {
    * @see Keyspace#getAndDelete
    */
   public CompletableFuture<Optional<V>> getAndDelete(K key) {
-    var delete = new ReadModifyWrite.Change(Optional.empty(), Duration.ZERO);
-    return caller.write(
-        "getAndDelete",
-        key,
-        sender ->
-            oldValue(
-                key,
-                sender.keyspace().getAndDelete(key(key)),
-                with(sender).exchange(key, before -> before.map(row -> delete), Runnable::run)));
-  }
-
-  /** Returns a get-and-set's previous value, or runs the fallback if that value is too large. */
-  private CompletionStage<Optional<V>> oldValue(
-      K key, CompletionStage<Answer<WriteResult.GetAndSet>> answer, ReadModifyWrite ifTooLarge) {
-    return answer
-        .thenApply(caller::answered)
-        .thenApply(WriteResult.GetAndSet::oldValue)
-        .exceptionallyCompose(
-            thrown ->
-                Failures.isFor(io.capstan.error.Failure.OLD_VALUE_TOO_LARGE, thrown)
-                    ? ifTooLarge.run().thenApply(row -> row.map(Value::bytes))
-                    : CompletableFuture.failedStage(thrown))
-        .thenApply(old -> old.map(bytes -> value(key, bytes)));
+    return caller.write("getAndDelete", key, sender -> updates(sender).getAndDelete(key));
   }
 
   /**
@@ -505,37 +447,7 @@ public final class AsyncKeyspace<K, V> {
 
   Call<Optional<V>> updateCall(
       K key, Function<Optional<V>, Optional<V>> change, Executor functions) {
-    return caller.write(
-        "update",
-        key,
-        sender -> {
-          AtomicReference<Optional<V>> latest = new AtomicReference<>(Optional.empty());
-          return with(sender)
-              .exchange(
-                  key,
-                  before -> {
-                    Optional<V> next = change.apply(value(key, before));
-                    latest.set(next);
-                    return changed(before, next);
-                  },
-                  functions)
-              .run()
-              .thenApply(before -> latest.get());
-        });
-  }
-
-  private Optional<ReadModifyWrite.Change> changed(Optional<Value> before, Optional<V> next) {
-    if (next.isPresent()) {
-      return Optional.of(ReadModifyWrite.Change.keepingTtl(value(next.get()), before));
-    }
-    return before.map(row -> new ReadModifyWrite.Change(Optional.empty(), Duration.ZERO));
-  }
-
-  private ReadModifyWrite exchange(
-      K key,
-      Function<Optional<Value>, Optional<ReadModifyWrite.Change>> change,
-      Executor functions) {
-    return new ReadModifyWrite(caller, key(key), change, functions, deadline);
+    return caller.write("update", key, sender -> updates(sender).update(key, change, functions));
   }
 
   /**
@@ -700,6 +612,10 @@ public final class AsyncKeyspace<K, V> {
     return Watch.fromNow(this, KeyRanges.prefix(ByteString.copyFrom(key(prefix))));
   }
 
+  private RowUpdates<K, V> updates(Caller sender) {
+    return new RowUpdates<>(this, sender);
+  }
+
   Caller caller() {
     return caller;
   }
@@ -724,7 +640,7 @@ public final class AsyncKeyspace<K, V> {
     return values.encode(Objects.requireNonNull(value, "the value is null"));
   }
 
-  private Optional<V> value(K key, Optional<Value> row) {
+  Optional<V> value(K key, Optional<Value> row) {
     return row.map(found -> value(key, found.bytes()));
   }
 

@@ -11,11 +11,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A group of writes to a STRONG keyspace that are applied atomically, in the order they were added.
- * If the condition of any write fails, none is applied.
+ * A group of writes to a STRONG keyspace that are applied atomically. If the condition of any write
+ * fails, none is applied.
  *
- * <p>All keys must be in the same shard. In a keyspace created with hash tags, keys that share a
- * tag are always in the same shard, for example {@code {user42}:cart} and {@code {user42}:orders}.
+ * <p>The keys may be in any shards, except in a keyspace with history. To read rows first, or to
+ * write several keyspaces, use {@link Capstan#transact}.
  *
  * <p>Not thread-safe. Commit a batch only once.
  *
@@ -166,9 +166,9 @@ public final class Batch<K, V> {
   /**
    * Sends the batch and blocks for the result.
    *
-   * @return whether the batch was applied, with the version shared by all rows it wrote or, if it
-   *     was not applied, the version of the row that failed its condition
-   * @throws RefusedException if the keys are in different shards; nothing is written
+   * @return whether the batch was applied, with the version of its last write, which only rows of
+   *     the same shard share, or else the version of a row that failed its condition
+   * @throws RefusedException if the keys span shards of a keyspace with history; nothing is written
    * @throws OutcomeUnknownException if the batch may or may not have been applied
    */
   public Conditional<V> commit() {
@@ -195,7 +195,7 @@ public final class Batch<K, V> {
                         new Conditional<>(outcome.applied(), version(outcome), Optional.empty())));
   }
 
-  /** Returns the version shared by a batch's writes, which conditional deletes do not report. */
+  /** Returns the last version in a batch's results. Conditional deletes report none. */
   static Optional<Version> version(BatchOutcome outcome) {
     return outcome.results().stream()
         .map(Batch::version)

@@ -25,25 +25,26 @@ record Caller(
     io.capstan.client.AsyncKeyspace keyspace,
     Executor callbacks,
     RequestListener listener,
-    @Nullable Consumer<Receipt> receipts) {
+    @Nullable Consumer<Receipt> receipts,
+    TransactionGuard guard) {
   static final RequestListener NO_LISTENER = (verb, keyspace) -> failure -> {};
 
   Caller with(RequestOptions options) {
-    return new Caller(keyspace.with(options), callbacks, listener, receipts);
+    return new Caller(keyspace.with(options), callbacks, listener, receipts, guard);
   }
 
   Caller in(Session session) {
-    return new Caller(keyspace.in(session.raw()), callbacks, listener, receipts);
+    return new Caller(keyspace.in(session.raw()), callbacks, listener, receipts, guard);
   }
 
   Caller receipts(Consumer<Receipt> consumer) {
     return new Caller(
-        keyspace.with(keyspace.options().withReceipt(true)), callbacks, listener, consumer);
+        keyspace.with(keyspace.options().withReceipt(true)), callbacks, listener, consumer, guard);
   }
 
   /** Returns a caller without a listener, for subrequests of a request that is already reported. */
   Caller withoutListener() {
-    return new Caller(keyspace, Runnable::run, NO_LISTENER, receipts);
+    return new Caller(keyspace, Runnable::run, NO_LISTENER, receipts, guard);
   }
 
   /**
@@ -89,6 +90,7 @@ record Caller(
       boolean writes,
       Function<Caller, CompletionStage<R>> work,
       Function<R, T> returned) {
+    guard.requireOutside(verb);
     String request =
         verb + " of " + keyspace.name() + (key == null ? "" : "/" + Failures.printed(key));
     RequestListener.Ending ending = listener.began(verb, keyspace.name());

@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * A client for one Capstan cluster. It keeps one connection to each node that it uses, so share one
@@ -20,6 +22,7 @@ public final class Capstan implements AutoCloseable {
   private final Duration deadline;
   private final Executor callbacks;
   private final RequestListener listener;
+  private final TransactionGuard guard = new TransactionGuard();
 
   private Capstan(Builder builder) {
     this.client = builder.client.onNode(Capstan::log).build();
@@ -66,7 +69,7 @@ public final class Capstan implements AutoCloseable {
    * unknown name fails on the first request.
    */
   public <K, V> Keyspace<K, V> keyspace(String name, Codec<K> keys, Codec<V> values) {
-    Caller caller = new Caller(client.keyspaceAsync(name), callbacks, listener, null);
+    Caller caller = new Caller(client.keyspaceAsync(name), callbacks, listener, null, guard);
     return new Keyspace<>(new AsyncKeyspace<>(caller, keys, values, deadline));
   }
 
@@ -78,6 +81,33 @@ public final class Capstan implements AutoCloseable {
    */
   public <K> Counters<K> counters(String name, Codec<K> keys) {
     return keyspace(name, keys, Codec.bytes()).counters();
+  }
+
+  /**
+   * Runs {@code body} as a strictly serializable transaction over any keys of STRONG keyspaces.
+   * After a conflict, the body runs again, so it must have no other side effects.
+   *
+   * <pre>{@code
+   * client.transact(tx -> {
+   *   tx.put(accounts, "ann", tx.get(accounts, "ann").orElse(0L) - 10);
+   *   tx.put(accounts, "bob", tx.get(accounts, "bob").orElse(0L) + 10);
+   * });
+   * }</pre>
+   *
+   * @see Transactions#run
+   */
+  public void transact(Consumer<TransactionContext> body) {
+    transactions().run(body);
+  }
+
+  /** Like {@link #transact}, but returns the result of the attempt that committed. */
+  public <T> T transactAndGet(Function<TransactionContext, T> body) {
+    return transactions().call(body);
+  }
+
+  /** Returns a runner for transactions with their own deadline or session. */
+  public Transactions transactions() {
+    return new Transactions(client, client.transactions(), listener, guard);
   }
 
   /** Returns a new, empty session for use with {@link Keyspace#in}. */

@@ -16,6 +16,7 @@ final class Failures {
   private static final Set<Failure> TRANSIENT =
       EnumSet.of(
           Failure.DISK_FULL,
+          Failure.TRANSACTION_CONFLICT,
           Failure.SESSION_EXPIRED,
           Failure.SEQUENCE_TOO_FAR,
           Failure.STAMP_TOO_OLD);

@@ -228,8 +228,9 @@ public final class Keyspace<K, V> {
   }
 
   /**
-   * Returns the values of the keys that exist, in the order of {@code keys}. The result is not a
-   * consistent snapshot.
+   * Returns the values of the keys that exist, in the order of {@code keys}. At level STRONG, up to
+   * 512 keys and 4 MiB of a STRONG keyspace without history are a consistent snapshot, unless an
+   * upgrade from release 2 is unfinished. Other results are not.
    *
    * <p>Large collections are read in several requests, each with its own deadline. If any of them
    * fails, the call throws and returns no partial result.

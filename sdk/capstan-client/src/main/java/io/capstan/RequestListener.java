@@ -13,7 +13,8 @@ public interface RequestListener {
   /**
    * Called on the requesting thread when a request starts.
    *
-   * @param verb the name of the keyspace method
+   * @param verb the name of the keyspace method, or {@code transact}
+   * @param keyspace the name of the keyspace, which is empty for {@code transact}
    * @return a callback that is notified once, when the request completes
    */
   Ending began(String verb, String keyspace);

@@ -49,6 +49,9 @@ public record WriteOutcome(
     if (answer instanceof WriteResult.Batch batch) {
       return conditional(batch.outcome().applied(), Batch.version(batch.outcome()));
     }
+    if (answer instanceof WriteResult.Commit commit) {
+      return conditional(commit.applied(), Optional.empty());
+    }
     if (answer instanceof WriteResult.History history) {
       return answered(history.result());
     }

@@ -246,14 +246,7 @@ final class Call implements Exchange.Listener, IdWaiter {
       request.session().ifPresent(session -> session.requireOf(view.newSession()));
       target = callRoute.target(view);
     } catch (CapstanException e) {
-      // A client that sends nothing else would never learn that the shards were merged again.
-      if (e.failure() == Failure.CROSS_SHARD
-          && view.layout().hasChanged()
-          && recovery.apply(RetryRules.Next.REFRESH, e) == RecoveryActions.Then.AWAIT_VIEW) {
-        awaitView();
-      } else {
-        fail(e);
-      }
+      fail(e);
       return;
     }
     identify(target, view);

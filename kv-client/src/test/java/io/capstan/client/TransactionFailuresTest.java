@@ -1,0 +1,163 @@
+package io.capstan.client;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.client.fake.Behaviour;
+import io.capstan.client.fake.FakeCluster;
+import io.capstan.client.fake.FakeTicker;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.v1.KeyspaceOptions;
+import io.capstan.v1.Mode;
+import io.capstan.v1.Outcome;
+import io.capstan.v1.TransactResult;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Transactions against scripted responses. The SDK's tests run them on real nodes. */
+final class TransactionFailuresTest {
+  private static final byte[] KEY = {1};
+
+  private final AtomicInteger healthChanges = new AtomicInteger();
+  private final AtomicInteger runs = new AtomicInteger();
+  private final FakeTicker ticker = new FakeTicker();
+  private FakeCluster cluster;
+
+  @BeforeEach
+  void start() throws Exception {
+    cluster = new FakeCluster(1);
+    try (CapstanClient client = cluster.client().build()) {
+      Outcomes.done(
+          client
+              .admin()
+              .createKeyspace("bank", Mode.MODE_STRONG, KeyspaceOptions.getDefaultInstance()));
+    }
+  }
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  @Test
+  void aLockTimeoutChangesNeitherTheLeaderNorItsHealth() throws Exception {
+    try (CapstanClient client =
+        cluster.client().onNode((node, answers) -> healthChanges.incrementAndGet()).build()) {
+      Behaviour timeout = Behaviour.refuse(Failure.UNAVAILABLE);
+      cluster.node(1).next(timeout, timeout, timeout, commit(true));
+      client.transact(this::write);
+      assertEquals(1, runs.get());
+      assertEquals(0, healthChanges.get());
+      var next =
+          client.keyspace("bank").with(RequestOptions.DEFAULT.withReceipt(true)).put(KEY, KEY);
+      assertEquals(1, next.receipt().orElseThrow().attempts());
+    }
+  }
+
+  @Test
+  void anEarlierReleaseIsReportedWithTheRemedy() {
+    var refusal =
+        CapstanException.of(
+            Failure.INVALID_ARGUMENT, "the request holds no operation that this node knows");
+    cluster.node(1).next(Behaviour.answer(Outcome.newBuilder().setError(refusal.error()).build()));
+    CapstanException failure = failureOf(this::write);
+    assertEquals(Failure.VERSION_UNSUPPORTED, failure.failure());
+    assertTrue(failure.error().getMessage().contains("kv admin upgrade --finish"));
+  }
+
+  @Test
+  void conflictsEndBeforeTheDeadlineWithADefiniteFailure() {
+    cluster.node(1).always(commit(false));
+    CapstanException failure =
+        failureOf(
+            tx -> {
+              write(tx);
+              ticker.advance(Duration.ofMillis(1600));
+            });
+    assertEquals(Failure.TRANSACTION_CONFLICT, failure.failure());
+    assertEquals(3, runs.get());
+  }
+
+  @Test
+  void aBodyThatOutlastsTheDeadlineSendsNothing() {
+    CapstanException failure =
+        failureOf(
+            tx -> {
+              write(tx);
+              ticker.advance(Duration.ofSeconds(5));
+            });
+    assertEquals(Failure.LIMIT_EXCEEDED, failure.failure());
+    assertEquals(0, cluster.node(1).receivedCount());
+  }
+
+  @Test
+  void anInterruptBeforeTheCommitSendsNothing() {
+    try (CapstanClient client = cluster.client().build();
+        OpenTransaction tx = client.transactions().begin()) {
+      write(tx);
+      Thread.currentThread().interrupt();
+      assertEquals(Failure.INTERRUPTED, assertThrows(CapstanException.class, tx::commit).failure());
+      assertTrue(Thread.interrupted());
+      assertEquals(0, cluster.node(1).receivedCount());
+    }
+  }
+
+  @Test
+  void anInterruptDuringTheCommitDoesNotLoseItsOutcome() {
+    Thread caller = Thread.currentThread();
+    cluster
+        .node(1)
+        .next(
+            (item, link) -> {
+              caller.interrupt();
+              Behaviour.refuse(Failure.UNAVAILABLE).handle(item, link);
+            },
+            commit(true));
+    try (CapstanClient client = cluster.client().build()) {
+      client.transact(this::write);
+      assertTrue(Thread.interrupted());
+    }
+  }
+
+  @Test
+  void anExplicitCommitIsAttemptedOnce() {
+    cluster.node(1).next(commit(false));
+    try (CapstanClient client = cluster.client().build();
+        OpenTransaction tx = client.transactions().begin()) {
+      write(tx);
+      assertEquals(
+          Failure.TRANSACTION_CONFLICT, assertThrows(CapstanException.class, tx::commit).failure());
+      assertThrows(IllegalStateException.class, tx::commit);
+    }
+  }
+
+  @Test
+  void theBackoffGrowsWithConflictsAndShrinksTowardTheDeadline() {
+    assertEquals(20, ConflictBackoff.windowNanos(1, 10, 8000));
+    assertEquals(320, ConflictBackoff.windowNanos(99, 10, 8000));
+    assertEquals(10, ConflictBackoff.windowNanos(99, 10, 80));
+  }
+
+  private void write(TransactionContext tx) {
+    runs.incrementAndGet();
+    tx.put("bank", KEY, KEY);
+  }
+
+  private CapstanException failureOf(Consumer<TransactionContext> body) {
+    try (CapstanClient client =
+        cluster.client().ticker(ticker).deadline(Duration.ofSeconds(5)).build()) {
+      return assertThrows(CapstanException.class, () -> client.transact(body));
+    }
+  }
+
+  private static Behaviour commit(boolean applied) {
+    return Behaviour.answer(
+        Outcome.newBuilder().setTransact(TransactResult.newBuilder().setApplied(applied)).build());
+  }
+}
