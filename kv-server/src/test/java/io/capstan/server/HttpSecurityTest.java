@@ -11,8 +11,10 @@ import io.capstan.transport.CertificateStore;
 import io.capstan.transport.TlsChannels;
 import io.capstan.transport.TlsFiles;
 import io.capstan.v1.AdminGrpc;
+import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.Grant;
+import io.capstan.v1.Mode;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.Role;
 import io.capstan.v1.SetUserRequest;
@@ -23,6 +25,7 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
@@ -99,6 +102,31 @@ class HttpSecurityTest {
     ann.batch("eventual", "{'gets':[{'key':'k'}]}").expect(200);
     ann.batch("eventual", "{'writes':[{'op':'delete','key':'k'}]}").expect(403);
     ann.get("strong/keys").expect(403, "user 'ann'");
+  }
+
+  @Test
+  void eachStepOfATransactionNeedsARoleInItsKeyspace() {
+    for (String name : List.of("prices", "secrets")) {
+      var unused =
+          admin.createKeyspace(
+              CreateKeyspaceRequest.newBuilder().setName(name).setMode(Mode.MODE_STRONG).build());
+    }
+    SetUserRequest.Builder user = SetUserRequest.newBuilder().setName("shop").setNewToken(true);
+    user.getGrantsBuilder()
+        .addGrants(Grant.newBuilder().setRole(Role.ROLE_WRITE).setKeyspace("strong"))
+        .addGrants(Grant.newBuilder().setRole(Role.ROLE_READ).setKeyspace("prices"));
+    String[] token = {AUTHORIZATION, "Bearer " + admin.setUser(user.build()).getToken()};
+    BiFunction<String, String, ApiClient.Reply> order =
+        (op, keyspace) ->
+            anonymous.transact(
+                "strong",
+                "{'op':'increment','key':'orders'},{'op':'%s','keyspace':'%s','key':'k','if_exists':false}"
+                    .formatted(op, keyspace),
+                token);
+
+    order.apply("delete", "prices").expect(403, "role 'write'", "prices");
+    order.apply("check", "secrets").expect(403, "role 'read'", "secrets");
+    order.apply("check", "prices").expect(200, "'value':1,");
   }
 
   @Test

@@ -5,21 +5,28 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
 import io.capstan.v1.BatchWrite;
+import io.capstan.v1.Check;
 import io.capstan.v1.CompareAndSet;
 import io.capstan.v1.Delete;
+import io.capstan.v1.Get;
 import io.capstan.v1.Increment;
 import io.capstan.v1.Put;
+import io.capstan.v1.Transact;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** One element of a batch: a JSON object of scalars. Every field must be used exactly once. */
+/**
+ * One element of a batch or transaction: a JSON object of scalars. Every field must be used exactly
+ * once.
+ */
 final class BatchItem {
   static final List<String> FIELDS =
       List.of(
           "op",
+          "keyspace",
           "key",
           "key_base64",
           "value",
@@ -63,15 +70,56 @@ final class BatchItem {
 
   BatchWrite.Write toWrite() {
     String op = take("op").orElse("");
-    BatchWrite.Write.Builder write =
+    BatchWrite.Write write = write(op, "put, delete or increment").build();
+    requireAllRead("op " + op);
+    return write;
+  }
+
+  Transact.Step toStep(String defaultKeyspace) {
+    String keyspace = take("keyspace").orElse(defaultKeyspace);
+    Limits.checkKeyspaceName(keyspace);
+    String op = take("op").orElse("");
+    Transact.Step.Builder step =
         switch (op) {
-          case "put" -> put(key(), required("value"), ttl());
-          case "delete" -> delete(key());
-          case "increment" -> increment(key());
-          default -> throw Scalars.invalid("op", op, "expected put, delete or increment");
+          case "get" -> Transact.Step.newBuilder().setGet(Get.newBuilder().setKey(key()));
+          case "check" -> Transact.Step.newBuilder().setCheck(check(key()));
+          default -> step(write(op, "put, delete, increment, check or get"));
         };
     requireAllRead("op " + op);
-    return write.build();
+    return step.setKeyspace(keyspace).build();
+  }
+
+  private static Transact.Step.Builder step(BatchWrite.Write.Builder write) {
+    Transact.Step.Builder step = Transact.Step.newBuilder();
+    return switch (write.getKindCase()) {
+      case PUT -> step.setPut(write.getPut());
+      case DELETE -> step.setDelete(write.getDelete());
+      case COMPARE_AND_SET -> step.setCompareAndSet(write.getCompareAndSet());
+      case INCREMENT -> step.setIncrement(write.getIncrement());
+      case KIND_NOT_SET -> step;
+    };
+  }
+
+  private Check.Builder check(ByteString key) {
+    CompareAndSet.Builder when = condition().orElseGet(CompareAndSet::newBuilder);
+    Check.Builder check = Check.newBuilder().setKey(key);
+    return switch (when.getExpectedCase()) {
+      case VERSION -> check.setVersion(when.getVersion());
+      case ABSENT -> check.setAbsent(true);
+      case PRESENT -> check.setPresent(true);
+      case EXPECTED_VALUE -> check.setExpectedValue(when.getExpectedValue());
+      case EXPECTED_NOT_SET ->
+          throw Errors.invalid("a check needs if_version, if_exists or if_value");
+    };
+  }
+
+  private BatchWrite.Write.Builder write(String op, String allowedOps) {
+    return switch (op) {
+      case "put" -> put(key(), required("value"), ttl());
+      case "delete" -> delete(key());
+      case "increment" -> increment(key());
+      default -> throw Scalars.invalid("op", op, "expected " + allowedOps);
+    };
   }
 
   private BatchWrite.Write.Builder put(ByteString key, ByteString value, long ttl) {
@@ -98,7 +146,7 @@ final class BatchItem {
   private Optional<CompareAndSet.Builder> condition() {
     Errors.require(
         unread.keySet().stream().filter(name -> name.startsWith("if_")).count() <= 1,
-        "a write takes at most one condition");
+        "an operation takes at most one condition");
     CompareAndSet.Builder when = CompareAndSet.newBuilder();
     return take("if_exists")
         .map(exists -> exists.equals("true") ? when.setPresent(true) : when.setAbsent(true))
@@ -144,6 +192,8 @@ final class BatchItem {
   }
 
   private void requireAllRead(String operation) {
+    Errors.require(
+        !unread.containsKey("keyspace"), "a batch has one keyspace; use /transact for several");
     Errors.require(unread.isEmpty(), operation + " does not take " + unread.keySet());
   }
 }

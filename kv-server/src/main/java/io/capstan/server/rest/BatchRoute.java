@@ -2,7 +2,6 @@ package io.capstan.server.rest;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
 import io.capstan.server.http.Response;
@@ -12,9 +11,9 @@ import io.capstan.v1.BatchWrite;
 import io.capstan.v1.BatchWriteResult;
 import io.capstan.v1.GetResult;
 import io.capstan.v1.Keyspace;
+import io.capstan.v1.Level;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Operation;
-import java.io.IOException;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -24,10 +23,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Atomic writes within one shard, and gets of any keys. */
+/** Atomic writes and multi-gets in one keyspace. */
 record BatchRoute(Call call, BulkWork work) {
   CompletionStage<Response> serve() {
-    return work.compute(call, () -> BatchParser.parse(call.request.body()))
+    return work.compute(call, () -> BatchParser.batch(call.request.body()))
         .thenCompose(
             batch ->
                 batch.hasBatchWrite()
@@ -37,16 +36,14 @@ record BatchRoute(Call call, BulkWork work) {
 
   private CompletionStage<Response> write(Operation batch) {
     Errors.require(!call.query.has("level"), "a level applies only to reads");
-    if (!call.request.memory().tryAdd(batch.getSerializedSize())) {
-      throw Errors.memoryExhausted();
-    }
+    call.reserve(batch.getSerializedSize());
     return call.write(batch)
         .thenApply(outcome -> written(batch.getBatchWrite(), outcome.getBatchWrite()));
   }
 
   private static Response written(BatchWrite batch, BatchWriteResult result) {
     if (!result.getApplied()) {
-      return Errors.batchConditionFailed(result.getResultsCount() - 1);
+      return Errors.conditionFailed("writes", result.getResultsCount() - 1);
     }
     List<Json.Fields> results =
         IntStream.range(0, batch.getWritesCount())
@@ -56,21 +53,19 @@ record BatchRoute(Call call, BulkWork work) {
         200, json -> Json.objects(json, "results", results, (out, fields) -> fields.write(out)));
   }
 
-  /**
-   * Reads one shard after another, so that an oversized result is refused before it is complete.
-   */
+  /** Reads one part after another, so that an oversized result is refused before it is complete. */
   private CompletionStage<Json.Fields> get(List<ByteString> keys) {
     Map<ByteString, GetResult> rows = new HashMap<>();
     CompletionStage<Long> bytes = completedFuture(0L);
-    for (List<ByteString> part : byShard(keys)) {
+    for (List<ByteString> part : parts(keys)) {
       bytes = bytes.thenCompose(before -> readInto(rows, part, before));
     }
     Json.Element<ByteString> row =
-        (json, key) -> row(json, key, Objects.requireNonNull(rows.get(key)));
+        (json, key) -> Json.row(json, key, Objects.requireNonNull(rows.get(key)));
     return bytes.thenApply(total -> json -> Json.objects(json, "rows", keys, row));
   }
 
-  /** Adds the rows of one shard, and returns the size of all rows so far. */
+  /** Adds the rows of one part, and returns the size of all rows so far. */
   private CompletionStage<Long> readInto(
       Map<ByteString, GetResult> rows, List<ByteString> keys, long bytesBefore) {
     Operation get =
@@ -89,24 +84,22 @@ record BatchRoute(Call call, BulkWork work) {
             });
   }
 
-  private Collection<List<ByteString>> byShard(List<ByteString> keys) {
+  /**
+   * Divides the keys into requests. A request that spans shards is always a STRONG snapshot, so
+   * weaker levels read each shard separately and need no leader. So do keyspaces and clusters that
+   * cannot take such a snapshot.
+   */
+  private Collection<List<ByteString>> parts(List<ByteString> keys) {
     Keyspace keyspace = call.keyspace();
     if (keyspace.getMode() == Mode.MODE_EVENTUAL) {
       return List.of(keys); // The gateway splits these by replica.
     }
     ClusterState state = call.backend.state();
+    if (call.level() == Level.LEVEL_STRONG && !keyspace.hasHistory() && state.hasFormat9()) {
+      return List.of(keys);
+    }
     return keys.stream()
         .collect(Collectors.groupingBy(key -> state.shardOf(keyspace, key.toByteArray()).getId()))
         .values();
-  }
-
-  private static void row(JsonGenerator json, ByteString key, GetResult row) throws IOException {
-    Json.bytes(json, "key", key);
-    json.writeBooleanField("found", row.getFound());
-    if (row.getFound()) {
-      Json.bytes(json, "value", row.getValue());
-      Json.version(json, row.getVersion());
-      Json.expiry(json, row.getExpiresAtMillis());
-    }
   }
 }

@@ -8,7 +8,6 @@ import io.capstan.limits.Limits;
 import io.capstan.server.config.HttpConfig;
 import io.capstan.server.http.FairExecutor;
 import io.capstan.server.http.Response;
-import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
 import io.capstan.v1.Mode;
 import java.time.Duration;
@@ -38,6 +37,12 @@ final class BulkWork implements AutoCloseable {
     ONE_REPLICA
   }
 
+  /** The result of a read, which is encoded off the event loop. */
+  @FunctionalInterface
+  interface Encoder {
+    Response encode();
+  }
+
   private final FairExecutor threads = new FairExecutor("capstan-http", THREADS);
   private final Map<Dependency, Permits> permits = new EnumMap<>(Dependency.class);
 
@@ -54,17 +59,25 @@ final class BulkWork implements AutoCloseable {
 
   /** Waits for a permit, runs a read, and encodes its result. */
   CompletionStage<Response> read(Call call, Supplier<CompletionStage<Json.Fields>> read) {
-    return new Read(call, Objects.requireNonNull(permits.get(dependency(call))), read)
-        .queue(FIRST_TURN);
+    return queue(
+        call,
+        dependency(call),
+        () -> read.get().thenApply(fields -> () -> Json.response(200, fields)));
+  }
+
+  /** Runs a STRONG read like {@link #read}, but lets its result choose the status. */
+  CompletionStage<Response> readStrong(Call call, Supplier<CompletionStage<Encoder>> read) {
+    return queue(call, Dependency.LEADER, read);
+  }
+
+  private CompletionStage<Response> queue(
+      Call call, Dependency dependency, Supplier<CompletionStage<Encoder>> read) {
+    return new Read(call, Objects.requireNonNull(permits.get(dependency)), read).queue(FIRST_TURN);
   }
 
   private static Dependency dependency(Call call) {
-    Keyspace keyspace = call.keyspace();
-    Level level =
-        call.level() == Level.LEVEL_UNSPECIFIED
-            ? keyspace.getOptions().getDefaultLevel()
-            : call.level();
-    if (keyspace.getMode() == Mode.MODE_EVENTUAL) {
+    Level level = call.level();
+    if (call.keyspace().getMode() == Mode.MODE_EVENTUAL) {
       return Dependency.QUORUM;
     }
     return level == Level.LEVEL_STRONG || level == Level.LEVEL_BOUNDED
@@ -78,9 +91,9 @@ final class BulkWork implements AutoCloseable {
   private final class Read {
     private final Call call;
     private final Permits pool;
-    private final Supplier<CompletionStage<Json.Fields>> rows;
+    private final Supplier<CompletionStage<Encoder>> rows;
 
-    Read(Call call, Permits pool, Supplier<CompletionStage<Json.Fields>> rows) {
+    Read(Call call, Permits pool, Supplier<CompletionStage<Encoder>> rows) {
       this.call = call;
       this.pool = pool;
       this.rows = rows;
@@ -107,7 +120,7 @@ final class BulkWork implements AutoCloseable {
       call.limitOperations(isLast ? call.timeout : turn);
       return threads
           .submit(call.request.address(), rows)
-          .thenCompose(fields -> compute(call, () -> call.reserved(Json.response(200, fields))))
+          .thenCompose(result -> compute(call, () -> call.reserved(result.encode())))
           .whenComplete((response, failure) -> pool.release())
           .exceptionallyCompose(
               failure ->

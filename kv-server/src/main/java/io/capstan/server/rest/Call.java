@@ -162,8 +162,16 @@ final class Call {
         .thenApply(done -> note(done.header(), done.outcome()));
   }
 
+  /** Returns the requested level, or else the keyspace's default. */
   Level level() {
-    return header.getLevel();
+    return header.getLevel() == Level.LEVEL_UNSPECIFIED
+        ? keyspace().getOptions().getDefaultLevel()
+        : header.getLevel();
+  }
+
+  /** Sends the following operations to this keyspace instead of the path's. */
+  void routeTo(String keyspace) {
+    header.setKeyspace(keyspace);
   }
 
   /** Limits the time of each following operation. */
@@ -207,10 +215,15 @@ final class Call {
    * Reserves memory for a read's response, or throws OVERLOADED. A write must not be refused now.
    */
   Response reserved(Response response) {
-    if (!request.memory().tryAdd(response.body().size())) {
+    reserve(response.body().size());
+    return response;
+  }
+
+  /** Reserves memory until the request ends, or throws OVERLOADED. */
+  void reserve(int bytes) {
+    if (!request.memory().tryAdd(bytes)) {
       throw Errors.memoryExhausted();
     }
-    return response;
   }
 
   Response failed(Throwable failure) {

@@ -80,8 +80,9 @@ public final class Errors {
     return refusal(412, "CONDITION_FAILED", message);
   }
 
-  static Response batchConditionFailed(int index) {
-    String message = "the condition of writes[" + index + "] does not hold; nothing was written";
+  static Response conditionFailed(String array, int index) {
+    String message =
+        "the condition of %s[%d] does not hold; nothing was written".formatted(array, index);
     return response(
         412,
         "CONDITION_FAILED",

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.protobuf.ByteString;
 import io.capstan.server.http.Response;
+import io.capstan.v1.GetResult;
 import io.capstan.v1.Receipt;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -90,6 +91,16 @@ public final class Json {
       size += unit < ' ' || unit == '"' || unit == '\\' ? ESCAPE_BYTES : 1;
     }
     return size;
+  }
+
+  static void row(JsonGenerator json, ByteString key, GetResult row) throws IOException {
+    bytes(json, "key", key);
+    json.writeBooleanField("found", row.getFound());
+    if (row.getFound()) {
+      bytes(json, "value", row.getValue());
+      version(json, row.getVersion());
+      expiry(json, row.getExpiresAtMillis());
+    }
   }
 
   static void version(JsonGenerator json, ByteString version) throws IOException {

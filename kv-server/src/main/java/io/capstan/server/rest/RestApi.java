@@ -226,6 +226,7 @@ public final class RestApi implements AutoCloseable {
       case DELETE -> KeyRoutes.delete(call);
       case INCREMENT -> KeyRoutes.increment(call);
       case BATCH -> new BatchRoute(call, work).serve();
+      case TRANSACT -> new TransactRoute(call, work).serve();
       case WATCH -> watches.serve(call);
     };
   }

@@ -17,6 +17,7 @@ enum Route {
   DELETE("DELETE", Target.KEYSPACE + "/keys/{key}"),
   INCREMENT("POST", Target.KEYSPACE + "/increment/{key}"),
   BATCH("POST", Target.KEYSPACE + "/batch"),
+  TRANSACT("POST", Target.KEYSPACE + "/transact"),
   WATCH("GET", Target.KEYSPACE + "/watch");
 
   final String method;
@@ -36,6 +37,7 @@ enum Route {
       case DELETE -> List.of("key", "quorum", "timeout");
       case INCREMENT -> List.of("key", "by", "ttl", "timeout");
       case BATCH -> ofRead();
+      case TRANSACT -> List.of("timeout");
       case WATCH -> List.of("key", "prefix", "start", "end", "after", "revision", "timeout");
     };
   }
@@ -50,7 +52,8 @@ enum Route {
     return switch (this) {
       case OPENAPI, KEYSPACES, GET, HEAD -> List.of();
       case PUT, DELETE -> List.of("Content-Range", "If-Unmodified-Since");
-      case SCAN, INCREMENT, BATCH -> List.of("If-Match", "If-None-Match", "If-Unmodified-Since");
+      case SCAN, INCREMENT, BATCH, TRANSACT ->
+          List.of("If-Match", "If-None-Match", "If-Unmodified-Since");
       case WATCH -> List.of("Capstan-Forward");
     };
   }
@@ -59,7 +62,7 @@ enum Route {
   Need need(String keyspace) {
     return switch (this) {
       case OPENAPI, KEYSPACES -> Need.KNOWN;
-      case SCAN, GET, HEAD, BATCH, WATCH -> Need.of(Role.ROLE_READ, keyspace);
+      case SCAN, GET, HEAD, BATCH, TRANSACT, WATCH -> Need.of(Role.ROLE_READ, keyspace);
       case PUT, DELETE, INCREMENT -> Need.of(Role.ROLE_WRITE, keyspace);
     };
   }
@@ -67,12 +70,12 @@ enum Route {
   int bodyBytesMax() {
     return switch (this) {
       case PUT -> Limits.VALUE_BYTES_MAX;
-      case BATCH -> RestApi.BODY_BYTES_MAX;
+      case BATCH, TRANSACT -> RestApi.BODY_BYTES_MAX;
       default -> 0;
     };
   }
 
   boolean isInPlayground() {
-    return this != INCREMENT && this != BATCH && this != WATCH;
+    return this != INCREMENT && this != BATCH && this != TRANSACT && this != WATCH;
   }
 }

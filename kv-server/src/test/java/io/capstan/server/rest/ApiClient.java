@@ -137,10 +137,19 @@ public record ApiClient(HttpClient http, String origin) {
 
   /** Sends a batch, in which ' stands for ". An accepted batch must conform to the document. */
   public Reply batch(String keyspace, String body, String... headers) {
+    return post(keyspace + "/batch", "Batch", body, headers);
+  }
+
+  /** Sends a transaction with these comma-separated steps, like {@link #batch}. */
+  public Reply transact(String keyspace, String steps, String... headers) {
+    return post(keyspace + "/transact", "Transaction", "{'steps':[" + steps + "]}", headers);
+  }
+
+  private Reply post(String path, String schema, String body, String... headers) {
     String json = body.replace('\'', '"');
-    Reply reply = send("POST " + keyspace + "/batch", json, headers);
+    Reply reply = send("POST " + path, json, headers);
     if (reply.status() == 200) {
-      OpenApi.check("Batch", json);
+      OpenApi.check(schema, json);
     }
     return reply;
   }

@@ -14,6 +14,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -99,9 +101,63 @@ class BulkRoutesTest {
   }
 
   @Test
+  void aBatchAcrossShardsIsAtomic() {
+    api.put("strong/keys/atomic7", "taken").expect(200);
+    api.batch(
+            "strong",
+            batch(
+                "writes",
+                IntStream.range(0, 12).boxed(),
+                "{'op':'put','key':'atomic%s','value':'','if_exists':false}"))
+        .expect(412, "'index':7");
+    assertEquals(List.of("atomic7"), scan("strong/keys?prefix=atomic&level=strong"));
+  }
+
+  @Test
+  void strongGetsNeverSeeHalfOfABatch() {
+    String writes =
+        batch("writes", IntStream.range(0, 12).boxed(), "{'op':'increment','key':'n%s'}");
+    api.batch("strong", writes).expect(200);
+    var writer =
+        CompletableFuture.runAsync(
+            () ->
+                IntStream.range(0, 30)
+                    .forEach(i -> whenUnlocked(() -> api.batch("strong", writes))));
+    do {
+      List<String> values =
+          ApiClient.column(whenUnlocked(() -> gets("strong", "strong")).json(), "rows", "value");
+      assertEquals(Collections.nCopies(13, values.get(0)), values);
+    } while (!writer.isDone());
+    writer.join();
+  }
+
+  /** Repeats a request whose wait for locks has timed out. */
+  private static Reply whenUnlocked(Supplier<Reply> request) {
+    return Stream.generate(request)
+        .filter(reply -> reply.status() != 503)
+        .findFirst()
+        .orElseThrow()
+        .expect(200);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"strong,strong", "strong,session", "strong,eventual", "tagged,strong"})
+  void getsAcrossShardsKeepTheirLevel(String keyspace, String level) {
+    String receipt = gets(keyspace, level).expect(200).header("Capstan-Receipt");
+    assertEquals(level, OpenApi.parse(receipt).get("level_given").getAsString());
+  }
+
+  /** Gets twelve keys, and the first of them twice. */
+  private static Reply gets(String keyspace, String level) {
+    String gets = batch("gets", IntStream.range(0, 13).mapToObj(i -> i % 12), "{'key':'n%s'}");
+    return api.send("POST " + keyspace + "/batch?level=" + level, gets.replace('\'', '"'));
+  }
+
+  @Test
   void theLimitsOfABatchAreEnforced() {
     String delete = "{'op':'delete','key':'%s'}";
-    api.batch("strong", batch("writes", IntStream.range(0, 512).boxed(), delete))
+    api.batch("strong", batch("writes", IntStream.range(0, 512).boxed(), delete)).expect(200);
+    api.batch("tagged", batch("writes", IntStream.range(0, 512).boxed(), delete))
         .expect(422, "CROSS_SHARD");
     api.batch("strong", batch("writes", IntStream.range(0, 513).boxed(), delete))
         .expect(413, "512");
@@ -127,6 +183,8 @@ class BulkRoutesTest {
           {'gets':[{'key':'a'}],'writes':[]}                      | field 'writes'
           {'gets':[{'key':'a','key':'b'}]}                        | gets[0]: key appears twice
           {'gets':[{'key':'a','key_base64':'YQ'}]}                | exclude each other
+          {'gets':[{'key':'a','keyspace':'b'}]}                   | use /transact
+          {'steps':[{'op':'get','key':'a'}]}                      | named writes or gets
           {'gets':[{'key':null}]}                                 | must be a string
           {'gets':[{'key':'\\ud800'}]}                            | unpaired surrogate
           {'gets':[{'key_base64':'?'}]}                           | expected Base64

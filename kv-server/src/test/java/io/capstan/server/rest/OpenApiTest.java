@@ -57,7 +57,7 @@ class OpenApiTest {
     }
     assertEquals(
         Set.copyOf(BatchItem.FIELDS),
-        OpenApi.at(OpenApi.DOCUMENT, "components", "schemas", "Write", "properties").keySet());
+        OpenApi.at(OpenApi.DOCUMENT, "components", "schemas", "Step", "properties").keySet());
   }
 
   @ParameterizedTest
@@ -105,7 +105,11 @@ class OpenApiTest {
   }
 
   static String body(Route route) {
-    return route == Route.BATCH ? "{\"writes\":[{\"op\":\"delete\",\"key\":\"k\"}]}" : "";
+    return switch (route) {
+      case BATCH -> "{\"writes\":[{\"op\":\"delete\",\"key\":\"k\"}]}";
+      case TRANSACT -> "{\"steps\":[{\"op\":\"delete\",\"key\":\"k\"}]}";
+      default -> "";
+    };
   }
 
   private static String path(String template) {
