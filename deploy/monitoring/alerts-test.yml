@@ -214,6 +214,22 @@ tests:
           - { labels: '{alertname="CapstanRequestsFail", keyspace="refused"}', value: 1 }
           - { labels: '{alertname="CapstanRequestsFail", keyspace="unknown"}', value: 1 }
 
+  - name: CapstanTransactionsStuck
+    interval: 1m
+    input_series:
+      - { series: 'capstan_transaction_pending_intents{instance="busy"}', values: "50x10" }
+      - { series: 'capstan_transaction_recoveries_total{instance="busy"}', values: "0+1x10" }
+      - { series: 'capstan_transaction_pending_intents{instance="failover"}', values: "50x10" }
+      - { series: 'capstan_transaction_recoveries_total{instance="failover"}', values: "0x3 500x6" }
+      - { series: 'capstan_transaction_pending_intents{instance="no locks"}', values: "0x10" }
+      - { series: 'capstan_transaction_recoveries_total{instance="no locks"}', values: "0+20x10" }
+      - { series: 'capstan_transaction_pending_intents{instance="stuck"}', values: "1x10" }
+      - { series: 'capstan_transaction_recoveries_total{instance="stuck"}', values: "0+20x10" }
+    promql_expr_test:
+      - expr: sum by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[10m]))
+        eval_time: 10m
+        exp_samples: [{ labels: '{alertname="CapstanTransactionsStuck", instance="stuck"}', value: 1 }]
+
   - name: CapstanMovesDoNotEnd
     interval: 1m
     input_series:

@@ -145,6 +145,18 @@ groups:
           summary: "{{ $value | humanize }} requests per second are failing in keyspace {{ $labels.keyspace }}"
           description: "More than 5% of requests are failing. The dashboard shows which operations, and whether they were refused."
 
+      # A busy node always has intents, but only a stuck one makes its leader repeat the recovery.
+      - alert: CapstanTransactionsStuck
+        expr: |
+          capstan_transaction_pending_intents > 0
+          and
+          rate(capstan_transaction_recoveries_total[2m]) > 0.1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot finish some transactions, whose keys stay locked"
+          description: "Another shard has no leader that this node can reach. kv admin shard list shows the leaders."
+
       - alert: CapstanMovesDoNotEnd
         expr: |
           min by (cluster) (min_over_time(capstan_cluster_moves_left[1h])) > 0
