@@ -4,8 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.capstan.jepsen.analyze.Shell;
 import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.cluster.ServerProcess;
+import io.capstan.v1.Mode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +28,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Order(SharedCluster.CLASS_ORDER)
 class ShellIT {
   private static final String PROMPT = "capstan(strong @session*)>";
+  private static final String IN_TRANSACTION = "capstan(strong transaction)>";
 
   @RegisterExtension final Lab lab = new Lab();
 
@@ -56,6 +59,51 @@ class ShellIT {
     atPrompt(shell, "", "C-d");
     shell.until("the end of the shell", pane -> pane.endsWith("ended with 0"));
     historyIsKeptButForSecrets();
+  }
+
+  @Test
+  @Timeout(value = 10, unit = TimeUnit.MINUTES)
+  void aTransactionCommitsAcrossKeyspacesUnlessItConflictsOrFails() throws IOException {
+    ProcessCluster cluster = lab.sharedCluster();
+    Lab.createKeyspace(cluster, "ledger", Mode.MODE_STRONG);
+    Tmux shell = shell(cluster);
+    learnsTheLevel(shell);
+
+    begins(shell);
+    enter(shell, "get payer", "there is no row", IN_TRANSACTION);
+    enter(shell, "put entry lost -k ledger", "queued", IN_TRANSACTION);
+    assertEquals(
+        0,
+        new Shell()
+            .run("put", "payer", 100, "--session=none", "--server", cluster.node("n1").address()));
+    enter(shell, "commit", "start over with begin", PROMPT);
+    enter(shell, "get entry -k ledger --level strong", "there is no row", PROMPT);
+
+    begins(shell);
+    enter(shell, "del payer", "queued", IN_TRANSACTION);
+    enter(shell, "put entry paid -k ledger", "queued", IN_TRANSACTION);
+    enter(shell, "get entry -k ledger", "paid", IN_TRANSACTION);
+    enter(shell, "commit", "committed", PROMPT);
+    enter(shell, "get payer", "there is no row", PROMPT);
+    enter(shell, "get entry -k ledger", "paid", PROMPT);
+
+    begins(shell);
+    enter(shell, "put payer 1 -k eventual", "EVENTUAL", "capstan(strong failed transaction)>");
+    shell.type("", "C-d");
+    shell.until("the warning", pane -> pane.contains("the open transaction was discarded"));
+  }
+
+  private static void begins(Tmux shell) throws IOException {
+    atPrompt(shell, "beg", "Tab", "Enter");
+    shell.until("a transaction", pane -> pane.endsWith(IN_TRANSACTION));
+  }
+
+  /** Types a line, and waits until it is the latest one and has this output and prompt. */
+  private static void enter(Tmux shell, String line, String output, String prompt)
+      throws IOException {
+    shell.type(line, "Enter");
+    String end = "(?s).*> \\Q%s\\E\n[^>]*\\Q%s\\E[^>]*\\Q%s\\E".formatted(line, output, prompt);
+    shell.until(output, pane -> pane.matches(end));
   }
 
   /** Types once the shell waits for a command. */

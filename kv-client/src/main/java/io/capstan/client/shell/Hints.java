@@ -23,7 +23,10 @@ final class Hints {
     return switch (failure) {
       case KEYSPACE_UNKNOWN, KEYSPACE_GONE -> "see: kv keyspace list";
       case KEYSPACE_EXISTS -> "choose another name, or see: kv keyspace describe NAME";
-      case CROSS_SHARD -> "write the keys one by one, or choose keys of one shard";
+      case CROSS_SHARD ->
+          "with history, give the keys the same {tag} in a keyspace with hash tags; otherwise run: kv admin upgrade --finish";
+      case TRANSACTION_CONFLICT ->
+          "start over with begin, and repeat the reads as well as the writes";
       case NOT_A_NUMBER -> "increment works on rows that hold a decimal number; see: kv get KEY";
       case OLD_VALUE_TOO_LARGE ->
           "see the version with kv get KEY --json, then write with kv cas KEY --version HEX";

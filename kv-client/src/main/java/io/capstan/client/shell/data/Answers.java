@@ -49,6 +49,17 @@ record Answers(Terminal terminal, boolean json) {
     }
   }
 
+  /** Reports a write that a transaction buffers until its commit. */
+  void queued(byte[] key) {
+    print(
+        List.of(),
+        json -> {
+          Json.bytesField(json, "key", key);
+          json.writeBooleanField("queued", true);
+        },
+        () -> line("queued"));
+  }
+
   /** Prints the previous value returned by a get-and-set or get-and-delete. */
   void oldValue(String key, byte[] bytes, Answer<WriteResult.GetAndSet> answer) {
     Optional<byte[]> value = answer.value().oldValue();

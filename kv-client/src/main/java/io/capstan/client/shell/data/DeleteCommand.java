@@ -3,6 +3,7 @@ package io.capstan.client.shell.data;
 import io.capstan.client.Answer;
 import io.capstan.client.Keyspace;
 import io.capstan.client.ScanRange;
+import io.capstan.client.TransactionContext;
 import io.capstan.client.WriteResult;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
@@ -33,7 +34,7 @@ import picocli.CommandLine.Parameters;
       "%nIn an EVENTUAL keyspace, a write with a later stamp may exist. In that case the result is",
       "superseded, and nothing is deleted."
     })
-public final class DeleteCommand implements Callable<Integer>, WritingCommand {
+public final class DeleteCommand implements Callable<Integer>, TransactionStep, WritingCommand {
   private static final String SUPERSEDED =
       "superseded: a later write of this key holds; nothing was deleted";
 
@@ -93,6 +94,17 @@ public final class DeleteCommand implements Callable<Integer>, WritingCommand {
           Exit exit = confirmed || deleter.isConfirmed() ? deleter.run() : Exit.REFUSED;
           return exit.code();
         });
+  }
+
+  @Override
+  public int runIn(TransactionContext transaction) {
+    if (key == null) {
+      throw CommandFailed.usage("the key is missing", "give a KEY");
+    }
+    byte[] bytes = form.bytes(key);
+    transaction.delete(request.keyspace(), bytes);
+    new Answers(terminal, request.json()).queued(bytes);
+    return Exit.OK.code();
   }
 
   private int deleteKey(Keyspace rows, byte[] bytes) {

@@ -1,13 +1,18 @@
 package io.capstan.client.shell.data;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.client.Answer;
 import io.capstan.client.Keyspace;
+import io.capstan.client.Receipt;
+import io.capstan.client.TransactionContext;
 import io.capstan.client.Value;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Bytes;
 import io.capstan.client.shell.output.Json;
+import java.io.IOException;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -28,7 +33,7 @@ import picocli.CommandLine.Parameters;
       "%nIn a keyspace with siblings, a key may have several values, which were written",
       "concurrently. They are printed one per line, latest first; --json shows them in full."
     })
-public final class GetCommand implements Callable<Integer> {
+public final class GetCommand implements Callable<Integer>, TransactionStep {
   @Mixin private RequestFlags request = new RequestFlags();
   @Mixin private KeyForm form = new KeyForm();
 
@@ -52,29 +57,47 @@ public final class GetCommand implements Callable<Integer> {
                 : get(rows, bytes));
   }
 
+  @Override
+  public int runIn(TransactionContext transaction) {
+    byte[] bytes = form.bytes(key);
+    return print(bytes, transaction.get(request.keyspace(), bytes), List.of(), json -> {});
+  }
+
   private int get(Keyspace rows, byte[] bytes) {
     Answer<Optional<Value>> answer = rows.get(bytes);
     Optional<Value> value = answer.value();
+    return print(
+        bytes,
+        value.map(Value::bytes),
+        answer.receipts(),
+        json -> writeMetadata(json, value.orElseThrow()));
+  }
+
+  private static void writeMetadata(JsonGenerator json, Value value) throws IOException {
+    json.writeStringField("version", Bytes.hex(value.version()));
+    Optional<Instant> expiry = value.expiresAt();
+    if (expiry.isPresent()) {
+      json.writeStringField("expires_at", expiry.get().toString());
+    }
+  }
+
+  /** Prints the result. Calls {@code metadata} only if there is a value. */
+  private int print(
+      byte[] bytes, Optional<byte[]> value, List<Receipt> receipts, Json.Fields metadata) {
     var answers = new Answers(terminal, request.json());
     answers.print(
-        answer.receipts(),
+        receipts,
         json -> {
           Json.bytesField(json, "key", bytes);
           json.writeBooleanField("found", value.isPresent());
           if (value.isPresent()) {
-            Json.bytesField(json, "value", value.get().bytes());
-            json.writeStringField("version", Bytes.hex(value.get().version()));
-            Optional<Instant> expiry = value.get().expiresAt();
-            if (expiry.isPresent()) {
-              json.writeStringField("expires_at", expiry.get().toString());
-            }
+            Json.bytesField(json, "value", value.get());
+            metadata.writeTo(json);
           }
         },
         () ->
-            value
-                .map(Value::bytes)
-                .ifPresentOrElse(
-                    answers::value, () -> terminal.say("kv: there is no row '" + key + "'")));
+            value.ifPresentOrElse(
+                answers::value, () -> terminal.say("kv: there is no row '" + key + "'")));
     return (value.isPresent() ? Exit.OK : Exit.NOT_FOUND).code();
   }
 }

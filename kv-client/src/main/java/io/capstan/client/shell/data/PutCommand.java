@@ -2,6 +2,7 @@ package io.capstan.client.shell.data;
 
 import io.capstan.client.Answer;
 import io.capstan.client.Keyspace;
+import io.capstan.client.TransactionContext;
 import io.capstan.client.WriteResult;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
@@ -32,7 +33,7 @@ import picocli.CommandLine.Parameters;
           + " write",
       "from a client whose clock is ahead. The result is then superseded, with exit code 0."
     })
-public final class PutCommand implements Callable<Integer>, WritingCommand {
+public final class PutCommand implements Callable<Integer>, TransactionStep, WritingCommand {
   private static final String SUPERSEDED =
       "superseded: a later write of this key holds; this value was not kept";
 
@@ -83,6 +84,14 @@ public final class PutCommand implements Callable<Integer>, WritingCommand {
           }
           return put(rows, bytes, content);
         });
+  }
+
+  @Override
+  public int runIn(TransactionContext transaction) {
+    byte[] bytes = form.bytes(key);
+    transaction.put(request.keyspace(), bytes, input.read(value, terminal), ttl.ttl());
+    new Answers(terminal, request.json()).queued(bytes);
+    return Exit.OK.code();
   }
 
   private int put(Keyspace rows, byte[] bytes, byte[] content) {

@@ -42,6 +42,10 @@ public final class RequestFlags {
 
   RequestFlags() {}
 
+  String keyspace() {
+    return keyspace.keyspace();
+  }
+
   boolean json() {
     return json;
   }

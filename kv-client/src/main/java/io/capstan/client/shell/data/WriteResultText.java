@@ -19,6 +19,9 @@ final class WriteResultText {
     if (result instanceof WriteResult.History history) {
       return !history.result().hasTransaction() || history.result().getTransaction().getSucceeded();
     }
+    if (result instanceof WriteResult.Commit commit) {
+      return commit.applied();
+    }
     return !(result instanceof WriteResult.Batch batch) || batch.outcome().applied();
   }
 
@@ -55,6 +58,11 @@ final class WriteResultText {
           + ", at revision "
           + history.result().getRevision();
     }
+    if (result instanceof WriteResult.Commit commit) {
+      return commit.applied()
+          ? "applied: transaction, all of its writes"
+          : "not applied, and never will be: a row changed after the transaction read it";
+    }
     return isApplied(result)
         ? "applied: batch, all of its writes"
         : "not applied, and never will be: a row of the batch was not as expected";
@@ -89,6 +97,8 @@ final class WriteResultText {
     } else if (result instanceof WriteResult.History history) {
       json.writeStringField("write", "history");
       json.writeNumberField("revision", history.result().getRevision());
+    } else if (result instanceof WriteResult.Commit) {
+      json.writeStringField("write", "transaction");
     } else if (result instanceof WriteResult.Batch batch) {
       json.writeStringField("write", "batch");
       if (batch.outcome().applied()) {

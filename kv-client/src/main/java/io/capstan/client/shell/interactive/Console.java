@@ -49,6 +49,7 @@ final class Console implements Screen {
       Optional<Path> file = keepsHistory ? HistoryFile.prepare(terminal) : Optional.empty();
       tty.handle(Signal.INT, signal -> shell.stop());
       console.loop(shell, console.reader(shell, file));
+      shell.discardTransaction();
       return Exit.OK.code();
     }
   }

@@ -22,6 +22,12 @@ final class Prompt {
         + ")> ";
   }
 
+  /** Returns the prompt of a transaction, whose reads ignore the level and the session. */
+  static String inTransaction(ShellSettings settings, boolean failed) {
+    return "capstan(%s %s)> "
+        .formatted(settings.keyspace(), failed ? "failed transaction" : "transaction");
+  }
+
   private static String level(ShellSettings settings, Optional<ClusterView> view) {
     if (!settings.level().equals(ShellSettings.KEYSPACE_LEVEL)) {
       return settings.level();

@@ -8,8 +8,21 @@ import org.jspecify.annotations.Nullable;
 
 /** A non-interactive runner of shell lines. Stops at a failure unless {@code keepGoing} is set. */
 record Script(Terminal terminal, Shell shell, boolean keepGoing) {
-  /** Runs the script and returns the first nonzero exit code, or 0. */
+  /**
+   * Runs the script and returns the first nonzero exit code, or 0. A missing commit is a failure.
+   */
   int run(LineSource lines) {
+    int code;
+    boolean discarded;
+    try {
+      code = runLines(lines);
+    } finally {
+      discarded = shell.discardTransaction();
+    }
+    return discarded && code == Exit.OK.code() ? Exit.REFUSED.code() : code;
+  }
+
+  private int runLines(LineSource lines) {
     int first = Exit.OK.code();
     int number = 0;
     for (String line = next(lines); line != null && !shell.ended(); line = next(lines)) {

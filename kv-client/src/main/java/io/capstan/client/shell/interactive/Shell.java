@@ -2,6 +2,7 @@ package io.capstan.client.shell.interactive;
 
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
+import io.capstan.client.shell.interactive.ShellTransaction.State;
 import io.capstan.runtime.Ticker;
 import java.util.List;
 import java.util.Locale;
@@ -18,7 +19,17 @@ final class Shell {
   /** Read-only commands, which need no unknown-outcome warning when stopped. */
   private static final Set<String> READ_ONLY =
       Set.of(
-          "get", "scan", "watch", "status", "logs", "doctor", "version", "help", "explain",
+          "begin",
+          "rollback",
+          "get",
+          "scan",
+          "watch",
+          "status",
+          "logs",
+          "doctor",
+          "version",
+          "help",
+          "explain",
           "history");
 
   private static final Set<String> READ_ONLY_SUBCOMMANDS =
@@ -29,9 +40,10 @@ final class Shell {
   private final Terminal terminal;
   private final ShellConnection connection;
   private final ShellSettings settings;
-  private final ShellCommands commands;
+  private final Screen screen;
   private final Ticker ticker;
   private volatile @Nullable RunningCommand running;
+  private ShellTransaction transaction = new ShellTransaction();
 
   /** Creates a shell whose commands share the connection through {@code terminal}. */
   Shell(
@@ -43,13 +55,47 @@ final class Shell {
     this.terminal = terminal;
     this.connection = connection;
     this.settings = settings;
-    this.commands = new ShellCommands(connection, settings, screen);
+    this.screen = screen;
     this.ticker = ticker;
   }
 
   /** Runs one input and returns the command's exit code, or 0 if the input has no command. */
   int run(String input) {
     Words words = Words.of(input);
+    int code = runTimed(words);
+    if (code != Exit.OK.code() && code != Exit.NOT_FOUND.code()) {
+      failTransaction(withoutKv(words.texts()));
+    }
+    if (transaction.state() == State.ENDED) {
+      transaction = new ShellTransaction();
+    }
+    return code;
+  }
+
+  /**
+   * Fails the transaction of a failed line. A failed {@code begin} counts, even if spelled as in
+   * SQL, because its writes would otherwise be applied one by one.
+   */
+  private void failTransaction(List<String> words) {
+    boolean begins = !words.isEmpty() && words.get(0).matches("(?i)begin;?");
+    State state = transaction.state();
+    if (state == State.OPEN || (state == State.NEW && begins)) {
+      transaction.fail();
+      terminal.say("kv: the transaction has failed, and can only be ended with rollback");
+    }
+  }
+
+  /** Discards an unfinished transaction with a message, and returns true if there was one. */
+  boolean discardTransaction() {
+    if (!transaction.isActive()) {
+      return false;
+    }
+    transaction.fail();
+    terminal.say("kv: the open transaction was discarded; none of its writes was applied");
+    return true;
+  }
+
+  private int runTimed(Words words) {
     if (words.missing().isPresent()) {
       terminal.say("kv: the input ends before the closing " + words.missing().get());
       return Exit.USAGE.code();
@@ -74,6 +120,7 @@ final class Shell {
   }
 
   private int run(List<String> words) {
+    ShellCommands commands = commands();
     RunningCommand command =
         RunningCommand.start(
             terminal, own -> commands.line(own, words).execute(words.toArray(String[]::new)));
@@ -95,7 +142,7 @@ final class Shell {
       // End the line on which the terminal echoed ^C.
       terminal.say("");
     }
-    if (readOnly) {
+    if (readOnly || (transaction.isActive() && !words.contains("commit"))) {
       terminal.say("kv: stopped");
       return Exit.UNAVAILABLE.code();
     }
@@ -115,7 +162,11 @@ final class Shell {
 
   /** Returns a parser that contains all commands, for completion. */
   CommandLine everyCommand() {
-    return commands.line(terminal, List.of(""));
+    return commands().line(terminal, List.of(""));
+  }
+
+  private ShellCommands commands() {
+    return new ShellCommands(connection, settings, screen, transaction);
   }
 
   ShellConnection connection() {
@@ -127,7 +178,9 @@ final class Shell {
   }
 
   String prompt() {
-    return Prompt.of(settings, connection.view(), connection.session());
+    return transaction.isActive()
+        ? Prompt.inTransaction(settings, transaction.state() == State.FAILED)
+        : Prompt.of(settings, connection.view(), connection.session());
   }
 
   private String dim(String text) {

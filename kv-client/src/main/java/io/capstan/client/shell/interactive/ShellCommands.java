@@ -20,11 +20,22 @@ final class ShellCommands {
   private final ShellConnection connection;
   private final ShellSettings settings;
   private final Screen screen;
+  private final ShellTransaction transaction;
+  private final boolean inTransaction;
 
-  ShellCommands(ShellConnection connection, ShellSettings settings, Screen screen) {
+  /**
+   * Creates the commands for one line, which stay in an active transaction even if it ends first.
+   */
+  ShellCommands(
+      ShellConnection connection,
+      ShellSettings settings,
+      Screen screen,
+      ShellTransaction transaction) {
     this.connection = connection;
     this.settings = settings;
     this.screen = screen;
+    this.transaction = transaction;
+    this.inTransaction = transaction.isActive();
   }
 
   /** Creates the parser for one command line, which must have at least one word. */
@@ -32,6 +43,9 @@ final class ShellCommands {
     CommandLine line =
         Kv.commandLine(terminal, words.get(0), commands())
             .setDefaultValueProvider(new ShellDefaults(settings, words));
+    if (inTransaction) {
+      line.setExecutionStrategy(new TransactionGuard(transaction, line.getExecutionStrategy()));
+    }
     UsageMessageSpec usage = line.getCommandSpec().usageMessage();
     usage.description("Commands of this shell; Tab completes, Ctrl-C stops a command.");
     usage.customSynopsis("COMMAND ...");
@@ -41,6 +55,7 @@ final class ShellCommands {
         "  put greeting 'hello, world'",
         "  put poem \"\"\"           lines follow, up to a line with \"\"\"",
         "  use orders             the keyspace of the next commands",
+        "  begin                  gets, puts and dels follow, up to commit or rollback",
         "  explain get greeting   which nodes it contacts, and the quorum",
         "  help scan              more about one command");
     return line;
@@ -50,6 +65,10 @@ final class ShellCommands {
     Map<String, Function<Terminal, Object>> commands = new LinkedHashMap<>(Kv.builtIns());
     List.of("up", "demo", "shell", "completion")
         .forEach(name -> commands.put(name, terminal -> new OutsideCommand(name)));
+    commands.put(
+        "begin", terminal -> new TransactionCommand.Begin(terminal, transaction, connection));
+    commands.put("commit", terminal -> new TransactionCommand.Commit(terminal, transaction));
+    commands.put("rollback", terminal -> new TransactionCommand.Rollback(terminal, transaction));
     commands.put("use", terminal -> new UseCommand(connection, settings));
     commands.put("level", terminal -> new LevelCommand(settings));
     commands.put("session", terminal -> new SessionCommand(terminal, connection));

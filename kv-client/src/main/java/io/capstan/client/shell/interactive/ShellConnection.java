@@ -2,6 +2,7 @@ package io.capstan.client.shell.interactive;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.capstan.client.CapstanClient;
+import io.capstan.client.OpenTransaction;
 import io.capstan.client.Session;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Terminal;
@@ -140,6 +141,14 @@ final class ShellConnection implements SharedClient, AutoCloseable {
     public void merge(SessionToken seen) {
       session.merge(seen);
     }
+  }
+
+  /** Begins a transaction on the shared client, which stays open even if the session is off. */
+  OpenTransaction beginTransaction() {
+    var unused = now(); // Detects an unreachable or replaced cluster before the first step.
+    return sessionEnabled
+        ? use(shared -> shared.transactions().begin())
+        : client().transactions().begin();
   }
 
   /** Starts a new, empty session. */

@@ -40,6 +40,7 @@ final class CompletionsTest {
   void aLineBeginsWithACommandOfKvOrOfTheShell() {
     List<String> commands = after("");
     assertTrue(commands.containsAll(List.of("put", "scan", "keyspace", "use", "explain", "exit")));
+    assertTrue(commands.containsAll(List.of("begin", "commit", "rollback")));
     assertFalse(commands.contains("up"), "it is not for the shell");
     assertFalse(commands.contains("demo"), "it is not for the shell");
     assertEquals(commands, after("kv "));

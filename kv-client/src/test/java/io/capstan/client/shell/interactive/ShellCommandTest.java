@@ -19,6 +19,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The shell as a script sees it. */
 final class ShellCommandTest {
@@ -233,6 +235,68 @@ final class ShellCommandTest {
         List.of("Usage: kv timing", "on|off", "Turns command timing on or off", "timing off")) {
       assertTrue(timing.contains(words), timing);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "scan",
+        "incr a",
+        "del --prefix a --yes",
+        "put c 1 --node n2",
+        "get a --level eventual",
+        "session new",
+        "begin",
+        "ptu c 1",
+        "put c",
+        "put c -h",
+        "del",
+        "commit now"
+      })
+  void aFailedLineKeepsItsWholeTransactionFromBeingSent(String line) {
+    cluster.formatIs(9);
+    Ran ran = run(List.of("--keep-going"), "begin", "put a 1", line, "put b 2", "commit");
+
+    assertEquals(2, ran.exit(), ran.err());
+    assertEquals("started\nqueued\n", ran.out());
+    assertTrue(ran.err().contains("the transaction was rolled back"), ran.err());
+    assertEquals(0, cluster.node(1).receivedCount());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"begin transaction", "BEGIN;"})
+  void theWritesAfterAFailedBeginAreNotAppliedOneByOne(String begin) {
+    Ran ran = run(List.of("--keep-going"), begin, "put a 1", "commit", "put after 1");
+
+    assertEquals(2, ran.exit());
+    assertEquals(1, cluster.node(1).receivedCount());
+    assertEquals("1", cluster.row("after"));
+  }
+
+  @Test
+  void anUnfinishedTransactionIsDiscardedAndFailsTheScript() {
+    cluster.formatIs(9);
+    assertEquals(
+        new Ran(
+            3,
+            "started\nqueued\n",
+            "kv: the open transaction was discarded; none of its writes was applied\n"),
+        runs("begin", "timing off", "put a 1", "quit"));
+    assertEquals(
+        new Ran(0, "started\nqueued\nrolled back\n", ""), runs("begin", "delete a", "rollback"));
+    assertEquals(2, runs("commit").exit());
+    assertEquals(0, cluster.node(1).receivedCount());
+  }
+
+  @Test
+  void aCommitWithAnUnknownOutcomePrintsItsRequestId() {
+    cluster.formatIs(9);
+    cluster.node(1).next(Behaviour.refuse(Failure.INTERNAL));
+    Ran ran = runs("begin", "put a 1", "commit --json");
+
+    assertEquals(4, ran.exit(), ran.out());
+    assertTrue(ran.out().contains("\"request_id\":"), ran.out());
+    assertFalse(ran.err().contains("discarded"), ran.err());
   }
 
   private Ran runs(String... lines) {
