@@ -5,11 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.Capstan;
+import io.capstan.Codec;
+import io.capstan.Level;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -27,10 +30,28 @@ class ApplicationsTest {
   }
 
   @Test
+  void concurrentTransfersNeitherLoseMoneyNorOverdraw() {
+    Bank.main(seeds);
+    List<Bank> banks =
+        Stream.of(one, other)
+            .map(
+                client -> new Bank(client, client.keyspace("strong", Codec.utf8(), Codec.number())))
+            .toList();
+    assertEquals(
+        3,
+        IntStream.range(0, 8)
+            .parallel()
+            .filter(i -> banks.get(i % 2).transfer("ann", "bob", 10))
+            .count());
+    assertEquals(
+        Map.of("ann", 0L, "bob", 100L),
+        banks.get(0).accounts().at(Level.STRONG).getAll(List.of("ann", "bob")));
+  }
+
+  @Test
   void theLimitHoldsOverAllProcesses() {
     List<RateLimiter> limiters = List.of(new RateLimiter(one, 5), new RateLimiter(other, 5));
-    assertEquals(
-        5, IntStream.range(0, 20).filter(i -> limiters.get(i % 2).allows(user)).count());
+    assertEquals(5, IntStream.range(0, 20).filter(i -> limiters.get(i % 2).allows(user)).count());
   }
 
   @Test

@@ -27,6 +27,7 @@ import io.capstan.jepsen.lab.scenario.ScaleOutLab;
 import io.capstan.jepsen.lab.scenario.ShardsLab;
 import io.capstan.jepsen.lab.scenario.SoakLab;
 import io.capstan.jepsen.lab.scenario.TombstonesLab;
+import io.capstan.jepsen.lab.scenario.TransactionSpeedLab;
 import io.capstan.jepsen.lab.scenario.WatchersLab;
 import io.capstan.util.Spelling;
 import java.util.List;
@@ -56,6 +57,7 @@ record Labs(List<Lab> each) {
             new ScaleOutLab(),
             new LargeSplitLab(),
             new CapacityLab(),
+            new TransactionSpeedLab(),
             new GrowthLab(),
             new RebuildLab(),
             new DeletesLab(),

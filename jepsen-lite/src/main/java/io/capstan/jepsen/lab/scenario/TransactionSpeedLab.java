@@ -1,0 +1,210 @@
+package io.capstan.jepsen.lab.scenario;
+
+import io.capstan.client.CapstanClient;
+import io.capstan.client.routing.ClusterView;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.jepsen.cluster.Await;
+import io.capstan.jepsen.cluster.ServerJvm;
+import io.capstan.jepsen.lab.Lab;
+import io.capstan.jepsen.lab.LabCluster;
+import io.capstan.jepsen.lab.LabContext;
+import io.capstan.jepsen.lab.Outcome;
+import io.capstan.runtime.Randoms;
+import io.capstan.runtime.Threads;
+import io.capstan.runtime.Ticker;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
+import java.util.function.IntFunction;
+import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
+
+/**
+ * A lab that compares the latency of two-shard transactions with that of a put, and then checks
+ * that every one of 64 clients makes progress on ten accounts.
+ */
+public final class TransactionSpeedLab implements Lab {
+  private static final double RATIO_MAX = 3;
+  private static final int CLIENTS = 64;
+  private static final int HOT_ACCOUNTS = 10;
+  private static final int COLD_ACCOUNTS = 1_000;
+  private static final int WARM_UP_THREADS = 4;
+
+  /** Larger than the default, so that the nodes use both JIT compilers, as in {@code kv up}. */
+  private static final int HEAP_MEBIBYTES = 1024;
+
+  /** Lets a transaction's intent resolve, which would otherwise slow the next sample. */
+  private static final Duration SAMPLE_PAUSE = Duration.ofMillis(5);
+
+  @Override
+  public String name() {
+    return "transaction-speed";
+  }
+
+  @Override
+  public String description() {
+    return "a two-shard transaction takes at most 3 times a put; 64 contending clients all commit";
+  }
+
+  @Override
+  public Duration typicalDuration() {
+    return Duration.ofMinutes(2);
+  }
+
+  @Override
+  public Outcome run(long seed, boolean brief, LabContext context) {
+    LabReport report = new LabReport(context);
+    int warmUp = report.setting("KV_TRANSACTION_WARM_UP_SECONDS", brief ? 5 : 55);
+    ServerJvm jvm =
+        brief ? ServerJvm.ofThisProcess() : ServerJvm.ofThisProcess().withHeap(HEAP_MEBIBYTES);
+    Map<String, String> settings =
+        Map.of("strong-shards", Integer.toString(TransferAccounts.SHARDS));
+    try (LabCluster cluster = new LabCluster(context.directory(), name(), jvm, settings)) {
+      Run run = new Run(cluster, report, seed);
+      run.warmUp(warmUp);
+      run.measureLatency(brief ? 5 : 15, !brief);
+      long commits = run.contend(brief ? 15 : 20);
+      return report.outcome(commits, run.problems);
+    }
+  }
+
+  /** An operation on a given account and the next one, with its latencies. */
+  private record Timed(String name, IntConsumer operation, List<Long> nanos) {
+    Timed(String name, IntConsumer operation) {
+      this(name, operation, new ArrayList<>());
+    }
+
+    double medianMillis() {
+      return nanos.stream().sorted().toList().get(nanos.size() / 2) / 1e6;
+    }
+  }
+
+  /** The phases of one seed. */
+  private static final class Run {
+    private final Ticker ticker = Ticker.system();
+    private final List<String> problems = new ArrayList<>();
+    private final Map<Failure, Integer> failures = new ConcurrentSkipListMap<>();
+    private final LabCluster cluster;
+    private final LabReport report;
+    private final long seed;
+    private final ClusterView view;
+
+    Run(LabCluster cluster, LabReport report, long seed) {
+      this.cluster = cluster;
+      this.report = report;
+      this.seed = seed;
+      cluster.client().connect(Duration.ofMinutes(1));
+      this.view = cluster.client().cluster().toCompletableFuture().join();
+    }
+
+    void warmUp(int seconds) {
+      var unused = inParallel(WARM_UP_THREADS, i -> sample("warm" + i + "-", seconds, () -> {}));
+    }
+
+    /** Reports the ratios, and judges them if the nodes are warm. */
+    void measureLatency(int seconds, boolean judged) {
+      List<Timed> kinds = sample("cold", seconds, () -> Await.sleep(SAMPLE_PAUSE));
+      Timed put = kinds.get(0);
+      report.put("samples", put.nanos.size());
+      kinds.forEach(kind -> report.put(kind.name + "_median_ms", kind.medianMillis()));
+      for (Timed kind : kinds.subList(1, kinds.size())) {
+        double ratio = kind.medianMillis() / put.medianMillis();
+        report.put(kind.name + "_ratio", ratio);
+        if (judged && ratio > RATIO_MAX) {
+          problems.add("%s takes %.2f times as long as a put".formatted(kind.name, ratio));
+        }
+      }
+    }
+
+    /** Interleaves the operations, so that the machine's load affects them equally. */
+    private List<Timed> sample(String prefix, int seconds, Runnable pause) {
+      CapstanClient client = cluster.client();
+      TransferAccounts accounts = TransferAccounts.named(prefix, COLD_ACCOUNTS, view);
+      List<Timed> kinds =
+          List.of(
+              new Timed("put", i -> accounts.put(client, i)),
+              new Timed("two_writes", i -> accounts.writeTwo(client, i, i + 1)),
+              new Timed("transfer", i -> accounts.transfer(client, i, i + 1)));
+      long end = endAfter(seconds);
+      for (int i = 0; i < kinds.size() || ticker.nanos() - end < 0; i++) {
+        Timed kind = kinds.get(i % kinds.size());
+        long start = ticker.nanos();
+        kind.operation.accept(3 * i); // an odd stride alternates between the shards
+        kind.nanos.add(ticker.nanos() - start);
+        pause.run();
+      }
+      return kinds;
+    }
+
+    /** Runs the contending clients, and returns the number of their commits. */
+    long contend(int seconds) {
+      TransferAccounts accounts = TransferAccounts.named("hot", HOT_ACCOUNTS, view);
+      long end = endAfter(seconds);
+      List<Long> commits =
+          inParallel(CLIENTS, i -> transferUntil(end, accounts, i)).stream().sorted().toList();
+      long sum = commits.stream().mapToLong(Long::longValue).sum();
+      report.put("commits_min", commits.get(0));
+      report.put("commits_median", commits.get(CLIENTS / 2));
+      report.put("commits_max", commits.get(CLIENTS - 1));
+      report.put("commits_total", sum);
+      report.put("failures", failures.isEmpty() ? "none" : failures);
+      if (commits.get(0) == 0) {
+        problems.add(Collections.frequency(commits, 0L) + " clients committed nothing");
+      }
+      checkTotal(accounts.total(cluster.client()));
+      return sum;
+    }
+
+    private void checkTotal(long total) {
+      report.put("balance_total", total);
+      if (total != 0) {
+        problems.add("the balances add up to " + total + " instead of 0");
+      }
+    }
+
+    /** Counts only the commits before {@code end}, because contention fades afterward. */
+    private long transferUntil(long end, TransferAccounts accounts, int number) {
+      RandomGenerator random = Randoms.seeded(seed * CLIENTS + number);
+      long commits = 0;
+      try (CapstanClient client =
+          CapstanClient.builder()
+              .seeds(cluster.nodes().addresses())
+              .clientChannels(cluster.nodes().channels())
+              .build()) {
+        while (ticker.nanos() - end < 0) {
+          int from = random.nextInt(HOT_ACCOUNTS);
+          try {
+            accounts.transfer(client, from, from + random.nextInt(1, HOT_ACCOUNTS));
+            commits += ticker.nanos() - end < 0 ? 1 : 0;
+          } catch (CapstanException e) {
+            failures.merge(e.failure(), 1, Integer::sum);
+          }
+        }
+      }
+      return commits;
+    }
+
+    private long endAfter(int seconds) {
+      return ticker.nanos() + TimeUnit.SECONDS.toNanos(seconds);
+    }
+
+    private static <T> List<T> inParallel(int threads, IntFunction<T> task) {
+      List<CompletableFuture<T>> results =
+          IntStream.range(0, threads)
+              .mapToObj(
+                  i ->
+                      CompletableFuture.supplyAsync(
+                          () -> task.apply(i), work -> Threads.start("transactions-" + i, work)))
+              .toList();
+      CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new)).join();
+      return results.stream().map(CompletableFuture::join).toList();
+    }
+  }
+}
