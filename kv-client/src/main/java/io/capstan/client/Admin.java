@@ -28,6 +28,8 @@ import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.KeyspaceSpace;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Node;
+import io.capstan.v1.PauseTransactionsRequest;
+import io.capstan.v1.PauseTransactionsResponse;
 import io.capstan.v1.RaiseVersionsRequest;
 import io.capstan.v1.ReplaceKeyspaceRequest;
 import io.capstan.v1.ResetShardTimeRequest;
@@ -37,6 +39,7 @@ import io.capstan.v1.SetReplicationRequest;
 import io.capstan.v1.SetUserRequest;
 import io.capstan.v1.SetUserResponse;
 import io.capstan.v1.Shard;
+import io.capstan.v1.ShardMark;
 import io.capstan.v1.Store;
 import io.capstan.v1.User;
 import java.time.Duration;
@@ -495,7 +498,8 @@ public final class Admin {
   }
 
   /**
-   * Creates a checkpoint of one of a node's stores, so that its files can be read.
+   * Creates a checkpoint of one of a node's stores, so that its files can be read. STRONG shards
+   * are consistent with each other only within {@link #pauseTransactions}.
    *
    * @param view the view from which the node was chosen
    * @param shards the STRONG shards or EVENTUAL slices to read from the node
@@ -507,7 +511,7 @@ public final class Admin {
             .setStore(store)
             .addAllShards(shards)
             .setEpoch(view.epoch())
-            .setKnowsSplits(true)
+            .setPauses(view.toProto().getFormat() != 0)
             .build();
     String address = address(view, nodeId);
     return asRead(
@@ -515,6 +519,23 @@ public final class Admin {
             .begin(address, request, CHECKPOINT_DEADLINE)
             .thenApply(
                 begun -> new NodeCheckpoint(backupCalls, address, CHECKPOINT_DEADLINE, begun)));
+  }
+
+  /**
+   * Asks a node to pause the cluster's writes across shards. Checkpoints hold whole transactions if
+   * they are created between a start and an end that return the same marks.
+   *
+   * @param id a random number that identifies the pause
+   * @param duration at most five seconds, or zero to end the pause
+   */
+  public CompletionStage<List<ShardMark>> pauseTransactions(
+      ClusterView view, String nodeId, long id, Duration duration) {
+    var request =
+        PauseTransactionsRequest.newBuilder()
+            .setId(id)
+            .setMillis(Math.toIntExact(duration.toMillis()));
+    return asRead(backupCalls.pause(address(view, nodeId), request.build(), CHECKPOINT_DEADLINE))
+        .thenApply(PauseTransactionsResponse::getShardsList);
   }
 
   /**

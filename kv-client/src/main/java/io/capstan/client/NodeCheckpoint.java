@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.capstan.client.transport.BackupCalls;
 import io.capstan.v1.BeginCheckpointResponse;
 import io.capstan.v1.CheckpointFile;
-import io.capstan.v1.CheckpointOwnership;
 import io.capstan.v1.EndCheckpointRequest;
 import io.capstan.v1.ReadCheckpointRequest;
 import io.capstan.v1.ReadCheckpointResponse;
@@ -38,16 +37,6 @@ public final class NodeCheckpoint {
   /** Returns the requested shards or slices that this checkpoint contains in full. */
   public List<Integer> shards() {
     return begun.getShardsList();
-  }
-
-  /** Returns the slices of those {@link #shards} that have taken part in a split or merge. */
-  public List<CheckpointOwnership> ownership() {
-    return begun.getOwnershipList();
-  }
-
-  /** Returns an id up to which all migrations had committed or been canceled beforehand. */
-  public long settledMigration() {
-    return begun.getSettledMigration();
   }
 
   /** Reads one response's worth of bytes from {@code offset}, or none at the end of the file. */

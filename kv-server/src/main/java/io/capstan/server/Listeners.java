@@ -10,6 +10,7 @@ import io.capstan.server.membership.Greeter;
 import io.capstan.server.membership.MetadataApplier;
 import io.capstan.server.metrics.Metric;
 import io.capstan.server.rebalance.LeaderBalance;
+import io.capstan.server.recovery.ClusterPauses;
 import io.capstan.server.replication.log.FreshnessHandler;
 import io.capstan.server.replication.log.TermCheckHandler;
 import io.capstan.server.security.UserAccounts;
@@ -126,7 +127,12 @@ final class Listeners {
             parts.access,
             users,
             parts.threads.workers()),
-        new BackupService(parts.checkpoints, users, parts.access, parts.threads.backup()),
+        new BackupService(
+            parts.checkpoints,
+            new ClusterPauses(parts.view, parts.leaders, parts.runtime.ticker()),
+            users,
+            parts.access,
+            parts.threads.backup()),
         peerService);
   }
 

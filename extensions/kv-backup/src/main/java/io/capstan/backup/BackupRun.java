@@ -1,6 +1,8 @@
 package io.capstan.backup;
 
-import io.capstan.backup.LayoutCheck.LayoutChangedException;
+import static io.capstan.backup.Calls.await;
+import static io.capstan.backup.Calls.backOff;
+
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.backup.v1.StoredCheckpoint;
 import io.capstan.backup.v1.StoredFile;
@@ -11,14 +13,11 @@ import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.StopSignal;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.runtime.Poll;
-import io.capstan.runtime.Ticker;
 import io.capstan.server.storage.StoreException;
 import io.capstan.v1.CheckpointFile;
 import io.capstan.v1.ExportedUser;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Node;
-import io.capstan.v1.Shard;
 import io.capstan.v1.Slice;
 import io.capstan.v1.Store;
 import java.io.IOException;
@@ -29,26 +28,26 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.HexFormat;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.CompletionStage;
 import java.util.function.IntPredicate;
-import java.util.function.Predicate;
 
 /**
- * The creation of one backup. It checkpoints one node at a time and copies the files that the
- * repository lacks. The manifest is written as the copy progresses, so that the next backup can
- * reuse the files of an interrupted one. Not thread-safe.
+ * The creation of one backup. It checkpoints the nodes and copies the files that the repository
+ * lacks. The manifest is written as the copy progresses, so that the next backup can reuse the
+ * files of an interrupted one. Not thread-safe.
  */
 final class BackupRun {
   private static final int ATTEMPTS = 10;
-  private static final Duration PAUSE = Duration.ofSeconds(3);
   private static final int PASSES = 10;
+
+  // The longest pause of transactions in the first pass, and in later ones.
+  private static final Duration FIRST_PAUSE = Duration.ofSeconds(2);
+  private static final Duration LATER_PAUSE = Duration.ofSeconds(5);
 
   /** Progress is saved after copying this many bytes per byte of the manifest. */
   private static final long SAVE_RATIO = 100;
@@ -63,6 +62,10 @@ final class BackupRun {
 
   /** The files of earlier backups, keyed by their identity on the source node. */
   private final Map<FileId, StoredFile> storedFiles = new HashMap<>();
+
+  // The nodes from which a copy of STRONG rows has failed, and those that are no longer asked.
+  private final Set<String> failed = new HashSet<>();
+  private final Set<String> skipped;
 
   private long newBytes;
   private long savedBytes;
@@ -96,6 +99,7 @@ final class BackupRun {
     this.client = client;
     this.repository = repository;
     this.without = without;
+    this.skipped = new HashSet<>(without);
     this.clock = clock;
     this.stop = stop;
     this.watcher = watcher;
@@ -221,17 +225,22 @@ final class BackupRun {
     return unfinished;
   }
 
-  /** Copies the shards, and starts again if slices migrate. A later pass copies only new files. */
+  /** Copies the shards in passes until one succeeds. A later pass copies only new files. */
   private void copyStrong(ClusterView first) throws IOException {
     ClusterView cluster = first;
-    for (int pass = 1; pass <= PASSES; pass++) {
+    for (int pass = 1; ; pass++) {
       try {
-        copyShards(cluster);
+        copyShards(cluster, pass == 1 ? FIRST_PAUSE : LATER_PAUSE);
         return;
-      } catch (LayoutChangedException e) {
-        watcher.warn("shards are being split or merged; taking new checkpoints");
+      } catch (PassFailedException e) {
+        if (pass == PASSES) {
+          throw CommandFailed.unavailable(
+              "no consistent checkpoints after %d passes: %s".formatted(PASSES, e.getMessage()),
+              "run the same command again later; see: kv admin shard list");
+        }
+        watcher.warn(e.getMessage() + "; taking new checkpoints");
       }
-      pause();
+      backOff();
       requireNotInterrupted();
       cluster = await(client.admin().latestCluster());
       manifest
@@ -239,39 +248,30 @@ final class BackupRun {
           .setFormat(Manifests.formatOf(cluster))
           .setCluster(cluster.toProto());
     }
-    throw CommandFailed.unavailable(
-        "shards are still being split or merged",
-        "run the same command again when that has finished; see: kv admin shard list");
   }
 
-  private void copyShards(ClusterView cluster) throws IOException {
-    var layout = new LayoutCheck(cluster.layout());
-    Predicate<NodeCheckpoint> consistent =
-        from -> layout.admits(from.shards(), from.ownership(), from.settledMigration());
-    Map<Integer, Shard> left = new LinkedHashMap<>();
-    cluster.shards().stream()
-        .filter(cluster.layout()::isServing)
-        .forEach(shard -> left.put(shard.getId(), shard));
-    Set<String> lost = new HashSet<>(without);
-    while (!left.isEmpty()) {
-      Map.Entry<String, List<Integer>> next = ShardCover.next(left.values(), lost);
-      String reason = "it has no up-to-date replica";
-      try {
-        StoredCheckpoint copied =
-            copy(cluster, next.getKey(), Store.STORE_STRONG, next.getValue(), consistent).build();
-        copied.getShardsList().forEach(left::remove);
-        keep(copied);
-        if (copied.getShardsCount() == next.getValue().size()) {
-          continue;
-        }
-      } catch (CapstanException e) {
-        reason = String.valueOf(e.getMessage());
+  private void copyShards(ClusterView cluster, Duration pauseMax) throws IOException {
+    try (var checkpoints = new StrongCheckpoints(client.admin(), cluster, watcher);
+        var keepalive = new Keepalive()) {
+      Map<String, NodeCheckpoint> byNode = checkpoints.take(skipped, pauseMax);
+      byNode.values().forEach(keepalive::add);
+      for (Map.Entry<String, NodeCheckpoint> each : byNode.entrySet()) {
+        copyShards(cluster, each.getKey(), each.getValue());
       }
-      if (layout.isOutdatedBy(await(client.cluster()).layout())) {
-        throw new LayoutChangedException();
+    }
+  }
+
+  private void copyShards(ClusterView cluster, String node, NodeCheckpoint from)
+      throws IOException {
+    try {
+      keep(copy(cluster, node, Store.STORE_STRONG, from).build());
+    } catch (CapstanException e) {
+      // A node gets at most two attempts, because other nodes have the same data.
+      if (!e.failure().retryable() || !failed.add(node)) {
+        skipped.add(node);
+        watcher.lost(node, String.valueOf(e.getMessage()));
       }
-      watcher.lost(next.getKey(), reason);
-      lost.add(next.getKey());
+      throw new PassFailedException("the copy from %s failed: %s".formatted(node, e.getMessage()));
     }
   }
 
@@ -284,7 +284,7 @@ final class BackupRun {
     Set<Integer> left = new TreeSet<>();
     for (int pass = 1; pass == 1 || !left.isEmpty(); pass++) {
       if (pass > 1) {
-        pause();
+        backOff();
       }
       ClusterView cluster = await(client.admin().latestCluster());
       Map<String, List<Integer>> wanted =
@@ -328,7 +328,7 @@ final class BackupRun {
   private StoredCheckpoint.Builder copyEventual(
       ClusterView cluster, String node, List<Integer> slices) throws IOException {
     try {
-      return copy(cluster, node, Store.STORE_EVENTUAL, slices, from -> true);
+      return copySlices(cluster, node, slices);
     } catch (CapstanException e) {
       boolean unreachable =
           e.failure() == Failure.UNAVAILABLE || e.failure() == Failure.DEADLINE_EXCEEDED;
@@ -342,45 +342,35 @@ final class BackupRun {
     }
   }
 
-  /** Copies one store of a node, restarting with a new checkpoint after a retryable failure. */
-  private StoredCheckpoint.Builder copy(
-      ClusterView cluster,
-      String node,
-      Store store,
-      List<Integer> shards,
-      Predicate<NodeCheckpoint> consistent)
-      throws IOException {
-    String incarnation = cluster.node(node).map(Node::getIncarnation).orElseThrow();
-    // STRONG shards need few attempts, because other nodes have the same data.
-    int attempts = store == Store.STORE_STRONG ? 2 : ATTEMPTS;
+  /** Copies a node's slices, restarting with a new checkpoint after a retryable failure. */
+  private StoredCheckpoint.Builder copySlices(
+      ClusterView cluster, String node, List<Integer> slices) throws IOException {
     for (int attempt = 1; ; attempt++) {
-      try {
-        NodeCheckpoint from = await(client.admin().checkpoint(cluster, node, store, shards));
-        StoredCheckpoint.Builder copied =
-            StoredCheckpoint.newBuilder()
-                .setNode(node)
-                .setIncarnation(incarnation)
-                .setStore(store)
-                .addAllShards(from.shards());
-        if (from.shards().isEmpty() && store == Store.STORE_STRONG) {
-          var unused = from.end();
-          throw CapstanException.of(
-              Failure.NOT_CAUGHT_UP, "its replicas are not up to date, or have moved");
-        }
-        if (!consistent.test(from)) {
-          var unused = from.end();
-          throw new LayoutChangedException();
-        }
-        copyFiles(from, copied);
-        return copied;
+      try (var keepalive = new Keepalive()) {
+        NodeCheckpoint from =
+            await(client.admin().checkpoint(cluster, node, Store.STORE_EVENTUAL, slices));
+        keepalive.add(from);
+        return copy(cluster, node, Store.STORE_EVENTUAL, from);
       } catch (CapstanException e) {
-        if (attempt == attempts || !e.failure().retryable() || stop.asked()) {
+        if (attempt == ATTEMPTS || !e.failure().retryable() || stop.asked()) {
           throw e;
         }
         watcher.waits(node, String.valueOf(e.getMessage()));
-        pause();
+        backOff();
       }
     }
+  }
+
+  private StoredCheckpoint.Builder copy(
+      ClusterView cluster, String node, Store store, NodeCheckpoint from) throws IOException {
+    StoredCheckpoint.Builder copied =
+        StoredCheckpoint.newBuilder()
+            .setNode(node)
+            .setIncarnation(cluster.node(node).map(Node::getIncarnation).orElseThrow())
+            .setStore(store)
+            .addAllShards(from.shards());
+    copyFiles(from, copied);
+    return copied;
   }
 
   private void requireNotInterrupted() {
@@ -388,10 +378,6 @@ final class BackupRun {
       throw CommandFailed.unavailable(
           "interrupted", "run the same command again: it copies only what is missing");
     }
-  }
-
-  private static void pause() {
-    var unused = new Poll(Ticker.system(), PAUSE).pause();
   }
 
   private void keep(StoredCheckpoint copied) {
@@ -449,14 +435,6 @@ final class BackupRun {
       throw CapstanException.of(
           Failure.CORRUPT_ROW,
           "%s is corrupt on the disk of node %s".formatted(file.getName(), node));
-    } catch (CompletionException e) {
-      throw CapstanException.from(e);
-    }
-  }
-
-  private static <T> T await(CompletionStage<T> request) {
-    try {
-      return request.toCompletableFuture().join();
     } catch (CompletionException e) {
       throw CapstanException.from(e);
     }

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.capstan.backup.storage.BackupStorage;
 import io.capstan.backup.v1.StoredFile;
 import io.capstan.client.NodeCheckpoint;
-import io.capstan.runtime.Threads;
 import io.capstan.server.files.PrivateFiles;
 import io.capstan.server.storage.CheckpointFiles;
 import io.capstan.server.storage.StoreException;
@@ -21,8 +20,6 @@ import java.security.MessageDigest;
 import java.util.HexFormat;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 
 /** The copying of a checkpoint's files from a node to backup storage. Not thread-safe. */
@@ -33,27 +30,15 @@ final class Copy implements AutoCloseable {
           StandardOpenOption.TRUNCATE_EXISTING,
           StandardOpenOption.WRITE);
 
-  /** A node releases a checkpoint after a minute without reads, and an upload can take longer. */
-  private static final long KEEPALIVE_SECONDS = 15;
-
   private final NodeCheckpoint from;
   private final BackupStorage to;
   private final LongConsumer copied;
-  private final ScheduledExecutorService keepalive = Threads.scheduler("backup-keepalive");
 
   /** Creates a copy that reports each chunk's size to {@code copied}. */
   Copy(NodeCheckpoint from, BackupStorage to, LongConsumer copied) {
     this.from = from;
     this.to = to;
     this.copied = copied;
-    var unused =
-        keepalive.scheduleWithFixedDelay(
-            this::keepAlive, KEEPALIVE_SECONDS, KEEPALIVE_SECONDS, TimeUnit.SECONDS);
-  }
-
-  private void keepAlive() {
-    CheckpointFile any = from.files().get(0);
-    var unused = from.read(any.getName(), any.getSize());
   }
 
   /** Copies one file, or throws {@link StoreException} if it is corrupt on the node. */
@@ -110,7 +95,6 @@ final class Copy implements AutoCloseable {
   /** Releases the checkpoint. */
   @Override
   public void close() {
-    keepalive.shutdownNow();
     var unused = from.end();
   }
 }

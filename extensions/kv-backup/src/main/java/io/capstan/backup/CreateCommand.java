@@ -30,10 +30,9 @@ import picocli.CommandLine.Option;
     description = {
       "Backs up all keyspaces and users of a running cluster.",
       "",
-      "The backup contains every write that was acknowledged before the command started. Each"
-          + " shard",
-      "is captured at one point in time, which may differ between shards. If the command is",
-      "interrupted, the next backup reuses the files that were already copied."
+      "The backup contains every write that was acknowledged before the command started, and never",
+      "part of a transaction. Writes across shards pause briefly. If the command is interrupted,",
+      "the next backup reuses the files that were already copied."
     },
     footer = {
       "%nExamples:",

@@ -121,7 +121,8 @@ final class RecoverCommand implements Callable<Integer> {
         return Exit.OK;
       }
       String consequence =
-          "writes that only %s had would be lost".formatted(String.join(", ", others(recovery)));
+          "writes that only %s had would be lost, including parts of transactions across shards"
+              .formatted(String.join(", ", others(recovery)));
       if (!confirmed
           && !Confirmation.given(terminal, consequence, "Recover from this node alone?")) {
         terminal.say("nothing was changed");

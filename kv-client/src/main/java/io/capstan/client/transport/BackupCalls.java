@@ -10,6 +10,8 @@ import io.capstan.v1.EndCheckpointRequest;
 import io.capstan.v1.EndCheckpointResponse;
 import io.capstan.v1.ExportUsersRequest;
 import io.capstan.v1.ExportUsersResponse;
+import io.capstan.v1.PauseTransactionsRequest;
+import io.capstan.v1.PauseTransactionsResponse;
 import io.capstan.v1.ReadCheckpointRequest;
 import io.capstan.v1.ReadCheckpointResponse;
 import java.time.Duration;
@@ -40,6 +42,11 @@ public final class BackupCalls {
   public CompletableFuture<EndCheckpointResponse> end(
       String address, EndCheckpointRequest request, Duration limit) {
     return call(stub(address, limit), BackupStub::endCheckpoint, request);
+  }
+
+  public CompletableFuture<PauseTransactionsResponse> pause(
+      String address, PauseTransactionsRequest request, Duration limit) {
+    return call(stub(address, limit), BackupStub::pauseTransactions, request);
   }
 
   public CompletableFuture<ExportUsersResponse> exportUsers(String address, Duration limit) {

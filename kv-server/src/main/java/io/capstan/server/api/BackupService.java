@@ -11,6 +11,8 @@ import io.capstan.v1.EndCheckpointRequest;
 import io.capstan.v1.EndCheckpointResponse;
 import io.capstan.v1.ExportUsersRequest;
 import io.capstan.v1.ExportUsersResponse;
+import io.capstan.v1.PauseTransactionsRequest;
+import io.capstan.v1.PauseTransactionsResponse;
 import io.capstan.v1.ReadCheckpointRequest;
 import io.capstan.v1.ReadCheckpointResponse;
 import io.capstan.v1.Role;
@@ -32,16 +34,28 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
     void end(long checkpoint);
   }
 
+  /** The cluster-wide pauses of transactions. */
+  public interface Pauses {
+    /** Starts or ends a pause without blocking. A start that fails may have paused some shards. */
+    CompletionStage<PauseTransactionsResponse> apply(PauseTransactionsRequest request);
+  }
+
   private static final Need UNAUDITED_BACKUP = Need.of(Role.ROLE_BACKUP, "");
 
   private final Checkpoints checkpoints;
+  private final Pauses pauses;
   private final UserAccounts users;
   private final Access access;
   private final Executor blocking;
 
   public BackupService(
-      Checkpoints checkpoints, UserAccounts users, Access access, Executor blocking) {
+      Checkpoints checkpoints,
+      Pauses pauses,
+      UserAccounts users,
+      Access access,
+      Executor blocking) {
     this.checkpoints = checkpoints;
+    this.pauses = pauses;
     this.users = users;
     this.access = access;
     this.blocking = blocking;
@@ -75,17 +89,31 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
   }
 
   @Override
+  public void pauseTransactions(
+      PauseTransactionsRequest request, StreamObserver<PauseTransactionsResponse> answer) {
+    Need need =
+        request.getMillis() == 0
+            ? UNAUDITED_BACKUP
+            : new Need(
+                Role.ROLE_BACKUP,
+                "",
+                "pause transactions",
+                "millis=" + Integer.toUnsignedString(request.getMillis()));
+    runAsync(need, () -> pauses.apply(request), answer);
+  }
+
+  @Override
   public void exportUsers(ExportUsersRequest request, StreamObserver<ExportUsersResponse> answer) {
-    Caller caller = Caller.current();
-    Need need = new Need(Role.ROLE_BACKUP, "", "back up users");
-    blocking.execute(
-        () -> Responses.send(() -> access.perform(caller, need, users::export), answer));
+    runAsync(new Need(Role.ROLE_BACKUP, "", "back up users"), users::export, answer);
   }
 
   private <R> void run(Need need, Supplier<R> work, StreamObserver<R> answer) {
+    runAsync(need, () -> CompletableFuture.completedFuture(work.get()), answer);
+  }
+
+  private <R> void runAsync(
+      Need need, Supplier<CompletionStage<R>> work, StreamObserver<R> answer) {
     Caller caller = Caller.current();
-    Supplier<CompletionStage<R>> done =
-        () -> access.perform(caller, need, () -> CompletableFuture.completedFuture(work.get()));
-    blocking.execute(() -> Responses.send(done, answer));
+    blocking.execute(() -> Responses.send(() -> access.perform(caller, need, work), answer));
   }
 }

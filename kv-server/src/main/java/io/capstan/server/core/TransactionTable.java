@@ -83,7 +83,10 @@ public final class TransactionTable {
     return taken;
   }
 
-  /** Returns the index of the latest intent with writes, or 0 if there has been none. */
+  /**
+   * Returns the index of the latest intent with writes, or else of the first commit record. 0 means
+   * that the shard has taken part in no write across shards.
+   */
   public long lastIntent() {
     return lastIntent;
   }
@@ -151,6 +154,7 @@ public final class TransactionTable {
     }
     write(steps.locks(), at.version, at);
     if (decide.getIntentsCount() > 0) {
+      lastIntent = lastIntent == 0 ? at.index : lastIntent;
       add(
           CommitRecord.newBuilder()
               .setAttempt(message.getAttempt())

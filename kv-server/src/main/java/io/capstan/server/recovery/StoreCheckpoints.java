@@ -10,13 +10,14 @@ import io.capstan.server.files.PrivateFiles;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.MembershipView;
 import io.capstan.server.replication.log.StrongShard;
+import io.capstan.server.replication.rows.AppliedRecords;
 import io.capstan.server.storage.CheckpointFiles;
 import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.ShardKeys;
 import io.capstan.server.storage.StagedRows;
 import io.capstan.v1.BeginCheckpointRequest;
 import io.capstan.v1.BeginCheckpointResponse;
 import io.capstan.v1.CheckpointFile;
-import io.capstan.v1.CheckpointOwnership;
 import io.capstan.v1.ReadCheckpointRequest;
 import io.capstan.v1.ReadCheckpointResponse;
 import io.capstan.v1.Store;
@@ -124,17 +125,29 @@ public final class StoreCheckpoints implements BackupService.Checkpoints, AutoCl
         : create(eventual.get()).addAllShards(unmoved(wanted, request.getEpoch())).build();
   }
 
-  /** Refuses release 2 after a split or merge, because it would omit the migrated rows. */
+  /**
+   * Refuses release 2 if it could omit migrated rows or part of a transaction. The check follows
+   * the checkpoint, so that it covers all entries in the checkpoint.
+   */
   private BeginCheckpointResponse requireUnderstood(
       BeginCheckpointRequest request, BeginCheckpointResponse response) {
-    if (!request.getKnowsSplits()
-        && (view.get().layout().hasChanged() || response.getOwnershipCount() > 0)) {
+    if (!request.getPauses()
+        && (view.get().layout().hasChanged()
+            || response.getShardsList().stream().anyMatch(this::dependsOnOtherShards))) {
       end(response.getCheckpoint());
       throw CapstanException.of(
           Failure.VERSION_UNSUPPORTED,
-          "this kv cannot back up a cluster whose shards have been split or merged; use the kv of the nodes' release");
+          "this kv cannot back up a cluster whose shards have been split or merged, or that has run a write across shards; use the kv of the nodes' release");
     }
     return response;
+  }
+
+  private boolean dependsOnOtherShards(int shard) {
+    try (RowStore.View rows = strong.get().snapshot()) {
+      return AppliedRecords.read(rows, new ShardKeys(shard))
+          .filter(applied -> applied.hasOwnership() || applied.getLastIntent() != 0)
+          .isPresent();
+    }
   }
 
   /**
@@ -143,7 +156,6 @@ public final class StoreCheckpoints implements BackupService.Checkpoints, AutoCl
    * reopened meanwhile.
    */
   private BeginCheckpointResponse strongShards(List<Integer> wanted) {
-    ClusterState state = view.get();
     long start = ticker.nanos();
     Map<Integer, StrongShard> replicas = new TreeMap<>();
     for (int shard : wanted) {
@@ -158,17 +170,13 @@ public final class StoreCheckpoints implements BackupService.Checkpoints, AutoCl
               return replicas.values().stream().allMatch(replica -> isAsFreshAs(replica, start));
             });
     replicas.values().removeIf(replica -> !isAsFreshAs(replica, start));
-    var slices = new CheckpointSlices(strong.get(), state.layout(), replicas.keySet());
     BeginCheckpointResponse.Builder response = create(strong.get());
-    response.setSettledMigration(CheckpointSlices.settledMigration(state));
     replicas.forEach(
         (shard, replica) -> {
-          Optional<CheckpointOwnership> ownership = slices.of(shard);
           // Rows are replaced only after the group is closed, and a closed group never runs again.
           if (replica.group().running()
               && shards.apply(shard).filter(replica::equals).isPresent()) {
             response.addShards(shard);
-            ownership.ifPresent(response::addOwnership);
           }
         });
     return response.build();

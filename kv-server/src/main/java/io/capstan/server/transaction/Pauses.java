@@ -1,13 +1,18 @@
 package io.capstan.server.transaction;
 
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
 import io.capstan.log.v1.TransactionCommand;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.server.coordinator.ShardReplica;
 import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.Steps;
 import io.capstan.server.replication.log.LockWaits;
+import io.capstan.server.replication.log.ReadPoint;
+import io.capstan.server.replication.log.ShardLog;
 import io.capstan.server.replication.rows.LockQueue;
 import io.capstan.server.replication.rows.PendingTransactions;
+import io.capstan.v1.Level;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -35,7 +40,7 @@ final class Pauses {
       ShardReplica replica, TransactionCommand.Pause pause, long deadlineNanos) {
     PendingTransactions pending = replica.rows().transactions();
     Id id = new Id(replica.shard().getId(), pause.getId());
-    WriteOutcome atEnd = lastIntent(pending); // must precede the prepares that the end releases
+    WriteOutcome atEnd = mark(replica); // must precede the prepares that the end releases
     Optional.ofNullable(active.get(id)).ifPresent(earlier -> earlier.complete(true));
     if (pause.getMillis() == 0) {
       return CompletableFuture.completedFuture(atEnd);
@@ -52,7 +57,8 @@ final class Pauses {
                   turn.close();
                 });
     return waits
-        .read(turn, deadlineNanos, () -> lastIntent(pending))
+        .read(turn, deadlineNanos, () -> markWithoutIntents(replica))
+        .thenCompose(mark -> awaitApplied(replica.log(), deadlineNanos).thenApply(point -> mark))
         .whenComplete(
             (outcome, failure) -> {
               if (failure != null) {
@@ -61,7 +67,30 @@ final class Pauses {
             });
   }
 
-  private static WriteOutcome lastIntent(PendingTransactions pending) {
-    return Steps.NONE_YET.toBuilder().setNumber(pending.lastIntent()).build();
+  /**
+   * Waits until the last resolve counts as applied, which is the point that a checkpoint on a
+   * follower must reach.
+   */
+  private static CompletionStage<ReadPoint> awaitApplied(ShardLog log, long deadlineNanos) {
+    return log.readPoint(Level.LEVEL_SESSION, Math.max(0, log.visibleIndex()), 0, deadlineNanos);
+  }
+
+  /**
+   * Checks the locks again, because the turn of a pause that has expired no longer notices new
+   * intents.
+   */
+  private static WriteOutcome markWithoutIntents(ShardReplica replica) {
+    WriteOutcome mark = mark(replica);
+    if (replica.rows().transactions().locks().blocks(Claim.ALL_SHARED)) {
+      throw CapstanException.of(Failure.UNAVAILABLE, Steps.CONFLICT.getMessage());
+    }
+    return mark;
+  }
+
+  private static WriteOutcome mark(ShardReplica replica) {
+    WriteOutcome.Builder mark =
+        Steps.NONE_YET.toBuilder().setNumber(replica.rows().transactions().lastIntent());
+    Optional.ofNullable(replica.rows().ownership()).ifPresent(mark::setOwnership);
+    return mark.build();
   }
 }

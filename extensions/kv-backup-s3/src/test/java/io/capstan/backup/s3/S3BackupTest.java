@@ -68,8 +68,11 @@ class S3BackupTest {
     while (client.admin().latestCluster().toCompletableFuture().join().keyspaces().isEmpty()) {
       assertTrue(Poll.system().pause());
     }
+    // The tests need an SST file that outlives several backups. The STRONG store is flushed often
+    // enough to compact at any time, whereas only checkpoints flush the EVENTUAL one.
+    client.admin().dropKeyspace("strong").toCompletableFuture().join();
     client
-        .keyspaceAsync("strong")
+        .keyspaceAsync("eventual")
         .put("key".getBytes(UTF_8), "value".getBytes(UTF_8))
         .toCompletableFuture()
         .join();
@@ -99,9 +102,10 @@ class S3BackupTest {
     server.fail(request -> !request.startsWith("GET"), 403, DENIED); // read-only credentials
     backup(0, "verify", BUCKET);
     server.fail(request -> !request.startsWith("GET"), 507, ""); // a full bucket
-    assertTrue(backup(0, "restore", BUCKET, "-k", "strong", "--as", "a").contains("a: 1 rows"));
+    assertTrue(backup(0, "restore", BUCKET, "-k", "eventual", "--as", "a").contains("a: 1 rows"));
     assertTrue(
-        backup(0, "restore", copyToDirectory(), "-k", "strong", "--as", "b").contains("b: 1 rows"));
+        backup(0, "restore", copyToDirectory(), "-k", "eventual", "--as", "b")
+            .contains("b: 1 rows"));
   }
 
   @Test

@@ -1,0 +1,151 @@
+package io.capstan.backup;
+
+import static io.capstan.backup.Calls.await;
+import static io.capstan.backup.Calls.backOff;
+
+import io.capstan.client.Admin;
+import io.capstan.client.NodeCheckpoint;
+import io.capstan.client.routing.ClusterView;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.runtime.Randoms;
+import io.capstan.v1.Shard;
+import io.capstan.v1.ShardMark;
+import io.capstan.v1.Store;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/**
+ * One pass's checkpoints of all STRONG shards, taken while transactions are paused (protocols.md
+ * R24). Not thread-safe.
+ */
+final class StrongCheckpoints implements AutoCloseable {
+  private final Admin admin;
+  private final ClusterView cluster;
+  private final BackupRun.Watcher watcher;
+  private final ConsistencyCheck check;
+  private final Map<String, CompletionStage<NodeCheckpoint>> begun = new TreeMap<>();
+
+  StrongCheckpoints(Admin admin, ClusterView cluster, BackupRun.Watcher watcher) {
+    this.admin = admin;
+    this.cluster = cluster;
+    this.watcher = watcher;
+    this.check = new ConsistencyCheck(cluster.toProto());
+  }
+
+  /**
+   * Returns consistent checkpoints by node, or throws {@link PassFailedException}.
+   *
+   * @param skipped the nodes not to use
+   * @param pauseMax the time after which transactions resume even if this process has died
+   */
+  Map<String, NodeCheckpoint> take(Set<String> skipped, Duration pauseMax) {
+    NavigableMap<String, List<Integer>> sources = chooseSources(new HashSet<>(skipped));
+    try {
+      // Until an upgrade from release 2 is finished, there are no transactions or migrations.
+      var checkpoints =
+          cluster.toProto().getFormat() == 0
+              ? beginAll(sources)
+              : beginAllPaused(sources, pauseMax);
+      requireCurrentMetadata();
+      return checkpoints;
+    } catch (CapstanException e) {
+      throw new PassFailedException(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Returns the shards to take from each node. */
+  private NavigableMap<String, List<Integer>> chooseSources(Set<String> lost) {
+    NavigableMap<String, List<Integer>> sources = new TreeMap<>();
+    List<Shard> left = new ArrayList<>(cluster.shards());
+    left.removeIf(shard -> !cluster.layout().isServing(shard));
+    Set<String> retried = new HashSet<>();
+    while (!left.isEmpty()) {
+      Map.Entry<String, List<Integer>> next = ShardCover.next(left, lost);
+      String node = next.getKey();
+      try {
+        List<Integer> ready = probe(node, next.getValue());
+        ready.forEach(shard -> sources.computeIfAbsent(node, id -> new ArrayList<>()).add(shard));
+        left.removeIf(shard -> ready.contains(shard.getId()));
+        requireAll(node, next.getValue(), ready);
+      } catch (CapstanException e) {
+        requireCurrentMetadata();
+        if (e.failure().retryable() && retried.add(node)) {
+          watcher.waits(node, String.valueOf(e.getMessage()));
+          backOff();
+        } else {
+          watcher.lost(node, String.valueOf(e.getMessage()));
+          lost.add(node);
+        }
+      }
+    }
+    return sources;
+  }
+
+  /**
+   * Returns the shards that a node can provide. The trial checkpoint also flushes the node's
+   * memtables, so that the pause waits neither for a large flush nor for a failed node.
+   */
+  private List<Integer> probe(String node, List<Integer> shards) {
+    NodeCheckpoint trial = await(admin.checkpoint(cluster, node, Store.STORE_STRONG, shards));
+    await(trial.end());
+    return trial.shards();
+  }
+
+  private Map<String, NodeCheckpoint> beginAllPaused(
+      NavigableMap<String, List<Integer>> sources, Duration pauseMax) {
+    long id = Randoms.system().nextLong();
+    Function<Duration, CompletionStage<List<ShardMark>>> pause =
+        duration -> admin.pauseTransactions(cluster, sources.firstKey(), id, duration);
+    try {
+      List<ShardMark> start = await(pause.apply(pauseMax));
+      check.requireLayout(start);
+      Map<String, NodeCheckpoint> checkpoints = beginAll(sources);
+      check.requireUnchanged(start, await(pause.apply(Duration.ZERO)));
+      return checkpoints;
+    } catch (RuntimeException e) {
+      var unused = pause.apply(Duration.ZERO);
+      throw e;
+    }
+  }
+
+  private Map<String, NodeCheckpoint> beginAll(Map<String, List<Integer>> sources) {
+    sources.forEach(
+        (node, shards) ->
+            begun.put(node, admin.checkpoint(cluster, node, Store.STORE_STRONG, shards)));
+    Map<String, NodeCheckpoint> checkpoints = new TreeMap<>();
+    begun.forEach((node, checkpoint) -> checkpoints.put(node, await(checkpoint)));
+    checkpoints.forEach(
+        (node, checkpoint) ->
+            requireAll(node, Objects.requireNonNull(sources.get(node)), checkpoint.shards()));
+    return checkpoints;
+  }
+
+  private static void requireAll(String node, List<Integer> wanted, List<Integer> provided) {
+    if (!provided.containsAll(wanted)) {
+      throw CapstanException.of(
+          Failure.NOT_CAUGHT_UP, "replicas on " + node + " are not up to date, or have moved");
+    }
+  }
+
+  private void requireCurrentMetadata() {
+    check.requireCurrent(await(admin.latestCluster()).toProto());
+  }
+
+  /** Releases the checkpoints, including those that are still being created. */
+  @Override
+  public void close() {
+    for (CompletionStage<NodeCheckpoint> checkpoint : begun.values()) {
+      var unused = checkpoint.thenCompose(NodeCheckpoint::end);
+    }
+  }
+}

@@ -1,0 +1,191 @@
+package io.capstan.backup;
+
+import static io.capstan.backup.Calls.await;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.client.Admin;
+import io.capstan.client.CapstanClient;
+import io.capstan.client.WriteOp;
+import io.capstan.client.routing.ClusterView;
+import io.capstan.client.shell.Kv;
+import io.capstan.client.shell.Output;
+import io.capstan.client.shell.Terminal;
+import io.capstan.ring.ShardLayout;
+import io.capstan.runtime.Poll;
+import io.capstan.server.Node;
+import io.capstan.server.Seams;
+import io.capstan.server.Substitutes;
+import io.capstan.server.config.ServerConfig;
+import io.capstan.transport.UnusedPorts;
+import io.capstan.v1.ChangeShardsRequest;
+import io.capstan.v1.Keyspace;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+
+/** A cluster in this process with accounts whose balances always add up to zero. */
+final class Bank implements AutoCloseable {
+  static final int ACCOUNTS = 32;
+  static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+  final List<String> addresses = new ArrayList<>();
+  private final Path root;
+  private final List<ServerConfig> configs = new ArrayList<>();
+  private final List<Node> nodes = new ArrayList<>();
+  private CapstanClient client;
+
+  Bank(Path root, int size, Seams seams, String... settings) throws IOException {
+    this.root = root;
+    List<String> members = new ArrayList<>();
+    for (int i = 0; i < size; i++) {
+      addresses.add("127.0.0.1:" + UnusedPorts.one());
+      members.add("n" + i + "=" + addresses.get(i));
+    }
+    for (int i = 0; i < size; i++) {
+      List<String> flags = new ArrayList<>(List.of(settings));
+      Collections.addAll(
+          flags,
+          "--node-id=n" + i,
+          "--cluster-id=demo",
+          "--initial-nodes=" + String.join(",", members),
+          "--directory=" + root.resolve("n" + i),
+          "--port=" + addresses.get(i).replaceFirst(".*:", ""),
+          "--raft-port=" + UnusedPorts.one(),
+          "--admin-port=" + UnusedPorts.one(),
+          "--raft-first-election-timeout-min=50ms",
+          "--raft-first-election-timeout-max=300ms");
+      configs.add(ServerConfig.ofFlags(flags));
+    }
+    client = start(seams);
+  }
+
+  private CapstanClient start(Seams seams) throws IOException {
+    for (ServerConfig config : configs) {
+      Node node = new Node(config, seams);
+      nodes.add(node);
+      node.start();
+    }
+    CapstanClient started = CapstanClient.builder().seeds(addresses).deadline(TIMEOUT).build();
+    assertTrue(
+        Poll.system()
+            .until(TIMEOUT, () -> !await(started.admin().latestCluster()).keyspaces().isEmpty()));
+    return started;
+  }
+
+  /** Stops a single-node cluster, recovers it, and starts it again. */
+  void recover(Substitutes substitutes) throws IOException {
+    close();
+    kv("admin", "recover", root.resolve("n0").toString(), "--unsafe", "--yes");
+    client = start(Seams.system().with(substitutes));
+  }
+
+  Admin admin() {
+    return client.admin();
+  }
+
+  ClusterView cluster() {
+    return await(admin().latestCluster());
+  }
+
+  int accountIn(int shard) {
+    ShardLayout layout = cluster().layout();
+    return IntStream.range(0, ACCOUNTS)
+        .filter(
+            account -> layout.shardOf(Keyspace.getDefaultInstance(), key(account)).getId() == shard)
+        .findFirst()
+        .orElseThrow();
+  }
+
+  void transfer(int from, int to, long amount) {
+    await(
+        client
+            .keyspaceAsync("strong")
+            .batchWrite(
+                List.of(
+                    WriteOp.increment(key(from), -amount), WriteOp.increment(key(to), amount))));
+  }
+
+  long balance(String keyspace, int account) {
+    return await(client.keyspaceAsync(keyspace).increment(key(account), 0)).value().value();
+  }
+
+  /** Starts a split. */
+  void split(int shard) {
+    await(
+        admin()
+            .changeShards(
+                ChangeShardsRequest.newBuilder()
+                    .setSplit(ChangeShardsRequest.Split.newBuilder().setShard(shard))
+                    .build()));
+  }
+
+  void awaitShards(int count) {
+    assertTrue(
+        Poll.system()
+            .until(
+                TIMEOUT,
+                () -> cluster().layout().parts(Keyspace.getDefaultInstance()).size() == count));
+  }
+
+  /** Creates a backup in its own directory, and returns the command's output. */
+  String backUp(String name) {
+    return kv(
+        "backup",
+        "create",
+        root.resolve(name).toString(),
+        "--server",
+        addresses.get(0),
+        "--timeout",
+        "1m");
+  }
+
+  /** Restores a backup's accounts to a keyspace with the backup's name. */
+  void restore(String name) {
+    kv(
+        "backup",
+        "restore",
+        root.resolve(name).toString(),
+        "-k",
+        "strong",
+        "--as",
+        name,
+        "--server",
+        addresses.get(0),
+        "--timeout",
+        "1m");
+  }
+
+  private static String kv(String... words) {
+    var output = new ByteArrayOutputStream();
+    var terminal =
+        new Terminal(
+            InputStream.nullInputStream(),
+            new Output(output),
+            new PrintStream(output, true, UTF_8),
+            Terminal.Interactive.NONE,
+            Map.of());
+    assertEquals(0, Kv.run(terminal, words), () -> output.toString(UTF_8));
+    return output.toString(UTF_8);
+  }
+
+  private static byte[] key(int account) {
+    return ("account" + account).getBytes(UTF_8);
+  }
+
+  @Override
+  public void close() {
+    client.close();
+    nodes.forEach(Node::close);
+    nodes.clear();
+  }
+}

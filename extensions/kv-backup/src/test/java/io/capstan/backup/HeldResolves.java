@@ -1,0 +1,65 @@
+package io.capstan.backup;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.log.v1.Command;
+import io.capstan.server.Substitutes;
+import io.capstan.server.coordinator.ShardReplica;
+import io.capstan.server.replication.log.ReadPoint;
+import io.capstan.server.replication.log.ShardLog;
+import io.capstan.server.replication.log.Written;
+import io.capstan.v1.Level;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * A fault that keeps decided intents unresolved, by refusing the entries that would resolve them.
+ */
+final class HeldResolves implements Substitutes {
+  private final AtomicInteger readsLeft = new AtomicInteger();
+
+  /** Refuses resolves until the given number of STRONG read points has been requested. */
+  void holdFor(int reads) {
+    readsLeft.set(reads);
+  }
+
+  @Override
+  public ShardReplica strongReplica(ShardReplica own) {
+    return new ShardReplica(own.shard(), new Log(own.log()), own.rows());
+  }
+
+  private final class Log implements ShardLog {
+    private final ShardLog own;
+
+    Log(ShardLog own) {
+      this.own = own;
+    }
+
+    @Override
+    public CompletionStage<Written> write(Command command, long deadlineNanos) {
+      return command.getTransaction().hasResolve() && readsLeft.get() > 0
+          ? CompletableFuture.failedFuture(CapstanException.of(Failure.UNAVAILABLE, "held"))
+          : own.write(command, deadlineNanos);
+    }
+
+    @Override
+    public CompletionStage<ReadPoint> readPoint(
+        Level asked, long floorIndex, long boundMillis, long deadlineNanos) {
+      if (asked == Level.LEVEL_STRONG) {
+        readsLeft.decrementAndGet();
+      }
+      return own.readPoint(asked, floorIndex, boundMillis, deadlineNanos);
+    }
+
+    @Override
+    public CompletionStage<ReadPoint> tick(long deadlineNanos) {
+      return own.tick(deadlineNanos);
+    }
+
+    @Override
+    public long visibleIndex() {
+      return own.visibleIndex();
+    }
+  }
+}

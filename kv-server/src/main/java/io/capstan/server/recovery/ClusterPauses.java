@@ -1,0 +1,94 @@
+package io.capstan.server.recovery;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.log.v1.Command;
+import io.capstan.log.v1.WriteOutcome;
+import io.capstan.ring.ShardLayout;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.api.BackupService;
+import io.capstan.server.membership.ClusterState;
+import io.capstan.server.strong.ShardCalls;
+import io.capstan.v1.PauseTransactionsRequest;
+import io.capstan.v1.PauseTransactionsResponse;
+import io.capstan.v1.Shard;
+import io.capstan.v1.ShardMark;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/**
+ * The delivery of a backup's pause to the leaders of all shards (protocols.md R24). Thread-safe;
+ * never blocks.
+ */
+public final class ClusterPauses implements BackupService.Pauses {
+  private static final int MILLIS_MAX = 5000;
+
+  /** The time to reach all shards, which covers the recovery of an abandoned intent. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(4);
+
+  private final Supplier<ClusterState> cluster;
+  private final ShardCalls leaders;
+  private final Ticker ticker;
+
+  public ClusterPauses(Supplier<ClusterState> cluster, ShardCalls leaders, Ticker ticker) {
+    this.cluster = cluster;
+    this.leaders = leaders;
+    this.ticker = ticker;
+  }
+
+  @Override
+  public CompletionStage<PauseTransactionsResponse> apply(PauseTransactionsRequest request) {
+    if (Integer.compareUnsigned(request.getMillis(), MILLIS_MAX) > 0) {
+      throw CapstanException.of(
+          Failure.INVALID_ARGUMENT,
+          "a pause of %s ms is too long; ask for at most %d ms"
+              .formatted(Integer.toUnsignedString(request.getMillis()), MILLIS_MAX));
+    }
+    ClusterState state = cluster.get();
+    state.requireFormat9("pausing transactions");
+    return sendToAll(state.layout(), request);
+  }
+
+  /**
+   * Starts a pause in the order in which transactions lock shards, so that it never waits for a
+   * transaction that it delays. Ends a pause in parallel, so that an unavailable shard does not
+   * prolong it elsewhere.
+   */
+  private CompletionStage<PauseTransactionsResponse> sendToAll(
+      ShardLayout layout, PauseTransactionsRequest request) {
+    Command.Builder builder = Command.newBuilder();
+    builder
+        .getTransactionBuilder()
+        .getPauseBuilder()
+        .setId(request.getId())
+        .setMillis(request.getMillis());
+    Command command = builder.build();
+    long deadline = ticker.nanos() + TIMEOUT.toNanos();
+    var marks = CompletableFuture.completedStage(PauseTransactionsResponse.newBuilder());
+    for (int shard :
+        layout.shards().stream().filter(layout::isServing).map(Shard::getId).sorted().toList()) {
+      CompletionStage<WriteOutcome> reply =
+          request.getMillis() == 0
+              ? leaders.call(shard, command, deadline)
+              : marks.thenCompose(earlier -> leaders.call(shard, command, deadline));
+      marks =
+          marks.thenCombine(reply, (all, outcome) -> all.addShards(mark(layout, shard, outcome)));
+    }
+    return marks.thenApply(PauseTransactionsResponse.Builder::build);
+  }
+
+  private static ShardMark mark(ShardLayout layout, int shard, WriteOutcome outcome) {
+    return ShardMark.newBuilder()
+        .setShard(shard)
+        .setServed(
+            outcome.hasOwnership()
+                ? outcome.getOwnership().getServed()
+                : layout.initialSlices(shard))
+        .setAcquired(outcome.getOwnership().getAcquired())
+        .setMigrated(outcome.hasOwnership())
+        .setLastIntent(outcome.getNumber())
+        .build();
+  }
+}

@@ -1,0 +1,115 @@
+package io.capstan.server.recovery;
+
+import com.google.protobuf.ByteString;
+import io.capstan.log.v1.AppliedRecord;
+import io.capstan.log.v1.AttemptId;
+import io.capstan.log.v1.CommitRecord;
+import io.capstan.log.v1.Intent;
+import io.capstan.server.core.Row;
+import io.capstan.server.replication.rows.AppliedRecords;
+import io.capstan.server.replication.rows.TransactionRecords;
+import io.capstan.server.storage.RowCodec;
+import io.capstan.server.storage.RowKey;
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.ShardKeys;
+import io.capstan.version.Version;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The part of a recovery that ends all transactions, after the logs have been applied. An intent is
+ * applied if a surviving commit record names it, and is discarded otherwise.
+ *
+ * <p>This step precedes {@link MigrationRecovery}, which may remove a primary, give an intent's
+ * keys to another shard, or let a shard id be issued again. No record of an attempt outlives it.
+ */
+final class TransactionRecovery {
+  private static final byte[] FIRST = new ShardKeys(0).transaction(ByteString.EMPTY).toBytes();
+  private static final byte[] END =
+      new ShardKeys(RowKey.SHARD_MAX).transaction(ByteString.EMPTY).toPrefixEndBytes();
+  private static final RowStore.PageLimit PAGE = new RowStore.PageLimit(1000, 4 << 20);
+
+  private final RowStore store;
+
+  private record IntentId(AttemptId attempt, int shard, long index) {}
+
+  TransactionRecovery(RowStore store) {
+    this.store = store;
+  }
+
+  /**
+   * Resolves all intents and deletes all records in one atomic write. The caller must flush the
+   * store.
+   */
+  void run() {
+    var batch = new RowStore.Batch();
+    Map<IntentId, Intent> intents = new HashMap<>();
+    Set<IntentId> committed = new HashSet<>();
+    try (RowStore.View view = store.snapshot()) {
+      for (int shard : deleteRecords(view, batch)) {
+        TransactionRecords.read(
+            view,
+            new ShardKeys(shard),
+            intent ->
+                intents.put(new IntentId(intent.getAttempt(), shard, intent.getIndex()), intent),
+            commit -> committed.addAll(intentsOf(commit)));
+      }
+      intents.keySet().retainAll(committed);
+      intents.forEach((id, intent) -> apply(view, new ShardKeys(id.shard()), intent, batch));
+    }
+    store.write(batch);
+  }
+
+  /** Adds the deletion of every record to the batch, and returns the shards that have records. */
+  private static Set<Integer> deleteRecords(RowStore.View view, RowStore.Batch batch) {
+    Set<Integer> shards = new HashSet<>();
+    for (RowStore.Entry entry : view.entries(FIRST, END, PAGE)) {
+      shards.add(RowKey.parse(entry.key()).shard());
+      batch.delete(entry.key());
+    }
+    return shards;
+  }
+
+  private static List<IntentId> intentsOf(CommitRecord commit) {
+    return commit.getIntentsList().stream()
+        .map(named -> new IntentId(commit.getAttempt(), named.getShard(), named.getIndex()))
+        .toList();
+  }
+
+  private void apply(RowStore.View view, ShardKeys keys, Intent intent, RowStore.Batch batch) {
+    List<Integer> dropped =
+        AppliedRecords.read(view, keys)
+            .map(AppliedRecord::getDroppedKeyspacesList)
+            .orElse(List.of());
+    Version version = Version.parse(intent.getVersion().toByteArray());
+    for (Intent.Lock lock : intent.getLocksList()) {
+      if ((lock.hasPut() || lock.hasDelete()) && !dropped.contains(lock.getKeyspaceIncarnation())) {
+        write(keys, lock, version, batch);
+      }
+    }
+  }
+
+  /** Changes a row together with its entry in the expiry index. */
+  private void write(ShardKeys keys, Intent.Lock lock, Version version, RowStore.Batch batch) {
+    int keyspace = lock.getKeyspaceIncarnation();
+    byte[] key = keys.row(keyspace, lock.getKey()).toBytes();
+    byte[] old = store.get(key);
+    long oldExpiry = old == null ? 0 : RowCodec.decode(key, old).expiryMillis();
+    if (oldExpiry != 0) {
+      batch.delete(keys.expiry(keyspace, oldExpiry, lock.getKey()).toBytes());
+    }
+    if (lock.hasDelete()) {
+      batch.delete(key);
+      return;
+    }
+    batch.put(
+        key, RowCodec.encode(key, new Row(0, lock.getExpiryMillis(), version, lock.getPut())));
+    if (lock.getExpiryMillis() != 0) {
+      batch.put(
+          keys.expiry(keyspace, lock.getExpiryMillis(), lock.getKey()).toBytes(), new byte[0]);
+    }
+  }
+}
