@@ -25,7 +25,8 @@ class AutomaticGrowthIT {
   void addedNodesGetTheirShareOfShards() {
     ProcessCluster cluster = lab.cluster(3, Map.of("shard-policy-window", "10s"));
     CapstanClient client = lab.client(cluster.addresses());
-    CheckedRounds workload = lab.closing(new CheckedRounds(cluster.addresses(), "strong", true));
+    CheckedRounds workload =
+        lab.closing(new CheckedRounds(cluster.addresses(), "strong", CheckedRounds.THIS_RELEASE));
     workload.call();
     awaitStatus(cluster, "no change is due");
 

@@ -21,6 +21,7 @@ import java.util.stream.IntStream;
 
 /** A workload that checks its own results, and can be linked against the client of any release. */
 public final class CheckedRounds implements Callable<Long>, AutoCloseable {
+  static final int THIS_RELEASE = 3;
   private static final int KEYS = 24;
 
   /** Keys in the first of two initial shards: earlier clients send no batch that spans those. */
@@ -33,17 +34,21 @@ public final class CheckedRounds implements Callable<Long>, AutoCloseable {
 
   private final CapstanClient client;
   private final Keyspace rows;
+  private final Keyspace snapshots;
   private final boolean deletesRanges;
   private long round;
 
   /**
-   * Creates a workload. Release 1 has no range deletions or reverse scans, so {@code deletesRanges}
-   * must be false for it.
+   * Creates a workload for the client of the given release. Release 1 has no range deletions or
+   * reverse scans.
    */
-  public CheckedRounds(List<String> seeds, String keyspace, boolean deletesRanges) {
+  public CheckedRounds(List<String> seeds, String keyspace, int release) {
     this.client = CapstanClient.builder().seeds(seeds).deadline(Duration.ofSeconds(30)).build();
     this.rows = client.keyspace(keyspace).with(RequestOptions.DEFAULT.withLevel(Level.SESSION));
-    this.deletesRanges = deletesRanges;
+    this.deletesRanges = release > 1;
+    // Earlier clients see one shard, so their batch gets must be snapshots at every level.
+    this.snapshots =
+        release < THIS_RELEASE ? rows : rows.with(RequestOptions.DEFAULT.withLevel(Level.STRONG));
   }
 
   /** Runs one round, and returns its number. */
@@ -91,7 +96,7 @@ public final class CheckedRounds implements Callable<Long>, AutoCloseable {
   }
 
   private List<String> distinctValues() {
-    return rows.batchGet(BATCH).value().stream()
+    return snapshots.batchGet(BATCH).value().stream()
         .map(row -> row.map(value -> text(value.bytes())).orElse("absent"))
         .distinct()
         .toList();

@@ -86,13 +86,15 @@ class ReleasesAcrossSplitsIT {
   private List<Callable<?>> clients(ProcessCluster cluster, String name) throws Exception {
     List<Callable<?>> clients = new ArrayList<>();
     Lab.createKeyspace(cluster, name, Mode.MODE_STRONG);
-    clients.add(lab.closing(new CheckedRounds(cluster.addresses(), name, true)));
+    clients.add(
+        lab.closing(new CheckedRounds(cluster.addresses(), name, CheckedRounds.THIS_RELEASE)));
     for (String release : List.of(Releases.FIRST, Releases.SECOND)) {
       Lab.createKeyspace(cluster, name + release, Mode.MODE_STRONG);
       AutoCloseable old =
           Releases.link(Releases.lib(release), CheckedRounds.class, AutoCloseable.class)
-              .getConstructor(List.class, String.class, boolean.class)
-              .newInstance(cluster.addresses(), name + release, release.equals(Releases.SECOND));
+              .getConstructor(List.class, String.class, int.class)
+              .newInstance(
+                  cluster.addresses(), name + release, release.equals(Releases.FIRST) ? 1 : 2);
       clients.add((Callable<?>) lab.closing(old));
     }
     return clients;
