@@ -98,7 +98,8 @@ final class StoreFlags {
               Runtime.getRuntime().maxMemory(),
               Harness.release(),
               terminal::say,
-              needsVerdict);
+              needsVerdict,
+              true);
       RunDirectory directory = RunDirectory.create(out, plan, Clocks.system().instant());
       RunResult result = harness.run(plan, directory, Clocks.system().instant());
       Report.write(result, Carried.replay(directory), directory.root());

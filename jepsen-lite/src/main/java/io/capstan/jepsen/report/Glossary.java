@@ -14,6 +14,13 @@ final class Glossary {
       case SEQUENTIAL ->
           "A single order of all operations explains every response and preserves each process's"
               + " own order.";
+      case STRICT_SERIALIZABLE ->
+          "Every transaction takes effect on all its keys at one instant between its request and"
+              + " its response.";
+      case CONSTANT_TOTAL ->
+          "Every read of all accounts shows the same total, and no negative balance.";
+      case READ_COMMITTED ->
+          "Reads at weak levels return only values that a transaction committed.";
       case READ_YOUR_WRITES -> "A process always sees its own earlier writes.";
       case MONOTONIC_READS -> "A process never sees an older value than one it has already seen.";
       case MONOTONIC_WRITES -> "The writes of one process take effect in the order it made them.";

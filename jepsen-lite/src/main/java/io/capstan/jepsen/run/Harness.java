@@ -40,6 +40,7 @@ import java.util.function.Consumer;
  * @param progress receives progress messages, one line at a time; called from several threads
  * @param needsVerdict whether to abort after the warm-up if the store is too slow for a VALID
  *     verdict. A search for a violation needs no minimum number of requests, and runs anyway
+ * @param warmsUp whether unrecorded load precedes the run and determines its rate
  */
 public record Harness(
     Stores stores,
@@ -48,7 +49,8 @@ public record Harness(
     long heapBytes,
     String version,
     Consumer<String> progress,
-    boolean needsVerdict) {
+    boolean needsVerdict,
+    boolean warmsUp) {
   /** The time limit for checking all lanes. */
   public static final Duration JUDGING_MAX = Duration.ofMinutes(1);
 
@@ -60,7 +62,12 @@ public record Harness(
       long heapBytes,
       String version,
       Consumer<String> progress) {
-    this(stores, promised, enough, heapBytes, version, progress, false);
+    this(stores, promised, enough, heapBytes, version, progress, false, true);
+  }
+
+  /** Returns a harness that records from the first request on. */
+  public Harness withoutWarmUp() {
+    return new Harness(stores, promised, enough, heapBytes, version, progress, needsVerdict, false);
   }
 
   /** Returns the running Capstan version, for the report. */
@@ -124,6 +131,11 @@ public record Harness(
   private List<Lane> lanes(Plan plan, Target target, Workload workload, Faults faults) {
     plan.steps().forEach(step -> faults.require(step.fault(), step.on()));
     List<Lane> lanes = lanes(plan, target, workload);
+    if (lanes.isEmpty()) {
+      throw new IllegalArgumentException(
+          "the workload %s cannot be run on any lane of %s"
+              .formatted(workload.name(), target.name()));
+    }
     plan.requireWithinBound(lanes.size());
     return lanes;
   }
@@ -170,7 +182,7 @@ public record Harness(
   private Run.Recorded execute(Run run, RunDirectory directory, Recorder recorder)
       throws IOException {
     try (HistoryStream unused = HistoryStream.open(directory.history(), recorder)) {
-      return run.execute(needsVerdict);
+      return run.execute(warmsUp, needsVerdict);
     }
   }
 

@@ -99,19 +99,22 @@ public final class Run {
   /**
    * Executes the run, which takes somewhat longer than the plan's length.
    *
+   * @param warmsUp whether to begin with a {@link WarmUp}
    * @param needsVerdict whether to abort after the warm-up if the store is too slow for a VALID
    *     verdict
    * @throws io.capstan.jepsen.nemesis.UnsupportedFaultException if a fault is unsupported
    * @throws io.capstan.client.shell.CommandFailed if the run is aborted after the warm-up
    */
-  public Recorded execute(boolean needsVerdict) {
+  public Recorded execute(boolean warmsUp, boolean needsVerdict) {
     progress.accept("starting " + plan.nodes() + " nodes");
     target.start();
     nemesis.awaitCanaries();
     Planner planner = new Planner(plan, lanes.size(), sufficiency);
-    effectivePlan =
-        new WarmUp(target, workload, planner, recorder::nanos, progress)
-            .run(lanes, ids(), needsVerdict);
+    if (warmsUp) {
+      effectivePlan =
+          new WarmUp(target, workload, planner, recorder::nanos, progress)
+              .run(lanes, ids(), needsVerdict);
+    }
     List<Load> loads = lanes.stream().map(this::load).toList();
     List<Nemesis.Outcome> outcomes;
     try (ProgressReporter reporter = new ProgressReporter().start()) {

@@ -15,6 +15,7 @@ import io.capstan.jepsen.nemesis.netns.NetnsNetwork;
 import io.capstan.jepsen.store.Target;
 import io.capstan.jepsen.store.capstan.CapstanTarget;
 import io.capstan.jepsen.store.etcd.EtcdTarget;
+import io.capstan.jepsen.workload.Workloads;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Ticker;
 import java.nio.file.Files;
@@ -170,6 +171,9 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
   private Target capstan(Plan plan, FaultyNetwork network, Path directory) {
     Map<String, String> all = new TreeMap<>(settings);
     all.putIfAbsent("replication", Integer.toString(plan.nodes()));
+    if (Workloads.isTransactional(plan.workload())) {
+      all.putIfAbsent("strong-shards", "3");
+    }
     if (CapstanTarget.usesEtcdApi(plan.workload(), plan.lanes())) {
       all.put(NodePlan.ETCD_PORT, "");
     }

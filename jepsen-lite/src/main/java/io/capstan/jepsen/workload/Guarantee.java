@@ -9,6 +9,12 @@ public enum Guarantee {
   LINEARIZABLE("linearizable"),
   /** All operations have a total order that respects each process's own order (Lamport 1979). */
   SEQUENTIAL("sequential"),
+  /** Transactions have a serial order that respects real time (Papadimitriou 1979). */
+  STRICT_SERIALIZABLE("strictly serializable"),
+  /** Every read of all accounts shows the same total, and no negative balance. */
+  CONSTANT_TOTAL("constant total"),
+  /** Reads at weak levels return only values that a transaction committed. */
+  READ_COMMITTED("read committed"),
   READ_YOUR_WRITES("read your writes"),
   MONOTONIC_READS("monotonic reads"),
   MONOTONIC_WRITES("monotonic writes"),

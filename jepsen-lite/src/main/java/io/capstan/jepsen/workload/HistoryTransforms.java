@@ -64,7 +64,7 @@ final class HistoryTransforms {
   }
 
   /** Replaces every OK event with {@code change.apply(invocation, event)}. */
-  private static History mapResponses(History history, BinaryOperator<Event> change) {
+  static History mapResponses(History history, BinaryOperator<Event> change) {
     Map<Integer, Event> latest = new HashMap<>();
     List<Event> events = new ArrayList<>(history.events().size());
     for (Event event : history.events()) {

@@ -123,10 +123,20 @@ public final class Workloads {
 
   /** The names accepted by {@link #named}. */
   public static final List<String> NAMES =
-      Stream.concat(OF_ROWS.stream(), Coordination.all(Shape.USUAL).stream().map(Workload::name))
-          .toList();
+      Stream.concat(OF_ROWS.stream(), others(Shape.USUAL).stream().map(Workload::name)).toList();
 
   private Workloads() {}
+
+  /** Returns true if the named workload runs transactions, which need several shards. */
+  public static boolean isTransactional(String name) {
+    return TransactionWorkload.ALL.stream().anyMatch(workload -> workload.name().equals(name));
+  }
+
+  private static List<Workload> others(Shape shape) {
+    return Stream.<Workload>concat(
+            Coordination.all(shape).stream(), TransactionWorkload.ALL.stream())
+        .toList();
+  }
 
   /**
    * Returns the named workload with its default shape.
@@ -143,7 +153,7 @@ public final class Workloads {
         return new Composed(parts, shape);
       }
     }
-    for (Workload workload : Coordination.all(shape)) {
+    for (Workload workload : others(shape)) {
       if (workload.name().equals(name)) {
         return workload;
       }

@@ -3,28 +3,17 @@ package io.capstan.faults;
 import com.google.protobuf.ByteString;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.CompareAndSet;
-import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.log.v1.Write;
 import io.capstan.server.coordinator.ShardReplica;
 import io.capstan.server.core.Row;
 import io.capstan.server.replication.log.ForwardingShardLog;
 import io.capstan.server.replication.log.ShardLog;
 import io.capstan.server.replication.log.Written;
-import io.capstan.server.replication.rows.HistoryReader;
-import io.capstan.server.replication.rows.PendingTransactions;
-import io.capstan.server.replication.rows.RowReader;
-import io.capstan.server.replication.rows.RowReader.At;
-import io.capstan.server.replication.rows.RowReader.Page;
-import io.capstan.server.replication.rows.RowReader.ScanLimit;
-import io.capstan.server.replication.rows.RowReader.ScanRange;
 import io.capstan.version.LogVersion;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The fault {@code dirty-read}, which exposes uncommitted writes. Point reads in STRONG keyspaces,
@@ -44,7 +33,9 @@ public final class DirtyRead implements BrokenMode {
   public ShardReplica strongReplica(ShardReplica own) {
     Map<Place, Row> undecided = new ConcurrentHashMap<>();
     return new ShardReplica(
-        own.shard(), new Log(own.log(), undecided), new Rows(own.rows(), undecided));
+        own.shard(),
+        new Log(own.log(), undecided),
+        new OverlaidRows(own.rows(), (keyspace, key) -> undecided.get(new Place(keyspace, key))));
   }
 
   private record Place(int keyspaceIncarnation, ByteString key) {}
@@ -77,48 +68,6 @@ public final class DirtyRead implements BrokenMode {
       }
       CompareAndSet change = write.getCompareAndSet();
       return change.hasValue() ? Optional.of(change.getValue()) : Optional.empty();
-    }
-  }
-
-  /** A reader that overlays the in-flight writes on the stored rows. */
-  private record Rows(RowReader own, Map<Place, Row> undecided) implements RowReader {
-    @Override
-    public @Nullable OwnershipRecord ownership() {
-      return own.ownership();
-    }
-
-    @Override
-    public PendingTransactions transactions() {
-      return own.transactions();
-    }
-
-    @Override
-    public HistoryReader history() {
-      return own.history();
-    }
-
-    @Override
-    public @Nullable Row get(int keyspaceIncarnation, ByteString key) {
-      Row row = undecided.get(new Place(keyspaceIncarnation, key));
-      return row == null ? own.get(keyspaceIncarnation, key) : row;
-    }
-
-    @Override
-    public At<List<Optional<Row>>> getAll(int keyspaceIncarnation, List<ByteString> userKeys) {
-      At<List<Optional<Row>>> found = own.getAll(keyspaceIncarnation, userKeys);
-      List<Optional<Row>> rows = new ArrayList<>(found.rows());
-      for (int i = 0; i < rows.size(); i++) {
-        Row row = undecided.get(new Place(keyspaceIncarnation, userKeys.get(i)));
-        if (row != null) {
-          rows.set(i, Optional.of(row));
-        }
-      }
-      return new At<>(List.copyOf(rows), found.position());
-    }
-
-    @Override
-    public At<Page> scan(ScanRange range, ScanLimit limit) {
-      return own.scan(range, limit);
     }
   }
 }

@@ -46,6 +46,7 @@ class FaultsArchitectureTest {
             "io.capstan.server.migration",
             "io.capstan.server.replication..",
             "io.capstan.server.storage",
+            "io.capstan.server.strong",
             "io.capstan.error",
             "io.capstan.log.v1",
             "io.capstan.v1",

@@ -1,6 +1,8 @@
 package io.capstan.jepsen.checker.shrink;
 
 import io.capstan.jepsen.checker.Elements;
+import io.capstan.jepsen.checker.transaction.MicroOp;
+import io.capstan.jepsen.checker.transaction.Serializability;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.Operation;
 import java.util.ArrayDeque;
@@ -20,7 +22,7 @@ import java.util.stream.Collectors;
  * removed one.
  */
 final class Sources {
-  private static final Set<String> READS = Set.of("read", "get", "r", "read-all");
+  private static final Set<String> READS = Set.of("read", "get", "r", "read-all", "read-accounts");
   private static final Set<String> WRITES = Set.of("write", "put", "w", "write-all", "delete");
   private static final Set<String> ADDITIONS =
       Set.of("add", "append", "increment", "inc", "incr", "decrement", "dec");
@@ -72,7 +74,9 @@ final class Sources {
     Event invoke = operation.invoke();
     String verb = invoke.operation();
     String value = String.valueOf(invoke.value());
-    if (READS.contains(verb)) {
+    if (Serializability.isTransaction(invoke)) {
+      return elements(invoke, false);
+    } else if (READS.contains(verb)) {
       return List.of();
     } else if (WRITES.contains(verb) || ADDITIONS.contains(verb)) {
       String written = verb.equals("delete") ? String.valueOf((Object) null) : value;
@@ -87,7 +91,9 @@ final class Sources {
   private List<Effect> dependencies(Operation operation) {
     Event invoke = operation.invoke();
     String verb = invoke.operation();
-    if (READS.contains(verb)) {
+    if (Serializability.isTransaction(invoke)) {
+      return operation.acknowledged() ? elements(operation.end(), true) : List.of();
+    } else if (READS.contains(verb)) {
       return operation.acknowledged() ? read(operation.end()) : List.of();
     } else if (verb.equals("cas")) {
       boolean missed = operation.acknowledged() && "false".equals(operation.end().value());
@@ -96,6 +102,15 @@ final class Sources {
       return List.of();
     }
     return List.of(all(invoke));
+  }
+
+  /** Returns the list elements that a transaction read, or those that it appended. */
+  private static List<Effect> elements(Event event, boolean read) {
+    return MicroOp.parse(event.value()).stream()
+        .filter(step -> step.isRead() == read)
+        .flatMap(step -> step.values().stream())
+        .map(element -> one(event, element))
+        .toList();
   }
 
   private List<Effect> read(Event end) {

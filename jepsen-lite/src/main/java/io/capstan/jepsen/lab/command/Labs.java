@@ -5,6 +5,7 @@ import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.scenario.BackupLab;
 import io.capstan.jepsen.lab.scenario.BrokenLab;
 import io.capstan.jepsen.lab.scenario.BrokenShardsLab;
+import io.capstan.jepsen.lab.scenario.BrokenTransactionsLab;
 import io.capstan.jepsen.lab.scenario.CacheLab;
 import io.capstan.jepsen.lab.scenario.CapacityLab;
 import io.capstan.jepsen.lab.scenario.CheckerLab;
@@ -28,6 +29,7 @@ import io.capstan.jepsen.lab.scenario.ShardsLab;
 import io.capstan.jepsen.lab.scenario.SoakLab;
 import io.capstan.jepsen.lab.scenario.TombstonesLab;
 import io.capstan.jepsen.lab.scenario.TransactionSpeedLab;
+import io.capstan.jepsen.lab.scenario.TransactionsLab;
 import io.capstan.jepsen.lab.scenario.WatchersLab;
 import io.capstan.util.Spelling;
 import java.util.List;
@@ -44,6 +46,8 @@ record Labs(List<Lab> each) {
             new CheckerLab(),
             new HonestLab(),
             new BrokenLab(),
+            new TransactionsLab(),
+            new BrokenTransactionsLab(),
             new ChurnLab(),
             new CoordinationLab(),
             new WatchersLab(),

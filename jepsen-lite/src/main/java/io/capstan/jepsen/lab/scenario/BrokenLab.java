@@ -171,6 +171,11 @@ public final class BrokenLab implements Lab {
 
   @Override
   public List<String> objections(Collection<ResultLine> lines) {
+    return missedTooOften(lines);
+  }
+
+  /** Describes each bug that fewer than nine in ten seeds detected in time. */
+  static List<String> missedTooOften(Collection<ResultLine> lines) {
     Map<String, List<ResultLine>> modes =
         lines.stream()
             .collect(

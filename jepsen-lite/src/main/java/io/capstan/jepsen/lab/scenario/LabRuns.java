@@ -69,16 +69,35 @@ final class LabRuns {
       Duration timeout,
       LabContext context)
       throws IOException {
+    return run(plan, harness(plan, serverFaults, enough, timeout, context), context);
+  }
+
+  /** Executes a plan without a warm-up. */
+  static RunResult runCold(
+      Plan plan, List<String> serverFaults, Sufficiency enough, LabContext context)
+      throws IOException {
+    return run(
+        plan, harness(plan, serverFaults, enough, TIMEOUT, context).withoutWarmUp(), context);
+  }
+
+  private static Harness harness(
+      Plan plan,
+      List<String> serverFaults,
+      Sufficiency enough,
+      Duration timeout,
+      LabContext context) {
+    return new Harness(
+        Stores.of(plan, serverFaults, Optional.empty(), timeout),
+        Optional.empty(),
+        enough,
+        Runtime.getRuntime().maxMemory(),
+        Harness.release(),
+        context.progress());
+  }
+
+  private static RunResult run(Plan plan, Harness harness, LabContext context) throws IOException {
     Instant now = Clocks.system().instant();
     RunDirectory directory = RunDirectory.create(context.directory(), plan, now);
-    Harness harness =
-        new Harness(
-            Stores.of(plan, serverFaults, Optional.empty(), timeout),
-            Optional.empty(),
-            enough,
-            Runtime.getRuntime().maxMemory(),
-            Harness.release(),
-            context.progress());
     RunResult result = harness.run(plan, directory, now);
     Report.write(result, "kv jepsen replay " + directory.plan(), directory.root());
     return result;

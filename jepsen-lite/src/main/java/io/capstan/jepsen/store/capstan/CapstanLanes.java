@@ -193,7 +193,8 @@ final class CapstanLanes {
             "eventual-register",
             EVENTUAL_MODE,
             reads,
-            EnumSet.allOf(Guarantee.class),
+            EnumSet.complementOf(
+                EnumSet.of(Guarantee.STRICT_SERIALIZABLE, Guarantee.CONSTANT_TOTAL)),
             Optional.of(Duration.ZERO),
             false,
             false,

@@ -47,6 +47,7 @@ final class CapstanStoreClient implements StoreClient {
   private final Duration timeout;
   private final Ticker ticker;
   private final Clients clients;
+  private final TransactionProbe transactions;
   private final Map<String, CapstanClient> byNode = new HashMap<>();
   private final CrdtRequests merging = new CrdtRequests();
   private @Nullable CapstanClient last;
@@ -60,19 +61,31 @@ final class CapstanStoreClient implements StoreClient {
   }
 
   /** Creates a client. {@code timeout} covers a whole request, including all its store calls. */
-  CapstanStoreClient(CapstanLanes.Row row, Duration timeout, Ticker ticker, Clients clients) {
+  CapstanStoreClient(
+      CapstanLanes.Row row,
+      Duration timeout,
+      Ticker ticker,
+      Clients clients,
+      TransactionProbe transactions) {
     this.row = row;
     this.timeout = timeout;
     this.ticker = ticker;
     this.clients = clients;
+    this.transactions = transactions;
   }
 
   @Override
   public Reply call(Request request) {
+    boolean transactional = TransactionCall.handles(request);
+    if (transactional) {
+      transactions.beforeRequest();
+    }
     endNanos = ticker.nanos() + timeout.toNanos();
-    Keyspace keyspace = keyspace(request.node());
+    CapstanClient client = client(request.node());
     try {
-      return perform(keyspace, request);
+      return transactional
+          ? new TransactionCall(client, request, this::options, transactions).perform()
+          : perform(client.keyspace(row.keyspace()).with(options()), request);
     } catch (CapstanException e) {
       String error = e.failure() + ": " + e.getMessage();
       return CoordinationRequests.failsForCertain(request) || e.failure().definite()
@@ -211,11 +224,11 @@ final class CapstanStoreClient implements StoreClient {
     return options().withLevel(Level.STRONG);
   }
 
-  private static Expected expected(Optional<Value> row) {
+  static Expected expected(Optional<Value> row) {
     return row.map(value -> Expected.version(value.version())).orElseGet(Expected::absent);
   }
 
-  private Keyspace keyspace(String node) {
+  private CapstanClient client(String node) {
     CapstanClient client =
         byNode.computeIfAbsent(node, added -> clients.beside(added, CapstanClient.builder()));
     CapstanClient before = last;
@@ -223,7 +236,7 @@ final class CapstanStoreClient implements StoreClient {
       client.session().merge(before.session().token());
     }
     last = client;
-    return client.keyspace(row.keyspace()).with(options());
+    return client;
   }
 
   /** Returns the options for one store call, with the request's remaining time as deadline. */

@@ -30,7 +30,6 @@ import io.capstan.runtime.Ticker;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Retention;
-import java.net.URI;
 import java.net.http.HttpClient;
 import java.time.Duration;
 import java.util.HashSet;
@@ -101,6 +100,7 @@ public final class CapstanTarget implements Target {
   private final HttpClient http = HttpClient.newHttpClient();
   private final Map<String, ChannelFactory> channelsBeside = new ConcurrentHashMap<>();
   private final Leaders leaders;
+  private final TransactionProbe transactions;
 
   /**
    * Takes ownership of a cluster that is configured on the given network but not yet started.
@@ -128,6 +128,7 @@ public final class CapstanTarget implements Target {
     this.spare = spare;
     this.leaders = new Leaders(cluster);
     this.members = new Members(adminClient);
+    this.transactions = new TransactionProbe(adminClient, Ticker.system());
   }
 
   /** Takes ownership of a cluster that needs no large shard. */
@@ -196,7 +197,7 @@ public final class CapstanTarget implements Target {
   /** Returns true if a run uses the etcd API, for which the servers then need a port. */
   public static boolean usesEtcdApi(String workload, List<String> lanes) {
     return lanes.isEmpty()
-        ? !Workloads.OF_ROWS.contains(workload)
+        ? !Workloads.OF_ROWS.contains(workload) && !Workloads.isTransactional(workload)
         : lanes.stream().anyMatch(CapstanLanes::usesEtcdApi);
   }
 
@@ -233,7 +234,7 @@ public final class CapstanTarget implements Target {
       return new HttpStoreClient(
           session, row, nodes().stream().map(Node::id).toList(), Randoms.system());
     }
-    return new CapstanStoreClient(row, timeout, Ticker.system(), this::beside);
+    return new CapstanStoreClient(row, timeout, Ticker.system(), this::beside, transactions);
   }
 
   /** Creates a keyspace on first use, unless servers have it by default. */
@@ -295,10 +296,8 @@ public final class CapstanTarget implements Target {
     if (!runsWith(CLOCK_FAULT, plan)) {
       return Optional.empty();
     }
-    String host = plan.settings().getOrDefault("listen", NodePlan.HOST);
-    URI metrics = URI.create("http://" + host + ":" + plan.ports().admin() + "/metrics");
     FaultFile file = new FaultFile(plan.directory().resolve(CLOCK_FILE));
-    return Optional.of(new FileClock(file, metrics, http));
+    return Optional.of(new FileClock(file, new NodeMetrics(plan, http)));
   }
 
   /** Returns the node's disk if the server runs with the {@code disk} fault. */
@@ -373,11 +372,13 @@ public final class CapstanTarget implements Target {
     return plan.settings().getOrDefault(FAULTS, "").contains(fault);
   }
 
-  /** Returns true if all replicas report the same digests. */
+  /** Returns true if no intent remains and all replicas report the same digests. */
   @Override
   public boolean isSettled() {
     try {
-      return Digests.areEqual(adminClient, DIGEST_MAX);
+      return transactions.areIntentsResolved(
+              cluster.nodes().stream().map(node -> new NodeMetrics(node.plan(), http)))
+          && Digests.areEqual(adminClient, DIGEST_MAX);
     } catch (CompletionException e) {
       return false;
     }

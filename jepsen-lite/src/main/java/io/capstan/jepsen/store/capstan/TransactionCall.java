@@ -1,0 +1,214 @@
+package io.capstan.jepsen.store.capstan;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.capstan.client.CapstanClient;
+import io.capstan.client.CasOutcome;
+import io.capstan.client.Keyspace;
+import io.capstan.client.Level;
+import io.capstan.client.RequestOptions;
+import io.capstan.client.TransactionContext;
+import io.capstan.client.Value;
+import io.capstan.jepsen.checker.transaction.MicroOp;
+import io.capstan.jepsen.workload.Reply;
+import io.capstan.jepsen.workload.Request;
+import io.capstan.jepsen.workload.TransactionRequests;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * The execution of one of the {@link TransactionRequests}.
+ *
+ * @param options supplies the options of each store call, with the remaining time as deadline
+ */
+record TransactionCall(
+    CapstanClient client,
+    Request request,
+    Supplier<RequestOptions> options,
+    TransactionProbe probe) {
+  private static final Map<String, Level> GETS =
+      Map.of(
+          "read-get",
+          Level.STRONG,
+          "read-session",
+          Level.SESSION,
+          "read-bounded",
+          Level.bounded(Duration.ofSeconds(1)),
+          "read-eventual",
+          Level.EVENTUAL);
+  private static final Set<String> OTHERS =
+      Set.of("txn", "txn-cas", "read-txn", "read-batch", "transfer", "read-accounts");
+  private static final Reply CONFLICT = Reply.fail("TRANSACTION_CONFLICT: the attempt was aborted");
+
+  static boolean handles(Request request) {
+    return GETS.containsKey(request.operation()) || OTHERS.contains(request.operation());
+  }
+
+  Reply perform() {
+    String value = CapstanStoreClient.value(request);
+    return switch (request.operation()) {
+      case "txn", "read-txn" -> attempt(MicroOp.parse(value));
+      case "txn-cas" -> compareAndSet(MicroOp.parse(value).get(1));
+      case "read-batch" -> readBatch(MicroOp.parse(value).stream().map(MicroOp::key).toList());
+      case "transfer" -> transfer(CapstanStoreClient.listOf(value));
+      case "read-accounts" -> readAccounts(CapstanStoreClient.listOf(value));
+      default -> ok(MicroOp.parse(value).stream().map(this::get).toList());
+    };
+  }
+
+  /** Leaves a retry empty, so that the history shows the first attempt as aborted. */
+  private Reply attempt(List<MicroOp> steps) {
+    AtomicBoolean attempted = new AtomicBoolean();
+    return transact(
+        tx ->
+            attempted.getAndSet(true)
+                ? CONFLICT
+                : ok(steps.stream().map(step -> apply(tx, step)).toList()));
+  }
+
+  private MicroOp apply(TransactionContext tx, MicroOp step) {
+    List<String> list = list(tx.get(keyspace(step.key()), key(step.key())));
+    if (step.isRead()) {
+      return MicroOp.read(step.key(), list);
+    }
+    tx.put(keyspace(step.key()), key(step.key()), appended(list, step));
+    return step;
+  }
+
+  private Reply compareAndSet(MicroOp append) {
+    String row = append.key();
+    Optional<Value> held = plain(row, Level.STRONG).get(key(row)).value();
+    List<String> list = list(held.map(Value::bytes));
+    CasOutcome outcome =
+        plain(row, Level.STRONG)
+            .compareAndSet(key(row), CapstanStoreClient.expected(held), appended(list, append))
+            .value();
+    return outcome.applied() ? ok(List.of(MicroOp.read(row, list), append)) : CONFLICT;
+  }
+
+  private MicroOp get(MicroOp read) {
+    Level level = Objects.requireNonNull(GETS.get(request.operation()));
+    return MicroOp.read(
+        read.key(), list(plain(read.key(), level).get(key(read.key())).value().map(Value::bytes)));
+  }
+
+  private Reply readBatch(List<String> rows) {
+    List<Optional<byte[]>> values = multiGet(rows);
+    return ok(
+        IntStream.range(0, rows.size())
+            .mapToObj(i -> MicroOp.read(rows.get(i), list(values.get(i))))
+            .toList());
+  }
+
+  private List<Optional<byte[]>> multiGet(List<String> rows) {
+    return plain(rows.get(0), Level.STRONG).batchGet(keys(rows)).value().stream()
+        .map(row -> row.map(Value::bytes))
+        .toList();
+  }
+
+  private Reply transfer(List<String> arguments) {
+    String from = arguments.get(0);
+    String to = arguments.get(1);
+    long amount = Long.parseLong(arguments.get(2));
+    return transact(
+        tx -> {
+          long left = balance(tx.get(keyspace(from), key(from))) - amount;
+          if (left < 0) {
+            return Reply.fail("INSUFFICIENT_FUNDS: nothing was written");
+          }
+          setBalance(tx, from, left);
+          setBalance(tx, to, balance(tx.get(keyspace(to), key(to))) + amount);
+          return Reply.ok(request.value(), "", receipt(List.of(from, to)));
+        });
+  }
+
+  /**
+   * Stores the opening balance as an absent row, which exercises deletes and conditions on absence.
+   */
+  private void setBalance(TransactionContext tx, String account, long balance) {
+    if (balance == TransactionRequests.OPENING_BALANCE) {
+      tx.delete(keyspace(account), key(account));
+    } else {
+      tx.put(keyspace(account), key(account), Long.toString(balance).getBytes(UTF_8));
+    }
+  }
+
+  /** Reads accounts, which must be ordered by keyspace. */
+  private Reply readAccounts(List<String> accounts) {
+    Map<String, List<String>> byKeyspace =
+        accounts.stream()
+            .collect(
+                Collectors.groupingBy(
+                    TransactionCall::keyspace, LinkedHashMap::new, Collectors.toList()));
+    List<Optional<byte[]>> rows =
+        byKeyspace.size() == 1
+            ? multiGet(accounts)
+            : transact(
+                tx ->
+                    byKeyspace.entrySet().stream()
+                        .flatMap(part -> tx.getAll(part.getKey(), keys(part.getValue())).stream())
+                        .toList());
+    String balances =
+        IntStream.range(0, accounts.size())
+            .mapToObj(i -> accounts.get(i) + " " + balance(rows.get(i)))
+            .collect(Collectors.joining(", ", "{", "}"));
+    return Reply.ok(balances, "", "");
+  }
+
+  private <T> T transact(Function<TransactionContext, T> body) {
+    return client.transactions().with(options.get()).call(body);
+  }
+
+  private Keyspace plain(String row, Level level) {
+    return client.keyspace(keyspace(row)).with(options.get().withLevel(level));
+  }
+
+  private Reply ok(List<MicroOp> results) {
+    return Reply.ok(
+        MicroOp.format(results),
+        "",
+        receipt(results.stream().filter(step -> !step.isRead()).map(MicroOp::key).toList()));
+  }
+
+  private String receipt(List<String> written) {
+    return probe.spansShards(keys(written)) ? TransactionRequests.CROSS_SHARD : "";
+  }
+
+  private static String keyspace(String row) {
+    return row.startsWith("a") ? "strong" : TransactionProbe.SECOND_KEYSPACE;
+  }
+
+  private byte[] key(String row) {
+    return (request.key() + "/" + row).getBytes(UTF_8);
+  }
+
+  private List<byte[]> keys(List<String> rows) {
+    return rows.stream().map(this::key).toList();
+  }
+
+  private static long balance(Optional<byte[]> row) {
+    return row.map(bytes -> Long.parseLong(new String(bytes, UTF_8)))
+        .orElse((long) TransactionRequests.OPENING_BALANCE);
+  }
+
+  private static List<String> list(Optional<byte[]> row) {
+    return CapstanStoreClient.listOf(row.map(bytes -> new String(bytes, UTF_8)).orElse("[]"));
+  }
+
+  private static byte[] appended(List<String> list, MicroOp append) {
+    return CapstanStoreClient.listed(
+            Stream.concat(list.stream(), append.values().stream()).toList())
+        .getBytes(UTF_8);
+  }
+}

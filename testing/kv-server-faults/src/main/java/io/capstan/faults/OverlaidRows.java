@@ -1,0 +1,63 @@
+package io.capstan.faults;
+
+import com.google.protobuf.ByteString;
+import io.capstan.log.v1.OwnershipRecord;
+import io.capstan.server.core.Row;
+import io.capstan.server.replication.rows.HistoryReader;
+import io.capstan.server.replication.rows.PendingTransactions;
+import io.capstan.server.replication.rows.RowReader;
+import io.capstan.server.replication.rows.RowReader.At;
+import io.capstan.server.replication.rows.RowReader.Page;
+import io.capstan.server.replication.rows.RowReader.ScanLimit;
+import io.capstan.server.replication.rows.RowReader.ScanRange;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** A reader that overlays uncommitted writes on the stored rows. */
+record OverlaidRows(RowReader own, Overlay undecided) implements RowReader {
+  /** A lookup that returns null for a key without an uncommitted write. */
+  interface Overlay {
+    @Nullable Row get(int keyspaceIncarnation, ByteString key);
+  }
+
+  @Override
+  public @Nullable OwnershipRecord ownership() {
+    return own.ownership();
+  }
+
+  @Override
+  public PendingTransactions transactions() {
+    return own.transactions();
+  }
+
+  @Override
+  public HistoryReader history() {
+    return own.history();
+  }
+
+  @Override
+  public @Nullable Row get(int keyspaceIncarnation, ByteString key) {
+    Row row = undecided.get(keyspaceIncarnation, key);
+    return row == null ? own.get(keyspaceIncarnation, key) : row;
+  }
+
+  @Override
+  public At<List<Optional<Row>>> getAll(int keyspaceIncarnation, List<ByteString> userKeys) {
+    At<List<Optional<Row>>> found = own.getAll(keyspaceIncarnation, userKeys);
+    List<Optional<Row>> rows = new ArrayList<>(found.rows());
+    for (int i = 0; i < rows.size(); i++) {
+      Row row = undecided.get(keyspaceIncarnation, userKeys.get(i));
+      if (row != null) {
+        rows.set(i, Optional.of(row));
+      }
+    }
+    return new At<>(List.copyOf(rows), found.position());
+  }
+
+  @Override
+  public At<Page> scan(ScanRange range, ScanLimit limit) {
+    return own.scan(range, limit);
+  }
+}
