@@ -3,15 +3,20 @@ package io.capstan.jepsen.checker.transaction;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.jepsen.analyze.Shell;
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.linear.Bounds;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.History;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -109,6 +114,29 @@ class SerializabilityTest {
     found
         .anomalies()
         .forEach(anomaly -> assertTrue(anomaly.cycle().size() <= 6, anomaly.headline()));
+  }
+
+  @Test
+  @Tag("slow")
+  void aFileOfAHundredThousandRegisterTransactionsIsSerializable(@TempDir Path directory)
+      throws IOException {
+    History history =
+        new SimulatedDatabase(new SimulatedDatabase.Shape(false, 100_000, 50, 10, UNIQUE, 0), 1)
+            .run();
+    Path file =
+        Files.write(
+            directory.resolve("history.edn"),
+            history.events().stream()
+                .map(
+                    event ->
+                        "{:type :%s :process %d :value %s}"
+                            .formatted(event.type(), event.process(), event.value()))
+                .toList());
+    Shell shell = new Shell();
+    assertEquals(
+        0,
+        shell.run("jepsen", "analyze", file, "--consistency=serializable", "--time=10m"),
+        () -> shell.out() + shell.err());
   }
 
   private static void compareWithBruteForce(int seeds) {

@@ -1,0 +1,36 @@
+package io.capstan.jepsen.lab.scenario;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.jepsen.checker.run.Sufficiency;
+import io.capstan.jepsen.lab.LabContext;
+import io.capstan.jepsen.report.TextReport;
+import io.capstan.jepsen.run.Plan;
+import io.capstan.jepsen.run.RunResult;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The control for {@link BrokenTransactionsLab}: the same contention, on correct servers. */
+@Tag("slow")
+@Tag("consistency")
+class TransactionWorkloadsIT {
+  @Test
+  void contendedTransactionsAreValid(@TempDir Path directory) throws IOException {
+    Plan plan =
+        LabRuns.plan(
+            "transactions", List.of("strong"), List.of(), 3, 10, 1_000, Duration.ofSeconds(30), 1);
+    RunResult result =
+        LabRuns.runCold(
+            plan,
+            List.of(),
+            new Sufficiency(1_500, 0, 1),
+            new LabContext(directory, System.out::println));
+    TextReport.print(result, System.out, false);
+    assertTrue(result.verdict().isValid(), result.verdict().reason());
+  }
+}
