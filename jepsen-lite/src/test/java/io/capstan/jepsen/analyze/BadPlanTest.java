@@ -46,7 +46,7 @@ class BadPlanTest {
         "\"n1\"          | \"n1->n2\"        | kill cannot be applied to [n1->n2]",
         "\"kill\"        | \"earthquake\"    | unknown fault \"earthquake\"; expected one of [address",
         "\"strong\"      | \"weak\"          | has no lane \"weak\"; it has [strong",
-        "\"register\"    | \"bank\"          | workload \"bank\" is not one of register",
+        "\"register\"    | \"heap\"          | workload \"heap\" is not one of register",
         "\"proxy\"       | \"pigeons\"       | unknown back-end \"pigeons\"; expected one of [proxy",
         "\"capstan\"     | \"oracle\"        | unknown target \"oracle\"; expected one of [capstan",
         "\"kill\"        | \"partition-ring\"| partition-ring needs more than 3 nodes",
