@@ -1,5 +1,6 @@
 package io.capstan.server.gateway;
 
+import java.util.List;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -33,10 +34,10 @@ class SessionsTest {
 
   @Test
   void floorsOfAllShardsAndKeyspacesAccumulate() {
-    receive(OutcomeHeader.newBuilder().setSession(CLUSTER.sessionAt(7, 20)));
+    receive(OutcomeHeader.newBuilder().setSession(CLUSTER.sessionAt(7, 20, List.of())));
     seeRow(1, 5, false);
-    receive(OutcomeHeader.newBuilder().setSession(CLUSTER.sessionAt(8, 30)));
-    receive(OutcomeHeader.newBuilder().setSession(CLUSTER.sessionAt(7, 10)));
+    receive(OutcomeHeader.newBuilder().setSession(CLUSTER.sessionAt(8, 30, List.of())));
+    receive(OutcomeHeader.newBuilder().setSession(CLUSTER.sessionAt(7, 10, List.of())));
     receive(OutcomeHeader.newBuilder());
 
     assertEquals(20, token.strongFloor(7));
