@@ -166,7 +166,7 @@ public final class TransactionTable {
 
   private WriteOutcome inquire(AttemptId attempt, At at) {
     if (!commits.containsKey(attempt)) {
-      // Only the recovery of a lost cluster can leave an attempt that is ahead of this log.
+      // The upper limit ensures that no id can abort the attempts that begin after this entry.
       abortedBelow = Math.max(abortedBelow, Math.min(attempt.getBegun() + 1, at.index));
     }
     return withCommit(Outcomes.DONE, attempt);

@@ -109,7 +109,10 @@ public final class ClusterState {
     return newSession;
   }
 
-  /** Returns the serialized token of a session that has seen one log up to the given index, with the floors of the shard's former owners (protocols.md R12). */
+  /**
+   * Returns the serialized token of a session that has seen one log up to the given index, with the
+   * floors of the shard's former owners (protocols.md R12).
+   */
   public ByteString sessionAt(long lineage, long index, List<LogFloor> floors) {
     Seen last = lastSeen.get(lineage);
     if (last == null || last.index() != index || !last.floors().equals(floors)) {

@@ -135,17 +135,16 @@ public final class Participant implements ShardCalls {
     if (locks.has(message.getAttempt())) {
       return CompletableFuture.completedFuture(DUPLICATE);
     }
+    StepReads rows = new StepReads(replica.rows(), message.getStepsList());
     CompletionStage<WriteOutcome> vote =
         waits
-            .write(replica.log(), locks, command, deadlineNanos)
+            .prepare(replica.log(), locks, command, rows::wouldFail, deadlineNanos)
             .thenApply(Written::outcome)
             .thenApply(
                 outcome ->
                     outcome.getConflict() && locks.has(message.getAttempt()) ? DUPLICATE : outcome);
     if (message.getStepsList().stream().anyMatch(step -> step.getWrite().hasGet())) {
-      vote =
-          vote.thenApplyAsync(
-              new StepReads(replica.rows(), message.getStepsList())::underLocks, workers);
+      vote = vote.thenApplyAsync(rows::underLocks, workers);
     }
     return vote.thenApply(outcome -> withFloors(replica, outcome));
   }

@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The evaluation of read-only steps outside the log. Each keyspace is read from one snapshot. */
+/** The evaluation of steps outside the log. Each keyspace is read from one snapshot. */
 record StepReads(RowReader rows, List<TransactionStep> steps) {
   private static final LogVersion NO_VERSION = new LogVersion(0, 0);
 
@@ -45,6 +45,17 @@ record StepReads(RowReader rows, List<TransactionStep> steps) {
         Evaluation.of(steps, step -> found.get(step.getPosition()), NO_VERSION, 0).outcome();
     return (outcome.getApplied() ? withRows(outcome, found) : outcome)
         .toBuilder().setNumber(removal).build();
+  }
+
+  /** Returns true if a step fails on this replica's current rows, which may be outdated. */
+  boolean wouldFail() {
+    return !Evaluation.of(
+            steps,
+            step -> rows.get(step.getKeyspaceIncarnation(), step.getWrite().getKey()),
+            NO_VERSION,
+            0)
+        .outcome()
+        .getApplied();
   }
 
   /** Adds the rows to the outcome of a prepare. Its locks keep them unchanged. */

@@ -71,7 +71,7 @@ final class FaultyNode implements Substitutes, AutoCloseable {
   FaultyNode(Path directory) throws IOException {
     node = new TestNode(directory);
     // The gateway retries lock timeouts for as long as a peer call may take.
-node.start(Seams.system().with(this), "--strong-shards=3", "--timeout-peer-call=25s");
+    node.start(Seams.system().with(this), "--strong-shards=3", "--timeout-peer-call=25s");
     data = node.data();
     admin = node.admin();
   }

@@ -37,6 +37,9 @@ public final class TransactionSpeedLab implements Lab {
   private static final int COLD_ACCOUNTS = 1_000;
   private static final int WARM_UP_THREADS = 4;
 
+  /** The number of consecutive samples of one kind, so that each kind pays for its own cleanup. */
+  private static final int SERIES = 50;
+
   /** Larger than the default, so that the nodes use both JIT compilers, as in {@code kv up}. */
   private static final int HEAP_MEBIBYTES = 1024;
 
@@ -69,7 +72,8 @@ public final class TransactionSpeedLab implements Lab {
     try (LabCluster cluster = new LabCluster(context.directory(), name(), jvm, settings)) {
       Run run = new Run(cluster, report, seed);
       run.warmUp(warmUp);
-      run.measureLatency(brief ? 5 : 15, !brief);
+      run.measureLatency("", () -> Await.sleep(SAMPLE_PAUSE), brief ? 5 : 15, !brief);
+      run.measureLatency("back_to_back_", () -> {}, brief ? 2 : 10, !brief);
       long commits = run.contend(brief ? 15 : 20);
       return report.outcome(commits, run.problems);
     }
@@ -109,16 +113,16 @@ public final class TransactionSpeedLab implements Lab {
     }
 
     /** Reports the ratios, and judges them if the nodes are warm. */
-    void measureLatency(int seconds, boolean judged) {
-      List<Timed> kinds = sample("cold", seconds, () -> Await.sleep(SAMPLE_PAUSE));
+    void measureLatency(String prefix, Runnable pause, int seconds, boolean judged) {
+      List<Timed> kinds = sample("cold", seconds, pause);
       Timed put = kinds.get(0);
-      report.put("samples", put.nanos.size());
-      kinds.forEach(kind -> report.put(kind.name + "_median_ms", kind.medianMillis()));
+      report.put(prefix + "samples", put.nanos.size());
+      kinds.forEach(kind -> report.put(prefix + kind.name + "_median_ms", kind.medianMillis()));
       for (Timed kind : kinds.subList(1, kinds.size())) {
         double ratio = kind.medianMillis() / put.medianMillis();
-        report.put(kind.name + "_ratio", ratio);
+        report.put(prefix + kind.name + "_ratio", ratio);
         if (judged && ratio > RATIO_MAX) {
-          problems.add("%s takes %.2f times as long as a put".formatted(kind.name, ratio));
+          problems.add("%s takes %.2f times as long as a put".formatted(prefix + kind.name, ratio));
         }
       }
     }
@@ -133,8 +137,8 @@ public final class TransactionSpeedLab implements Lab {
               new Timed("two_writes", i -> accounts.writeTwo(client, i, i + 1)),
               new Timed("transfer", i -> accounts.transfer(client, i, i + 1)));
       long end = endAfter(seconds);
-      for (int i = 0; i < kinds.size() || ticker.nanos() - end < 0; i++) {
-        Timed kind = kinds.get(i % kinds.size());
+      for (int i = 0; i < SERIES * kinds.size() || ticker.nanos() - end < 0; i++) {
+        Timed kind = kinds.get(i / SERIES % kinds.size());
         long start = ticker.nanos();
         kind.operation.accept(3 * i); // an odd stride alternates between the shards
         kind.nanos.add(ticker.nanos() - start);

@@ -3,7 +3,7 @@ package io.capstan.server.replication.log;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
-import io.capstan.log.v1.TransactionCommand;
+import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.Steps;
@@ -15,6 +15,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -46,7 +47,7 @@ public final class LockWaits {
   /** Writes a command once its keys are free. If they stay locked, the outcome is a conflict. */
   public CompletionStage<Written> write(
       ShardLog log, LockQueue locks, Command command, long deadlineNanos) {
-    if (locks.count() > 0 || command.getTransaction().hasPrepare()) {
+    if (locks.count() > 0) {
       return writeInTurn(log, locks, command, deadlineNanos);
     }
     return log.write(command, deadlineNanos)
@@ -57,16 +58,46 @@ public final class LockWaits {
                     : CompletableFuture.completedFuture(written));
   }
 
+  /**
+   * Writes a prepare after the conflicting requests that arrived before it.
+   *
+   * @param isStale tests after a wait whether the conditions have become false. Such a prepare will
+   *     take no locks, so it gives up its turn at once, and a whole queue of them fails in one
+   *     entry
+   */
+  public CompletionStage<Written> prepare(
+      ShardLog log, LockQueue locks, Command command, BooleanSupplier isStale, long deadlineNanos) {
+    LockQueue.Turn turn = locks.enter(Claim.of(command), true);
+    return writeInTurn(
+        turn,
+        command,
+        deadlineNanos,
+        () -> {
+          boolean yields = turn.hasWaited() && Threads.mayBlock() && isStale.getAsBoolean();
+          CompletionStage<Written> written = log.write(command, deadlineNanos);
+          if (yields) {
+            turn.close();
+          }
+          return written;
+        });
+  }
+
   private CompletionStage<Written> writeInTurn(
       ShardLog log, LockQueue locks, Command command, long deadlineNanos) {
-    TransactionCommand message = command.getTransaction();
-    long until = message.getNoWait() ? ticker.nanos() : waitUntil(deadlineNanos);
-    LockQueue.Turn turn = locks.enter(Claim.of(command), message.hasPrepare());
-    return inTurn(
-            turn,
-            until,
-            () -> log.write(command, deadlineNanos),
-            written -> written.outcome().getConflict())
+    return writeInTurn(
+        locks.enter(Claim.of(command), false),
+        command,
+        deadlineNanos,
+        () -> log.write(command, deadlineNanos));
+  }
+
+  private CompletionStage<Written> writeInTurn(
+      LockQueue.Turn turn,
+      Command command,
+      long deadlineNanos,
+      Supplier<CompletionStage<Written>> write) {
+    long until = command.getTransaction().getNoWait() ? ticker.nanos() : waitUntil(deadlineNanos);
+    return inTurn(turn, until, write, written -> written.outcome().getConflict())
         .whenComplete((written, failure) -> turn.close())
         .thenApply(written -> written.orElse(LOCKED));
   }

@@ -153,6 +153,7 @@ public final class LockQueue {
     private final CompletableFuture<?> earlier;
     private final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
     private volatile boolean overtaken;
+    private volatile boolean waited;
 
     private Turn(Claim claim, CompletableFuture<?> earlier) {
       this.claim = claim;
@@ -170,6 +171,7 @@ public final class LockQueue {
         if (blockers.stream().anyMatch(held -> held.overdue)) {
           return CompletableFuture.failedFuture(new TimeoutException());
         }
+        waited = waited || !earlier.isDone() || !blockers.isEmpty();
         if (!earlier.isDone()) {
           return earlier.copy();
         }
@@ -182,6 +184,10 @@ public final class LockQueue {
      */
     public boolean wasOvertaken() {
       return overtaken;
+    }
+
+    public boolean hasWaited() {
+      return waited;
     }
 
     @Override
