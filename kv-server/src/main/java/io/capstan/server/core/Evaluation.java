@@ -4,7 +4,6 @@ import io.capstan.log.v1.Intent;
 import io.capstan.log.v1.TransactionStep;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.server.core.transaction.Steps;
-import io.capstan.version.LogVersion;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -17,17 +16,18 @@ import org.jspecify.annotations.Nullable;
  * @param locks the lock and effect of each step; empty if a step failed
  */
 public record Evaluation(WriteOutcome outcome, List<Intent.Lock> locks) {
-  /** Evaluates steps with distinct keys. See {@link Transition#apply} for the version and time. */
+  /**
+   * Evaluates steps with distinct keys at a shard time. Writes get the version {@link
+   * Steps#UNDECIDED}.
+   */
   public static Evaluation of(
-      List<TransactionStep> steps,
-      Function<TransactionStep, @Nullable Row> rows,
-      LogVersion version,
-      long nowMillis) {
+      List<TransactionStep> steps, Function<TransactionStep, @Nullable Row> rows, long nowMillis) {
+
     WriteOutcome.Builder outcome = Outcomes.DONE.toBuilder();
     List<Intent.Lock> locks = new ArrayList<>(steps.size());
     for (TransactionStep step : steps) {
       Row current = Transition.readsCurrent(step.getWrite()) ? rows.apply(step) : null;
-      Applied applied = Transition.apply(step.getWrite(), current, version, nowMillis);
+      Applied applied = Transition.apply(step.getWrite(), current, Steps.UNDECIDED, nowMillis);
       if (!applied.outcome().getApplied()) {
         return failed(step, applied.outcome());
       }

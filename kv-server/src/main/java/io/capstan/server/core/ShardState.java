@@ -248,7 +248,13 @@ public final class ShardState {
   }
 
   private TransactionTable.At context(LogVersion at, Rows rows) {
-    return new TransactionTable.At(entryIndex, at, time.millis(), rows, droppedKeyspaces);
+    return new TransactionTable.At(
+        entryIndex,
+        at,
+        time.millis(),
+        rows,
+        droppedKeyspaces,
+        decided -> versionOffset = decided.index() + 1 - entryIndex);
   }
 
   /** Intents do not migrate, and a shard that will be removed must first finish its commits. */

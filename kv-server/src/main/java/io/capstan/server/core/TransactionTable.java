@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -41,8 +42,19 @@ public final class TransactionTable {
    *
    * @param index the entry's log index, which can differ from the index in its versions
    * @param dropped the incarnations of the dropped keyspaces
+   * @param raiseVersions makes the shard's later versions higher than the given one
    */
-  record At(long index, LogVersion version, long nowMillis, Rows rows, Set<Integer> dropped) {}
+  record At(
+      long index,
+      LogVersion version,
+      long nowMillis,
+      Rows rows,
+      Set<Integer> dropped,
+      Consumer<LogVersion> raiseVersions) {
+    WriteOutcome.Builder withVersion(WriteOutcome outcome) {
+      return outcome.toBuilder().setVersion(ByteString.copyFrom(version.toBytes()));
+    }
+  }
 
   private final Map<AttemptId, Intent> intents = new HashMap<>();
   private final Map<AttemptId, CommitRecord> commits = new HashMap<>();
@@ -114,7 +126,7 @@ public final class TransactionTable {
           blocks(command) || intents.containsKey(attempt) ? Steps.CONFLICT : prepare(message, at);
       case DECIDE -> withCommit(decideOnce.get(), attempt);
       case INQUIRE -> inquire(attempt, at);
-      case RESOLVE -> resolve(attempt, message.getResolve(), at);
+      case RESOLVE -> resolve(attempt, message.getResolve(), message.getVersion(), at);
       case CLEAN_UP -> Outcomes.DONE;
       case READ, PAUSE, KIND_NOT_SET ->
           throw new UnknownCommandException("unknown kind of transaction command");
@@ -130,13 +142,12 @@ public final class TransactionTable {
         Intent.newBuilder()
             .setAttempt(message.getAttempt())
             .setIndex(at.index)
-            .setVersion(ByteString.copyFrom(at.version.toBytes()))
             .addAllLocks(steps.locks())
             .build());
     if (Steps.anyWrites(message.getStepsList())) {
       lastIntent = at.index;
     }
-    return steps.outcome().toBuilder().setNumber(at.index).build();
+    return at.withVersion(steps.outcome()).setNumber(at.index).build();
   }
 
   /** Decides an attempt of a request that has no outcome yet, and whose keys are not locked. */
@@ -152,16 +163,20 @@ public final class TransactionTable {
     if (!steps.outcome().getApplied()) {
       return steps.outcome();
     }
-    write(steps.locks(), at.version, at);
+    WriteOutcome outcome =
+        Steps.merge(
+            decide.getPrepared(), message.getStepsList(), at.withVersion(steps.outcome()).build());
+    write(steps.locks(), outcome.getVersion(), at);
     if (decide.getIntentsCount() > 0) {
       lastIntent = lastIntent == 0 ? at.index : lastIntent;
       add(
           CommitRecord.newBuilder()
               .setAttempt(message.getAttempt())
+              .setVersion(outcome.getVersion())
               .addAllIntents(decide.getIntentsList())
               .build());
     }
-    return Steps.merge(decide.getPrepared(), message.getStepsList(), steps.outcome());
+    return Steps.decided(outcome);
   }
 
   private WriteOutcome inquire(AttemptId attempt, At at) {
@@ -177,13 +192,13 @@ public final class TransactionTable {
     return commit == null ? outcome : outcome.toBuilder().setCommit(commit).build();
   }
 
-  private WriteOutcome resolve(AttemptId attempt, long committedIndex, At at) {
+  private WriteOutcome resolve(AttemptId attempt, long committedIndex, ByteString version, At at) {
     Intent intent = intents.remove(attempt);
     if (intent != null) {
       locks.remove(attempt, Claim.of(intent));
       changes.intents.put(attempt, Optional.empty());
       if (intent.getIndex() == committedIndex) {
-        write(intent.getLocksList(), Version.parse(intent.getVersion().toByteArray()), at);
+        write(intent.getLocksList(), version, at);
       }
     }
     return Outcomes.DONE;
@@ -204,11 +219,14 @@ public final class TransactionTable {
     return Evaluation.of(
         message.getStepsList(),
         step -> at.rows.get(step.getKeyspaceIncarnation(), step.getWrite().getKey()),
-        at.version,
         at.nowMillis);
   }
 
-  private static void write(List<Intent.Lock> locks, Version version, At at) {
+  private static void write(List<Intent.Lock> locks, ByteString decided, At at) {
+    LogVersion version = (LogVersion) Version.parse(decided.toByteArray());
+    if (version.compareTo(at.version) > 0) {
+      at.raiseVersions.accept(version);
+    }
     for (Intent.Lock lock : locks) {
       Effect effect =
           switch (lock.getEffectCase()) {

@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -47,7 +48,7 @@ final class TransactionRecovery {
   void run() {
     var batch = new RowStore.Batch();
     Map<IntentId, Intent> intents = new HashMap<>();
-    Set<IntentId> committed = new HashSet<>();
+    Map<IntentId, Version> committed = new HashMap<>();
     try (RowStore.View view = store.snapshot()) {
       for (int shard : deleteRecords(view, batch)) {
         TransactionRecords.read(
@@ -55,10 +56,16 @@ final class TransactionRecovery {
             new ShardKeys(shard),
             intent ->
                 intents.put(new IntentId(intent.getAttempt(), shard, intent.getIndex()), intent),
-            commit -> committed.addAll(intentsOf(commit)));
+            commit ->
+                intentsOf(commit)
+                    .forEach(
+                        id -> committed.put(id, Version.parse(commit.getVersion().toByteArray()))));
       }
-      intents.keySet().retainAll(committed);
-      intents.forEach((id, intent) -> apply(view, new ShardKeys(id.shard()), intent, batch));
+      intents.forEach(
+          (id, intent) ->
+              Optional.ofNullable(committed.get(id))
+                  .ifPresent(
+                      version -> apply(view, new ShardKeys(id.shard()), intent, version, batch)));
     }
     store.write(batch);
   }
@@ -79,12 +86,13 @@ final class TransactionRecovery {
         .toList();
   }
 
-  private void apply(RowStore.View view, ShardKeys keys, Intent intent, RowStore.Batch batch) {
+  private void apply(
+      RowStore.View view, ShardKeys keys, Intent intent, Version version, RowStore.Batch batch) {
     List<Integer> dropped =
         AppliedRecords.read(view, keys)
             .map(AppliedRecord::getDroppedKeyspacesList)
             .orElse(List.of());
-    Version version = Version.parse(intent.getVersion().toByteArray());
+
     for (Intent.Lock lock : intent.getLocksList()) {
       if ((lock.hasPut() || lock.hasDelete()) && !dropped.contains(lock.getKeyspaceIncarnation())) {
         write(keys, lock, version, batch);

@@ -11,7 +11,6 @@ import io.capstan.server.core.Row;
 import io.capstan.server.core.transaction.Steps;
 import io.capstan.server.replication.rows.RowReader;
 import io.capstan.v1.GetResult;
-import io.capstan.version.LogVersion;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -23,7 +22,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The evaluation of steps outside the log. Each keyspace is read from one snapshot. */
 record StepReads(RowReader rows, List<TransactionStep> steps) {
-  private static final LogVersion NO_VERSION = new LogVersion(0, 0);
 
   /** The outcome of a read that the coordinator must repeat with locks. */
   private static final WriteOutcome UNUSABLE = WriteOutcome.newBuilder().setNumber(-1).build();
@@ -41,8 +39,7 @@ record StepReads(RowReader rows, List<TransactionStep> steps) {
         || (removal != removalBefore && found.size() < steps.size())) {
       return UNUSABLE;
     }
-    WriteOutcome outcome =
-        Evaluation.of(steps, step -> found.get(step.getPosition()), NO_VERSION, 0).outcome();
+    WriteOutcome outcome = Evaluation.of(steps, step -> found.get(step.getPosition()), 0).outcome();
     return (outcome.getApplied() ? withRows(outcome, found) : outcome)
         .toBuilder().setNumber(removal).build();
   }
@@ -50,10 +47,7 @@ record StepReads(RowReader rows, List<TransactionStep> steps) {
   /** Returns true if a step fails on this replica's current rows, which may be outdated. */
   boolean wouldFail() {
     return !Evaluation.of(
-            steps,
-            step -> rows.get(step.getKeyspaceIncarnation(), step.getWrite().getKey()),
-            NO_VERSION,
-            0)
+            steps, step -> rows.get(step.getKeyspaceIncarnation(), step.getWrite().getKey()), 0)
         .outcome()
         .getApplied();
   }

@@ -24,7 +24,11 @@ class MigrationWithIntentsTest {
         .setSlice(slices.getFirst())
         .setWrite(Commands.put("k", "v"));
     long index = cluster.apply(source, command.build()).getNumber();
-    command.getTransactionBuilder().clearSteps().setResolve(index);
+    command
+        .getTransactionBuilder()
+        .clearSteps()
+        .setResolve(index)
+        .setVersion(Commands.version(index, 0));
     AtomicInteger steps = new AtomicInteger();
     cluster.betweenSteps =
         () -> {

@@ -74,9 +74,9 @@ class TransactionRecoveryTest {
   @MethodSource("writes")
   void aCommittedIntentHasTheSameEffectAsItsResolve(Write.Builder write) {
     long index = prepare(write);
-    decide(index);
+    ByteString version = decide(index);
     RowStore transferred = transferSnapshots();
-    apply(0, message().setResolve(index));
+    apply(0, message().setResolve(index).setVersion(version));
     List<String> expected = rowsAndExpiries();
     store = transferred;
     assertNotEquals(expected, rowsAndExpiries());
@@ -198,10 +198,12 @@ class TransactionRecoveryTest {
     return apply(0, message().setPrepare(true).addSteps(step(write))).getNumber();
   }
 
-  private void decide(long intentIndex) {
+  private ByteString decide(long intentIndex) {
     TransactionCommand.Builder decision = decision();
     decision.getDecideBuilder().addIntentsBuilder().setShard(0).setIndex(intentIndex);
-    assertTrue(apply(PRIMARY, decision).hasCommit());
+    WriteOutcome outcome = apply(PRIMARY, decision);
+    assertTrue(outcome.hasCommit());
+    return outcome.getVersion();
   }
 
   private static TransactionCommand.Builder decision() {

@@ -82,7 +82,10 @@ class TransactTest {
     assertEquals(first, node.transact(header().setIdempotencyKey("once"), steps).getResult());
     TransactResult rows = node.transact(get(b), in("other", get(b)), get(a));
     assertEquals(List.of("1", "2", "3"), values(rows));
-    assertEquals(first.getResults(2).getVersion(), rows.getResults(2).getRow().getVersion());
+    for (int i = 0; i < 3; i++) {
+      assertEquals(first.getResults(0).getVersion(), first.getResults(i).getVersion());
+      assertEquals(first.getResults(0).getVersion(), rows.getResults(i).getRow().getVersion());
+    }
   }
 
   @Test

@@ -5,7 +5,7 @@ import io.capstan.log.v1.Intent;
 import io.capstan.server.coordinator.ShardReplica;
 import io.capstan.server.core.Row;
 import io.capstan.server.replication.rows.RowReader;
-import io.capstan.version.Version;
+import io.capstan.version.LogVersion;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,7 +35,7 @@ public final class IntentsVisible implements BrokenMode {
         if (lock.hasPut()
             && lock.getKeyspaceIncarnation() == keyspace
             && lock.getKey().equals(key)) {
-          return Row.of(Version.parse(intent.getVersion().toByteArray()), lock.getPut());
+          return Row.of(new LogVersion(intent.getIndex(), 0), lock.getPut());
         }
       }
     }

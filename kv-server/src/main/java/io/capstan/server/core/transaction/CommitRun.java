@@ -24,7 +24,8 @@ import java.util.function.IntFunction;
  * @param ordered true if the shards are locked one at a time, which makes it safe to wait for locks
  * @param intents the shards that may hold an intent, each with the index to commit, or 0 to discard
  *     it
- * @param outcome the client's outcome, once the run {@link #hasOutcome}
+ * @param outcome the client's outcome, once the run {@link #hasOutcome}, with the commit record
+ *     once that is known
  */
 public record CommitRun(
     AttemptId attempt,
@@ -82,7 +83,12 @@ public record CommitRun(
       case DECIDE -> Map.of(plan.primary(), decision());
       case INQUIRE -> to(List.of(plan.primary()), shard -> message().setInquire(true));
       case RESOLVE ->
-          to(intents.keySet(), shard -> message().setResolve(intents.getOrDefault(shard, 0L)));
+          to(
+              intents.keySet(),
+              shard ->
+                  message()
+                      .setResolve(intents.getOrDefault(shard, 0L))
+                      .setVersion(outcome.getCommit().getVersion()));
       case FORGET ->
           to(List.of(plan.primary()), shard -> message().setCleanUp(true).addForget(attempt));
       case DONE -> Map.of();
@@ -178,7 +184,13 @@ public record CommitRun(
     SortedMap<Integer, Long> decided = new TreeMap<>(intents);
     decided.replaceAll((shard, index) -> 0L);
     commit.getIntentsList().forEach(intent -> decided.put(intent.getShard(), intent.getIndex()));
-    return new CommitRun(attempt, plan, ordered, Stage.RESOLVE, decided, result);
+    return new CommitRun(
+        attempt,
+        plan,
+        ordered,
+        Stage.RESOLVE,
+        decided,
+        result.toBuilder().setCommit(commit).build());
   }
 
   private static boolean isUnknown(WriteOutcome reply) {

@@ -1,9 +1,11 @@
 package io.capstan.server.core.transaction;
 
+import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.TransactionStep;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.ring.Token;
+import io.capstan.version.LogVersion;
 import java.util.List;
 
 /**
@@ -26,6 +28,11 @@ public final class Steps {
           .setConflict(true)
           .build();
 
+  /** The placeholder for the version of a transaction's writes, until the decision chooses it. */
+  public static final LogVersion UNDECIDED = new LogVersion(0, 0);
+
+  private static final ByteString UNDECIDED_BYTES = ByteString.copyFrom(UNDECIDED.toBytes());
+
   private Steps() {}
 
   public static boolean writes(TransactionStep step) {
@@ -42,14 +49,31 @@ public final class Steps {
         && (outcome.getErrorValue() == 0 || Failure.of(outcome.getError()).recorded());
   }
 
-  /** Adds the successful outcome of one shard's steps to the outcome of the transaction. */
+  /**
+   * Adds the successful outcome of one shard's steps to the transaction's, which keeps the higher
+   * version.
+   */
   public static WriteOutcome merge(
       WriteOutcome whole, List<TransactionStep> steps, WriteOutcome part) {
     WriteOutcome.Builder merged = whole.toBuilder().addAllFloors(part.getFloorsList());
+    if (ByteString.unsignedLexicographicalComparator()
+            .compare(part.getVersion(), whole.getVersion())
+        > 0) {
+      merged.setVersion(part.getVersion());
+    }
     for (int i = 0; i < steps.size(); i++) {
       set(merged, steps.get(i), part.getParts(i));
     }
     return merged.build();
+  }
+
+  /** Gives each write in a complete outcome the version of the transaction. */
+  public static WriteOutcome decided(WriteOutcome whole) {
+    WriteOutcome.Builder outcome = whole.toBuilder();
+    outcome.getPartsBuilderList().stream()
+        .filter(part -> part.getVersion().equals(UNDECIDED_BYTES))
+        .forEach(part -> part.setVersion(whole.getVersion()));
+    return outcome.build();
   }
 
   /** Returns the outcome of a transaction in which a step has failed. */

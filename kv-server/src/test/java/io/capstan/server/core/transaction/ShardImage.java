@@ -1,7 +1,6 @@
 package io.capstan.server.core.transaction;
 
 import com.google.protobuf.ByteString;
-import io.capstan.log.v1.AppliedRecord;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.server.core.Commands;
@@ -68,7 +67,9 @@ final class ShardImage {
   private static List<Object> contents(RowStore store) {
     List<Object> contents = new ArrayList<>();
     try (RowStore.View view = store.snapshot()) {
-      contents.add(AppliedRecords.read(view, Replica.KEYS).map(AppliedRecord::getAbortedBelow));
+      contents.add(
+          AppliedRecords.read(view, Replica.KEYS)
+              .map(row -> List.of(row.getAbortedBelow(), row.getVersionOffset())));
       for (RowKey prefix : ShardContents.prefixes(view, Replica.KEYS)) {
         if (prefix.kind() != RowKey.Kind.APPLIED) {
           view.entries(prefix, new PageLimit(100, 1 << 20))

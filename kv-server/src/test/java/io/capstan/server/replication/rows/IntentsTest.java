@@ -60,6 +60,13 @@ class IntentsTest {
   }
 
   @Test
+  void laterWritesGetHigherVersionsThanACommitFromAnotherShard() {
+    resolve(prepare("0+"));
+
+    assertEquals(Commands.version(102, 0), new Replica(store).one(PUT).getVersion());
+  }
+
+  @Test
   void aConditionOnAnExpiringRowBlocksReads() {
     replica.one(Commands.in(Replica.KEYSPACE, Commands.withTtl(Commands.put("k", "1"), 10)));
     prepare("0?");
@@ -142,7 +149,7 @@ class IntentsTest {
   }
 
   private void resolve(long index) {
-    apply(message().setResolve(index));
+    apply(message().setResolve(index).setVersion(Commands.version(100, 5)));
   }
 
   private WriteOutcome migrate(long id, UnaryOperator<MigrationStep.Builder> kind) {
