@@ -199,12 +199,19 @@ public final class EdnReader {
   private String token() throws IOException {
     StringBuilder token = new StringBuilder();
     int c = text.read();
-    while (c != EdnText.END && !Character.isWhitespace(c) && "()[]{}\",;".indexOf(c) < 0) {
+    while (!endsToken(c)) {
       token.append((char) c);
       c = text.read();
     }
     text.unread(c);
     return token.toString();
+  }
+
+  private static boolean endsToken(int c) {
+    return switch (c) {
+      case EdnText.END, '(', ')', '[', ']', '{', '}', '"', ',', ';' -> true;
+      default -> Character.isWhitespace(c);
+    };
   }
 
   private static Datum atom(String token) {

@@ -3,14 +3,20 @@ package io.capstan.jepsen.history.foreign;
 import io.capstan.jepsen.history.MalformedHistoryException;
 import io.capstan.jepsen.history.Position;
 import java.io.IOException;
-import java.io.PushbackReader;
 import java.io.Reader;
 
 /** A character stream that tracks line and column, and can skip EDN whitespace and comments. */
 final class EdnText {
   static final int END = -1;
 
-  private final PushbackReader in;
+  private static final int PUSHBACK = 2;
+  private final Reader in;
+
+  /** Avoids the lock that a reader takes for each character. Starts with room for pushback. */
+  private final char[] buffer = new char[128];
+
+  private int next = PUSHBACK;
+  private int limit = PUSHBACK;
   private long line = 1;
   private long column = 1;
 
@@ -18,7 +24,7 @@ final class EdnText {
   private long lineBreakColumn = 1;
 
   EdnText(Reader in) {
-    this.in = new PushbackReader(in, 2);
+    this.in = in;
   }
 
   /** Returns the position of the next character. */
@@ -27,7 +33,11 @@ final class EdnText {
   }
 
   int read() throws IOException {
-    int c = in.read();
+    if (next == limit) {
+      next = PUSHBACK;
+      limit = PUSHBACK + Math.max(0, in.read(buffer, PUSHBACK, buffer.length - PUSHBACK));
+    }
+    int c = next == limit ? END : buffer[next++];
     if (c == '\n') {
       lineBreakColumn = column;
       line++;
@@ -43,7 +53,7 @@ final class EdnText {
     if (c == END) {
       return;
     }
-    in.unread(c);
+    buffer[--next] = (char) c;
     line -= c == '\n' ? 1 : 0;
     column = c == '\n' ? lineBreakColumn : column - 1;
   }

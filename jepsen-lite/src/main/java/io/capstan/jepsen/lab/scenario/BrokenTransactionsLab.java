@@ -36,7 +36,7 @@ public final class BrokenTransactionsLab implements Lab {
   /**
    * A slow machine runs for longer, so that the chance of detection does not depend on its speed.
    */
-  private static final Sufficiency ENOUGH = new Sufficiency(400, 0, 1);
+  private static final Sufficiency ENOUGH = new Sufficiency(600, 0, 1);
 
   @Override
   public String name() {
