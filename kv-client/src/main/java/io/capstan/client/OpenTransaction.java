@@ -41,7 +41,7 @@ public final class OpenTransaction implements TransactionContext, AutoCloseable 
    * @throws CapstanException TRANSACTION_CONFLICT if a row changed after it was read, or any
    *     failure of a write. Retrying or looking up an unknown outcome yields a {@link
    *     WriteResult.Commit}.
-   * @throws IllegalStateException if the transaction has already ended
+   * @throws IllegalStateException if the transaction has already ended, or one of its writes failed
    */
   public void commit() {
     Optional<TransactionKey> changed = attempt.commit();

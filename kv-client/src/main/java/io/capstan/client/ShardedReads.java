@@ -67,7 +67,8 @@ final class ShardedReads {
   private CompletionStage<Answer<List<Optional<Value>>>> batchGet(
       ClusterView view, List<ByteString> keys, long endNanos) {
     if (!wantsSnapshot(view)) {
-      return readPerTarget(view, keys, endNanos);
+      return readPerTarget(view, keys, endNanos)
+          .thenCompose(answer -> repeatIfStale(answer, keys, endNanos));
     }
     return readSnapshot(keys, endNanos)
         .exceptionallyCompose(
@@ -76,6 +77,15 @@ final class ShardedReads {
                   case CROSS_SHARD, LIMIT_EXCEEDED -> readPerTarget(view, keys, endNanos);
                   default -> CompletableFuture.failedFuture(failure);
                 });
+  }
+
+  /** Repeats a read as a snapshot if it revealed that the keyspace has changed and needs one. */
+  private CompletionStage<Answer<List<Optional<Value>>>> repeatIfStale(
+      Answer<List<Optional<Value>>> answer, List<ByteString> keys, long endNanos) {
+    ClusterView latest = requests.cachedView();
+    return latest != null && wantsSnapshot(latest)
+        ? batchGet(latest, keys, endNanos)
+        : CompletableFuture.completedFuture(answer);
   }
 
   private boolean wantsSnapshot(ClusterView view) {

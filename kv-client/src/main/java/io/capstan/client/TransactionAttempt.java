@@ -3,20 +3,27 @@ package io.capstan.client;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.v1.Transact;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** One attempt of an optimistic transaction. Thread-safe; calls run one at a time. */
 final class TransactionAttempt implements TransactionContext {
   private final TransactionCalls calls;
   private final TransactionBuffer buffer = new TransactionBuffer();
   private final Map<String, Integer> incarnations = new HashMap<>();
+  private final @Nullable Thread owner;
+  private @Nullable Throwable failedCall;
   private boolean ended;
 
-  TransactionAttempt(TransactionCalls calls) {
+  /** Creates an attempt that only {@code owner} may use, or any thread if it is null. */
+  TransactionAttempt(TransactionCalls calls, @Nullable Thread owner) {
+    this.owner = owner;
     this.calls = calls;
   }
 
@@ -32,21 +39,39 @@ final class TransactionAttempt implements TransactionContext {
   }
 
   @Override
-  public synchronized void put(String keyspace, byte[] key, byte[] value, Duration ttl) {
-    requireOpen();
-    TransactionKey row = resolve(keyspace, key);
-    buffer.write(
-        row,
-        row.newStep()
-            .setPut(Operations.putOf(row.bytes(), ByteString.copyFrom(value), ttl))
-            .build());
+  public void put(String keyspace, byte[] key, byte[] value, Duration ttl) {
+    write(
+        keyspace,
+        key,
+        row ->
+            row.newStep().setPut(Operations.putOf(row.bytes(), ByteString.copyFrom(value), ttl)));
   }
 
   @Override
-  public synchronized void delete(String keyspace, byte[] key) {
+  public void delete(String keyspace, byte[] key) {
+    write(keyspace, key, row -> row.newStep().setDelete(Operations.deleteOf(row.bytes())));
+  }
+
+  private synchronized void write(
+      String keyspace, byte[] key, Function<TransactionKey, Transact.Step.Builder> step) {
     requireOpen();
-    TransactionKey row = resolve(keyspace, key);
-    buffer.write(row, row.newStep().setDelete(Operations.deleteOf(row.bytes())).build());
+    try {
+      TransactionKey row = resolve(keyspace, key);
+      buffer.write(row, step.apply(row).build());
+    } catch (Throwable e) {
+      failedCall = e;
+      throw e;
+    }
+  }
+
+  /** Throws if a commit could apply only some of the writes that the caller intended. */
+  synchronized void requireComplete() {
+    if (failedCall != null) {
+      throw new IllegalStateException(
+          "the transaction wrote nothing, because one of its calls failed; do not ignore "
+              + failedCall,
+          failedCall);
+    }
   }
 
   private TransactionKey resolve(String keyspace, byte[] key) {
@@ -61,6 +86,7 @@ final class TransactionAttempt implements TransactionContext {
   synchronized Optional<TransactionKey> commit() {
     requireOpen();
     end();
+    requireComplete();
     return buffer.hasWrites() ? calls.execute(buffer.checksAndWrites()) : validate();
   }
 
@@ -78,7 +104,7 @@ final class TransactionAttempt implements TransactionContext {
    * cannot conflict. A writer is validated anyway, so it gets parallel reads, which never lock.
    */
   synchronized TransactionAttempt next() {
-    TransactionAttempt next = new TransactionAttempt(calls);
+    TransactionAttempt next = new TransactionAttempt(calls, owner);
     next.incarnations.putAll(incarnations);
     if (buffer.hasWrites() || !next.prefetchSnapshot(buffer.readSet())) {
       calls.readEach(buffer.readSet()).forEach(next.buffer::addSnapshot);
@@ -103,6 +129,13 @@ final class TransactionAttempt implements TransactionContext {
     if (ended) {
       throw new IllegalStateException(
           "the transaction has ended; use it only inside its body, or before commit or close");
+    }
+    if (owner != null && !owner.equals(Thread.currentThread())) {
+      var misuse =
+          new IllegalStateException(
+              "a transaction can be used only on the thread that runs its body; use getAll to read rows in parallel");
+      failedCall = misuse;
+      throw misuse;
     }
   }
 }

@@ -14,8 +14,8 @@ import java.util.Optional;
  *
  * <p>All methods throw {@link IllegalStateException} after the attempt has ended. They throw {@link
  * CapstanException} with OPERATION_UNSUPPORTED for other kinds of keyspaces, and with
- * LIMIT_EXCEEDED beyond the limits on keys, bytes and duration. A failed call leaves the
- * transaction unchanged.
+ * LIMIT_EXCEEDED beyond the limits on keys, bytes and duration. After a failed write, the
+ * transaction cannot commit. The argument of a body is confined to the body's thread.
  */
 public interface TransactionContext {
   /** Returns a row's value, or empty if there is no row. */

@@ -47,12 +47,15 @@ final class TransactionRun<T> {
   }
 
   private T untilCommitted() {
-    for (var attempt = new TransactionAttempt(calls); ; attempt = attempt.next()) {
+    for (var attempt = new TransactionAttempt(calls, Thread.currentThread());
+        ;
+        attempt = attempt.next()) {
       long leftAtStart = calls.leftNanos();
       T result;
       try {
         result = body.apply(attempt);
-      } catch (RuntimeException | AssertionError e) {
+        attempt.requireComplete();
+      } catch (Throwable e) { // other JVM languages throw checked exceptions from any function
         attempt.end();
         Optional<TransactionKey> changed =
             mayStemFromReads(e) ? attempt.validate() : Optional.empty();
@@ -83,11 +86,12 @@ final class TransactionRun<T> {
     backoff.pause(conflicts, leftAtStart - left, usable);
   }
 
-  /** Returns false for an outage or an unknown outcome, which inconsistent reads cannot cause. */
+  /** Returns false for an interrupt, outage or unknown outcome, which reads cannot cause. */
   private static boolean mayStemFromReads(Throwable thrown) {
-    return failureOf(thrown)
-        .map(failure -> failure.definite() && !failure.retryable())
-        .orElse(true);
+    return !(thrown instanceof InterruptedException)
+        && failureOf(thrown)
+            .map(failure -> failure.definite() && !failure.retryable())
+            .orElse(true);
   }
 
   /** Returns the code of a failed request, whose exception the body may have wrapped. */

@@ -69,7 +69,8 @@ public final class Transactions {
    *
    * @throws CapstanException TRANSACTION_CONFLICT if conflicts last until the deadline, or any
    *     other failure of {@link OpenTransaction#commit}
-   * @throws IllegalStateException if called from the body of another transaction
+   * @throws IllegalStateException if called from the body of another transaction, or if the body
+   *     ignores a failed write or uses its argument on another thread
    */
   public void run(Consumer<TransactionContext> body) {
     var unused =
@@ -97,7 +98,11 @@ public final class Transactions {
    * @throws IllegalStateException if called from the body of another transaction
    */
   public OpenTransaction begin() {
-    return new OpenTransaction(new TransactionAttempt(start(OpenTransaction.DURATION_MAX)));
+    return new OpenTransaction(new TransactionAttempt(start(OpenTransaction.DURATION_MAX), null));
+  }
+
+  static boolean isRunningOnThisThread() {
+    return IN_BODY.get();
   }
 
   private TransactionCalls start(Duration limit) {

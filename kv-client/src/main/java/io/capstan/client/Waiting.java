@@ -6,6 +6,8 @@ import io.capstan.runtime.Threads;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ForkJoinWorkerThread;
+import java.util.concurrent.Phaser;
 import java.util.function.Supplier;
 
 /** Blocks on asynchronous stages for the blocking API. */
@@ -33,9 +35,20 @@ final class Waiting {
     return onWrite(
         () -> {
           CompletableFuture<T> commit = request.get().toCompletableFuture();
-          var unused = commit.handle((result, failure) -> true).join();
+          completionOf(commit).awaitAdvance(0);
           return commit;
         });
+  }
+
+  /**
+   * Returns a phaser that leaves phase 0 when the future completes. A fork-join worker that waits
+   * on the future itself runs other queued tasks, which would appear to be inside its transaction.
+   * Unlike a latch, a phaser lets the pool start a spare worker.
+   */
+  private static Phaser completionOf(CompletableFuture<?> future) {
+    Phaser done = new Phaser(1);
+    var unused = future.handle((result, failure) -> done.arrive());
+    return done;
   }
 
   private static <T> T on(Supplier<CompletionStage<T>> request, Failure interrupted) {
@@ -46,7 +59,13 @@ final class Waiting {
               + " would deadlock; use the asynchronous keyspace on this thread");
     }
     try {
-      return request.get().toCompletableFuture().get();
+      CompletableFuture<T> response = request.get().toCompletableFuture();
+      if (Thread.currentThread() instanceof ForkJoinWorkerThread
+          && Transactions.isRunningOnThisThread()
+          && !response.isDone()) {
+        completionOf(response).awaitAdvanceInterruptibly(0);
+      }
+      return response.get();
     } catch (ExecutionException e) {
       if (e.getCause() instanceof CapstanException failure) {
         throw failure;

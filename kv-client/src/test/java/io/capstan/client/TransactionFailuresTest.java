@@ -1,6 +1,7 @@
 package io.capstan.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -14,6 +15,10 @@ import io.capstan.v1.Mode;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.TransactResult;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
@@ -142,6 +147,62 @@ final class TransactionFailuresTest {
     assertEquals(20, ConflictBackoff.windowNanos(1, 10, 8000));
     assertEquals(320, ConflictBackoff.windowNanos(99, 10, 8000));
     assertEquals(10, ConflictBackoff.windowNanos(99, 10, 80));
+  }
+
+  @Test
+  void anIgnoredFailureOfAWritePreventsTheCommit() {
+    Consumer<TransactionContext> body =
+        tx -> {
+          write(tx);
+          assertThrows(CapstanException.class, () -> tx.delete("nowhere", KEY));
+        };
+    try (CapstanClient client = cluster.client().build();
+        OpenTransaction open = client.transactions().begin()) {
+      assertThrows(IllegalStateException.class, () -> client.transact(body));
+      body.accept(open);
+      assertThrows(IllegalStateException.class, open::commit);
+    }
+    assertEquals(0, cluster.node(1).receivedCount());
+  }
+
+  @Test
+  void onlyAnExplicitTransactionMayBeUsedByAnotherThread() {
+    Consumer<TransactionContext> body =
+        tx ->
+            CompletableFuture.runAsync(() -> write(tx), task -> new Thread(task).start())
+                .exceptionally(ignored -> null)
+                .join();
+    cluster.node(1).always(commit(true));
+    try (CapstanClient client = cluster.client().build();
+        OpenTransaction open = client.transactions().begin()) {
+      assertThrows(IllegalStateException.class, () -> client.transact(body));
+      body.accept(open);
+      open.commit();
+    }
+    assertEquals(1, cluster.node(1).receivedCount());
+  }
+
+  @Test
+  void aWaitingBodyRunsNoOtherTasksOfItsPool() throws Exception {
+    ForkJoinPool pool = new ForkJoinPool(1);
+    // A waiting worker helps only the default executor, which depends on the number of processors.
+    var runner =
+        new CompletableFuture<Thread>() {
+          @Override
+          public Executor defaultExecutor() {
+            return pool;
+          }
+        };
+    Consumer<TransactionContext> body =
+        tx ->
+            assertNotSame(
+                Thread.currentThread(),
+                Waiting.onRead(() -> runner.completeAsync(Thread::currentThread)));
+    try (CapstanClient client = cluster.client().build()) {
+      CompletableFuture.runAsync(() -> client.transact(body), pool).get(30, TimeUnit.SECONDS);
+    } finally {
+      pool.shutdownNow();
+    }
   }
 
   private void write(TransactionContext tx) {

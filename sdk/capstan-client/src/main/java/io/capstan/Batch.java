@@ -166,8 +166,8 @@ public final class Batch<K, V> {
   /**
    * Sends the batch and blocks for the result.
    *
-   * @return whether the batch was applied, with the version of its last write, which only rows of
-   *     the same shard share, or else the version of a row that failed its condition
+   * @return whether the batch was applied, with the version shared by all rows it wrote or, if it
+   *     was not applied, the version of a row that failed its condition
    * @throws RefusedException if the keys span shards of a keyspace with history; nothing is written
    * @throws OutcomeUnknownException if the batch may or may not have been applied
    */
@@ -195,7 +195,7 @@ public final class Batch<K, V> {
                         new Conditional<>(outcome.applied(), version(outcome), Optional.empty())));
   }
 
-  /** Returns the last version in a batch's results. Conditional deletes report none. */
+  /** Returns the version shared by a batch's writes, which conditional deletes do not report. */
   static Optional<Version> version(BatchOutcome outcome) {
     return outcome.results().stream()
         .map(Batch::version)

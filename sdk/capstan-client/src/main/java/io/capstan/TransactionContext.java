@@ -8,6 +8,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The reads and writes of one attempt of {@link Capstan#transact}, in STRONG keyspaces without
@@ -19,11 +22,13 @@ import java.util.Optional;
  * receipts do not apply.
  *
  * <p>All methods throw {@link RefusedException} for other kinds of keyspaces, beyond 512 keys or 4
- * MiB, and after the deadline. They throw {@link IllegalStateException} once the body has returned.
+ * MiB, and after the deadline. They throw {@link IllegalStateException} once the body has returned,
+ * and on any thread but the body's. After a failed write, the transaction cannot commit.
  */
 public final class TransactionContext {
   private final io.capstan.client.TransactionContext raw;
   private final Transactions runner;
+  private volatile @Nullable Throwable failedWrite;
 
   TransactionContext(io.capstan.client.TransactionContext raw, Transactions runner) {
     this.raw = raw;
@@ -60,14 +65,34 @@ public final class TransactionContext {
 
   /** Writes a row that expires after {@code ttl}, or never if {@code ttl} is zero. */
   public <K, V> void put(Keyspace<K, V> keyspace, K key, V value, Duration ttl) {
-    AsyncKeyspace<K, V> rows = runner.admit(keyspace);
-    translating(() -> raw.put(rows.name(), rows.key(key), rows.value(value), ttl));
+    write(keyspace, rows -> raw.put(rows.name(), rows.key(key), rows.value(value), ttl));
   }
 
   /** Deletes a row if it exists. */
   public <K, V> void delete(Keyspace<K, V> keyspace, K key) {
-    AsyncKeyspace<K, V> rows = runner.admit(keyspace);
-    translating(() -> raw.delete(rows.name(), rows.key(key)));
+    write(keyspace, rows -> raw.delete(rows.name(), rows.key(key)));
+  }
+
+  /** Runs the body, and throws if it ignored a failed write, which a codec may have caused. */
+  <T> T run(Function<TransactionContext, T> body) {
+    T result = body.apply(this);
+    Throwable ignored = failedWrite;
+    if (ignored != null) {
+      throw new IllegalStateException(
+          "the transaction wrote nothing, because one of its calls failed; do not ignore "
+              + ignored,
+          ignored);
+    }
+    return result;
+  }
+
+  private <K, V> void write(Keyspace<K, V> keyspace, Consumer<AsyncKeyspace<K, V>> write) {
+    try {
+      translating(() -> write.accept(runner.admit(keyspace)));
+    } catch (Throwable e) {
+      failedWrite = e;
+      throw e;
+    }
   }
 
   private static void translating(Runnable operation) {

@@ -53,8 +53,8 @@ public final class Transactions {
    *     written
    * @throws OutcomeUnknownException if the transaction may have committed; settle its {@link
    *     PendingWrite} instead of running it again
-   * @throws IllegalStateException if the body starts another transaction, or calls a keyspace of
-   *     this client directly
+   * @throws IllegalStateException if the body starts another transaction, ignores a failed write,
+   *     uses its argument on another thread, or calls a keyspace of this client directly
    */
   public void run(Consumer<TransactionContext> body) {
     var unused =
@@ -72,7 +72,7 @@ public final class Transactions {
     Throwable failure = null;
     try {
       return execute(ending.traceparent(), body);
-    } catch (RuntimeException | Error e) {
+    } catch (Throwable e) {
       failure = e;
       throw e;
     } finally {
@@ -84,7 +84,7 @@ public final class Transactions {
     var traced =
         traceparent.map(RequestOptions.DEFAULT::withTraceparent).map(raw::with).orElse(raw);
     try {
-      return traced.call(tx -> guard.runBody(() -> body.apply(new TransactionContext(tx, this))));
+      return traced.call(tx -> guard.runBody(() -> new TransactionContext(tx, this).run(body)));
     } catch (io.capstan.error.CapstanException e) {
       UnknownWrite write = Failures.unknownWrite(e);
       // A retry uses the keyspace in the original request.

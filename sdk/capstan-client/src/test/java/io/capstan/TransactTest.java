@@ -10,6 +10,7 @@ import io.capstan.v1.ChangeShardsRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -173,9 +174,7 @@ class TransactTest {
     node.createTagged("again");
     Keyspace<String, String> again = client.keyspace("again");
     again.put("k", "old");
-    try (CapstanClient operator = CapstanClient.builder().seeds(node.address).build()) {
-      operator.admin().dropKeyspace("again").toCompletableFuture().join();
-    }
+    drop("again");
     node.createTagged("again");
     client.transact(tx -> tx.put(again, "k", tx.get(again, "k").orElse("new")));
     assertEquals(Optional.of("new"), again.get("k"));
@@ -233,6 +232,85 @@ class TransactTest {
     }
     assertEquals(1, runs.get());
     assertEquals(Set.of("later"), Set.copyOf(rows.at(Level.STRONG).getAll(keys).values()));
+  }
+
+  @Test
+  void aMultiGetIsASnapshotOnceItsKeyspaceIsRecreatedWithoutHistory() {
+    OneNode.createWithHistory(node.address, "changed", false);
+    var changed =
+        client.keyspace("changed").at(Level.STRONG).receipts(receipt -> runs.incrementAndGet());
+    assertEquals(Map.of(), changed.getAll(keys("k", 32)));
+    assertTrue(runs.getAndSet(0) > 1);
+    drop("changed");
+    node.createTagged("changed");
+    assertEquals(Map.of(), changed.getAll(keys("k", 32)));
+    assertEquals(1, runs.get());
+  }
+
+  @Test
+  void aWriteThatFailsBeforeItIsEncodedPreventsTheCommit() {
+    Consumer<TransactionContext> body =
+        tx -> {
+          tx.put(rows, "half", "v");
+          assertThrows(
+              IllegalArgumentException.class, () -> tx.delete(other.keyspace("strong"), "k"));
+        };
+    assertThrows(IllegalStateException.class, () -> client.transact(body));
+    assertFalse(rows.exists("half"));
+  }
+
+  @Test
+  void checkedExceptionsAndErrorsAreValidatedToo() {
+    for (Throwable thrown : List.of(new IOException(), new StackOverflowError())) {
+      List<TransactionContext> attempts = new ArrayList<>();
+      Consumer<TransactionContext> body =
+          tx -> {
+            attempts.add(tx);
+            keys("odd", 2).forEach(key -> overwrite(List.of(key), tx.get(rows, key).orElse("v")));
+            throwUnchecked(thrown);
+          };
+      assertThrows(thrown.getClass(), () -> client.transact(body));
+      assertEquals(2, attempts.size());
+      assertThrows(IllegalStateException.class, () -> attempts.get(1).delete(rows, "k"));
+    }
+  }
+
+  @Test
+  void anUnknownCommitCanBeLookedUpAfterOneOfItsKeyspacesIsDropped() throws IOException {
+    node.createTagged("dropped");
+    try (Proxy proxy = new Proxy(node.address);
+        Capstan cut = Capstan.builder().seeds(node.address).channels(proxy).build()) {
+      cut.connect(Duration.ofSeconds(30));
+      proxy.mute();
+      Consumer<TransactionContext> body =
+          tx -> {
+            keys("kept", 32).forEach(key -> tx.put(cut.keyspace("strong"), key, "v"));
+            tx.put(cut.keyspace("dropped"), "k", "v");
+          };
+      var unknown =
+          assertThrows(
+              OutcomeUnknownException.class,
+              () -> cut.transactions().within(Duration.ofSeconds(2)).run(body));
+      Await.until("the transaction has committed", () -> rows.exists("kept0"));
+      drop("dropped");
+      proxy.heal();
+      PendingWrite write = unknown.pendingWrite().orElseThrow();
+      var still =
+          assertThrows(OutcomeUnknownException.class, () -> write.settle(Duration.ofSeconds(30)));
+      assertTrue(still.toString().contains("a keyspace was dropped"), still::toString);
+      assertTrue(cut.outcome(still.requestId().orElseThrow()).isApplied());
+    }
+  }
+
+  @SuppressWarnings("unchecked") // throws a checked exception as Kotlin does
+  private static <E extends Throwable> void throwUnchecked(Throwable thrown) throws E {
+    throw (E) thrown;
+  }
+
+  private static void drop(String keyspace) {
+    try (CapstanClient operator = CapstanClient.builder().seeds(node.address).build()) {
+      operator.admin().dropKeyspace(keyspace).toCompletableFuture().join();
+    }
   }
 
   /** Moves all but one slice out of the shard with the highest id, which is the primary. */

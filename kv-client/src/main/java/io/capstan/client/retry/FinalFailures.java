@@ -30,11 +30,14 @@ final class FinalFailures {
 
   /** Returns the error for a write that may have been applied. */
   static CapstanException unknown(CapstanException cause) {
+    String remedy =
+        switch (cause.failure()) {
+          case KEYSPACE_UNKNOWN, KEYSPACE_GONE ->
+              "a retry cannot tell once a keyspace was dropped, so pass the request id to the client's outcome() or to kv outcome. ";
+          default -> "retry it with the same request id, or read the row to find out. ";
+        };
     return CapstanException.of(
-        Failure.OUTCOME_UNKNOWN,
-        "the write may have been applied; retry it with the same request id, or read the row to"
-            + " find out. "
-            + cause.getMessage());
+        Failure.OUTCOME_UNKNOWN, "the write may have been applied; " + remedy + cause.getMessage());
   }
 
   /** Maps the cause to a definite error code, for a timed-out call that had no effect. */

@@ -59,7 +59,10 @@ final class Shell {
     this.ticker = ticker;
   }
 
-  /** Runs one input and returns the command's exit code, or 0 if the input has no command. */
+  /**
+   * Runs one input and returns the command's exit code, or 0 if the input has no command. An absent
+   * row inside a transaction also counts as 0, so that a script reaches its commit.
+   */
   int run(String input) {
     Words words = Words.of(input);
     int code = runTimed(words);
@@ -69,7 +72,9 @@ final class Shell {
     if (transaction.state() == State.ENDED) {
       transaction = new ShellTransaction();
     }
-    return code;
+    return code == Exit.NOT_FOUND.code() && transaction.state() == State.OPEN
+        ? Exit.OK.code()
+        : code;
   }
 
   /**

@@ -299,6 +299,15 @@ final class ShellCommandTest {
     assertFalse(ran.err().contains("discarded"), ran.err());
   }
 
+  @Test
+  void anAbsentRowInATransactionLeavesTheExitCodeToTheCommit() {
+    cluster.formatIs(9);
+    assertEquals(0, runs("begin", "get absent", "commit").exit());
+    assertEquals(1, runs("begin", "commit", "get absent").exit());
+    cluster.node(1).next(Behaviour.refuse(Failure.INTERNAL));
+    assertEquals(4, run(List.of("--keep-going"), "begin", "del a", "get a", "commit").exit());
+  }
+
   private Ran runs(String... lines) {
     return run(List.of(), lines);
   }
