@@ -13,7 +13,7 @@ import java.util.List;
 
 /** The result of checking a history in which all keys use the same model. */
 record Analysis(History history, Format format, String model, List<KeyFinding> keys)
-    implements AnalysisResult {
+    implements LaneResult {
   @Override
   public Verdict verdict() {
     return Linearizability.overall(keys);
@@ -26,15 +26,15 @@ record Analysis(History history, Format format, String model, List<KeyFinding> k
     out.println(verdict().kind());
   }
 
-  /** Returns a summary of the operation count, key count, format and model. */
-  String subject() {
+  @Override
+  public String subject() {
     int operations = keys.stream().mapToInt(KeyFinding::operations).sum();
     return "%d operations on %d keys, format %s, model %s"
         .formatted(operations, keys.size(), format.word(), model);
   }
 
-  /** Prints only the keys that are not VALID. */
-  void printExceptions(PrintStream out) {
+  @Override
+  public void printExceptions(PrintStream out) {
     print(out, keys.stream().filter(key -> !key.verdict().isValid()).toList());
   }
 

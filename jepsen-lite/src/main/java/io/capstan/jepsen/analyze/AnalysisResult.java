@@ -8,7 +8,7 @@ import java.io.PrintStream;
 import java.util.List;
 
 /** The printable result of checking a history. */
-sealed interface AnalysisResult permits Analysis, LaneAnalyses, TransactionAnalysis {
+sealed interface AnalysisResult permits LaneResult, LaneAnalyses {
   Verdict verdict();
 
   default List<Anomaly> anomalies() {

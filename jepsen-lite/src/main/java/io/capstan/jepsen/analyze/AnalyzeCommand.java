@@ -60,7 +60,7 @@ import picocli.CommandLine.Parameters;
       "  kv jepsen analyze bank.json --model bank --total 100",
       "%nA run directory, or the history.jsonl inside it, is checked against the guarantees of the",
       "run. A standalone history with several lanes, such as that of a killed run, is checked",
-      "lane by lane for linearizability, regardless of what each lane guarantees.",
+      "lane by lane, regardless of what each lane guarantees.",
       "%nFormats: capstan (recorded by kv jepsen), edn and json (Jepsen, Knossos, Porcupine's",
       "key-value tests, jepsen-in-java), log (jepsen.util). By default, the format is detected"
           + " from",
@@ -182,24 +182,19 @@ final class AnalyzeCommand implements Callable<Integer> {
         inputFormat == Format.CAPSTAN ? LaneAnalyses.lanes(history) : Map.of();
     Bounds bounds = bounds().together();
     if (lanes.size() < 2) {
-      String name = model == null ? TransactionFlags.guess(history) : model;
-      return transactions.applyTo(name, history)
-          ? transactions.analyze(history, inputFormat, name, initial, bounds)
-          : analyze(history, inputFormat, bounds);
-    }
-    if (transactions.applyTo(model == null ? Specs.guess(history) : model, history)) {
-      throw CommandFailed.usage(
-          file + " has several lanes, but transactions are checked on one",
-          "keep only the events of one level, or specify the run's directory");
+      return analyze(history, inputFormat, bounds);
     }
     var unused = history.operations();
-    Map<String, Analysis> found = new LinkedHashMap<>();
+    Map<String, LaneResult> found = new LinkedHashMap<>();
     lanes.forEach((lane, part) -> found.put(lane, analyze(part, inputFormat, bounds)));
     return new LaneAnalyses(found);
   }
 
-  private Analysis analyze(History history, Format inputFormat, Bounds bounds) {
-    String name = model == null ? Specs.guess(history) : model;
+  private LaneResult analyze(History history, Format inputFormat, Bounds bounds) {
+    String name = model == null ? TransactionFlags.guess(history) : model;
+    if (transactions.applyTo(name, history)) {
+      return transactions.analyze(history, inputFormat, name, initial, bounds, json);
+    }
     if (!Specs.NAMES.contains(name)) {
       throw CommandFailed.usage(
           "unknown model \"" + name + "\"",

@@ -2,6 +2,7 @@ package io.capstan.jepsen.analyze;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.jepsen.checker.Verdict;
+import io.capstan.jepsen.checker.transaction.Anomaly;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.History;
 import io.capstan.jepsen.history.Position;
@@ -13,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 
 /** The result of checking a history with several lanes, each of which has its own keys. */
-record LaneAnalyses(Map<String, Analysis> lanes) implements AnalysisResult {
+record LaneAnalyses(Map<String, LaneResult> lanes) implements AnalysisResult {
   /** Splits a history by lane, in order of each lane's first event. */
   static Map<String, History> lanes(History history) {
     Map<String, List<Integer>> indexes = new LinkedHashMap<>();
@@ -45,6 +46,11 @@ record LaneAnalyses(Map<String, Analysis> lanes) implements AnalysisResult {
   }
 
   @Override
+  public List<Anomaly> anomalies() {
+    return lanes.values().stream().flatMap(lane -> lane.anomalies().stream()).toList();
+  }
+
+  @Override
   public void print(PrintStream out) {
     lanes.forEach(
         (lane, analysis) -> {
@@ -59,7 +65,7 @@ record LaneAnalyses(Map<String, Analysis> lanes) implements AnalysisResult {
     json.writeStringField("verdict", verdict().kind().name());
     json.writeStringField("reason", verdict().reason());
     json.writeArrayFieldStart("lanes");
-    for (Map.Entry<String, Analysis> lane : lanes.entrySet()) {
+    for (Map.Entry<String, LaneResult> lane : lanes.entrySet()) {
       json.writeStartObject();
       json.writeStringField("lane", lane.getKey());
       lane.getValue().write(json);

@@ -18,12 +18,10 @@ import java.util.List;
  * @param consistency the name of the checked guarantee
  */
 record TransactionAnalysis(Analysis perKey, String consistency, TransactionFindings findings)
-    implements AnalysisResult {
+    implements LaneResult {
   @Override
   public Verdict verdict() {
-    // One list can refute a history on which the search across keys gave up.
-    boolean refuted = anomalies().isEmpty() && perKey.verdict().kind() == Verdict.Kind.INVALID;
-    return refuted ? perKey.verdict() : findings.verdict();
+    return findings.verdict();
   }
 
   @Override
@@ -38,15 +36,30 @@ record TransactionAnalysis(Analysis perKey, String consistency, TransactionFindi
   }
 
   @Override
+  public String subject() {
+    return "%d transactions, format %s, model %s, %s"
+        .formatted(transactions(), perKey.format().word(), perKey.model(), consistency);
+  }
+
+  @Override
   public void print(PrintStream out) {
-    out.printf(
-        "%d transactions, format %s, model %s, %s%n",
-        transactions(), perKey.format().word(), perKey.model(), consistency);
+    out.println(subject());
+    printFindings(out);
+    out.println(verdict().kind());
+  }
+
+  @Override
+  public void printExceptions(PrintStream out) {
+    if (!verdict().isValid()) {
+      printFindings(out);
+    }
+  }
+
+  private void printFindings(PrintStream out) {
     if (anomalies().isEmpty()) {
       out.println(Markup.visible(verdict().reason()));
     }
     new AnomalyReport(anomalies()).lines().forEach(out::println);
-    out.println(verdict().kind());
   }
 
   @Override

@@ -3,7 +3,6 @@ package io.capstan.jepsen.analyze;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.jepsen.checker.linear.Bounds;
 import io.capstan.jepsen.checker.linear.KeyFinding;
-import io.capstan.jepsen.checker.linear.Linearizability;
 import io.capstan.jepsen.checker.model.Specs;
 import io.capstan.jepsen.checker.transaction.BankChecker;
 import io.capstan.jepsen.checker.transaction.DataModel;
@@ -12,7 +11,7 @@ import io.capstan.jepsen.checker.transaction.TransactionFindings;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.Format;
 import io.capstan.jepsen.history.History;
-import io.capstan.jepsen.history.MalformedHistoryException;
+import io.capstan.jepsen.history.TransactionSyntax;
 import java.math.BigInteger;
 import java.util.List;
 import java.util.Objects;
@@ -36,10 +35,8 @@ final class TransactionFlags {
   /** The verb of a write step, which identifies the model. */
   private static final Pattern WRITE = Pattern.compile("\\[\"?:?(append|write|w)\"? ");
 
-  /** Limits on the additional check of each list on its own. */
-  private static final int PER_KEY_EVENTS_MAX = 20_000;
-
-  private static final int PER_KEY_STEPS_MAX = 100_000;
+  /** The results for single lists do not affect the verdict, so they get a quarter of the time. */
+  private static final int PER_KEY_TIME_PARTS = 4;
 
   @Option(
       names = {"--consistency", "--consistency-models"},
@@ -70,7 +67,7 @@ final class TransactionFlags {
         return BANK;
       }
       Matcher write = WRITE.matcher(String.valueOf(event.value()));
-      if (event.operation().equals("txn") && write.find()) {
+      if (TransactionSyntax.isTransaction(event) && write.find()) {
         return switch (write.group(1)) {
           case "w" -> RW_REGISTER;
           case "write" -> MULTI_REGISTER;
@@ -99,17 +96,18 @@ final class TransactionFlags {
           "omit them, or choose --model bank");
     }
     return model.equals(LISTS)
-        ? areSet() || history.events().stream().anyMatch(TransactionFlags::startsTransaction)
+        ? areSet() || history.events().stream().anyMatch(TransactionSyntax::isTransaction)
         : MODELS.contains(model);
   }
 
-  private static boolean startsTransaction(Event event) {
-    return event.operation().equals("txn")
-        || (event.type() == Event.Type.INVOKE && Serializability.isTransaction(event));
-  }
-
+  /** Checks a history, and each of its lists on its own if {@code withKeys} is set. */
   TransactionAnalysis analyze(
-      History recorded, Format format, String model, @Nullable String initial, Bounds bounds) {
+      History recorded,
+      Format format,
+      String model,
+      @Nullable String initial,
+      Bounds bounds,
+      boolean withKeys) {
     History history = Serializability.withInvocations(recorded);
     if (model.equals(BANK)) {
       return new TransactionAnalysis(
@@ -119,8 +117,11 @@ final class TransactionFlags {
     }
     boolean strict = !SERIALIZABLE.equals(consistency);
     DataModel data = dataModel(model, format, initial);
+    List<KeyFinding> keys =
+        withKeys && strict && data.lists()
+            ? Serializability.checkEachList(history, bounds.timeShare(PER_KEY_TIME_PARTS))
+            : List.of();
     TransactionFindings findings = new Serializability(data, strict).check(history, bounds);
-    List<KeyFinding> keys = strict && data.lists() ? perKey(history, bounds) : List.of();
     return new TransactionAnalysis(
         new Analysis(history, format, model, keys), strict ? STRICT : SERIALIZABLE, findings);
   }
@@ -130,20 +131,5 @@ final class TransactionFlags {
     return model.equals(LISTS)
         ? DataModel.LISTS
         : DataModel.registers(initial == null ? Objects.requireNonNullElse(usual, "nil") : initial);
-  }
-
-  /** Checks each list for linearizability, if the history is small and in Elle's plain form. */
-  private static List<KeyFinding> perKey(History history, Bounds bounds) {
-    if (history.events().size() > PER_KEY_EVENTS_MAX
-        || history.events().stream()
-            .anyMatch(event -> startsTransaction(event) && !event.key().isEmpty())) {
-      return List.of();
-    }
-    try {
-      return Linearizability.check(
-          history, Specs.named(LISTS, null), bounds.atMost(PER_KEY_STEPS_MAX));
-    } catch (MalformedHistoryException notPlain) {
-      return List.of();
-    }
   }
 }

@@ -11,6 +11,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
@@ -66,6 +68,7 @@ class AnalyzeTransactionsTest {
         "1 | {0 3, 1 7} | --total=11 | 10 instead of 11",
         "1 | {0 3, 1 8} | --json | wrong-total",
         "1 | {0 10, 1 nil} | --json | nil-balance",
+        "1 | {0 5, 99 5} | --json | unknown account 99",
         "1 | {0 11, 1 -1} | --json | negative-balance",
         "0 | {0 11, 1 -1} | --allow-negative-balances | constant total",
         "2 | {0 :many} | --json | map of accounts to integers",
@@ -90,6 +93,72 @@ class AnalyzeTransactionsTest {
     assertTrue(shell.err().contains(message), shell.err());
   }
 
+  /** Each operation is a function and a value, and may have more fields. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "0 | write [[:w :x 1] [:w :y 1]]; read [[:r :x 1] [:r :y 1]]",
+        "1 | write [[:w :x 1] [:w :y 1]]; read [[:r :x nil] [:r :y 1]]",
+        "0 | write [7 [[:w :x 1]]]; read [8 [[:r :x nil]]]",
+        "0 | txn [[:append :x 1]]; read [[:r :x [1]]]",
+        "0 | append [[:append :x 1]]; txn [[:r :x [1]]]",
+        "0 | append [:x 1]; txn [[:r :x [1]] [:r :y []]]",
+        "0 | append 1 :key :x; append 1 :key :x; txn [[:r :x [1 1]]]",
+        "1 | append 1 :key :x; append 1 :key :x; txn [[:r :x []]]",
+        "0 | txn [7 [[:append :x 1] [:append :x 1]]]; txn [8 [[:r :x []]]]",
+        "0 | txn [[:append :x 1]]; txn [[:append :x 1]]; read-eventual [[:r :x [1]]]",
+        "1 | txn [[:append :x 1] [:append :x 1]]; read-eventual [[:r :x [1]]]",
+        "0 | txn [[:write :x 1]]; txn [[:write :x 0]]; txn [[:read :x 0]]",
+        "1 | txn [[:write :x 1]]; txn [[:write :x 0]]; txn [[:read :x 1]]",
+        "0 | read {0 9}; transfer {:from 0 :to 1 :amount 4}; read {0 5, 1 4}",
+        "1 | read nil; transfer {:from 0 :to 1 :amount 4}; read nil",
+      })
+  void everyNotationIsUnderstood(int exit, String operations) throws IOException {
+    assertEquals(
+        exit,
+        analyze(serial(Stream.of(operations.split("; ", -1))), "--json"),
+        () -> shell.out() + shell.err());
+    assertEquals(exit == 1, shell.out().contains("INVALID"), shell.out());
+  }
+
+  @Test
+  void aLargeHistoryStillHasTheResultOfEachKey() throws IOException {
+    Stream<String> appends =
+        IntStream.range(0, 11_000).mapToObj(key -> "txn [[:append " + key + " 1]]");
+    Stream<String> stale = Stream.of("txn [[:append 0 1]]", "txn [[:r 0 [1]]]");
+    assertEquals(1, analyze(serial(Stream.concat(appends, stale)), "--json"));
+    JsonNode keys = new ObjectMapper().readTree(shell.out()).path("keys");
+    assertEquals(11_000, keys.size());
+    assertEquals("INVALID", keys.at("/0/verdict").asText());
+    assertEquals("VALID", keys.at("/1/verdict").asText());
+  }
+
+  @Test
+  void aHistoryWithOnlyNamedProcessesIsRefused() throws IOException {
+    assertEquals(2, analyze(STALE_READ.replace(":process ", ":process :c")));
+    assertTrue(shell.err().contains("\"c0\" with numbers"), shell.err());
+  }
+
+  @Test
+  void eachLaneGetsItsOwnVerdict() throws IOException {
+    String event =
+        """
+        {"type":"%s","process":0,"nanos":0,"node":"n1","level":"%s","operation":"txn","key":"","value":"%s"}
+        """;
+    String history =
+        event.formatted("invoke", "a", "[[append x 1]]")
+            + event.formatted("ok", "a", "[[append x 1]]")
+            + event.formatted("invoke", "b", "[[r x nil]]")
+            + event.formatted("ok", "b", "[[r x [1]]]");
+    assertEquals(1, analyze(history), shell::err);
+    assertTrue(shell.out().contains("lane a: VALID"), shell.out());
+    assertTrue(shell.out().contains("garbage-read"), shell.out());
+    assertEquals(1, analyze(history, "--json"));
+    assertEquals(
+        "INVALID", new ObjectMapper().readTree(shell.out()).at("/lanes/1/keys/0/verdict").asText());
+  }
+
   @Test
   void publicHistoriesGetTheirKnownVerdicts() throws IOException {
     Path manifest =
@@ -112,6 +181,13 @@ class AnalyzeTransactionsTest {
       }
     }
     assertEquals(Set.copyOf(TransactionFlags.MODELS), models);
+  }
+
+  private static String serial(Stream<String> operations) {
+    return operations
+        .map(operation -> ":f :" + operation.replaceFirst(" ", " :value "))
+        .map(fields -> "{:type :invoke " + fields + "}\n{:type :ok " + fields + "}\n")
+        .collect(Collectors.joining());
   }
 
   private int analyze(String history, Object... options) throws IOException {

@@ -45,6 +45,11 @@ public record Bounds(
     return new Bounds(Math.min(stepsMax, steps), memoryWordsMax, ticker, time, endNanos);
   }
 
+  /** Returns a copy with one of {@code parts} equal shares of the time limit. */
+  public Bounds timeShare(int parts) {
+    return new Bounds(stepsMax, memoryWordsMax, ticker, time.dividedBy(parts), endNanos);
+  }
+
   /** Returns a copy whose time limit starts now and is shared by all analyses that use it. */
   public Bounds together() {
     return new Bounds(stepsMax, memoryWordsMax, ticker, time, OptionalLong.of(analysisEndNanos()));

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * transaction's steps on one key are atomic. A list is represented as a string of terminated
  * elements.
  */
-record ListSpec() implements Spec<TextStep> {
+public record ListSpec() implements Spec<TextStep> {
   /** The element terminator, which cannot appear unescaped in EDN. */
   private static final char END = '\0';
 
@@ -43,7 +43,8 @@ record ListSpec() implements Spec<TextStep> {
         .collect(Collectors.toMap(Map.Entry::getKey, key -> combine(key.getValue())));
   }
 
-  private static TextStep combine(List<TextStep> steps) {
+  /** Returns one atomic step that consists of the given ones. */
+  public static TextStep combine(List<TextStep> steps) {
     return steps.size() == 1 ? steps.get(0) : new All(steps);
   }
 
@@ -66,9 +67,9 @@ record ListSpec() implements Spec<TextStep> {
     }
   }
 
-  private static List<Datum> list(Datum value) {
+  private static List<String> list(Datum value) {
     if (value instanceof Datum.Items items) {
-      return items.items();
+      return items.items().stream().map(item -> String.valueOf(item.plain())).toList();
     } else if (value.equals(Datum.Atom.NIL)) {
       return List.of();
     }
@@ -80,13 +81,12 @@ record ListSpec() implements Spec<TextStep> {
     byKey.computeIfAbsent(key, absent -> new ArrayList<>()).add(step);
   }
 
-  private static TextStep append(@Nullable String element) {
+  public static TextStep append(@Nullable String element) {
     return new Append(element + String.valueOf(END));
   }
 
-  private static TextStep read(List<Datum> list) {
-    return new Read(
-        list.stream().map(element -> element.plain() + END).collect(Collectors.joining()));
+  public static TextStep read(List<String> list) {
+    return new Read(list.stream().map(element -> element + END).collect(Collectors.joining()));
   }
 
   @Override

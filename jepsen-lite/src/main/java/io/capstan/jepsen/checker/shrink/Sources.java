@@ -2,9 +2,9 @@ package io.capstan.jepsen.checker.shrink;
 
 import io.capstan.jepsen.checker.Elements;
 import io.capstan.jepsen.checker.transaction.MicroOp;
-import io.capstan.jepsen.checker.transaction.Serializability;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.Operation;
+import io.capstan.jepsen.history.TransactionSyntax;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -74,7 +74,7 @@ final class Sources {
     Event invoke = operation.invoke();
     String verb = invoke.operation();
     String value = String.valueOf(invoke.value());
-    if (Serializability.isTransaction(invoke)) {
+    if (TransactionSyntax.isTransaction(invoke)) {
       return elements(invoke, false);
     } else if (READS.contains(verb)) {
       return List.of();
@@ -91,7 +91,7 @@ final class Sources {
   private List<Effect> dependencies(Operation operation) {
     Event invoke = operation.invoke();
     String verb = invoke.operation();
-    if (Serializability.isTransaction(invoke)) {
+    if (TransactionSyntax.isTransaction(invoke)) {
       return operation.acknowledged() ? elements(operation.end(), true) : List.of();
     } else if (READS.contains(verb)) {
       return operation.acknowledged() ? read(operation.end()) : List.of();

@@ -31,6 +31,10 @@ final class Anomalies {
                 cycle));
   }
 
+  void addNoOrder(List<Txn> conflict) {
+    add("no-serial-order", conflict, "every order of the transactions contradicts some read");
+  }
+
   private Anomaly.Participant participant(Txn txn) {
     return Anomaly.Participant.of(
         history,

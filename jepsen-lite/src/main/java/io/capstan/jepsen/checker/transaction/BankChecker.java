@@ -1,6 +1,7 @@
 package io.capstan.jepsen.checker.transaction;
 
 import io.capstan.jepsen.checker.Verdict;
+import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.History;
 import io.capstan.jepsen.history.Operation;
 import io.capstan.jepsen.history.foreign.Datum;
@@ -8,22 +9,33 @@ import io.capstan.jepsen.history.foreign.EdnReader;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
  * The checker of Jepsen's bank test: transfers move money between accounts, so every read of all
- * accounts must show the same total. Each key of the history is a separate bank.
+ * accounts must show the same total. Each key of the history is a separate bank, whose accounts are
+ * those that most reads show and those that a transfer names.
  *
  * @param total the money in each bank; if empty, the total that most reads show
  * @param allowNegative whether accounts may be overdrawn
  */
 public record BankChecker(Optional<BigInteger> total, boolean allowNegative) {
-  private record Read(Operation operation, BigInteger sum, boolean negative, boolean nil) {}
+  private static final Pattern PARTY = Pattern.compile("\\b(?:from|to) [:\"]?([^\\s,\"}]+)");
+
+  private record Read(
+      Operation operation, Set<String> accounts, BigInteger sum, boolean negative, boolean nil) {}
 
   /**
    * Checks a history.
@@ -34,10 +46,14 @@ public record BankChecker(Optional<BigInteger> total, boolean allowNegative) {
   public TransactionFindings check(History history) {
     Map<String, List<Read>> banks = reads(history);
     Map<String, Anomaly> anomalies = new LinkedHashMap<>();
-    for (List<Read> reads : banks.values()) {
-      BigInteger expected = total.orElseGet(() -> mostFrequentTotal(reads));
+    Map<String, Set<String>> named = transferAccounts(history);
+    for (Map.Entry<String, List<Read>> bank : banks.entrySet()) {
+      List<Read> reads = bank.getValue();
+      BigInteger expected = total.orElseGet(() -> mostFrequent(reads, Read::sum));
+      Set<String> accounts = new HashSet<>(mostFrequent(reads, Read::accounts));
+      accounts.addAll(named.getOrDefault(bank.getKey(), Set.of()));
       for (Read read : reads) {
-        problems(read, expected)
+        problems(read, expected, accounts)
             .forEach(
                 (type, problem) ->
                     anomalies.computeIfAbsent(
@@ -52,16 +68,22 @@ public record BankChecker(Optional<BigInteger> total, boolean allowNegative) {
             : new Verdict(Verdict.Kind.VALID, count + " reads show a constant total"));
   }
 
-  private Map<String, String> problems(Read read, BigInteger expected) {
+  private Map<String, String> problems(Read read, BigInteger expected, Set<String> accounts) {
     Map<String, String> problems = new LinkedHashMap<>();
     if (read.nil) {
-      problems.put("nil-balance", "an account without a balance");
+      problems.put(
+          "nil-balance", read.accounts.isEmpty() ? "no balances" : "an account without a balance");
     } else if (!read.sum.equals(expected)) {
       problems.put("wrong-total", "a total of " + read.sum + " instead of " + expected);
     }
     if (read.negative && !allowNegative) {
       problems.put("negative-balance", "a negative balance");
     }
+    read.accounts.stream()
+        .filter(account -> !accounts.contains(account))
+        .sorted()
+        .findFirst()
+        .ifPresent(account -> problems.put("unexpected-account", "the unknown account " + account));
     return problems;
   }
 
@@ -70,14 +92,30 @@ public record BankChecker(Optional<BigInteger> total, boolean allowNegative) {
     return new Anomaly(type, reader.name() + " read " + problem, List.of(reader), List.of());
   }
 
-  private static BigInteger mostFrequentTotal(List<Read> reads) {
-    Map<BigInteger, Integer> counts = new LinkedHashMap<>();
-    reads.forEach(read -> counts.merge(read.sum, 1, Integer::sum));
+  private static <T> T mostFrequent(List<Read> reads, Function<Read, T> property) {
+    Map<T, Integer> counts = new LinkedHashMap<>();
+    reads.forEach(read -> counts.merge(property.apply(read), read.nil ? 0 : 1, Integer::sum));
     return Collections.max(counts.entrySet(), Map.Entry.comparingByValue()).getKey();
+  }
+
+  /** Returns the accounts that transfers name, by bank. Some tests create accounts on demand. */
+  private static Map<String, Set<String>> transferAccounts(History history) {
+    Map<String, Set<String>> named = new HashMap<>();
+    for (Event event : history.events()) {
+      if (event.operation().equals("transfer")) {
+        Set<String> accounts = named.computeIfAbsent(event.key(), added -> new HashSet<>());
+        PARTY
+            .matcher(String.valueOf(event.value()))
+            .results()
+            .forEach(party -> accounts.add(party.group(1)));
+      }
+    }
+    return named;
   }
 
   private static Map<String, List<Read>> reads(History history) {
     Map<String, List<Read>> banks = new LinkedHashMap<>();
+    Map<Set<String>, Set<String>> accountSets = new HashMap<>();
     for (Operation operation : history.operations()) {
       String verb = operation.invoke().operation();
       if (!verb.startsWith("read") && !verb.equals("transfer")) {
@@ -91,7 +129,7 @@ public record BankChecker(Optional<BigInteger> total, boolean allowNegative) {
         try {
           banks
               .computeIfAbsent(operation.invoke().key(), added -> new ArrayList<>())
-              .add(read(operation));
+              .add(read(operation, accountSets));
         } catch (IllegalArgumentException e) {
           throw history.refusal(
               operation.finish(),
@@ -102,11 +140,12 @@ public record BankChecker(Optional<BigInteger> total, boolean allowNegative) {
     return banks;
   }
 
-  private static Read read(Operation operation) {
-    List<Datum> all =
+  /** Parses a read. Reads of the same accounts share one set from {@code accountSets}. */
+  private static Read read(Operation operation, Map<Set<String>, Set<String>> accountSets) {
+    Map<String, Datum> all =
         balances(EdnReader.parse(Objects.requireNonNullElse(operation.end().value(), "{}")));
     List<BigInteger> numbers =
-        all.stream()
+        all.values().stream()
             .flatMap(balance -> Stream.ofNullable(balance.plain()))
             .map(
                 text ->
@@ -115,16 +154,19 @@ public record BankChecker(Optional<BigInteger> total, boolean allowNegative) {
             .toList();
     return new Read(
         operation,
+        accountSets.computeIfAbsent(all.keySet(), first -> first),
         numbers.stream().reduce(BigInteger.ZERO, BigInteger::add),
         numbers.stream().anyMatch(balance -> balance.signum() < 0),
-        numbers.size() < all.size());
+        all.isEmpty() || numbers.size() < all.size());
   }
 
-  private static List<Datum> balances(Datum value) {
+  private static Map<String, Datum> balances(Datum value) {
     if (value instanceof Datum.Table table) {
-      return List.copyOf(table.fields().values());
+      return table.fields();
     } else if (value instanceof Datum.Items items) {
-      return items.items();
+      return IntStream.range(0, items.items().size())
+          .boxed()
+          .collect(Collectors.toMap(String::valueOf, items.items()::get));
     }
     throw new IllegalArgumentException("not a collection of balances");
   }

@@ -7,13 +7,10 @@ import io.capstan.jepsen.checker.linear.KeyFinding;
 import io.capstan.jepsen.checker.linear.Linearizability;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.History;
-import io.capstan.jepsen.history.Operation;
 import io.capstan.jepsen.history.Position;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /**
  * The checker for transactions on lists or registers. VALID means that a serial order exists, and
@@ -30,13 +27,6 @@ public record Serializability(DataModel model, boolean strict) {
     return WEAK_READS.contains(event.operation());
   }
 
-  /** Returns true if the value of an invocation is a sequence of {@link MicroOp}s. */
-  public static boolean isTransaction(Event invoke) {
-    String value = invoke.value();
-    return invoke.operation().equals("txn")
-        || (value != null && value.startsWith("[[") && !invoke.operation().equals("append"));
-  }
-
   /**
    * Checks a history.
    *
@@ -47,19 +37,42 @@ public record Serializability(DataModel model, boolean strict) {
     List<Txn> txns = new TxnParser(model).parse(history);
     Anomalies anomalies = new Anomalies(history, model);
     Writes writes = new Writes(txns, model, anomalies);
+    Set<String> ambiguous = writes.ambiguousKeys();
+    List<Txn> inferable = txns;
+    if (!ambiguous.isEmpty()) {
+      // An order that explains all keys also explains some, so anomalies among the rest are real.
+      txns.forEach(writes::checkAmbiguousReads);
+      inferable = txns.stream().map(txn -> txn.without(ambiguous)).toList();
+      writes = new Writes(inferable, model, anomalies);
+    }
+    Bounds shared = bounds.together();
     String gaveUp =
-        writes.areUnique()
-            ? checkGraph(new DependencyGraph(txns), writes, anomalies, new Budget(bounds))
-            : searchStates(history, txns, anomalies, bounds);
+        checkGraph(new DependencyGraph(inferable), writes, anomalies, new Budget(shared));
+    if (!ambiguous.isEmpty() && anomalies.all().isEmpty()) {
+      String undecided = new StateSearch(this, txns, ambiguous, anomalies).run(shared);
+      gaveUp = gaveUp.isEmpty() ? undecided : gaveUp;
+    }
     long committed = txns.stream().filter(writes::isCommitted).count();
-    Verdict verdict =
-        gaveUp.isEmpty()
-            ? new Verdict(
-                Verdict.Kind.VALID,
-                "%d committed transactions are %sserializable"
-                    .formatted(committed, strict ? "strictly " : ""))
-            : new Verdict(Verdict.Kind.UNKNOWN, gaveUp);
-    return TransactionFindings.of(anomalies.all(), verdict);
+    return TransactionFindings.of(anomalies.all(), verdict(gaveUp, committed));
+  }
+
+  /** Checks each list on its own for linearizability, ignoring weak reads. */
+  public static List<KeyFinding> checkEachList(History history, Bounds bounds) {
+    TxnParser parser = new TxnParser(DataModel.LISTS);
+    return Linearizability.check(
+        history,
+        new SingleListSpec(
+            operation -> isWeakRead(operation.invoke()) ? List.of() : parser.steps(operation)),
+        bounds);
+  }
+
+  private Verdict verdict(String gaveUp, long committed) {
+    return gaveUp.isEmpty()
+        ? new Verdict(
+            Verdict.Kind.VALID,
+            "%d committed transactions are %sserializable"
+                .formatted(committed, strict ? "strictly " : ""))
+        : new Verdict(Verdict.Kind.UNKNOWN, gaveUp);
   }
 
   /** Reports anomalies, and returns why the check is incomplete, or an empty string. */
@@ -78,7 +91,7 @@ public record Serializability(DataModel model, boolean strict) {
     if (!versions.isEmpty() && anomalies.all().isEmpty()) {
       List<Txn> conflict = new VersionOrderSearch(graph, versions, budget).conflict();
       if (!conflict.isEmpty()) {
-        reportNoOrder(conflict, anomalies);
+        anomalies.addNoOrder(conflict);
       }
     }
     return budget.exhausted().isEmpty()
@@ -86,61 +99,20 @@ public record Serializability(DataModel model, boolean strict) {
         : "no cycle was found, but the search for a serial order gave up: " + budget.exhausted();
   }
 
-  /** Does the same as {@link #checkGraph} for a history in which values repeat. */
-  private String searchStates(History history, List<Txn> txns, Anomalies anomalies, Bounds bounds) {
-    List<Operation> operations = history.operations();
-    List<KeyFinding> found = Linearizability.check(history, new DatabaseSpec(model), bounds);
-    boolean relaxed = !strict && !Linearizability.overall(found).isValid();
-    if (relaxed) {
-      found =
-          Linearizability.check(concurrent(history, operations), new DatabaseSpec(model), bounds);
-    }
-    found.stream()
-        .flatMap(group -> group.witness().stream())
-        .findFirst()
-        .ifPresent(
-            witness -> {
-              Set<Integer> starts =
-                  witness.conflict().stream()
-                      .map(one -> (relaxed ? operations.get(one.start()) : one).start())
-                      .collect(Collectors.toSet());
-              reportNoOrder(
-                  txns.stream().filter(txn -> starts.contains(txn.start())).toList(), anomalies);
-            });
-    Verdict verdict = Linearizability.overall(found);
-    return verdict.kind() == Verdict.Kind.UNKNOWN
-        ? "written values are not unique, and the search " + verdict.reason()
-        : "";
-  }
-
-  private static void reportNoOrder(List<Txn> conflict, Anomalies anomalies) {
-    anomalies.add(
-        "no-serial-order", conflict, "every order of the transactions contradicts some read");
-  }
-
   /**
    * Returns the history unchanged unless it has only completions, which Elle allows. Such
    * transactions have no known start, so they become concurrent.
    */
   public static History withInvocations(History history) {
-    List<Event> events = history.events();
-    if (events.stream().anyMatch(event -> event.type() == Event.Type.INVOKE)) {
+    List<Event> completions = history.events();
+    if (completions.stream().anyMatch(event -> event.type() == Event.Type.INVOKE)) {
       return history;
     }
-    return concurrent(
-        history,
-        IntStream.range(0, events.size())
-            .mapToObj(i -> new Operation(events.get(i), events.get(i), i, i))
-            .toList());
-  }
-
-  /** Returns a history in which all operations begin, in order, before any completes. */
-  private static History concurrent(History history, List<Operation> operations) {
     List<Event> events = new ArrayList<>();
     List<Position> positions = new ArrayList<>();
     for (boolean invoke : List.of(true, false)) {
-      for (int i = 0; i < operations.size(); i++) {
-        Event event = invoke ? operations.get(i).invoke() : operations.get(i).end();
+      for (int i = 0; i < completions.size(); i++) {
+        Event event = completions.get(i);
         events.add(
             new Event(
                 invoke ? Event.Type.INVOKE : event.type(),
@@ -151,7 +123,7 @@ public record Serializability(DataModel model, boolean strict) {
                 event.operation(),
                 event.key(),
                 event.value()));
-        positions.add(history.positions().get(operations.get(i).start()));
+        positions.add(history.positions().get(i));
       }
     }
     return new History(events, positions, 0);

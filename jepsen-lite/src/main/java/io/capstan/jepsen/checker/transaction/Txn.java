@@ -5,6 +5,7 @@ import io.capstan.jepsen.history.Operation;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -27,6 +28,11 @@ record Txn(int id, Operation operation, List<MicroOp> steps, int start) {
 
   String name() {
     return Anomaly.Participant.name(operation);
+  }
+
+  Txn without(Set<String> keys) {
+    return new Txn(
+        id, operation, steps.stream().filter(step -> !keys.contains(step.key())).toList(), start);
   }
 
   Map<String, List<MicroOp>> stepsByKey() {

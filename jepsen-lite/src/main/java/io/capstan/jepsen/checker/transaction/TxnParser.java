@@ -3,6 +3,7 @@ package io.capstan.jepsen.checker.transaction;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.History;
 import io.capstan.jepsen.history.Operation;
+import io.capstan.jepsen.history.TransactionSyntax;
 import io.capstan.jepsen.history.foreign.Datum;
 import io.capstan.jepsen.history.foreign.EdnReader;
 import java.util.ArrayList;
@@ -51,7 +52,7 @@ final class TxnParser {
     boolean acknowledged = operation.acknowledged();
     String value = acknowledged ? operation.end().value() : invoke.value();
     List<MicroOp> steps =
-        Serializability.isTransaction(invoke)
+        TransactionSyntax.isTransaction(invoke) || TransactionSyntax.hasSteps(value)
             ? steps(invoke.key(), EdnReader.parse(String.valueOf(value)))
             : List.of(single(invoke, value));
     return steps.stream()

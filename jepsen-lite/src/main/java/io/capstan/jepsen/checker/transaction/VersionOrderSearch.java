@@ -44,20 +44,49 @@ final class VersionOrderSearch {
       List<Integer> witnesses,
       boolean inGraph) {}
 
-  private static final class Node {
-    final List<Integer> predecessors = new ArrayList<>();
-    final List<RegisterDependencies.Version> versions = new ArrayList<>();
+  private final class Node {
+    final Awaited predecessors = new Awaited();
+    final List<Version> versions = new ArrayList<>();
     final List<Nogood> nogoods = new ArrayList<>();
     int rank;
     boolean placed;
   }
+
+  /** A list of nodes that remembers, until the next backjump, how many leading ones are placed. */
+  private final class Awaited {
+    final List<Integer> members = new ArrayList<>();
+    private int placedCount;
+    private int countedAt;
+
+    /** Returns the first member other than {@code except} that is not placed, or -1. */
+    int firstMissing(int except) {
+      placedCount = countedAt == backjumps ? placedCount : 0;
+      countedAt = backjumps;
+      for (int i = placedCount; i < members.size(); i++) {
+        int member = members.get(i);
+        if (nodes[member].placed) {
+          placedCount += i == placedCount ? 1 : 0;
+        } else if (member != except) {
+          return member;
+        }
+      }
+      return -1;
+    }
+  }
+
+  private record Version(String key, int writer, int knownAt, Awaited readers) {}
 
   private final DependencyGraph graph;
   private final Budget budget;
   private final Node[] nodes;
   private final List<Integer> guess = new ArrayList<>();
   private final Deque<Integer> prefix = new ArrayDeque<>();
-  private final Map<String, Deque<RegisterDependencies.Version>> written = new HashMap<>();
+  private final Map<String, Deque<Version>> written = new HashMap<>();
+
+  /** Nodes that each wait only for the one above, so that a long chain is walked once. */
+  private final Deque<Integer> chain = new ArrayDeque<>();
+
+  private int backjumps;
   private int nextRank;
   private long learnedWords;
 
@@ -66,8 +95,13 @@ final class VersionOrderSearch {
     this.graph = graph;
     this.budget = budget;
     this.nodes = Stream.generate(Node::new).limit(graph.size()).toArray(Node[]::new);
-    graph.edges().forEach(edge -> nodes[edge.to()].predecessors.add(edge.from()));
-    versions.forEach(version -> nodes[version.write().txn().id()].versions.add(version));
+    graph.edges().forEach(edge -> nodes[edge.to()].predecessors.members.add(edge.from()));
+    for (RegisterDependencies.Version version : versions) {
+      Awaited readers = new Awaited();
+      version.readers().forEach(reader -> readers.members.add(reader.id()));
+      int writer = version.write().txn().id();
+      nodes[writer].versions.add(new Version(version.key(), writer, version.knownAt(), readers));
+    }
   }
 
   /**
@@ -76,12 +110,13 @@ final class VersionOrderSearch {
    */
   List<Txn> conflict() {
     sortTopologically();
-    while (nextRank < guess.size() && budget.step() && budget.words(learnedWords)) {
+    while (nextRank < guess.size() && budget.exhausted().isEmpty() && budget.words(learnedWords)) {
       if (nodes[guess.get(nextRank)].placed) {
         nextRank++;
         continue;
       }
-      List<Wait> deadlock = advance(guess.get(nextRank));
+      int target = chain.isEmpty() ? guess.get(nextRank) : chain.pop();
+      List<Wait> deadlock = nodes[target].placed ? List.of() : advance(target);
       if (!deadlock.isEmpty()) {
         Nogood nogood = nogood(deadlock);
         if (nogood.placed.isEmpty()) {
@@ -94,7 +129,8 @@ final class VersionOrderSearch {
   }
 
   private void sortTopologically() {
-    int[] waiting = Arrays.stream(nodes).mapToInt(node -> node.predecessors.size()).toArray();
+    int[] waiting =
+        Arrays.stream(nodes).mapToInt(node -> node.predecessors.members.size()).toArray();
     int[] due = IntStream.range(0, nodes.length).map(this::due).toArray();
     Queue<Integer> ready = new PriorityQueue<>(Comparator.comparingInt(node -> due[node]));
     IntStream.range(0, nodes.length).filter(node -> waiting[node] == 0).forEach(ready::add);
@@ -114,7 +150,7 @@ final class VersionOrderSearch {
     return graph.isJunction(node)
         ? -1
         : nodes[node].versions.stream()
-            .mapToInt(RegisterDependencies.Version::knownAt)
+            .mapToInt(Version::knownAt)
             .reduce(graph.txns().get(node).finish(), Math::min);
   }
 
@@ -128,7 +164,7 @@ final class VersionOrderSearch {
     Deque<Integer> roots = new ArrayDeque<>();
     // A negative entry marks the end of the visit whose index is its complement.
     Deque<Integer> pending = new ArrayDeque<>(List.of(target));
-    while (true) {
+    while (budget.step()) {
       int node = pending.pop();
       Integer index = indexes.get(node);
       if (node < 0) {
@@ -143,6 +179,7 @@ final class VersionOrderSearch {
         Wait wait = waitOf(node);
         if (wait == null) {
           place(node);
+          extendChain(visited, node);
           return List.of();
         }
         indexes.put(node, visited.size());
@@ -152,13 +189,22 @@ final class VersionOrderSearch {
         visited.add(wait);
       }
     }
+    return List.of();
+  }
+
+  private void extendChain(List<Wait> visited, int placed) {
+    int from = visited.size();
+    int awaited = placed;
+    while (from > 0 && visited.get(from - 1).awaited.equals(List.of(awaited))) {
+      awaited = visited.get(--from).node;
+    }
+    visited.subList(from, visited.size()).forEach(wait -> chain.push(wait.node));
   }
 
   private @Nullable Wait waitOf(int node) {
-    for (int predecessor : nodes[node].predecessors) {
-      if (!nodes[predecessor].placed) {
-        return new Wait(node, List.of(), List.of(predecessor), List.of(node), true);
-      }
+    int predecessor = nodes[node].predecessors.firstMissing(node);
+    if (predecessor >= 0) {
+      return new Wait(node, List.of(), List.of(predecessor), List.of(node), true);
     }
     for (Nogood nogood : nodes[node].nogoods) {
       if (nogood.placed.stream().allMatch(other -> other == node || nodes[other].placed)
@@ -171,19 +217,13 @@ final class VersionOrderSearch {
   }
 
   private @Nullable Wait waitForReader(int node) {
-    for (RegisterDependencies.Version version : nodes[node].versions) {
-      RegisterDependencies.Version current = stack(version.key()).peek();
+    for (Version version : nodes[node].versions) {
+      Version current = stack(version.key()).peek();
       if (current != null) {
-        int writer = current.write().txn().id();
-        for (Txn reader : current.readers()) {
-          if (reader.id() != node && !nodes[reader.id()].placed) {
-            return new Wait(
-                node,
-                List.of(writer),
-                List.of(reader.id()),
-                List.of(writer, node, reader.id()),
-                false);
-          }
+        int reader = current.readers.firstMissing(node);
+        if (reader >= 0) {
+          List<Integer> witnesses = List.of(current.writer, node, reader);
+          return new Wait(node, List.of(current.writer), List.of(reader), witnesses, false);
         }
       }
     }
@@ -210,6 +250,8 @@ final class VersionOrderSearch {
   }
 
   private void backjump(Nogood nogood) {
+    backjumps++;
+    chain.clear();
     nogood.placed.forEach(node -> nodes[node].nogoods.add(nogood));
     learnedWords +=
         (long) WORDS_PER_NODE * (nogood.placed.size() + nogood.missing.size() + WITNESSES_MAX);
@@ -222,7 +264,7 @@ final class VersionOrderSearch {
     } while (!nogood.placed.contains(node));
   }
 
-  private Deque<RegisterDependencies.Version> stack(String key) {
+  private Deque<Version> stack(String key) {
     return written.computeIfAbsent(key, added -> new ArrayDeque<>());
   }
 }

@@ -3,9 +3,11 @@ package io.capstan.jepsen.checker.transaction;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +28,7 @@ final class Writes {
   private final BitSet committed = new BitSet();
   private final DataModel model;
   private final Anomalies anomalies;
-  private boolean unique = true;
+  private final Set<String> ambiguous = new HashSet<>();
 
   Writes(List<Txn> txns, DataModel model, Anomalies anomalies) {
     this.model = model;
@@ -48,15 +50,31 @@ final class Writes {
         writes.putIfAbsent(write.value, write);
       } else {
         Write other = writes.put(write.value, write);
-        unique &= other == null || other.txn.failed();
-        unique &= model.lists() || !write.value.equals(model.initial());
+        if ((other != null && !other.txn.failed()) || isInitial(write.value)) {
+          ambiguous.add(key);
+        }
       }
     }
   }
 
-  /** Returns true if every value identifies its writer, which dependency inference requires. */
-  boolean areUnique() {
-    return unique;
+  private boolean isInitial(String value) {
+    return !model.lists() && value.equals(model.initial());
+  }
+
+  /** Returns the keys with a value that does not identify its writer, as inference requires. */
+  Set<String> ambiguousKeys() {
+    return Set.copyOf(ambiguous);
+  }
+
+  /** Reports the values read from ambiguous keys that have no writer, or only aborted ones. */
+  void checkAmbiguousReads(Txn reader) {
+    for (MicroOp step : reader.steps()) {
+      if (step.isRead() && ambiguous.contains(step.key())) {
+        step.values().stream()
+            .filter(value -> !isInitial(value))
+            .forEach(value -> observe(reader, step.key(), value));
+      }
+    }
   }
 
   /** Returns the write of a value that was read, or reports an anomaly and returns null. */

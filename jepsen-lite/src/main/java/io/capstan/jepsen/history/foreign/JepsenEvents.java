@@ -4,6 +4,7 @@ import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.History;
 import io.capstan.jepsen.history.MalformedHistoryException;
 import io.capstan.jepsen.history.Position;
+import io.capstan.jepsen.history.TransactionSyntax;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.util.ArrayList;
@@ -19,7 +20,7 @@ import java.util.Set;
  *
  * <p>Events of non-numeric processes, such as the nemesis, are skipped because they are not store
  * operations. The process defaults to 0, the function to {@code txn}, and the time to that of the
- * previous event. If all invocation values other than those of {@code cas} and {@code txn} are
+ * previous event. If all invocation values other than those of {@code cas} and transactions are
  * pairs, values are read as [key value], as in jepsen.independent. Times are in nanoseconds, or in
  * milliseconds if the type is in upper case, as jepsen-in-java writes it.
  */
@@ -47,6 +48,7 @@ public final class JepsenEvents {
    */
   public static History of(Forms forms) throws IOException {
     List<Client> clients = new ArrayList<>();
+    Client skipped = null;
     for (Forms.Form form = forms.next(); form != null; form = forms.next()) {
       if (!(form.datum() instanceof Datum.Table table)) {
         throw new MalformedHistoryException(form.position(), "not a map of fields");
@@ -54,7 +56,15 @@ public final class JepsenEvents {
       Client client = new Client(form.position(), compact(table.fields()));
       if (isNumber(name(client, "process", "0"))) {
         clients.add(client);
+      } else if (skipped == null && !name(client, "process", "").endsWith("nemesis")) {
+        skipped = client;
       }
+    }
+    if (clients.isEmpty() && skipped != null) {
+      throw new MalformedHistoryException(
+          skipped.position(),
+          "no event has a numeric process; replace names such as \"%s\" with numbers"
+              .formatted(name(skipped, "process", "")));
     }
     return history(clients, isKeyed(clients));
   }
@@ -92,7 +102,7 @@ public final class JepsenEvents {
   private static Event event(Client client, long nanos, boolean keyed) {
     Datum value = client.fields().getOrDefault("value", Datum.Atom.NIL);
     Datum key = client.fields().getOrDefault("key", Datum.Atom.NIL);
-    if (keyed) {
+    if (keyed && !hasSteps(client)) {
       boolean pair = value instanceof Datum.Items items && items.items().size() == 2;
       key = pair ? ((Datum.Items) value).items().get(0) : key;
       value = pair ? ((Datum.Items) value).items().get(1) : Datum.Atom.NIL;
@@ -114,7 +124,7 @@ public final class JepsenEvents {
     for (Client client : clients) {
       boolean invoke = name(client, "type", "").equalsIgnoreCase("invoke");
       boolean pairAnyway = NEVER_KEYED.contains(name(client, "f", "txn").toLowerCase(Locale.ROOT));
-      if (invoke && !pairAnyway) {
+      if (invoke && !pairAnyway && !hasSteps(client)) {
         any = true;
         if (!(client.fields().get("value") instanceof Datum.Items items)
             || items.items().size() != 2) {
@@ -123,6 +133,10 @@ public final class JepsenEvents {
       }
     }
     return any;
+  }
+
+  private static boolean hasSteps(Client client) {
+    return TransactionSyntax.hasSteps(name(client, "value", ""));
   }
 
   private static Event.Type type(Client client) {

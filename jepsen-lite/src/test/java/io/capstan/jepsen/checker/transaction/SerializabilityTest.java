@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,6 +47,9 @@ class SerializabilityTest {
         "incompatible-order | [append x 1]; [append x 2]; [r x [1]]; [r x [2]]",
         "none | INFO [append x 1]; [r x []]; [r x [1]]",
         "none | FAIL [append x 1]; [append x 1]; [r x [1]]",
+        "G1a | [append x 1]; [append x 1]; FAIL [append x 2]; [r x [1 1 2]]",
+        "G-single-realtime | [w x nil] [w y 1]; [r y nil]",
+        "no-serial-order | [append x 1]; [append x 1] [append y 1]; [r x []] [r y [1]]",
         "G2 | [r x nil] [w y 1]; [r y nil] [w x 1]",
         "G-single-realtime | [w x 1]; [w x 2]; [r x 1]",
         "no-serial-order | INFO [w x 1] [w y 1]; INFO [w x 2] [w y 2]; [r x 1] [r y 2]",
@@ -87,6 +91,54 @@ class SerializabilityTest {
     assertEquals(
         Verdict.Kind.UNKNOWN,
         new Serializability(model(false), true).check(history, BOUNDS.atMost(5)).verdict().kind());
+  }
+
+  @Test
+  void aLongChainOfWaitingTransactionsTakesLinearlyManySteps() {
+    int length = 2_000;
+    List<String> steps = new ArrayList<>(List.of("[w x 1]", "[w x 2]", "[w y 0]"));
+    for (int i = 0; i < length; i++) {
+      steps.add("[r y %d] [w y %d]".formatted(i, i + 1));
+    }
+    steps.add("[r y %d] [r x 1]".formatted(length));
+    Verdict verdict =
+        new Serializability(model(false), false)
+            .check(serial(steps), BOUNDS.atMost(10L * length))
+            .verdict();
+    assertTrue(verdict.isValid(), verdict.reason());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "[append %d 1], [r 0 [1 1]], VALID",
+    "[append %d 1], [r 7 []], INVALID",
+    "[append %d 1], [r 0 [1]], INVALID",
+    "[append %d 1] [r shared []], [r 7 []], INVALID",
+    "[append %d 1] [r shared []], [r 0 [1]], INVALID",
+    "[append %d 1] [r shared []], [r 0 [1 1]], UNKNOWN"
+  })
+  void aRepeatedValueNeedsASearchOnlyOfConnectedKeys(String write, String read, Verdict.Kind kind) {
+    List<String> steps = new ArrayList<>(List.of("[append 0 1]"));
+    for (int key = 0; key < 100; key++) {
+      steps.add(write.formatted(key));
+    }
+    steps.add(read);
+    assertEquals(
+        kind,
+        new Serializability(DataModel.LISTS, true)
+            .check(serial(steps), BOUNDS.atMost(10))
+            .verdict()
+            .kind());
+  }
+
+  @Test
+  void theSearchOfALongListStopsAtTheMemoryLimit() {
+    String element = "a".repeat(10_000);
+    String append = "[append x " + element + "]";
+    History history = serial(List.of(append, append, "[r x [" + element + " " + element + "]]"));
+    Bounds small = new Bounds(1_000, 1_000, BOUNDS.ticker(), BOUNDS.time());
+    Verdict verdict = Serializability.checkEachList(history, small).get(0).verdict();
+    assertTrue(verdict.reason().contains("words of memory"), verdict.reason());
   }
 
   @Test
@@ -148,14 +200,14 @@ class SerializabilityTest {
               3 + seed % 5,
               1 + seed % 7,
               1 + seed % 3,
-              seed % 11 == 0 ? 2 : UNIQUE,
+              seed % 11 < 4 ? 2 + seed % 11 : UNIQUE,
               0.3);
       History history = new SimulatedDatabase(shape, seed).run();
       DataModel model = model(shape.lists());
       List<Txn> txns =
           new TxnParser(model).parse(history).stream().filter(txn -> !txn.failed()).toList();
       for (boolean strict : List.of(true, false)) {
-        boolean expected = hasOrder(txns, Map.of(), new DatabaseSpec(model), strict);
+        boolean expected = hasOrder(txns, Map.of(), new DatabaseModel(model), strict);
         Verdict verdict = new Serializability(model, strict).check(history, BOUNDS).verdict();
         assertEquals(
             expected ? Verdict.Kind.VALID : Verdict.Kind.INVALID,
@@ -168,7 +220,7 @@ class SerializabilityTest {
   }
 
   private static boolean hasOrder(
-      List<Txn> left, Map<String, List<String>> state, DatabaseSpec spec, boolean strict) {
+      List<Txn> left, Map<String, List<String>> state, DatabaseModel spec, boolean strict) {
     for (Txn next : left) {
       Map<String, List<String>> after = spec.step(state, next.steps());
       if (after != null
@@ -194,6 +246,14 @@ class SerializabilityTest {
             .map(Anomaly::type)
             .findFirst()
             .orElse("none");
+  }
+
+  private static History serial(List<String> transactions) {
+    return History.recorded(
+        transactions.stream()
+            .map(steps -> invoke(0, steps))
+            .flatMap(invoke -> Stream.of(invoke, ok(invoke)))
+            .toList());
   }
 
   private static Event invoke(int process, String steps) {

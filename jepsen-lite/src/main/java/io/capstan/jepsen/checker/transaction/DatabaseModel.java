@@ -1,8 +1,6 @@
 package io.capstan.jepsen.checker.transaction;
 
 import io.capstan.jepsen.checker.model.Model;
-import io.capstan.jepsen.checker.model.Spec;
-import io.capstan.jepsen.history.Operation;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -10,29 +8,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The spec of all keys as one object, whose linearizability is strict serializability. It needs no
- * unique values, but its search is exponential in the number of concurrent transactions.
+ * The model of several keys as one object, whose linearizability is strict serializability. It
+ * needs no unique values, but its search is exponential in the number of concurrent transactions.
  */
-record DatabaseSpec(DataModel data)
-    implements Spec<List<MicroOp>>, Model<Map<String, List<String>>, List<MicroOp>> {
+record DatabaseModel(DataModel data) implements Model<Map<String, List<String>>, List<MicroOp>> {
   private static final long WORDS_PER_KEY = 8;
-
-  @Override
-  public Map<String, List<MicroOp>> steps(Operation operation) {
-    List<MicroOp> steps = new TxnParser(data).steps(operation);
-    boolean ignored = steps.isEmpty() || Serializability.isWeakRead(operation.invoke());
-    return ignored ? Map.of() : Map.of(operation.invoke().key(), steps);
-  }
-
-  @Override
-  public Model<?, List<MicroOp>> model(List<List<MicroOp>> steps) {
-    return this;
-  }
-
-  @Override
-  public Model<?, List<MicroOp>> naive() {
-    return this;
-  }
 
   @Override
   public Map<String, List<String>> initial() {
