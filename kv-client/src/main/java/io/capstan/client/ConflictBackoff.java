@@ -13,9 +13,9 @@ import java.util.random.RandomGenerator;
  * of the time left: the closer a transaction is to its deadline, the more often it tries.
  */
 final class ConflictBackoff {
-  private static final int DOUBLINGS_MAX = 5;
-  private static final int TIME_LEFT_DIVISOR = 8;
-  private static final long WINDOW_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+  private static final int DOUBLINGS_MAX = 6;
+  private static final int TIME_LEFT_DIVISOR = 3;
+  private static final long WINDOW_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
 
   private final RandomGenerator random;
 
@@ -24,7 +24,7 @@ final class ConflictBackoff {
   }
 
   static long windowNanos(int conflicts, long attemptNanos, long leftNanos) {
-    long doubled = attemptNanos << Math.min(conflicts, DOUBLINGS_MAX);
+    long doubled = attemptNanos << Math.min(conflicts + 1, DOUBLINGS_MAX);
     return Math.min(doubled, Math.min(leftNanos / TIME_LEFT_DIVISOR, WINDOW_NANOS_MAX));
   }
 

@@ -20,6 +20,7 @@ final class TransactionAttempt implements TransactionContext {
   private final @Nullable Thread owner;
   private @Nullable Throwable failedCall;
   private boolean ended;
+  private boolean isRetry;
 
   /** Creates an attempt that only {@code owner} may use, or any thread if it is null. */
   TransactionAttempt(TransactionCalls calls, @Nullable Thread owner) {
@@ -32,7 +33,10 @@ final class TransactionAttempt implements TransactionContext {
     requireOpen();
     List<TransactionKey> wanted = keys.stream().map(key -> resolve(keyspace, key)).toList();
     List<TransactionKey> missing = buffer.missing(wanted);
-    if (!missing.isEmpty()) {
+    if (missing.size() == 1 && owner != null && !isRetry) {
+      // A body can run again, so a stale row costs only a retry.
+      buffer.addUnconfirmed(missing.get(0), calls.readUnconfirmed(missing.get(0)));
+    } else if (!missing.isEmpty()) {
       buffer.addSnapshot(calls.readSnapshot(missing));
     }
     return wanted.stream().map(key -> buffer.read(key).map(ByteString::toByteArray)).toList();
@@ -105,6 +109,7 @@ final class TransactionAttempt implements TransactionContext {
    */
   synchronized TransactionAttempt next() {
     TransactionAttempt next = new TransactionAttempt(calls, owner);
+    next.isRetry = true;
     next.incarnations.putAll(incarnations);
     if (buffer.hasWrites() || !next.prefetchSnapshot(buffer.readSet())) {
       calls.readEach(buffer.readSet()).forEach(next.buffer::addSnapshot);

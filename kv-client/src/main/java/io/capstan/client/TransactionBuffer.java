@@ -29,6 +29,7 @@ final class TransactionBuffer {
   private final Map<TransactionKey, Transact.Step> writes = new LinkedHashMap<>();
   private final Set<TransactionKey> used = new HashSet<>();
   private int snapshots;
+  private boolean hasUnconfirmed;
   private int writtenBytes;
 
   /** Returns the distinct keys that must be fetched before they can be read. */
@@ -44,6 +45,12 @@ final class TransactionBuffer {
   void addSnapshot(Map<TransactionKey, GetResult> rows) {
     snapshots++;
     rows.forEach((key, row) -> cache.put(key, new Fetched(row, snapshots)));
+  }
+
+  /** Caches a row that may have been stale when it was read. */
+  void addUnconfirmed(TransactionKey key, GetResult row) {
+    addSnapshot(Map.of(key, row));
+    hasUnconfirmed = true;
   }
 
   /** Returns the value of a key that is not {@link #missing}. */
@@ -79,7 +86,8 @@ final class TransactionBuffer {
 
   /** Returns true if the reads are consistent without validation. */
   boolean readsOneSnapshot() {
-    return reads.values().stream().mapToInt(Fetched::snapshot).distinct().count() <= 1;
+    return !hasUnconfirmed
+        && reads.values().stream().mapToInt(Fetched::snapshot).distinct().count() <= 1;
   }
 
   /** Returns the steps that validate the reads. */

@@ -117,6 +117,20 @@ final class TransactionCalls {
         .thenApply(done -> Map.of(key, done.outcome().getGet()));
   }
 
+  /**
+   * Reads a key at its leader without a leadership confirmation. The row may be stale, and must be
+   * validated.
+   */
+  GetResult readUnconfirmed(TransactionKey key) {
+    Request strong = request(key, Operations.get(key.bytes()));
+    OperationHeader header =
+        strong.header().toBuilder().setLevel(io.capstan.v1.Level.LEVEL_SESSION).build();
+    Request local =
+        new Request(
+            strong.operation(), header, strong.target(), strong.deadlineNanos(), session, true);
+    return Waiting.onRead(() -> requests.submit(local)).outcome().getGet();
+  }
+
   /** Reads distinct keys at one point in time. */
   Map<TransactionKey, GetResult> readSnapshot(List<TransactionKey> keys) {
     if (keys.size() == 1) {

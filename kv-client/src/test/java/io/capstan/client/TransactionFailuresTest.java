@@ -131,6 +131,17 @@ final class TransactionFailuresTest {
   }
 
   @Test
+  void evenASingleUnconfirmedReadIsValidated() {
+    var stale = Outcome.newBuilder();
+    stale.getGetBuilder().setFound(true);
+    cluster.node(1).next(Behaviour.answer(stale.build()), commit(false));
+
+    try (CapstanClient client = cluster.client().build()) {
+      assertTrue(client.transactAndGet(tx -> tx.get("bank", KEY)).isEmpty());
+    }
+  }
+
+  @Test
   void anExplicitCommitIsAttemptedOnce() {
     cluster.node(1).next(commit(false));
     try (CapstanClient client = cluster.client().build();
@@ -144,9 +155,9 @@ final class TransactionFailuresTest {
 
   @Test
   void theBackoffGrowsWithConflictsAndShrinksTowardTheDeadline() {
-    assertEquals(20, ConflictBackoff.windowNanos(1, 10, 8000));
-    assertEquals(320, ConflictBackoff.windowNanos(99, 10, 8000));
-    assertEquals(10, ConflictBackoff.windowNanos(99, 10, 80));
+    assertEquals(40, ConflictBackoff.windowNanos(1, 10, 8000));
+    assertEquals(640, ConflictBackoff.windowNanos(99, 10, 8000));
+    assertEquals(10, ConflictBackoff.windowNanos(99, 10, 30));
   }
 
   @Test

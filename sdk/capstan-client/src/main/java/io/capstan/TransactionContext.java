@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * The reads and writes of one attempt of {@link Capstan#transact}, in STRONG keyspaces without
  * history. Keyspaces with history have {@link Transaction} instead.
  *
- * <p>Reads are STRONG and repeatable, and see the transaction's own writes. Separate reads may be
+ * <p>Reads are repeatable, and see the transaction's own writes. Separate reads may be stale or
  * inconsistent with each other, in which case the attempt does not commit. Writes are buffered
  * until the body returns. A keyspace argument supplies the name and codecs; its level, deadline and
  * receipts do not apply.

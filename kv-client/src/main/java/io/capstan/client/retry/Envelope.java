@@ -93,7 +93,7 @@ final class Envelope {
   /** Sends a SESSION read to the leader while a follower would wait for the session's own write. */
   private Affinity sessionAffinity(Shard shard, Request request) {
     HeldToken token = token(request);
-    if (token.wantsStrong(shard.getLineage())) {
+    if (request.leaderFirst() || token.wantsStrong(shard.getLineage())) {
       return Affinity.LEADER;
     }
     return !request.isWatch()

@@ -18,13 +18,24 @@ import java.util.function.Function;
  *     the request cannot be routed
  * @param deadlineNanos the time limit for all attempts together
  * @param session the request's session, or empty for the client's default session
+ * @param leaderFirst whether a SESSION read goes to the leader, although any replica could serve it
  */
 public record Request(
     Operation operation,
     OperationHeader header,
     Function<ClusterView, Target> target,
     long deadlineNanos,
-    Optional<HeldToken> session) {
+    Optional<HeldToken> session,
+    boolean leaderFirst) {
+  public Request(
+      Operation operation,
+      OperationHeader header,
+      Function<ClusterView, Target> target,
+      long deadlineNanos,
+      Optional<HeldToken> session) {
+    this(operation, header, target, deadlineNanos, session, false);
+  }
+
   public Request(
       Operation operation,
       OperationHeader header,

@@ -71,6 +71,10 @@ public final class Participant implements ShardCalls {
     TransactionCommand message = command.getTransaction();
     return switch (message.getKindCase()) {
       case PREPARE -> prepare(replica, command, deadlineNanos);
+      case RESOLVE ->
+          waits
+              .resolve(replica.log(), replica.rows().transactions().locks(), command, deadlineNanos)
+              .thenApply(Written::outcome);
       case READ -> confirmed(replica, deadlineNanos, () -> read(replica, command, deadlineNanos));
       case PAUSE ->
           confirmed(
@@ -98,7 +102,6 @@ public final class Participant implements ShardCalls {
   private static Command requireRepeatable(Command command) {
     TransactionCommand message = command.getTransaction();
     if (message.hasInquire()
-        || message.hasResolve()
         || message.hasCleanUp()
         || command.hasAdoptSession()
         || command.getMigration().getKindCase() != MigrationStep.KindCase.KIND_NOT_SET) {

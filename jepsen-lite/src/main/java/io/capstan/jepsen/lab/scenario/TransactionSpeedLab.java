@@ -5,7 +5,6 @@ import io.capstan.client.routing.ClusterView;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.jepsen.cluster.Await;
-import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.LabCluster;
 import io.capstan.jepsen.lab.LabContext;
@@ -40,11 +39,8 @@ public final class TransactionSpeedLab implements Lab {
   /** The number of consecutive samples of one kind, so that each kind pays for its own cleanup. */
   private static final int SERIES = 50;
 
-  /** Larger than the default, so that the nodes use both JIT compilers, as in {@code kv up}. */
-  private static final int HEAP_MEBIBYTES = 1024;
-
   /** Lets a transaction's intent resolve, which would otherwise slow the next sample. */
-  private static final Duration SAMPLE_PAUSE = Duration.ofMillis(5);
+  private static final Duration SAMPLE_PAUSE = Duration.ofMillis(15);
 
   @Override
   public String name() {
@@ -64,12 +60,12 @@ public final class TransactionSpeedLab implements Lab {
   @Override
   public Outcome run(long seed, boolean brief, LabContext context) {
     LabReport report = new LabReport(context);
-    int warmUp = report.setting("KV_TRANSACTION_WARM_UP_SECONDS", brief ? 5 : 55);
-    ServerJvm jvm =
-        brief ? ServerJvm.ofThisProcess() : ServerJvm.ofThisProcess().withHeap(HEAP_MEBIBYTES);
+    int warmUp = report.setting("KV_TRANSACTION_WARM_UP_SECONDS", brief ? 5 : 45);
+    // The nodes use only C1. On a small machine, C2 would still be compiling during the
+    // measurement.
     Map<String, String> settings =
         Map.of("strong-shards", Integer.toString(TransferAccounts.SHARDS));
-    try (LabCluster cluster = new LabCluster(context.directory(), name(), jvm, settings)) {
+    try (LabCluster cluster = new LabCluster(context.directory(), name(), settings)) {
       Run run = new Run(cluster, report, seed);
       run.warmUp(warmUp);
       run.measureLatency("", () -> Await.sleep(SAMPLE_PAUSE), brief ? 5 : 15, !brief);

@@ -3,6 +3,7 @@ package io.capstan.server.replication.log;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
+import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.transaction.Claim;
@@ -25,6 +26,9 @@ import java.util.function.Supplier;
  */
 public final class LockWaits {
   private static final long WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+
+  /** The longest time for which a resolution waits to share an entry with another write. */
+  private static final long RESOLVE_DELAY_MILLIS = 10;
 
   /** The result of a command that was never submitted. */
   private static final Written LOCKED = new Written(Steps.CONFLICT, LogPosition.NOTHING);
@@ -82,6 +86,15 @@ public final class LockWaits {
         });
   }
 
+  /** Writes the resolution of an intent, briefly deferring it unless a request needs its keys. */
+  public CompletionStage<Written> resolve(
+      ShardLog log, LockQueue locks, Command command, long deadlineNanos) {
+    return locks
+        .whenNeeded(command.getTransaction().getAttempt())
+        .completeOnTimeout(true, RESOLVE_DELAY_MILLIS, TimeUnit.MILLISECONDS)
+        .thenComposeAsync(due -> log.write(command, deadlineNanos), Flushes.hereOr(workers));
+  }
+
   private CompletionStage<Written> writeInTurn(
       ShardLog log, LockQueue locks, Command command, long deadlineNanos) {
     return writeInTurn(
@@ -96,6 +109,7 @@ public final class LockWaits {
       Command command,
       long deadlineNanos,
       Supplier<CompletionStage<Written>> write) {
+    turn.queue().flush();
     long until = command.getTransaction().getNoWait() ? ticker.nanos() : waitUntil(deadlineNanos);
     return inTurn(turn, until, write, written -> written.outcome().getConflict())
         .whenComplete((written, failure) -> turn.close())
@@ -125,7 +139,7 @@ public final class LockWaits {
   /** Waits for the conflicting intents at or below a log index, or fails with UNAVAILABLE. */
   public CompletionStage<?> awaitResolved(
       LockQueue locks, Claim claim, long index, long deadlineNanos) {
-    return await(locks.resolved(claim, index), waitUntil(deadlineNanos))
+    return await(locks, locks.resolved(claim, index), waitUntil(deadlineNanos))
         .thenAccept(
             passed -> {
               if (!passed) {
@@ -145,7 +159,7 @@ public final class LockWaits {
       Predicate<T> repeatable) {
     CompletableFuture<?> obstacle = turn.obstacle();
     if (obstacle != null) {
-      return await(obstacle, untilNanos)
+      return await(turn.queue(), obstacle, untilNanos)
           .thenCompose(
               passed ->
                   passed
@@ -161,12 +175,14 @@ public final class LockWaits {
                     : CompletableFuture.completedFuture(Optional.of(result)));
   }
 
-  private CompletionStage<Boolean> await(CompletableFuture<?> event, long untilNanos) {
+  private CompletionStage<Boolean> await(
+      LockQueue locks, CompletableFuture<?> event, long untilNanos) {
     long left = untilNanos - ticker.nanos();
     if (event.isDone() || left <= 0) {
       return CompletableFuture.completedFuture(event.isDone() && !event.isCompletedExceptionally());
     }
     waits.increment();
+    locks.flush();
     return event
         .orTimeout(left, TimeUnit.NANOSECONDS)
         .handleAsync((done, failure) -> failure == null, workers);

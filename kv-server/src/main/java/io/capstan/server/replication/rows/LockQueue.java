@@ -34,6 +34,8 @@ public final class LockQueue {
   private final ClaimIndex<Held> intents = new ClaimIndex<>();
   private final ClaimIndex<Turn> turns = new ClaimIndex<>();
 
+  private CompletableFuture<Boolean> nextFlush = new CompletableFuture<>();
+
   private final AtomicLong updates = new AtomicLong();
   private volatile int count;
 
@@ -42,6 +44,7 @@ public final class LockQueue {
     final Claim claim;
     final CompletableFuture<@Nullable Void> resolved = new CompletableFuture<>();
     boolean overdue;
+    boolean awaited;
 
     Held(Intent intent) {
       this.intent = intent;
@@ -49,6 +52,7 @@ public final class LockQueue {
     }
 
     CompletableFuture<?> await() {
+      awaited = true;
       return overdue ? CompletableFuture.failedFuture(new TimeoutException()) : resolved;
     }
   }
@@ -97,6 +101,27 @@ public final class LockQueue {
     if (held != null) {
       held.overdue = true;
     }
+  }
+
+  /**
+   * Returns a future for the time to resolve an intent: now if a request waits for it, or else the
+   * next {@link #flush}.
+   */
+  public synchronized CompletableFuture<Boolean> whenNeeded(AttemptId attempt) {
+    Held held = byAttempt.get(attempt);
+    return held == null || held.awaited || !turns.conflicts(held.claim).isEmpty()
+        ? CompletableFuture.completedFuture(true)
+        : nextFlush.copy();
+  }
+
+  /** Submits the deferred resolutions, because a request is about to write an entry or to wait. */
+  public void flush() {
+    CompletableFuture<Boolean> due;
+    synchronized (this) {
+      due = nextFlush;
+      nextFlush = new CompletableFuture<>();
+    }
+    due.complete(true);
   }
 
   /** Queues a request, which must close its turn when it is done. */
@@ -184,6 +209,10 @@ public final class LockQueue {
      */
     public boolean wasOvertaken() {
       return overtaken;
+    }
+
+    public LockQueue queue() {
+      return LockQueue.this;
     }
 
     public boolean hasWaited() {

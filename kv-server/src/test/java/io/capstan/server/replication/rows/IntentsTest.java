@@ -19,6 +19,7 @@ import io.capstan.server.core.transaction.Plans;
 import io.capstan.server.core.transaction.Steps;
 import io.capstan.server.storage.MemoryRowStore;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
@@ -127,6 +128,19 @@ class IntentsTest {
 
     assertFalse(locks.isFreeSince(stamp));
     assertTrue(read.wasOvertaken());
+  }
+
+  @Test
+  void aResolutionIsDeferredOnlyWhileNobodyWaits() {
+    prepare("0+");
+    CompletableFuture<Boolean> deferred = locks.whenNeeded(message().getAttempt());
+    assertFalse(deferred.isDone());
+    locks.flush();
+    assertTrue(deferred.isDone());
+
+    try (LockQueue.Turn waiting = locks.enter(READ, false)) {
+      assertTrue(locks.whenNeeded(message().getAttempt()).isDone());
+    }
   }
 
   @Test
