@@ -335,6 +335,7 @@ final class NodeComponents {
             status::leadsMetadata,
             node -> peers.nodeStatus(node, GetNodeStatusRequest.getDefaultInstance()),
             shardChanges::changeAutomatically,
+            threads.workers(),
             seams.ticker());
     checkpoints =
         new StoreCheckpoints(

@@ -6,6 +6,7 @@ import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.ShardPolicyState;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** The conditions that keep the shard policy from acting, as messages for operators. */
@@ -14,7 +15,7 @@ final class PolicyHolds {
   private static final String AFTER_UPGRADING =
       "; once all clients and backup jobs are upgraded, run: kv admin shard policy --earlier-clients none";
 
-  /** A node may store both halves of a shard until compaction, and the copied rows in a log. */
+  /** A node stores the rows that it receives twice: in a log or snapshot, and in its row store. */
   private static final int FREE_SPACE_FACTOR = 2;
 
   private PolicyHolds() {}
@@ -70,20 +71,17 @@ final class PolicyHolds {
                         node.getReady() ? "its disk is full" : node.getNotReadyBecause()));
   }
 
-  /** Returns a message if any node lacks the space to migrate the largest shard. */
-  static Optional<String> ofDisks(List<GetNodeStatusResponse> nodes) {
-    long largest =
-        ShardUsages.of(nodes).values().stream()
-            .mapToLong(ShardUsages::movableBytes)
-            .max()
-            .orElse(0);
-    long needed = FREE_SPACE_FACTOR * largest;
-    return nodes.stream()
-        .filter(node -> node.getDiskFreeBytes() < needed)
-        .findFirst()
-        .map(
-            node ->
-                "a change is due, but node %s has %d bytes free and needs %d; add disk space"
-                    .formatted(node.getNodeId(), node.getDiskFreeBytes(), needed));
+  /** Returns a message if a node lacks the space for the rows that a plan sends to it. */
+  static Optional<String> ofDisks(ShardPlan plan, List<GetNodeStatusResponse> nodes) {
+    Map<String, Long> received = plan.receivedBytes(ShardUsages.of(nodes));
+    for (GetNodeStatusResponse node : nodes) {
+      long needed = FREE_SPACE_FACTOR * received.getOrDefault(node.getNodeId(), 0L);
+      if (node.getDiskFreeBytes() < needed) {
+        return Optional.of(
+            "a change is due, but node %s has %d bytes free and needs %d; add disk space"
+                .formatted(node.getNodeId(), node.getDiskFreeBytes(), needed));
+      }
+    }
+    return Optional.empty();
   }
 }

@@ -6,11 +6,15 @@ import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.PlanReplicas;
 import io.capstan.log.v1.ShardChange;
+import io.capstan.ring.ShardUsages;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.v1.ChangeShardsResponse;
+import io.capstan.v1.Migration;
 import io.capstan.v1.Shard;
 import io.capstan.v1.ShardPolicyState.Activation;
+import io.capstan.v1.ShardUsage;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -72,6 +76,34 @@ record ShardPlan(
                         moved.getOrDefault(shard.getId(), ShardPlanner.destination(shard).nodes()))
                     .build())
         .toList();
+  }
+
+  /**
+   * Estimates the bytes that each node receives, assuming that a shard's slices are equal in size.
+   */
+  Map<String, Long> receivedBytes(Map<Integer, ShardUsage> usages) {
+    ShardUsage none = ShardUsage.getDefaultInstance();
+    Map<String, Long> received = new HashMap<>();
+    for (Migration each : change.getMigrationsList()) {
+      long movable = ShardUsages.movableBytes(usages.getOrDefault(each.getSource(), none));
+      long bytes =
+          movable * each.getSlices().getCount() / state.shard(each.getSource()).getSlices();
+      replicasNowOrLater(each.getTarget()).forEach(node -> received.merge(node, bytes, Long::sum));
+    }
+    moved.forEach(
+        (id, replicas) -> {
+          for (String node : without(replicas, state.shard(id).getReplicasList())) {
+            received.merge(node, usages.getOrDefault(id, none).getLiveBytes(), Long::sum);
+          }
+        });
+    return received;
+  }
+
+  private Stream<String> replicasNowOrLater(int id) {
+    return Stream.concat(state.shards().stream(), shards().stream())
+        .filter(shard -> shard.getId() == id)
+        .flatMap(shard -> shard.getReplicasList().stream())
+        .distinct();
   }
 
   ChangeShardsResponse response() {

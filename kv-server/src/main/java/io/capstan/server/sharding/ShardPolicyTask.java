@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -46,6 +47,7 @@ public final class ShardPolicyTask {
   private final BooleanSupplier leadsMetadata;
   private final Function<String, CompletionStage<GetNodeStatusResponse>> statusOfNode;
   private final Function<ChangeShardsRequest, CompletionStage<ChangeShardsResponse>> changes;
+  private final Executor workers;
   private final Ticker ticker;
   private final AtomicBoolean busy = new AtomicBoolean();
   private volatile String lastRound = FIRST_SAMPLE;
@@ -62,12 +64,14 @@ public final class ShardPolicyTask {
       BooleanSupplier leadsMetadata,
       Function<String, CompletionStage<GetNodeStatusResponse>> statusOfNode,
       Function<ChangeShardsRequest, CompletionStage<ChangeShardsResponse>> changes,
+      Executor workers,
       Ticker ticker) {
     this.config = config;
     this.cluster = cluster;
     this.leadsMetadata = leadsMetadata;
     this.statusOfNode = statusOfNode;
     this.changes = changes;
+    this.workers = workers;
     this.ticker = ticker;
     this.lastRoundNanos = ticker.nanos();
   }
@@ -115,11 +119,12 @@ public final class ShardPolicyTask {
     }
     lastRoundNanos = ticker.nanos();
     return statuses(state)
-        .thenCompose(
+        .thenComposeAsync(
             nodes ->
                 evaluate(state, nodes)
                     .map(this::start)
-                    .orElseGet(() -> CompletableFuture.completedFuture(null)));
+                    .orElseGet(() -> CompletableFuture.completedFuture(null)),
+            workers);
   }
 
   private Duration interval() {
@@ -158,7 +163,12 @@ public final class ShardPolicyTask {
     Optional<ShardPolicy.Decision> decision =
         new ShardPolicy(config, state, List.copyOf(samples)).decide();
     Optional<String> hold =
-        PolicyHolds.ofNodes(nodes).or(() -> decision.flatMap(due -> PolicyHolds.ofDisks(nodes)));
+        PolicyHolds.ofNodes(nodes)
+            .or(
+                () ->
+                    decision
+                        .map(due -> ShardPlanner.plan(state, due.request()))
+                        .flatMap(plan -> PolicyHolds.ofDisks(plan, nodes)));
     if (hold.isPresent()) {
       restartWindow(hold.get());
       return Optional.empty();

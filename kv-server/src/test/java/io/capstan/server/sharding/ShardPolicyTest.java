@@ -45,7 +45,7 @@ class ShardPolicyTest {
   private long nanos;
   private final ShardPolicyTask task =
       new ShardPolicyTask(
-          CONFIG, () -> state, () -> leads, this::status, this::change, () -> nanos);
+          CONFIG, () -> state, () -> leads, this::status, this::change, Runnable::run, () -> nanos);
 
   @Test
   void aLargeShardIsSplitAfterAWindowAndTheNextOneAfterAnother() {
@@ -131,7 +131,7 @@ class ShardPolicyTest {
             () -> leads = false,
             () -> responds = false,
             () -> ready = false,
-            () -> freeBytes = 2001,
+            () -> freeBytes = 999,
             () -> state = new ClusterState(migrating.build()))) {
       assertEquals(List.of(), run(WINDOW));
       interruption.run();
@@ -155,6 +155,33 @@ class ShardPolicyTest {
     assertEquals(List.of(), run(2 * WINDOW));
     usage = size(124);
     assertEquals(List.of(merge(0, 1), merge(2, 3)), run(10 * WINDOW));
+  }
+
+  @Test
+  void aRebalanceNeedsSpaceOnlyForTheRowsThatEachNodeReceives() {
+    state = Clusters.of(6, 3, 1, 3);
+    usage = size(700);
+    freeBytes = 600;
+    assertEquals(List.of(), run(2 * WINDOW));
+    assertTrue(task.status().contains("600 bytes free"), task.status());
+    freeBytes = 800;
+    assertEquals(List.of(rebalance(6)), run(WINDOW + 1));
+  }
+
+  @Test
+  void aLargeShardDoesNotPreventTheMergeOfSmallOnes() {
+    state = after(state, rebalance(4));
+    usage = size(10);
+    usageOfShard = Map.of(0, size(900));
+    freeBytes = 20;
+    assertEquals(List.of(merge(1, 2)), run(WINDOW + 1));
+  }
+
+  @Test
+  void aMovedReplicaCountsInFullOnItsNewNode() {
+    ShardPlan plan = ShardPlanner.plan(Clusters.of(2, 1, 2, 1), rebalance(2));
+    ShardUsage pinned = size(100).toBuilder().setPinnedBytes(60).build();
+    assertEquals(Map.of("n2", 100L), plan.receivedBytes(Map.of(0, pinned, 1, pinned)));
   }
 
   @Test
@@ -205,7 +232,11 @@ class ShardPolicyTest {
   }
 
   private CompletionStage<GetNodeStatusResponse> status(String node) {
-    var status = GetNodeStatusResponse.newBuilder().setReady(ready).setDiskFreeBytes(freeBytes);
+    var status =
+        GetNodeStatusResponse.newBuilder()
+            .setNodeId(node)
+            .setReady(ready)
+            .setDiskFreeBytes(freeBytes);
     state.shards().stream()
         .filter(shard -> shard.getReplicasList().contains(node))
         .forEach(
