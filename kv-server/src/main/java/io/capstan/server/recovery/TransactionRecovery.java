@@ -8,16 +8,17 @@ import io.capstan.log.v1.Intent;
 import io.capstan.server.core.Row;
 import io.capstan.server.replication.rows.AppliedRecords;
 import io.capstan.server.replication.rows.TransactionRecords;
+import io.capstan.server.storage.RecordCodec;
 import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ShardKeys;
+import io.capstan.version.LogVersion;
 import io.capstan.version.Version;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -48,7 +49,7 @@ final class TransactionRecovery {
   void run() {
     var batch = new RowStore.Batch();
     Map<IntentId, Intent> intents = new HashMap<>();
-    Map<IntentId, Version> committed = new HashMap<>();
+    Map<IntentId, LogVersion> committed = new HashMap<>();
     try (RowStore.View view = store.snapshot()) {
       for (int shard : deleteRecords(view, batch)) {
         TransactionRecords.read(
@@ -56,16 +57,9 @@ final class TransactionRecovery {
             new ShardKeys(shard),
             intent ->
                 intents.put(new IntentId(intent.getAttempt(), shard, intent.getIndex()), intent),
-            commit ->
-                intentsOf(commit)
-                    .forEach(
-                        id -> committed.put(id, Version.parse(commit.getVersion().toByteArray()))));
+            commit -> intentsOf(commit).forEach(id -> committed.put(id, versionOf(commit))));
       }
-      intents.forEach(
-          (id, intent) ->
-              Optional.ofNullable(committed.get(id))
-                  .ifPresent(
-                      version -> apply(view, new ShardKeys(id.shard()), intent, version, batch)));
+      applyCommitted(view, intents, committed, batch);
     }
     store.write(batch);
   }
@@ -84,6 +78,36 @@ final class TransactionRecovery {
     return commit.getIntentsList().stream()
         .map(named -> new IntentId(commit.getAttempt(), named.getShard(), named.getIndex()))
         .toList();
+  }
+
+  private static LogVersion versionOf(CommitRecord commit) {
+    return (LogVersion) Version.parse(commit.getVersion().toByteArray());
+  }
+
+  private void applyCommitted(
+      RowStore.View view,
+      Map<IntentId, Intent> intents,
+      Map<IntentId, LogVersion> committed,
+      RowStore.Batch batch) {
+    Map<Integer, Long> highest = new HashMap<>();
+    intents.forEach(
+        (id, intent) -> {
+          LogVersion version = committed.get(id);
+          if (version != null) {
+            apply(view, new ShardKeys(id.shard()), intent, version, batch);
+            highest.merge(id.shard(), version.index(), Math::max);
+          }
+        });
+    highest.forEach((shard, index) -> raiseVersions(view, new ShardKeys(shard), index, batch));
+  }
+
+  /** Makes a shard's later versions exceed a committed one, which may come from another shard. */
+  private static void raiseVersions(
+      RowStore.View view, ShardKeys keys, long versionIndex, RowStore.Batch batch) {
+    AppliedRecord applied = AppliedRecords.read(view, keys).orElseThrow();
+    long offset = Math.max(applied.getVersionOffset(), versionIndex - applied.getIndex());
+    byte[] key = keys.applied().toBytes();
+    batch.put(key, RecordCodec.encode(key, applied.toBuilder().setVersionOffset(offset).build()));
   }
 
   private void apply(

@@ -31,6 +31,8 @@ import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ShardKeys;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Shard;
+import io.capstan.version.LogVersion;
+import io.capstan.version.Version;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -84,6 +86,21 @@ class TransactionRecoveryTest {
     recover();
 
     assertEquals(expected, rowsAndExpiries());
+  }
+
+  @Test
+  void laterVersionsExceedThatOfACommitFromAPrimaryThatIsAhead() {
+    Command.Builder raise = Command.newBuilder();
+    raise.getRaiseVersionsBuilder().setFloor(5000);
+    apply(PRIMARY, raise);
+    long committed = indexOf(decide(prepare(put("new"))));
+    assertTrue(committed > 5000);
+
+    recover();
+
+    WriteOutcome later =
+        apply(0, Command.newBuilder().setKeyspaceIncarnation(KEYSPACE).setWrite(put("later")));
+    assertEquals(committed + 1, indexOf(later.getVersion()));
   }
 
   @Test
@@ -142,6 +159,10 @@ class TransactionRecoveryTest {
     assertEquals(
         "new",
         RowCodec.decode(key, Objects.requireNonNull(store.get(key))).payload().toStringUtf8());
+  }
+
+  private static long indexOf(ByteString version) {
+    return ((LogVersion) Version.parse(version.toByteArray())).index();
   }
 
   private void assertRecoveryChangesNoRow() {
