@@ -526,7 +526,8 @@ public final class Admin {
    * they are created between a start and an end that return the same marks.
    *
    * @param id a random number that identifies the pause
-   * @param duration at most five seconds, or zero to end the pause
+   * @param duration at most five seconds, or zero to end the pause; a shard gets 5% more for each
+   *     shard that is paused after it
    */
   public CompletionStage<List<ShardMark>> pauseTransactions(
       ClusterView view, String nodeId, long id, Duration duration) {

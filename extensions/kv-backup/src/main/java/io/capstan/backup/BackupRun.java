@@ -13,6 +13,7 @@ import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.StopSignal;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Ticker;
 import io.capstan.server.storage.StoreException;
 import io.capstan.v1.CheckpointFile;
 import io.capstan.v1.ExportedUser;
@@ -45,7 +46,7 @@ final class BackupRun {
   private static final int ATTEMPTS = 10;
   private static final int PASSES = 10;
 
-  // The longest pause of transactions in the first pass, and in later ones.
+  // The time for which all shards stay paused in the first pass, and in later ones.
   private static final Duration FIRST_PAUSE = Duration.ofSeconds(2);
   private static final Duration LATER_PAUSE = Duration.ofSeconds(5);
 
@@ -66,6 +67,9 @@ final class BackupRun {
   // The nodes from which a copy of STRONG rows has failed, and those that are no longer asked.
   private final Set<String> failed = new HashSet<>();
   private final Set<String> skipped;
+
+  /** The limit exceeds the first pause, because a change of source prevents the reuse of files. */
+  private final SlowNodes slow = new SlowNodes(Ticker.system(), LATER_PAUSE.dividedBy(2));
 
   private long newBytes;
   private long savedBytes;
@@ -251,7 +255,7 @@ final class BackupRun {
   }
 
   private void copyShards(ClusterView cluster, Duration pauseMax) throws IOException {
-    try (var checkpoints = new StrongCheckpoints(client.admin(), cluster, watcher);
+    try (var checkpoints = new StrongCheckpoints(client.admin(), cluster, watcher, slow);
         var keepalive = new Keepalive()) {
       Map<String, NodeCheckpoint> byNode = checkpoints.take(skipped, pauseMax);
       byNode.values().forEach(keepalive::add);

@@ -50,14 +50,13 @@ record ConsistencyCheck(GetClusterResponse cluster) {
         "transactions resumed before the checkpoints were complete");
   }
 
-  /**
-   * Checks that later metadata has the same layout, and no further keyspace that a transaction
-   * could have written.
-   */
+  /** Checks that later metadata has the same layout, format and STRONG keyspaces. */
   void requireCurrent(GetClusterResponse later) {
     require(slices(cluster).equals(slices(later)), MIGRATING);
     require(cluster.getFormat() == later.getFormat(), "the cluster was upgraded");
-    require(strongKeyspaces(cluster).containsAll(strongKeyspaces(later)), "a keyspace was created");
+    require(
+        strongKeyspaces(cluster).equals(strongKeyspaces(later)),
+        "a keyspace was created or dropped");
   }
 
   private static List<Long> each(List<ShardMark> marks, Function<ShardMark, Long> field) {

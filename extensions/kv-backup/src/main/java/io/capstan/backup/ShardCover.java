@@ -18,8 +18,10 @@ final class ShardCover {
    *
    * @param left the shards that still have to be copied, at least one
    * @param lost the nodes that are unavailable
+   * @param slow the nodes to avoid where a shard has another replica
    */
-  static Map.Entry<String, List<Integer>> next(Collection<Shard> left, Set<String> lost) {
+  static Map.Entry<String, List<Integer>> next(
+      Collection<Shard> left, Set<String> lost, SlowNodes slow) {
     // Sorted, so that the next backup chooses the same nodes and can reuse their files.
     Map<String, List<Integer>> byNode = new TreeMap<>();
     for (Shard shard : left) {
@@ -30,8 +32,8 @@ final class ShardCover {
             "no node that holds shard " + shard.getId() + " is available",
             "see: kv admin node list");
       }
-      available.forEach(
-          node -> byNode.computeIfAbsent(node, n -> new ArrayList<>()).add(shard.getId()));
+      slow.preferred(available)
+          .forEach(node -> byNode.computeIfAbsent(node, n -> new ArrayList<>()).add(shard.getId()));
     }
     Map.Entry<String, List<Integer>> best = null;
     for (Map.Entry<String, List<Integer>> node : byNode.entrySet()) {

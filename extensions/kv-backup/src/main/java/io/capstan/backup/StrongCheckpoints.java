@@ -32,13 +32,15 @@ final class StrongCheckpoints implements AutoCloseable {
   private final Admin admin;
   private final ClusterView cluster;
   private final BackupRun.Watcher watcher;
+  private final SlowNodes slow;
   private final ConsistencyCheck check;
   private final Map<String, CompletionStage<NodeCheckpoint>> begun = new TreeMap<>();
 
-  StrongCheckpoints(Admin admin, ClusterView cluster, BackupRun.Watcher watcher) {
+  StrongCheckpoints(Admin admin, ClusterView cluster, BackupRun.Watcher watcher, SlowNodes slow) {
     this.admin = admin;
     this.cluster = cluster;
     this.watcher = watcher;
+    this.slow = slow;
     this.check = new ConsistencyCheck(cluster.toProto());
   }
 
@@ -70,7 +72,7 @@ final class StrongCheckpoints implements AutoCloseable {
     left.removeIf(shard -> !cluster.layout().isServing(shard));
     Set<String> retried = new HashSet<>();
     while (!left.isEmpty()) {
-      Map.Entry<String, List<Integer>> next = ShardCover.next(left, lost);
+      Map.Entry<String, List<Integer>> next = ShardCover.next(left, lost, slow);
       String node = next.getKey();
       try {
         List<Integer> ready = probe(node, next.getValue());
@@ -121,7 +123,9 @@ final class StrongCheckpoints implements AutoCloseable {
   private Map<String, NodeCheckpoint> beginAll(Map<String, List<Integer>> sources) {
     sources.forEach(
         (node, shards) ->
-            begun.put(node, admin.checkpoint(cluster, node, Store.STORE_STRONG, shards)));
+            begun.put(
+                node,
+                slow.time(node, admin.checkpoint(cluster, node, Store.STORE_STRONG, shards))));
     Map<String, NodeCheckpoint> checkpoints = new TreeMap<>();
     begun.forEach((node, checkpoint) -> checkpoints.put(node, await(checkpoint)));
     checkpoints.forEach(

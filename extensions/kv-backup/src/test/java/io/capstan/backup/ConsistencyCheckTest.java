@@ -64,6 +64,13 @@ class ConsistencyCheckTest {
     assertFails(() -> check.requireCurrent(FORMED));
   }
 
+  @Test
+  void aDroppedStrongKeyspaceOutdatesTheMetadata() {
+    var before = SPLIT.toBuilder();
+    before.addKeyspacesBuilder().setIncarnation(5).setMode(Mode.MODE_STRONG);
+    assertFails(() -> new ConsistencyCheck(before.build()).requireCurrent(SPLIT));
+  }
+
   private static void assertFails(Executable check) {
     assertThrows(PassFailedException.class, check);
   }

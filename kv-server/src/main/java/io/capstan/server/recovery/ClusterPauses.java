@@ -14,6 +14,7 @@ import io.capstan.v1.PauseTransactionsResponse;
 import io.capstan.v1.Shard;
 import io.capstan.v1.ShardMark;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -25,7 +26,10 @@ import java.util.function.Supplier;
 public final class ClusterPauses implements BackupService.Pauses {
   private static final int MILLIS_MAX = 5000;
 
-  /** The time to reach all shards, which covers the recovery of an abandoned intent. */
+  /** A shard's pause grows by this percentage for each shard that is paused after it. */
+  private static final int PERCENT_PER_LATER_SHARD = 5;
+
+  /** The time to reach one shard, which covers the recovery of an abandoned intent. */
   private static final Duration TIMEOUT = Duration.ofSeconds(4);
 
   private final Supplier<ClusterState> cluster;
@@ -58,25 +62,28 @@ public final class ClusterPauses implements BackupService.Pauses {
    */
   private CompletionStage<PauseTransactionsResponse> sendToAll(
       ShardLayout layout, PauseTransactionsRequest request) {
-    Command.Builder builder = Command.newBuilder();
-    builder
-        .getTransactionBuilder()
-        .getPauseBuilder()
-        .setId(request.getId())
-        .setMillis(request.getMillis());
-    Command command = builder.build();
-    long deadline = ticker.nanos() + TIMEOUT.toNanos();
+    List<Integer> shards =
+        layout.shards().stream().filter(layout::isServing).map(Shard::getId).sorted().toList();
     var marks = CompletableFuture.completedStage(PauseTransactionsResponse.newBuilder());
-    for (int shard :
-        layout.shards().stream().filter(layout::isServing).map(Shard::getId).sorted().toList()) {
+    for (int i = 0; i < shards.size(); i++) {
+      int shard = shards.get(i);
+      int laterShards = shards.size() - 1 - i;
       CompletionStage<WriteOutcome> reply =
           request.getMillis() == 0
-              ? leaders.call(shard, command, deadline)
-              : marks.thenCompose(earlier -> leaders.call(shard, command, deadline));
+              ? send(shard, request, laterShards)
+              : marks.thenCompose(earlier -> send(shard, request, laterShards));
       marks =
           marks.thenCombine(reply, (all, outcome) -> all.addShards(mark(layout, shard, outcome)));
     }
     return marks.thenApply(PauseTransactionsResponse.Builder::build);
+  }
+
+  private CompletionStage<WriteOutcome> send(
+      int shard, PauseTransactionsRequest request, int laterShards) {
+    int millis = request.getMillis() * (100 + PERCENT_PER_LATER_SHARD * laterShards) / 100;
+    Command.Builder command = Command.newBuilder();
+    command.getTransactionBuilder().getPauseBuilder().setId(request.getId()).setMillis(millis);
+    return leaders.call(shard, command.build(), ticker.nanos() + TIMEOUT.toNanos());
   }
 
   private static ShardMark mark(ShardLayout layout, int shard, WriteOutcome outcome) {
