@@ -195,7 +195,7 @@ public final class StrongReads {
     private final Receipts receipts;
     private final LockQueue locks;
     private boolean sawExpiredRow;
-    private boolean sawIntents;
+    private boolean mayHaveWaited;
 
     /** The value of {@code next} beyond which a scan must not read, or empty. */
     private ByteString pageEnd = ByteString.EMPTY;
@@ -245,28 +245,34 @@ public final class StrongReads {
     }
 
     CompletionStage<Response> at(ReadPoint point) {
-      return readPastIntents(point)
-          .thenCompose(
-              response ->
-                  sawExpiredRow
-                      ? replica
-                          .log()
-                          .tick(request.deadlineNanos())
-                          .thenComposeAsync(this::readPastIntents, readers)
-                      : CompletableFuture.completedFuture(response));
+      Response response = readIfNoIntents(point);
+      return response != null
+          ? afterExpiry(response)
+          : readPastIntents(point).thenCompose(this::afterExpiry);
+    }
+
+    private CompletionStage<Response> afterExpiry(Response response) {
+      return sawExpiredRow
+          ? replica
+              .log()
+              .tick(request.deadlineNanos())
+              .thenComposeAsync(this::readPastIntents, readers)
+          : CompletableFuture.completedFuture(response);
+    }
+
+    /** Returns null if the shard has an intent that might affect the read. */
+    private @Nullable Response readIfNoIntents(ReadPoint point) {
+      if (request.operation().hasHistoryRead()) {
+        return read(point);
+      }
+      long stamp = locks.stamp();
+      Response response = locks.isFreeSince(stamp) ? read(point) : null;
+      return locks.isFreeSince(stamp) ? response : null;
     }
 
     /** Reads once the intents that the level must observe are resolved (protocols.md R23). */
     private CompletionStage<Response> readPastIntents(ReadPoint point) {
-      long stamp = locks.stamp();
-      boolean isHistory = served.keyspace().hasHistory();
-      if (isHistory || locks.isFreeSince(stamp)) {
-        Response response = read(point);
-        if (isHistory || given != Level.LEVEL_STRONG || locks.isFreeSince(stamp)) {
-          return CompletableFuture.completedFuture(response);
-        }
-      }
-      sawIntents = true;
+      mayHaveWaited = true;
       if (Scans.isScan(request.operation()) && locks.blocks(claim())) {
         // A trial read finds the end of the page, so that locks beyond it do not matter.
         Outcome page = read(point).outcome();
@@ -337,7 +343,7 @@ public final class StrongReads {
           ByteString key = request.operation().getGet().getKey();
           GetResult result =
               result(
-                  sawIntents
+                  mayHaveWaited
                       ? replica.rows().get(incarnation, key)
                       : gets.get(replica.rows(), incarnation, key, point));
           version = result.getVersion();
