@@ -37,7 +37,7 @@ record OptimisticRead(Plan plan, ShardCalls shards, long deadlineNanos) {
   }
 
   /**
-   * One snapshot is consistent by itself, and a version that the client names was current before
+   * A single snapshot is self-consistent, and a version that the client names was current before
    * its request.
    */
   private boolean needsOneRound() {

@@ -28,7 +28,7 @@ public final class BrokenTransactionsLab implements Lab {
   private static final int NODES = 3;
   private static final int PROCESSES = 5;
 
-  /** So high that clients hardly pause, and their transactions overlap. */
+  /** A request rate at which clients rarely pause, so that transactions overlap. */
   private static final int RATE = 1_000;
 
   private static final Duration LENGTH = Duration.ofSeconds(5);

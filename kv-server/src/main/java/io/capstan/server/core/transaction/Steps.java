@@ -67,7 +67,7 @@ public final class Steps {
     return merged.build();
   }
 
-  /** Gives each write in a complete outcome the version of the transaction. */
+  /** Replaces the placeholder version of each write with the transaction's version. */
   public static WriteOutcome decided(WriteOutcome whole) {
     WriteOutcome.Builder outcome = whole.toBuilder();
     outcome.getPartsBuilderList().stream()
