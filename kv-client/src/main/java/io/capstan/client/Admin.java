@@ -6,7 +6,6 @@ import io.capstan.client.transport.AdminCalls;
 import io.capstan.client.transport.BackupCalls;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.error.GrpcErrors;
 import io.capstan.ring.ShardLayout;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.AdjustedShards;
@@ -44,17 +43,13 @@ import io.capstan.v1.Store;
 import io.capstan.v1.User;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.Executor;
-import java.util.function.BiFunction;
-import java.util.function.BiPredicate;
 import java.util.function.Function;
-import java.util.function.Predicate;
 
 /**
  * Administrative operations on a cluster. Stages fail with {@link CapstanException}. Thread-safe.
@@ -67,11 +62,6 @@ public final class Admin {
   /** The default time limit for each step of a digest, in which nodes read all their rows. */
   public static final Duration DIGEST_DEADLINE = Duration.ofMinutes(1);
 
-  /** Maximum number of view refreshes while waiting for a new keyspace to appear. */
-  private static final int REFRESHES_MAX = 20;
-
-  private static final Duration ATTEMPT_MIN = Duration.ofMillis(100);
-
   /** Long, because the node must flush its memory and may be busy with another checkpoint. */
   private static final Duration CHECKPOINT_DEADLINE = Duration.ofMinutes(1);
 
@@ -79,9 +69,8 @@ public final class Admin {
   private final BackupCalls backupCalls;
   private final ClusterViews views;
   private final FreshViews freshViews;
-  private final Executor delayed;
+  private final AdminRetries retries;
   private final Duration deadline;
-  private final Ticker ticker;
 
   Admin(
       AdminCalls calls,
@@ -95,9 +84,8 @@ public final class Admin {
     this.backupCalls = backupCalls;
     this.views = views;
     this.freshViews = freshViews;
-    this.delayed = delayed;
+    this.retries = new AdminRetries(views, freshViews, delayed, ticker, deadline);
     this.deadline = deadline;
-    this.ticker = ticker;
   }
 
   /**
@@ -110,7 +98,8 @@ public final class Admin {
   }
 
   private CompletionStage<Keyspace> create(CreateKeyspaceRequest request) {
-    return change((address, limit) -> calls.createKeyspace(address, request, limit), Admin::shows);
+    return retries.change(
+        (address, limit) -> calls.createKeyspace(address, request, limit), Admin::shows);
   }
 
   /**
@@ -203,9 +192,8 @@ public final class Admin {
    * VERSION_UNSUPPORTED until an upgrade from release 2 is finished.
    */
   public CompletionStage<Keyspace> alterKeyspace(AlterKeyspaceRequest request) {
-    return change(
-            (address, limit) -> calls.alterKeyspace(address, request, limit),
-            (view, changed) -> true)
+    return retries
+        .change((address, limit) -> calls.alterKeyspace(address, request, limit))
         .thenApply(changed -> request.getPin() ? requirePinned(changed) : changed);
   }
 
@@ -222,8 +210,7 @@ public final class Admin {
   /** Drops a keyspace with all its rows, and revokes all grants on it. */
   public CompletionStage<Void> dropKeyspace(String name) {
     DropKeyspaceRequest request = DropKeyspaceRequest.newBuilder().setName(name).build();
-    return change(
-        (address, limit) -> calls.dropKeyspace(address, request, limit), (view, dropped) -> true);
+    return retries.change((address, limit) -> calls.dropKeyspace(address, request, limit));
   }
 
   /**
@@ -236,7 +223,7 @@ public final class Admin {
             .setName(name)
             .setReplacement(replacement.getIncarnation())
             .build();
-    return retrying((address, limit) -> calls.replaceKeyspace(address, request, limit));
+    return retries.idempotent((address, limit) -> calls.replaceKeyspace(address, request, limit));
   }
 
   /**
@@ -281,7 +268,7 @@ public final class Admin {
   /** Sends the call to one node after another until the leader of every shard has applied it. */
   private CompletionStage<Void> inAllShards(ShardCall call) {
     Set<Integer> done = new ConcurrentSkipListSet<>();
-    return retrying(
+    return retries.idempotent(
         (address, limit) ->
             views
                 .refresh()
@@ -305,23 +292,17 @@ public final class Admin {
 
   /** Returns a cluster view that includes every change acknowledged before this call. */
   public CompletionStage<ClusterView> latestCluster() {
-    return retrying(calls::latestCluster).thenApply(ClusterView::new);
+    return retries.idempotent(calls::latestCluster).thenApply(ClusterView::new);
   }
 
   /** Returns the status of one node. Fails with INVALID_ARGUMENT if no member has this id. */
   public CompletionStage<GetNodeStatusResponse> nodeStatus(String nodeId) {
-    return asRead(
-        freshViews
-            .within(deadline)
-            .thenCompose(view -> calls.nodeStatus(address(view, nodeId), deadline)));
+    return readAt(nodeId, address -> calls.nodeStatus(address, deadline));
   }
 
   /** Returns the keys most requested on one node in the last few seconds, hottest first. */
   public CompletionStage<List<HotKey>> hotKeys(String nodeId) {
-    return asRead(
-            freshViews
-                .within(deadline)
-                .thenCompose(view -> calls.hotKeys(address(view, nodeId), deadline)))
+    return readAt(nodeId, address -> calls.hotKeys(address, deadline))
         .thenApply(GetNodeStatusResponse::getHotKeysList);
   }
 
@@ -330,10 +311,7 @@ public final class Admin {
    * VERSION_UNSUPPORTED.
    */
   public CompletionStage<List<KeyspaceSpace>> keyspaceSpace(String nodeId) {
-    return asRead(
-            freshViews
-                .within(deadline)
-                .thenCompose(view -> calls.space(address(view, nodeId), deadline)))
+    return readAt(nodeId, address -> calls.space(address, deadline))
         .thenApply(
             status -> {
               if (!status.hasSpace()) {
@@ -354,10 +332,7 @@ public final class Admin {
    * @return the compaction, once it has started
    */
   public CompletionStage<Compaction> compact(String nodeId, String keyspace) {
-    return asRead(
-        freshViews
-            .within(deadline)
-            .thenCompose(view -> calls.compact(address(view, nodeId), keyspace, deadline)));
+    return readAt(nodeId, address -> calls.compact(address, keyspace, deadline));
   }
 
   /**
@@ -390,8 +365,7 @@ public final class Admin {
    * CapstanClient#cluster} shows. With {@code plan_only}, only returns the moves.
    */
   public CompletionStage<ChangeNodesResponse> changeNodes(ChangeNodesRequest request) {
-    return change(
-        (address, limit) -> calls.changeNodes(address, request, limit), (view, moves) -> true);
+    return retries.change((address, limit) -> calls.changeNodes(address, request, limit));
   }
 
   /**
@@ -399,25 +373,22 @@ public final class Admin {
    * CapstanClient#cluster} shows their progress. With {@code plan_only}, only returns the plan.
    */
   public CompletionStage<ChangeShardsResponse> changeShards(ChangeShardsRequest request) {
-    return change(
-        (address, limit) -> calls.changeShards(address, request, limit), (view, plan) -> true);
+    return retries.change((address, limit) -> calls.changeShards(address, request, limit));
   }
 
   /** Changes the replication factor, and starts the replica moves like {@link #changeNodes}. */
   public CompletionStage<ChangeNodesResponse> setReplication(SetReplicationRequest request) {
-    return change(
-        (address, limit) -> calls.setReplication(address, request, limit), (view, moves) -> true);
+    return retries.change((address, limit) -> calls.setReplication(address, request, limit));
   }
 
   /** Removes a member that no longer holds any replicas. */
   public CompletionStage<Void> removeNode(String nodeId) {
-    return change(
-        (address, limit) -> calls.removeNode(address, nodeId, limit), (view, removed) -> true);
+    return retries.change((address, limit) -> calls.removeNode(address, nodeId, limit));
   }
 
   /** Allows a member that lost its disk to rejoin once, under the same id, with an empty disk. */
   public CompletionStage<Void> allowRejoin(String nodeId) {
-    return retrying((address, limit) -> calls.allowRejoin(address, nodeId, limit));
+    return retries.idempotent((address, limit) -> calls.allowRejoin(address, nodeId, limit));
   }
 
   /**
@@ -425,7 +396,9 @@ public final class Admin {
    * VERSION_UNSUPPORTED.
    */
   public CompletionStage<List<ExportedUser>> exportUsers() {
-    return retrying(backupCalls::exportUsers).thenApply(ExportUsersResponse::getUsersList);
+    return retries
+        .idempotent(backupCalls::exportUsers)
+        .thenApply(ExportUsersResponse::getUsersList);
   }
 
   /**
@@ -433,7 +406,7 @@ public final class Admin {
    * later.
    */
   public CompletionStage<SetUserResponse> setUser(SetUserRequest request) {
-    return change((address, limit) -> calls.setUser(address, request, limit), (view, set) -> true);
+    return retries.change((address, limit) -> calls.setUser(address, request, limit));
   }
 
   /**
@@ -464,8 +437,8 @@ public final class Admin {
             .setTokenTtlMillis(ttlMillis)
             .setOverlapMillis(millis("overlap", overlap))
             .build();
-    return change(
-            (address, limit) -> calls.rotateToken(address, request, limit), (view, set) -> true)
+    return retries
+        .change((address, limit) -> calls.rotateToken(address, request, limit))
         .exceptionallyCompose(failure -> CompletableFuture.failedFuture(explainOverlap(failure)));
   }
 
@@ -489,12 +462,11 @@ public final class Admin {
 
   /** Removes a user, whose requests are rejected from then on. */
   public CompletionStage<Void> removeUser(String name) {
-    return change(
-        (address, limit) -> calls.removeUser(address, name, limit), (view, removed) -> true);
+    return retries.change((address, limit) -> calls.removeUser(address, name, limit));
   }
 
   public CompletionStage<List<User>> users() {
-    return retrying(calls::users);
+    return retries.idempotent(calls::users);
   }
 
   /**
@@ -514,7 +486,7 @@ public final class Admin {
             .setPauses(view.toProto().getFormat() != 0)
             .build();
     String address = address(view, nodeId);
-    return asRead(
+    return AdminRetries.asRead(
         backupCalls
             .begin(address, request, CHECKPOINT_DEADLINE)
             .thenApply(
@@ -535,7 +507,8 @@ public final class Admin {
         PauseTransactionsRequest.newBuilder()
             .setId(id)
             .setMillis(Math.toIntExact(duration.toMillis()));
-    return asRead(backupCalls.pause(address(view, nodeId), request.build(), CHECKPOINT_DEADLINE))
+    return AdminRetries.asRead(
+            backupCalls.pause(address(view, nodeId), request.build(), CHECKPOINT_DEADLINE))
         .thenApply(PauseTransactionsResponse::getShardsList);
   }
 
@@ -549,120 +522,18 @@ public final class Admin {
 
   /** Like {@link #digest()}, but each step may take up to {@code limit}. */
   public CompletionStage<List<NodeDigest>> digest(Duration limit) {
-    return asRead(
+    return AdminRetries.asRead(
         freshViews.within(deadline).thenCompose(view -> new DigestRun(calls, view, limit).run()));
   }
 
-  /** Reports a timeout or unknown outcome as UNAVAILABLE, because the call is safe to repeat. */
-  private static <T> CompletionStage<T> asRead(CompletionStage<T> answer) {
-    return answer.exceptionallyCompose(
-        failure -> {
-          CapstanException cause = GrpcErrors.fromStatus(failure);
-          return CompletableFuture.failedFuture(
-              cause.failure() == Failure.DEADLINE_EXCEEDED
-                      || cause.failure() == Failure.OUTCOME_UNKNOWN
-                  ? CapstanException.of(Failure.UNAVAILABLE, cause.error().getMessage())
-                  : cause);
-        });
-  }
-
-  /** Reports a timeout as OUTCOME_UNKNOWN, because the change may have been applied. */
-  private static <T> CompletableFuture<T> asChange(CompletableFuture<T> answer) {
-    return answer.exceptionallyCompose(
-        failure -> {
-          CapstanException cause = GrpcErrors.fromStatus(failure);
-          return CompletableFuture.failedFuture(
-              cause.failure() == Failure.DEADLINE_EXCEEDED
-                  ? CapstanException.of(Failure.OUTCOME_UNKNOWN, cause.error().getMessage())
-                  : cause);
-        });
-  }
-
-  /** Sends a read or an idempotent change, which may be repeated after any transient failure. */
-  private <T> CompletionStage<T> retrying(BiFunction<String, Duration, CompletableFuture<T>> call) {
-    return change(
-        (address, limit) -> asRead(call.apply(address, limit)).toCompletableFuture(),
-        (view, answer) -> true);
-  }
-
-  private <T> CompletionStage<T> change(
-      BiFunction<String, Duration, CompletableFuture<T>> call,
-      BiPredicate<ClusterView, T> isVisible) {
-    long deadlineNanos = ticker.nanos() + deadline.toNanos();
-    return freshViews
-        .within(deadline)
-        .thenCompose(
-            view ->
-                inRounds(
-                    addresses(view),
-                    address -> asChange(call.apply(address, remaining(deadlineNanos))),
-                    deadlineNanos))
-        .thenCompose(
-            result -> awaitVisible(result, view -> isVisible.test(view, result), REFRESHES_MAX));
-  }
-
-  /** Returns the time left, but at least {@link #ATTEMPT_MIN} so a last attempt can succeed. */
-  private Duration remaining(long deadlineNanos) {
-    Duration left = Duration.ofNanos(deadlineNanos - ticker.nanos());
-    return left.compareTo(ATTEMPT_MIN) < 0 ? ATTEMPT_MIN : left;
-  }
-
-  /** Refreshes the view until it shows a change. A failed refresh does not affect the result. */
-  private <T> CompletableFuture<T> awaitVisible(
-      T result, Predicate<ClusterView> isVisible, int refreshes) {
-    return views
-        .refresh()
-        .thenCompose(
-            view ->
-                isVisible.test(view) || refreshes <= 1
-                    ? CompletableFuture.completedFuture(result)
-                    : CompletableFuture.completedFuture(result)
-                        .thenComposeAsync(
-                            made -> awaitVisible(made, isVisible, refreshes - 1), delayed))
-        .exceptionally(failure -> result);
+  private <T> CompletionStage<T> readAt(String nodeId, Function<String, CompletionStage<T>> call) {
+    return AdminRetries.asRead(
+        freshViews.within(deadline).thenCompose(view -> call.apply(address(view, nodeId))));
   }
 
   private static boolean shows(ClusterView view, Keyspace made) {
     return view.keyspaces().stream()
         .anyMatch(keyspace -> keyspace.getIncarnation() >= made.getIncarnation());
-  }
-
-  /** Retries in rounds, because all nodes reject changes during a metadata group election. */
-  private <T> CompletableFuture<T> inRounds(
-      List<String> addresses, Function<String, CompletableFuture<T>> call, long deadlineNanos) {
-    return tryEach(addresses, 0, call)
-        .exceptionallyCompose(
-            failure ->
-                AdminCalls.mayTryElsewhere(failure) && hasTimeForARound(deadlineNanos)
-                    ? CompletableFuture.completedFuture(addresses)
-                        .thenComposeAsync(again -> inRounds(again, call, deadlineNanos), delayed)
-                    : CompletableFuture.failedFuture(failure));
-  }
-
-  /** A round with little time left would time out, and turn a refusal into an unknown outcome. */
-  private boolean hasTimeForARound(long deadlineNanos) {
-    return deadlineNanos - ticker.nanos() > deadline.toNanos() / 10;
-  }
-
-  private static <T> CompletableFuture<T> tryEach(
-      List<String> addresses, int next, Function<String, CompletableFuture<T>> call) {
-    CompletableFuture<T> attempt = call.apply(addresses.get(next));
-    if (next + 1 == addresses.size()) {
-      return attempt;
-    }
-    return attempt.exceptionallyCompose(
-        failure ->
-            AdminCalls.mayTryElsewhere(failure)
-                ? tryEach(addresses, next + 1, call)
-                : CompletableFuture.failedFuture(failure));
-  }
-
-  /** Returns all node addresses, starting with the node that supplied the view. */
-  private static List<String> addresses(ClusterView view) {
-    return view.nodes().stream()
-        .sorted(Comparator.comparing(node -> !node.getId().equals(view.answeredBy())))
-        .map(Node::getAddress)
-        .toList();
   }
 
   private static String address(ClusterView view, String nodeId) {
