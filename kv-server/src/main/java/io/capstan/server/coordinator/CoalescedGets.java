@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A get reuses a row only if it was looked up at the get's own log index or later. Such a row
  * reflects every write acknowledged before the get began, which is all that a separate lookup would
- * guarantee. The cache is cleared at the end of the batch.
+ * guarantee. The cache is cleared at the end of the batch. An absent row is not cached, because it
+ * may have expired under the lock of a transaction that renews it.
  *
  * <p>Thread-safe. Each thread has its own cache.
  */
@@ -26,7 +27,7 @@ final class CoalescedGets {
 
   private record Key(RowReader shard, int incarnation, ByteString key) {}
 
-  private record Lookup(long index, @Nullable Row row) {}
+  private record Lookup(long index, Row row) {}
 
   private static final class Lookups {
     final Map<Key, Lookup> byKey = new HashMap<>();
@@ -47,8 +48,10 @@ final class CoalescedGets {
       return earlier.row();
     }
     Row row = shard.get(incarnation, key);
-    lookups.byKey.put(wanted, new Lookup(point.index(), row));
-    Flushes.soon(lookups.forget);
+    if (row != null) {
+      lookups.byKey.put(wanted, new Lookup(point.index(), row));
+      Flushes.soon(lookups.forget);
+    }
     return row;
   }
 

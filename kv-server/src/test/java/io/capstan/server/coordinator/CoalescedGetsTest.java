@@ -60,6 +60,16 @@ class CoalescedGetsTest {
   }
 
   @Test
+  void anAbsentRowIsNotCached() {
+    Flushes.after(
+        () -> {
+          assertNull(read(1, 5, ReadPoint.Path.TERM_CHECK));
+          write("renewed");
+          assertEquals("renewed", read(1, 5, ReadPoint.Path.TERM_CHECK));
+        });
+  }
+
+  @Test
   void nothingOutlivesTheSeries() {
     write("first");
     Flushes.after(() -> assertEquals("first", read(1, 5, ReadPoint.Path.TERM_CHECK)));
