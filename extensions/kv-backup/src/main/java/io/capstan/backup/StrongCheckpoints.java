@@ -9,6 +9,7 @@ import io.capstan.client.routing.ClusterView;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Randoms;
+import io.capstan.v1.Node;
 import io.capstan.v1.Shard;
 import io.capstan.v1.ShardMark;
 import io.capstan.v1.Store;
@@ -115,7 +116,10 @@ final class StrongCheckpoints implements AutoCloseable {
       check.requireUnchanged(start, await(pause.apply(Duration.ZERO)));
       return checkpoints;
     } catch (RuntimeException e) {
-      var unused = pause.apply(Duration.ZERO);
+      // The node that started the pause may have failed, and any node can end it.
+      for (Node node : cluster.nodes()) {
+        var unused = admin.pauseTransactions(cluster, node.getId(), id, Duration.ZERO);
+      }
       throw e;
     }
   }
