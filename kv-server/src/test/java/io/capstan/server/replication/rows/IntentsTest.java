@@ -13,15 +13,25 @@ import io.capstan.log.v1.MigrationStep;
 import io.capstan.log.v1.TransactionCommand;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.ring.SliceRanges;
+import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Commands;
 import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.Plans;
 import io.capstan.server.core.transaction.Steps;
+import io.capstan.server.replication.log.LockWaits;
+import io.capstan.server.replication.log.ReadPoint;
+import io.capstan.server.replication.log.ShardLog;
+import io.capstan.server.replication.log.Written;
 import io.capstan.server.storage.MemoryRowStore;
+import io.capstan.v1.Level;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Intents in a replica, together with its other commands and its lock queue. */
 class IntentsTest {
@@ -156,6 +166,54 @@ class IntentsTest {
     assertNotNull(second.obstacle());
     first.close();
     assertNull(second.obstacle());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, 3", "false, 1"})
+  void onlyStalePreparesLeaveTheQueueBeforeTheyAreApplied(boolean stale, int expected) {
+    StalledLog log = new StalledLog();
+    LockWaits waits = new LockWaits(Ticker.system(), Runnable::run);
+    Command command =
+        Command.newBuilder()
+            .setTransaction(message().setPrepare(true).addAllSteps(Plans.of(0, "0+").steps(0)))
+            .build();
+    LockQueue.Turn first = locks.enter(Claim.of(command), true);
+    long deadline = Ticker.system().nanos() + TimeUnit.MINUTES.toNanos(1);
+    for (int i = 0; i < 3; i++) {
+      var unused = waits.prepare(log, locks, command, () -> stale, deadline);
+    }
+    assertEquals(0, log.submitted);
+
+    first.close();
+
+    assertEquals(expected, log.submitted);
+  }
+
+  /** A log that never commits. */
+  private static final class StalledLog implements ShardLog {
+    int submitted;
+
+    @Override
+    public CompletionStage<Written> write(Command command, long deadlineNanos) {
+      submitted++;
+      return new CompletableFuture<>();
+    }
+
+    @Override
+    public CompletionStage<ReadPoint> readPoint(
+        Level asked, long floorIndex, long boundMillis, long deadlineNanos) {
+      return new CompletableFuture<>();
+    }
+
+    @Override
+    public CompletionStage<ReadPoint> tick(long deadlineNanos) {
+      return new CompletableFuture<>();
+    }
+
+    @Override
+    public long visibleIndex() {
+      return 0;
+    }
   }
 
   private long prepare(String step) {
