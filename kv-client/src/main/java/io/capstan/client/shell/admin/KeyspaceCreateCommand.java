@@ -50,8 +50,8 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
   @Option(
       names = "--hash-tags",
       description =
-          "STRONG, permanent: keys with the same {tag} are stored in one shard, so that atomic"
-              + " batches can write them together.")
+          "STRONG, permanent: keys with the same {tag} are stored in one shard, which makes"
+              + " their batches and transactions faster.")
   private boolean hashTags;
 
   @Option(
