@@ -57,8 +57,7 @@ final class TransactionRun<T> {
         attempt.requireComplete();
       } catch (Throwable e) { // other JVM languages throw checked exceptions from any function
         attempt.end();
-        Optional<TransactionKey> changed =
-            mayStemFromReads(e) ? attempt.validate() : Optional.empty();
+        Optional<TransactionKey> changed = validateAfter(e, attempt);
         if (changed.isEmpty()) {
           throw e;
         }
@@ -70,6 +69,22 @@ final class TransactionRun<T> {
         return result;
       }
       awaitRetry(changed.get(), leftAtStart);
+    }
+  }
+
+  /** Returns a changed key that may explain why the body threw. */
+  private static Optional<TransactionKey> validateAfter(
+      Throwable thrown, TransactionAttempt attempt) {
+    try {
+      return mayStemFromReads(thrown) ? attempt.validate() : Optional.empty();
+    } catch (
+        CapstanException
+            e) { // The body's exception must not propagate, because it may result from inconsistent
+                 // reads.
+      throw CapstanException.of(
+          e.failure(),
+          "%s; the body threw %s, but its reads could not be validated"
+              .formatted(e.error().getMessage(), thrown));
     }
   }
 

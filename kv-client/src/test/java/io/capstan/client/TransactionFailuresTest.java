@@ -1,6 +1,7 @@
 package io.capstan.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.client.fake.Behaviour;
 import io.capstan.client.fake.FakeCluster;
 import io.capstan.client.fake.FakeTicker;
+import io.capstan.client.retry.UnknownWrite;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.v1.KeyspaceOptions;
@@ -15,15 +17,19 @@ import io.capstan.v1.Mode;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.TransactResult;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Transactions against scripted responses. The SDK's tests run them on real nodes. */
 final class TransactionFailuresTest {
@@ -102,6 +108,21 @@ final class TransactionFailuresTest {
   }
 
   @Test
+  void aFailedValidationNamesTheExceptionOfTheBody() {
+    var thrown = new IllegalArgumentException("overdrawn");
+    CapstanException failure =
+        failureOf(
+            tx -> {
+              tx.get("bank", KEY);
+              ticker.advance(Duration.ofSeconds(5));
+              throw thrown;
+            });
+
+    assertEquals(Failure.LIMIT_EXCEEDED, failure.failure());
+    assertTrue(failure.error().getMessage().contains(thrown.toString()));
+  }
+
+  @Test
   void anInterruptBeforeTheCommitSendsNothing() {
     try (CapstanClient client = cluster.client().build();
         OpenTransaction tx = client.transactions().begin()) {
@@ -139,6 +160,46 @@ final class TransactionFailuresTest {
     try (CapstanClient client = cluster.client().build()) {
       assertTrue(client.transactAndGet(tx -> tx.get("bank", KEY)).isEmpty());
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void rowsAreReadAtLevelStrongWhileTheOutcomeIsUnknown(boolean settles) {
+    Behaviour refusal = Behaviour.refuse(Failure.DISK_FULL);
+    cluster.node(1).next(Behaviour.breakStream(), refusal, refusal);
+    try (CapstanClient client = cluster.client().build()) {
+      UnknownWrite unknown =
+          UnknownWrite.of(assertThrows(CapstanException.class, () -> client.transact(this::write)))
+              .orElseThrow();
+      Keyspace bank = client.keyspace("bank");
+      assertThrows(CapstanException.class, () -> bank.retry(unknown));
+
+      assertTrue(isStrong(() -> bank.get(KEY)));
+      assertTrue(isStrong(() -> bank.batchGet(List.of(KEY))));
+      assertFalse(isStrong(() -> bank.get(new byte[] {2})));
+      assertFalse(isStrong(() -> bank.in(client.newSession()).get(KEY)));
+
+      if (settles) {
+        cluster.node(1).next(commit(true));
+        bank.retry(unknown);
+      } else {
+        unknown.forget();
+      }
+      assertFalse(isStrong(() -> bank.get(KEY)));
+    }
+  }
+
+  private boolean isStrong(Runnable read) {
+    AtomicBoolean strong = new AtomicBoolean();
+    cluster
+        .node(1)
+        .always(
+            (item, link) -> {
+              strong.set(item.getHeader().getLevel() == io.capstan.v1.Level.LEVEL_STRONG);
+              Behaviour.honest().handle(item, link);
+            });
+    read.run();
+    return strong.get();
   }
 
   @Test

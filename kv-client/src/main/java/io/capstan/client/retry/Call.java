@@ -514,6 +514,8 @@ final class Call implements Exchange.Listener, IdWaiter {
     if (!hedge) {
       skew.callFailed();
       Throwable failure = write.failed(cause, callRoute::requestId);
+      UnknownWrite.of(failure)
+          .ifPresent(unknown -> context.envelope.markInDoubt(context.views.current(), unknown));
       completeFuture(() -> future.completeExceptionally(failure));
     }
   }

@@ -5,6 +5,7 @@ import io.capstan.client.routing.Affinity;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.Target;
 import io.capstan.client.session.HeldToken;
+import io.capstan.client.session.InDoubtRows;
 import io.capstan.client.session.Stamps;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.Keyspace;
@@ -70,6 +71,17 @@ final class Envelope {
     token(request).recentWrites().add(shard, ticker.nanos());
   }
 
+  /** Makes the session read a transaction's rows at level STRONG until its outcome is resolved. */
+  void markInDoubt(@Nullable ClusterView view, UnknownWrite write) {
+    Request request = write.request();
+    write.onEnd(token(request).inDoubt().add(RowBuckets.writtenBy(request, view)));
+  }
+
+  private boolean readsInDoubt(Request request) {
+    InDoubtRows rows = token(request).inDoubt();
+    return !rows.isEmpty() && RowBuckets.readBy(request).anyMatch(rows::contains);
+  }
+
   Affinity affinity(ClusterView view, Target target, Request request) {
     if (target.eventual()) {
       return Affinity.ANY;
@@ -93,7 +105,7 @@ final class Envelope {
   /** Sends a SESSION read to the leader while a follower would wait for the session's own write. */
   private Affinity sessionAffinity(Shard shard, Request request) {
     HeldToken token = token(request);
-    if (request.leaderFirst() || token.wantsStrong(shard.getLineage())) {
+    if (request.leaderFirst() || token.wantsStrong(shard.getLineage()) || readsInDoubt(request)) {
       return Affinity.LEADER;
     }
     return !request.isWatch()
@@ -123,6 +135,10 @@ final class Envelope {
     target.writeTo(header);
     if (identity != null) {
       identity.writeTo(header);
+    } else if (readsInDoubt(request)
+        && !target.eventual()
+        && level(view, request) == Level.LEVEL_SESSION) {
+      header.setLevel(Level.LEVEL_STRONG);
     } else if (mayBeServedAsSession(request.header().getLevel())) {
       header.setSession(floor(view, target, request));
     }

@@ -1,9 +1,11 @@
 package io.capstan.client.retry;
 
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A write of unknown outcome, retained so that it can be retried under its original request id.
@@ -20,6 +22,7 @@ public final class UnknownWrite implements AutoCloseable {
   private final Identity identity;
   private final String requestId;
   private final AtomicReference<State> state = new AtomicReference<>(State.RETRYING);
+  private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
 
   UnknownWrite(Request request, Identity identity, String requestId) {
     this.request = request;
@@ -61,7 +64,7 @@ public final class UnknownWrite implements AutoCloseable {
   /** Abandons the write. Its outcome can no longer be determined from its request id. */
   public void forget() {
     if (state.compareAndSet(State.HELD, State.SETTLED)) {
-      identity.release();
+      settle();
     }
   }
 
@@ -94,6 +97,12 @@ public final class UnknownWrite implements AutoCloseable {
   void settle() {
     state.set(State.SETTLED);
     identity.release();
+    ended.complete(null);
+  }
+
+  /** Runs an action once the write has been resolved or forgotten. */
+  void onEnd(Runnable action) {
+    var unused = ended.thenRun(action);
   }
 
   Request request() {

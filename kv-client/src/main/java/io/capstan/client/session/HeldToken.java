@@ -39,6 +39,7 @@ public final class HeldToken {
   private final RecentWrites recentWrites;
   private final SettleQueue settleQueue;
   private final SeenVersions versions = new SeenVersions();
+  private final InDoubtRows inDoubt = new InDoubtRows();
   private final Map<Long, Projection> projections = new ConcurrentHashMap<>();
   private volatile OutcomeHeader lastMerged = OutcomeHeader.getDefaultInstance();
 
@@ -72,6 +73,10 @@ public final class HeldToken {
 
   public RecentWrites recentWrites() {
     return recentWrites;
+  }
+
+  public InDoubtRows inDoubt() {
+    return inDoubt;
   }
 
   public SettleQueue settleQueue() {
