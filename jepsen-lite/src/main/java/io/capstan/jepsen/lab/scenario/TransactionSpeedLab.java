@@ -5,6 +5,7 @@ import io.capstan.client.routing.ClusterView;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.jepsen.cluster.Await;
+import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.LabCluster;
 import io.capstan.jepsen.lab.LabContext;
@@ -36,6 +37,9 @@ public final class TransactionSpeedLab implements Lab {
   private static final int COLD_ACCOUNTS = 1_000;
   private static final int WARM_UP_THREADS = 4;
 
+  /** A heap above the default makes a node use both JIT compilers, as in {@code kv up}. */
+  private static final int C2_HEAP_MEBIBYTES = 1024;
+
   /** The number of consecutive samples of one kind, so that each kind pays for its own cleanup. */
   private static final int SERIES = 50;
 
@@ -61,11 +65,14 @@ public final class TransactionSpeedLab implements Lab {
   public Outcome run(long seed, boolean brief, LabContext context) {
     LabReport report = new LabReport(context);
     int warmUp = report.setting("KV_TRANSACTION_WARM_UP_SECONDS", brief ? 5 : 45);
-    // The nodes use only C1. On a small machine, C2 would still be compiling during the
-    // measurement.
+    // On a small machine, C2 competes with the measurement unless the warm-up takes minutes.
+    ServerJvm jvm =
+        report.setting("KV_TRANSACTION_COMPILERS", 1) == 1
+            ? ServerJvm.ofThisProcess()
+            : ServerJvm.ofThisProcess().withHeap(C2_HEAP_MEBIBYTES);
     Map<String, String> settings =
         Map.of("strong-shards", Integer.toString(TransferAccounts.SHARDS));
-    try (LabCluster cluster = new LabCluster(context.directory(), name(), settings)) {
+    try (LabCluster cluster = new LabCluster(context.directory(), name(), jvm, settings)) {
       Run run = new Run(cluster, report, seed);
       run.warmUp(warmUp);
       run.measureLatency("", () -> Await.sleep(SAMPLE_PAUSE), brief ? 5 : 15, !brief);
