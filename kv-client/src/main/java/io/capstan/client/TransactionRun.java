@@ -77,10 +77,8 @@ final class TransactionRun<T> {
       Throwable thrown, TransactionAttempt attempt) {
     try {
       return mayStemFromReads(thrown) ? attempt.validate() : Optional.empty();
-    } catch (
-        CapstanException
-            e) { // The body's exception must not propagate, because it may result from inconsistent
-                 // reads.
+    } catch (CapstanException e) {
+      // The body's exception may result from inconsistent reads, so it must not propagate.
       throw CapstanException.of(
           e.failure(),
           "%s; the body threw %s, but its reads could not be validated"

@@ -2,6 +2,7 @@ package io.capstan.server.transaction;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.log.v1.AttemptId;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.MigrationStep;
 import io.capstan.log.v1.OwnershipRecord;
@@ -19,8 +20,10 @@ import io.capstan.server.strong.ShardCalls;
 import io.capstan.v1.Level;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
@@ -40,6 +43,13 @@ public final class Participant implements ShardCalls {
   private final InstantSource clock;
   private final Executor workers;
   private final Pauses pauses;
+  private final Map<Preparation, CompletionStage<?>> preparing = new ConcurrentHashMap<>();
+
+  private record Preparation(int shard, AttemptId attempt) {
+    static Preparation of(ShardReplica replica, Command command) {
+      return new Preparation(replica.shard().getId(), command.getTransaction().getAttempt());
+    }
+  }
 
   /** Creates the participant. {@code replicas} returns null for a shard not open on this node. */
   public Participant(
@@ -71,10 +81,7 @@ public final class Participant implements ShardCalls {
     TransactionCommand message = command.getTransaction();
     return switch (message.getKindCase()) {
       case PREPARE -> prepare(replica, command, deadlineNanos);
-      case RESOLVE ->
-          waits
-              .resolve(replica.log(), replica.rows().transactions().locks(), command, deadlineNanos)
-              .thenApply(Written::outcome);
+      case RESOLVE -> resolve(replica, command, deadlineNanos);
       case READ -> confirmed(replica, deadlineNanos, () -> read(replica, command, deadlineNanos));
       case PAUSE ->
           confirmed(
@@ -146,10 +153,34 @@ public final class Participant implements ShardCalls {
             .thenApply(
                 outcome ->
                     outcome.getConflict() && locks.has(message.getAttempt()) ? DUPLICATE : outcome);
+    track(Preparation.of(replica, command), vote);
     if (message.getStepsList().stream().anyMatch(step -> step.getWrite().hasGet())) {
       vote = vote.thenApplyAsync(rows::underLocks, workers);
     }
     return vote.thenApply(outcome -> withFloors(replica, outcome));
+  }
+
+  private void track(Preparation preparation, CompletionStage<?> vote) {
+    preparing.put(preparation, vote);
+    var unused = vote.whenComplete((outcome, failure) -> preparing.remove(preparation, vote));
+  }
+
+  /**
+   * Resolves an intent. An abort after a timeout waits for its prepare, which would otherwise lock
+   * its keys until recovery.
+   */
+  private CompletionStage<WriteOutcome> resolve(
+      ShardReplica replica, Command command, long deadlineNanos) {
+    LockQueue locks = replica.rows().transactions().locks();
+    Preparation preparation = Preparation.of(replica, command);
+    CompletionStage<?> vote = preparing.get(preparation);
+    CompletionStage<?> prepared =
+        vote == null || locks.has(preparation.attempt())
+            ? CompletableFuture.completedFuture(true)
+            : vote.handle((outcome, failure) -> true);
+    return prepared
+        .thenCompose(done -> waits.resolve(replica.log(), locks, command, deadlineNanos))
+        .thenApply(Written::outcome);
   }
 
   /** Adds the log indexes that a session has observed through the outcome. */

@@ -10,8 +10,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.TransactionCommand;
+import io.capstan.log.v1.WriteOutcome;
 import io.capstan.v1.BatchGet;
 import io.capstan.v1.BatchGetRequest;
 import io.capstan.v1.DeleteRange;
@@ -32,6 +34,11 @@ import io.grpc.stub.ClientCalls;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -97,6 +104,39 @@ class AbandonedIntentsTest {
         List.of("new", "new", ""), List.of(node.read(a), node.read(b), node.read(aborted)));
     assertTrue(node.metric("recoveries_total") >= 3);
     assertTrue(node.metric("aborts_total") >= 1);
+  }
+
+  @Test
+  void anAbortDoesNotOvertakeItsPrepare() {
+    AtomicReference<CompletionStage<?>> prepare = new AtomicReference<>();
+    AtomicBoolean recovered = new AtomicBoolean();
+    node.preparesMayPass = new CompletableFuture<>();
+    node.dropped =
+        command -> {
+          recovered.compareAndSet(false, command.hasInquire());
+          return false;
+        };
+    node.calls =
+        own ->
+            (shard, command, deadline) -> {
+              CompletionStage<WriteOutcome> reply = own.call(shard, command, deadline);
+              if (!command.getTransaction().hasPrepare()) {
+                return reply;
+              }
+              prepare.set(reply);
+              throw CapstanException.of(Failure.OUTCOME_UNKNOWN, "timed out");
+            };
+    assertRefused(
+        Failure.UNAVAILABLE,
+        "timed out",
+        () -> node.transact(once(Level.LEVEL_UNSPECIFIED), put(b, "never"), put(a, "never")));
+
+    node.preparesMayPass.complete(true);
+    Objects.requireNonNull(prepare.get()).toCompletableFuture().join();
+    node.awaitFinished();
+
+    assertFalse(recovered.get());
+    assertEquals("", node.read(a));
   }
 
   private static void assertWeakReadsPass(ByteString key) {

@@ -59,6 +59,9 @@ final class FaultyNode implements Substitutes, AutoCloseable {
   /** Selects the commands that never reach a log. */
   volatile Predicate<TransactionCommand> dropped = command -> false;
 
+  /** Delays prepares on their way to a log until it completes. */
+  volatile CompletableFuture<Boolean> preparesMayPass = CompletableFuture.completedFuture(true);
+
   /** Wraps the coordinator's calls. */
   volatile UnaryOperator<ShardCalls> calls = own -> own;
 
@@ -86,7 +89,9 @@ final class FaultyNode implements Substitutes, AutoCloseable {
             return dropped.test(command.getTransaction())
                 ? CompletableFuture.failedFuture(
                     CapstanException.of(Failure.DISK_FULL, "dropped by the test"))
-                : super.write(command, deadlineNanos);
+                : command.getTransaction().hasPrepare()
+                    ? preparesMayPass.thenCompose(open -> super.write(command, deadlineNanos))
+                    : super.write(command, deadlineNanos);
           }
         };
     return new ShardReplica(own.shard(), log, own.rows());
