@@ -86,7 +86,8 @@
 
     <!-- JVM switches of every test JVM; -Dtest.jvm=… replaces them all. None lives long enough for
          the second compiler to pay. -->
-    <test.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx1g -Djava.awt.headless=true --enable-native-access=ALL-UNNAMED</test.jvm>
+    <test.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx1g -Djava.awt.headless=true --enable-native-access=ALL-UNNAMED ${test.jvm.extra}</test.jvm>
+    <test.jvm.extra/>
     <!-- Test classes that run at the same time, each in a JVM of its own. -->
     <test.forks>3</test.forks>
     <!-- The same for end-to-end tests, each of which has several servers. -->

@@ -22,6 +22,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -31,9 +33,15 @@ class MigrationCrashTest {
 
   private static final class Crash extends RuntimeException {}
 
+  @Test
+  void aSplitResumesAfterACrashAtAnyStep() {
+    aCrashAtAnyStepResumesOrRollsBack(2, false);
+  }
+
   /** Shard 1 has rows and sessions of its own, and shard 2 is new. */
   @ParameterizedTest
-  @CsvSource({"1,false", "1,true", "2,false", "2,true"})
+  @Tag("slow")
+  @CsvSource({"1,false", "1,true", "2,true"})
   void aCrashAtAnyStepResumesOrRollsBack(int target, boolean cancel) {
     int point = 1;
     while (crashesAt(point, target, cancel)) {
