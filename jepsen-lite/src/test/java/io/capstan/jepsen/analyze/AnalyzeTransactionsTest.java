@@ -141,6 +141,12 @@ class AnalyzeTransactionsTest {
   }
 
   @Test
+  void aNamedClientAmongNumberedOnesIsRefused() throws IOException {
+    assertEquals(2, analyze(STALE_READ.replace(":process 0", ":process :c0")));
+    assertTrue(shell.err().contains("\"c0\" with numbers"), shell.err());
+  }
+
+  @Test
   void eachLaneGetsItsOwnVerdict() throws IOException {
     String event =
         """

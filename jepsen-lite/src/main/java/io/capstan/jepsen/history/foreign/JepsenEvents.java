@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -48,7 +49,7 @@ public final class JepsenEvents {
    */
   public static History of(Forms forms) throws IOException {
     List<Client> clients = new ArrayList<>();
-    Client skipped = null;
+    List<Client> named = new ArrayList<>();
     for (Forms.Form form = forms.next(); form != null; form = forms.next()) {
       if (!(form.datum() instanceof Datum.Table table)) {
         throw new MalformedHistoryException(form.position(), "not a map of fields");
@@ -56,17 +57,31 @@ public final class JepsenEvents {
       Client client = new Client(form.position(), compact(table.fields()));
       if (isNumber(name(client, "process", "0"))) {
         clients.add(client);
-      } else if (skipped == null && !name(client, "process", "").endsWith("nemesis")) {
-        skipped = client;
+      } else if (!name(client, "process", "").endsWith("nemesis")) {
+        named.add(client);
       }
     }
-    if (clients.isEmpty() && skipped != null) {
-      throw new MalformedHistoryException(
-          skipped.position(),
-          "no event has a numeric process; replace names such as \"%s\" with numbers"
-              .formatted(name(skipped, "process", "")));
-    }
+    rejectNamedClients(named, clients);
     return history(clients, isKeyed(clients));
+  }
+
+  /**
+   * Throws if a skipped event looks like a store operation, whose absence could change the verdict.
+   */
+  private static void rejectNamedClients(List<Client> named, List<Client> clients)
+      throws IOException {
+    Set<String> functions = new HashSet<>();
+    for (Client client : clients) {
+      functions.add(name(client, "f", "txn"));
+    }
+    for (Client skipped : named) {
+      if (clients.isEmpty() || functions.contains(name(skipped, "f", "txn"))) {
+        throw new MalformedHistoryException(
+            skipped.position(),
+            "a client must have a numeric process; replace names such as \"%s\" with numbers"
+                .formatted(name(skipped, "process", "")));
+      }
+    }
   }
 
   /** Keeps the known fields, with collections as text, which needs a fraction of the memory. */
