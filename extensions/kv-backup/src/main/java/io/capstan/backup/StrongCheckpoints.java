@@ -22,7 +22,9 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
@@ -116,12 +118,22 @@ final class StrongCheckpoints implements AutoCloseable {
       check.requireUnchanged(start, await(pause.apply(Duration.ZERO)));
       return checkpoints;
     } catch (RuntimeException e) {
-      // The node that started the pause may have failed, and any node can end it.
-      for (Node node : cluster.nodes()) {
-        var unused = admin.pauseTransactions(cluster, node.getId(), id, Duration.ZERO);
-      }
+      abandonPause(id);
       throw e;
     }
+  }
+
+  /** Ends a pause through every node, because the one that started it may have failed. */
+  private void abandonPause(long id) {
+    CompletableFuture<Object> ended = new CompletableFuture<>();
+    for (Node node : cluster.nodes()) {
+      var unused =
+          admin
+              .pauseTransactions(cluster, node.getId(), id, Duration.ZERO)
+              .thenAccept(ended::complete);
+    }
+    // Closing the client would cancel the calls.
+    ended.completeOnTimeout(false, 1, TimeUnit.SECONDS).join();
   }
 
   private Map<String, NodeCheckpoint> beginAll(Map<String, List<Integer>> sources) {
