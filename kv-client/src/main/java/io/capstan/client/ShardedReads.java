@@ -66,11 +66,12 @@ final class ShardedReads {
 
   private CompletionStage<Answer<List<Optional<Value>>>> batchGet(
       ClusterView view, List<ByteString> keys, long endNanos) {
-    if (!wantsSnapshot(view)) {
+    Request whole = asOneRequest(keys, endNanos);
+    if (!wantsSnapshot(view) && !requests.needsStrong(view, whole)) {
       return readPerTarget(view, keys, endNanos)
           .thenCompose(answer -> repeatIfStale(answer, keys, endNanos));
     }
-    return readSnapshot(keys, endNanos)
+    return readSnapshot(whole)
         .exceptionallyCompose(
             failure ->
                 switch (CapstanException.from(failure).failure()) {
@@ -99,16 +100,17 @@ final class ShardedReads {
         .equals(Optional.of(Level.LEVEL_STRONG));
   }
 
-  /** Sends all keys to the first key's shard, whose leader reads the other shards. */
-  private CompletionStage<Answer<List<Optional<Value>>>> readSnapshot(
-      List<ByteString> keys, long endNanos) {
-    Request request =
-        new Request(
-            Operations.batchGet(keys),
-            header,
-            view -> view.targetOf(header.getKeyspace(), keys.get(0)),
-            requests.leftUntil(endNanos),
-            session);
+  /** Addresses all keys to the first key's shard, whose leader reads the other shards. */
+  private Request asOneRequest(List<ByteString> keys, long endNanos) {
+    return new Request(
+        Operations.batchGet(keys),
+        header,
+        view -> view.targetOf(header.getKeyspace(), keys.get(0)),
+        requests.leftUntil(endNanos),
+        session);
+  }
+
+  private CompletionStage<Answer<List<Optional<Value>>>> readSnapshot(Request request) {
     return requests
         .submit(request)
         .thenApply(

@@ -25,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -186,6 +187,28 @@ final class TransactionFailuresTest {
         unknown.forget();
       }
       assertFalse(isStrong(() -> bank.get(KEY)));
+    }
+  }
+
+  @Test
+  void aBatchOfUnknowableOutcomeIsReadAsOneSnapshot() throws Exception {
+    List<byte[]> keys = IntStream.range(0, 16).mapToObj(i -> new byte[] {(byte) i}).toList();
+    try (FakeCluster sharded = new FakeCluster(2);
+        CapstanClient client = sharded.client().build()) {
+      Outcomes.done(
+          client
+              .admin()
+              .createKeyspace("bank", Mode.MODE_STRONG, KeyspaceOptions.getDefaultInstance()));
+      Keyspace bank = client.keyspace("bank").with(RequestOptions.DEFAULT.withReceipt(true));
+      assertEquals(2, bank.batchGet(keys).receipts().size());
+      sharded.node(1).next(Behaviour.breakStream(), Behaviour.refuse(Failure.SESSION_EXPIRED));
+      List<WriteOp> deletes = keys.stream().<WriteOp>map(WriteOp::delete).toList();
+      assertThrows(CapstanException.class, () -> bank.batchWrite(deletes));
+
+      List<Receipt> receipts = bank.batchGet(keys).receipts();
+
+      assertEquals(1, receipts.size());
+      assertEquals(io.capstan.v1.Level.LEVEL_SESSION, receipts.get(0).served().getLevelAsked());
     }
   }
 

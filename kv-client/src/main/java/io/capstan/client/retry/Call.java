@@ -10,6 +10,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
 import io.capstan.v1.Node;
+import io.capstan.v1.OperationHeader;
 import io.capstan.v1.ResponseFrame;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
@@ -50,6 +51,7 @@ final class Call implements Exchange.Listener, IdWaiter {
   private final CallOwnership ownership = new CallOwnership();
   private final Reason reason = new Reason();
   private int attempts;
+  private boolean levelRaised;
   private int rounds;
   private int probes;
   private int frozenRounds;
@@ -339,12 +341,10 @@ final class Call implements Exchange.Listener, IdWaiter {
     attempts++;
     long limit = deadline.attemptNanos();
     NodeStream stream = context.nodes.stream(to.getAddress());
-    Exchange exchange =
-        new Exchange(
-            context.envelope.header(view, target, request, write.identity(), limit),
-            request.operation(),
-            view.replicaSetOf(target),
-            this);
+    OperationHeader header =
+        context.envelope.header(view, target, request, write.identity(), limit);
+    levelRaised = header.getLevel() != request.header().getLevel();
+    Exchange exchange = new Exchange(header, request.operation(), view.replicaSetOf(target), this);
     sentNanos = context.ticker.nanos();
     pendingHedge =
         request.isGet() && !hedge && !hedged && context.envelope.servedByAny(view, target, request)
@@ -479,7 +479,9 @@ final class Call implements Exchange.Listener, IdWaiter {
     Completion completion =
         new Completion(
             answer.getOutcome(),
-            answer.getHeader().getReceipt(),
+            levelRaised
+                ? Envelope.asSessionRead(answer.getHeader().getReceipt())
+                : answer.getHeader().getReceipt(),
             attempts,
             callRoute.address(),
             elapsed,
@@ -513,11 +515,20 @@ final class Call implements Exchange.Listener, IdWaiter {
     end();
     if (!hedge) {
       skew.callFailed();
-      Throwable failure = write.failed(cause, callRoute::requestId);
-      UnknownWrite.of(failure)
-          .ifPresent(unknown -> context.envelope.markInDoubt(context.views.current(), unknown));
+      Throwable failure = endWrite(cause);
       completeFuture(() -> future.completeExceptionally(failure));
     }
+  }
+
+  /** Returns the failure to report. The write's rows stay in doubt while its outcome is unknown. */
+  private CapstanException endWrite(CapstanException cause) {
+    if (!write.mayHaveHappened() || cause.failure().recorded()) {
+      return write.failed(cause, callRoute::requestId);
+    }
+    Runnable unmark = context.envelope.markInDoubt(context.views.current(), request);
+    CapstanException failure = write.failed(cause, callRoute::requestId);
+    UnknownWrite.of(failure).ifPresent(unknown -> unknown.onEnd(unmark));
+    return failure;
   }
 
   private void end() {

@@ -12,6 +12,7 @@ import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
+import io.capstan.v1.Receipt;
 import io.capstan.v1.ResponseFrame;
 import io.capstan.v1.Shard;
 import java.util.Optional;
@@ -71,10 +72,22 @@ final class Envelope {
     token(request).recentWrites().add(shard, ticker.nanos());
   }
 
-  /** Makes the session read a transaction's rows at level STRONG until its outcome is resolved. */
-  void markInDoubt(@Nullable ClusterView view, UnknownWrite write) {
-    Request request = write.request();
-    write.onEnd(token(request).inDoubt().add(RowBuckets.writtenBy(request, view)));
+  /**
+   * Makes the session read a transaction's rows at level STRONG, until the returned action runs.
+   */
+  Runnable markInDoubt(@Nullable ClusterView view, Request request) {
+    return token(request).inDoubt().add(RowBuckets.writtenBy(request, view));
+  }
+
+  /** Returns true for a SESSION read that must be sent at level STRONG. */
+  boolean needsStrong(ClusterView view, Request request) {
+    return readsInDoubt(request)
+        && !view.isEventual(request.header().getKeyspace())
+        && level(view, request) == Level.LEVEL_SESSION;
+  }
+
+  static Receipt asSessionRead(Receipt receipt) {
+    return receipt.toBuilder().setLevelAsked(Level.LEVEL_SESSION).build();
   }
 
   private boolean readsInDoubt(Request request) {
@@ -135,9 +148,7 @@ final class Envelope {
     target.writeTo(header);
     if (identity != null) {
       identity.writeTo(header);
-    } else if (readsInDoubt(request)
-        && !target.eventual()
-        && level(view, request) == Level.LEVEL_SESSION) {
+    } else if (needsStrong(view, request)) {
       header.setLevel(Level.LEVEL_STRONG);
     } else if (mayBeServedAsSession(request.header().getLevel())) {
       header.setSession(floor(view, target, request));

@@ -232,4 +232,9 @@ public final class Requests implements AutoCloseable {
     }
     return view;
   }
+
+  /** Returns true for a SESSION read of rows that a transaction of unknown outcome writes. */
+  public boolean needsStrong(ClusterView view, Request read) {
+    return context.envelope.needsStrong(view, read);
+  }
 }
