@@ -42,8 +42,9 @@ public final class Placement {
   private final int roomMax;
   private final int zoneRoomMax;
 
-  private Placement(Collection<Member> members, int shards, int replication, long seed) {
-    this.ring = Ring.of(members, seed);
+  private Placement(Ring ring, int shards, int replication) {
+    List<Member> members = ring.members();
+    this.ring = ring;
     this.shards = shards;
     this.replication = Math.min(replication, members.size());
     this.room = loadBounds(members, shards, this.replication);
@@ -63,13 +64,18 @@ public final class Placement {
    */
   public static List<PreferenceList> compute(
       Collection<Member> members, int shards, int replication, long seed) {
+    return compute(Ring.of(members, seed), shards, replication);
+  }
+
+  /** Returns the preference lists for an existing ring, which is the expensive part to build. */
+  public static List<PreferenceList> compute(Ring ring, int shards, int replication) {
     if (shards < 1) {
       throw new IllegalArgumentException(shards + " shards, below 1");
     }
     if (replication < 1) {
       throw new IllegalArgumentException("replication is " + replication + ", below 1");
     }
-    return new Placement(members, shards, replication, seed).placeAll();
+    return new Placement(ring, shards, replication).placeAll();
   }
 
   /** Returns the maximum number of replicas that each member may hold. */

@@ -5,7 +5,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -23,14 +22,10 @@ import java.util.Set;
 public final class Ring {
   private static final int POSITIONS_PER_WEIGHT = 128;
 
-  private static final Comparator<Position> ORDER =
-      Comparator.comparing(Position::token, Long::compareUnsigned)
-          .thenComparing(position -> position.member().id());
-
   private final List<Position> positions;
-  private final int members;
+  private final List<Member> members;
 
-  private Ring(List<Position> positions, int members) {
+  private Ring(List<Position> positions, List<Member> members) {
     this.positions = positions;
     this.members = members;
   }
@@ -51,8 +46,19 @@ public final class Ring {
         positions.add(new Position(positionToken(member.id(), i, seed), member));
       }
     }
-    positions.sort(ORDER);
-    return new Ring(positions, members.size());
+    positions.sort(Ring::compare);
+    return new Ring(positions, List.copyOf(members));
+  }
+
+  /** Orders by token, then by member. A chain of comparators would box two tokens per call. */
+  private static int compare(Position a, Position b) {
+    return a.token() == b.token()
+        ? a.member().id().compareTo(b.member().id())
+        : Long.compareUnsigned(a.token(), b.token());
+  }
+
+  List<Member> members() {
+    return members;
   }
 
   /**
@@ -74,7 +80,7 @@ public final class Ring {
 
     @Override
     public Member get(int index) {
-      Objects.checkIndex(index, members);
+      Objects.checkIndex(index, size());
       while (visited.size() <= index) {
         Member member = positions.get(next % positions.size()).member();
         if (seen.add(member)) {
@@ -87,7 +93,7 @@ public final class Ring {
 
     @Override
     public int size() {
-      return members;
+      return members.size();
     }
   }
 

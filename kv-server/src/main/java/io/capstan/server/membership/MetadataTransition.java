@@ -9,6 +9,7 @@ import io.capstan.log.v1.MetadataResult;
 import io.capstan.ring.Member;
 import io.capstan.ring.Placement;
 import io.capstan.ring.PreferenceList;
+import io.capstan.ring.Ring;
 import io.capstan.ring.Shards;
 import io.capstan.ring.Token;
 import io.capstan.server.core.quorum.Quorums;
@@ -115,9 +116,8 @@ public final class MetadataTransition {
     if (command.getFormat() >= MetadataApplier.FORMAT_OF_RECOVERY) {
       state.setShardPolicy(ShardPolicyTransition.initial(shards));
     }
-    long seed = SessionToken.fingerprint(command.getClusterId());
-    List<PreferenceList> placement =
-        Placement.compute(members, shards, command.getReplication(), seed);
+    Ring ring = Ring.of(members, SessionToken.fingerprint(command.getClusterId()));
+    List<PreferenceList> placement = Placement.compute(ring, shards, command.getReplication());
     for (int shard = 0; shard < shards; shard++) {
       state.addShards(
           Shard.newBuilder()
@@ -127,7 +127,7 @@ public final class MetadataTransition {
               .setLineage(shardLineage(command.getClusterId(), shard))
               .addAllReplicas(placement.get(shard).nodes()));
     }
-    Placement.compute(members, Token.SLICES, command.getReplication(), seed)
+    Placement.compute(ring, Token.SLICES, command.getReplication())
         .forEach(list -> state.addSlices(Slice.newBuilder().addAllReplicas(list.nodes())));
     return state.build();
   }

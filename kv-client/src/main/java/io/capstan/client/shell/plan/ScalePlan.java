@@ -6,6 +6,7 @@ import io.capstan.ring.Placement;
 import io.capstan.ring.PreferenceList;
 import io.capstan.ring.Rebalance;
 import io.capstan.ring.Resharding;
+import io.capstan.ring.Ring;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.ShardPlacement;
 import io.capstan.ring.SliceRanges;
@@ -55,9 +56,9 @@ record ScalePlan(
             .setReplication(replication)
             .setInitialShards(1)
             .setNextShard(1);
-    metadata.addShards(
-        shard(0, SliceRanges.ALL, Placement.compute(members, 1, replication, 0).get(0)));
-    assign(metadata, members, Placement.compute(members, Token.SLICES, replication, 0));
+    Ring ring = Ring.of(members, 0);
+    metadata.addShards(shard(0, SliceRanges.ALL, Placement.compute(ring, 1, replication).get(0)));
+    assign(metadata, members, Placement.compute(ring, Token.SLICES, replication));
     return new ScalePlan(metadata.build(), zones, 0, 0, 0);
   }
 
