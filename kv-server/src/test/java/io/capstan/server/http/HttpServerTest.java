@@ -82,7 +82,12 @@ class HttpServerTest {
     Socket stalled = send("GET /large HTTP/1.0\r\n\r\n");
     assertEquals('H', stalled.getInputStream().read());
 
-    assertTrue(rest(send("GET /large HTTP/1.0\r\n\r\n")).length() > LARGE);
+    Socket reader = send("GET /large HTTP/1.0\r\n\r\n");
+    assertEquals('H', reader.getInputStream().read());
+    // Waits for the I/O thread: a reader that keeps up with its first write needs no buffer.
+    assertStatus(200, "GET / HTTP/1.0\r\n\r\n");
+
+    assertTrue(rest(reader).length() > LARGE);
     assertTrue(rest(stalled).length() < LARGE);
   }
 
