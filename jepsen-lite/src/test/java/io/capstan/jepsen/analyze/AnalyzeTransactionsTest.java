@@ -147,6 +147,12 @@ class AnalyzeTransactionsTest {
   }
 
   @Test
+  void aNamedClientWithOperationsOfItsOwnIsRefused() throws IOException {
+    assertEquals(2, analyze(STALE_READ + "{:process :writer :type :invoke :f :write :value 1}"));
+    assertTrue(shell.err().contains("\"writer\" with numbers"), shell.err());
+  }
+
+  @Test
   void eachLaneGetsItsOwnVerdict() throws IOException {
     String event =
         """

@@ -35,6 +35,13 @@ public final class JepsenEvents {
   /** The functions whose values are sequences even in a history without keys. */
   private static final Set<String> NEVER_KEYED = Set.of("cas", "txn");
 
+  /** The functions that the models define, which no nemesis or monitor is expected to perform. */
+  private static final Set<String> STORE_FUNCTIONS =
+      Set.of(
+          ("acquire add append cas dec decrement delete get inc incr increment lock put r read"
+                  + " read-all release transfer txn unlock w write write-all")
+              .split(" "));
+
   private static final List<String> FIELDS =
       List.of("type", "process", "f", "value", "time", "key");
 
@@ -75,7 +82,9 @@ public final class JepsenEvents {
       functions.add(name(client, "f", "txn"));
     }
     for (Client skipped : named) {
-      if (clients.isEmpty() || functions.contains(name(skipped, "f", "txn"))) {
+      if (clients.isEmpty()
+          || functions.contains(name(skipped, "f", "txn"))
+          || STORE_FUNCTIONS.contains(name(skipped, "f", "").toLowerCase(Locale.ROOT))) {
         throw new MalformedHistoryException(
             skipped.position(),
             "a client must have a numeric process; replace names such as \"%s\" with numbers"
