@@ -50,7 +50,11 @@ public final class Session {
     return Base64.getUrlEncoder().withoutPadding().encodeToString(token().toBytes());
   }
 
-  /** Returns the current floors, which are empty until the first response. */
+  /**
+   * Returns the current floors, which are empty until the first response. While the outcome of one
+   * of the session's transactions is unknown, they require a leader for every SESSION read of a
+   * STRONG keyspace.
+   */
   public SessionToken token() {
     return held.current();
   }

@@ -12,6 +12,7 @@ import io.capstan.client.fake.FakeTicker;
 import io.capstan.client.retry.UnknownWrite;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.session.SessionToken;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Outcome;
@@ -179,6 +180,7 @@ final class TransactionFailuresTest {
       assertTrue(isStrong(() -> bank.batchGet(List.of(KEY))));
       assertFalse(isStrong(() -> bank.get(new byte[] {2})));
       assertFalse(isStrong(() -> bank.in(client.newSession()).get(KEY)));
+      assertTrue(client.session().token().hasUnknownFloors());
 
       if (settles) {
         cluster.node(1).next(commit(true));
@@ -187,6 +189,7 @@ final class TransactionFailuresTest {
         unknown.forget();
       }
       assertFalse(isStrong(() -> bank.get(KEY)));
+      assertFalse(client.session().token().hasUnknownFloors());
     }
   }
 
@@ -209,6 +212,23 @@ final class TransactionFailuresTest {
 
       assertEquals(1, receipts.size());
       assertEquals(io.capstan.v1.Level.LEVEL_SESSION, receipts.get(0).served().getLevelAsked());
+    }
+  }
+
+  @Test
+  void anExportedSessionNeedsLeadersEvenIfItsBatchSeemedToFitOneShard() throws Exception {
+    cluster.node(1).next(Behaviour.breakStream(), Behaviour.refuse(Failure.DISK_FULL));
+    try (CapstanClient client = cluster.client().build()) {
+      Session session = client.newSession();
+      List<WriteOp> deletes = List.of(WriteOp.delete(KEY), WriteOp.delete(new byte[] {2}));
+      assertThrows(
+          CapstanException.class, () -> client.keyspace("bank").in(session).batchWrite(deletes));
+
+      SessionToken exported = Session.parse(session.text()).token();
+      var view = Outcomes.done(client.cluster());
+      assertFalse(view.newSession().isForeign(exported));
+      assertEquals(
+          SessionToken.READ_STRONG, exported.strongFloor(view.shards().get(0).getLineage()));
     }
   }
 

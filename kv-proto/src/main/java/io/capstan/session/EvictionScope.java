@@ -27,7 +27,7 @@ record EvictionScope(Map<Integer, HybridTime> times) {
   private static final long LINEAGE_TAG = 0x65766963L;
 
   /** The bit that makes a time an unreachable log index. */
-  private static final long INDEX_TAG = 1L << 62;
+  static final long INDEX_TAG = 1L << 62;
 
   EvictionScope {
     times = Map.copyOf(times);

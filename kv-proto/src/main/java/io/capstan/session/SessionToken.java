@@ -46,6 +46,9 @@ public final class SessionToken {
   /** The log index that marks a group entry as the cluster incarnation. */
   static final long IS_INCARNATION = READ_STRONG - 1;
 
+  /** An index above those of all logs, and below those that encode incarnations and scopes. */
+  private static final long UNKNOWN_INDEX = EvictionScope.INDEX_TAG - 1;
+
   /** The pseudo-key for {@link #withTime}. Real keyspace incarnations start at 1. */
   private static final KeyId TIME = new KeyId(0, 0);
 
@@ -321,6 +324,19 @@ public final class SessionToken {
       throw new IllegalArgumentException("log index " + index + " cannot be a floor");
     }
     return index == 0 ? this : with(groups.raise(lineage, index), keys);
+  }
+
+  /**
+   * Returns a token whose floor is permanently {@link #READ_STRONG} in every group, for a session
+   * that cannot know the indexes of one of its writes.
+   */
+  public SessionToken withUnknownFloors() {
+    return with(groups.forgetThrough(UNKNOWN_INDEX), keys);
+  }
+
+  /** Returns true if this token derives from {@link #withUnknownFloors}. */
+  public boolean hasUnknownFloors() {
+    return groups.forgotten().orElse(0L) >= UNKNOWN_INDEX;
   }
 
   /** Returns a token that also records a stamp that was read or written for a key. */

@@ -39,6 +39,16 @@ class SessionTokenTest {
   }
 
   @Test
+  void unknownFloorsSurviveMergingAndEncodingAndKeepTheIncarnation() {
+    SessionToken known = SessionToken.empty(1, 2).withStrong(5, 10);
+    SessionToken token =
+        SessionToken.parse(known.withUnknownFloors().toBytes()).merge(known.withStrong(5, 11));
+    assertEquals(SessionToken.READ_STRONG, token.projectStrong(5).strongFloor(5));
+    assertEquals(SessionToken.READ_STRONG, token.strongFloor(6));
+    assertTrue(token.isForeign(SessionToken.empty(1, 3)));
+  }
+
+  @Test
   void aKeyspaceLifeHasItsOwnFloors() {
     SessionToken token = EMPTY.withStamp(1, 2, stamp(10));
     assertEquals(Optional.empty(), token.exact(2, 2));

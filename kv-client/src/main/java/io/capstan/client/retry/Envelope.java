@@ -76,7 +76,9 @@ final class Envelope {
    * Makes the session read a transaction's rows at level STRONG, until the returned action runs.
    */
   Runnable markInDoubt(@Nullable ClusterView view, Request request) {
-    return token(request).inDoubt().add(RowBuckets.writtenBy(request, view));
+    return view == null
+        ? () -> {}
+        : token(request).markInDoubt(view.newSession(), RowBuckets.writtenBy(request, view));
   }
 
   /** Returns true for a SESSION read that must be sent at level STRONG. */

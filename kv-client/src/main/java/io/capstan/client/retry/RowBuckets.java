@@ -3,14 +3,16 @@ package io.capstan.client.retry;
 import com.google.protobuf.ByteString;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.session.InDoubtRows.Bucket;
-import io.capstan.v1.BatchWrite;
+import io.capstan.ring.BatchKeys;
+import io.capstan.ring.ShardLayout;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.Mode;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Transact;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** The mapping of requests to the buckets of {@link io.capstan.client.session.InDoubtRows}. */
 final class RowBuckets {
@@ -28,11 +30,8 @@ final class RowBuckets {
     };
   }
 
-  /**
-   * Returns the buckets that a transaction or a batch across shards writes; other requests have
-   * none.
-   */
-  static Set<Bucket> writtenBy(Request request, @Nullable ClusterView view) {
+  /** Returns the buckets that a request writes, if it may span shards. */
+  static Set<Bucket> writtenBy(Request request, ClusterView view) {
     String first = request.header().getKeyspace();
     Set<Bucket> buckets = new HashSet<>();
     for (Transact.Step step : request.operation().getTransact().getStepsList()) {
@@ -43,11 +42,8 @@ final class RowBuckets {
             step.hasPut() ? step.getPut().getKey() : step.getDelete().getKey());
       }
     }
-    List<ByteString> batch =
-        request.operation().getBatchWrite().getWritesList().stream().map(RowBuckets::key).toList();
-    if (view != null
-        && !view.isEventual(first)
-        && batch.stream().map(key -> view.targetOf(first, key).number()).distinct().count() > 1) {
+    List<ByteString> batch = BatchKeys.of(request.operation().getBatchWrite());
+    if (view.keyspace(first).map(keyspace -> maySpanShards(keyspace, batch)).orElse(true)) {
       batch.forEach(key -> add(buckets, first, key));
     }
     return buckets;
@@ -58,13 +54,14 @@ final class RowBuckets {
     buckets.add(Bucket.anyOf(keyspace));
   }
 
-  private static ByteString key(BatchWrite.Write write) {
-    return switch (write.getKindCase()) {
-      case PUT -> write.getPut().getKey();
-      case DELETE -> write.getDelete().getKey();
-      case COMPARE_AND_SET -> write.getCompareAndSet().getKey();
-      case INCREMENT -> write.getIncrement().getKey();
-      case KIND_NOT_SET -> ByteString.EMPTY;
-    };
+  /** Compares slices instead of shards, because the client may not know of the latest split. */
+  private static boolean maySpanShards(Keyspace keyspace, List<ByteString> keys) {
+    return keyspace.getMode() != Mode.MODE_EVENTUAL
+        && !keyspace.hasHistory()
+        && keys.stream()
+                .map(key -> ShardLayout.sliceOf(keyspace.getHashTags(), key.toByteArray()))
+                .distinct()
+                .count()
+            > 1;
   }
 }

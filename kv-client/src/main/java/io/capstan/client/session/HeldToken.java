@@ -15,6 +15,7 @@ import io.capstan.version.Version;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -79,6 +80,16 @@ public final class HeldToken {
     return inDoubt;
   }
 
+  /**
+   * Adds rows to {@link #inDoubt}, and returns the action that removes them.
+   *
+   * @param newSession an empty token of the rows' cluster, which an exported token must identify
+   */
+  public Runnable markInDoubt(SessionToken newSession, Set<InDoubtRows.Bucket> rows) {
+    token.compareAndSet(null, newSession);
+    return inDoubt.add(rows);
+  }
+
   public SettleQueue settleQueue() {
     return settleQueue;
   }
@@ -88,8 +99,10 @@ public final class HeldToken {
 
   /** Returns the current token, which is empty and bound to no cluster until the first merge. */
   public SessionToken current() {
+    // Checked first, because a settled transaction adds its floors before it removes its rows.
+    boolean anyInDoubt = !inDoubt.isEmpty();
     synchronized (unsettled) {
-      return held().withUnsettled(unsettled.all());
+      return (anyInDoubt ? held().withUnknownFloors() : held()).withUnsettled(unsettled.all());
     }
   }
 

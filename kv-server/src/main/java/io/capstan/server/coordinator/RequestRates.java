@@ -3,6 +3,7 @@ package io.capstan.server.coordinator;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.ring.BatchKeys;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.HotKey;
 import io.capstan.v1.Operation;
@@ -58,7 +59,7 @@ public final class RequestRates {
       count(keyspace, key);
     } else if (hotKeys.samplesNext()) {
       operation.getBatchGet().getKeysList().forEach(each -> sampled.accept(keyspace, each));
-      StrongWrites.keys(operation.getBatchWrite()).forEach(each -> sampled.accept(keyspace, each));
+      BatchKeys.of(operation.getBatchWrite()).forEach(each -> sampled.accept(keyspace, each));
     }
     // Check the key first, so that its rejected requests do not consume the keyspace's quota.
     if (key != null && keyRate > 0) {

@@ -3,6 +3,7 @@ package io.capstan.server.coordinator;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.ring.BatchKeys;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.session.ClusterIncarnation;
 import io.capstan.v1.Keyspace;
@@ -119,7 +120,7 @@ final class Routing {
     return switch (operation.getKindCase()) {
       case TRANSACT -> List.of(TransactionRequests.key(operation.getTransact().getSteps(0)));
       case BATCH_GET -> operation.getBatchGet().getKeysList();
-      case BATCH_WRITE -> StrongWrites.keys(operation.getBatchWrite());
+      case BATCH_WRITE -> BatchKeys.of(operation.getBatchWrite());
       default ->
           throw CapstanException.of(
               Failure.OPERATION_UNSUPPORTED, "this node does not support the operation");

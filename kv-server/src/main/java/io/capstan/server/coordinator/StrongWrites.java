@@ -32,7 +32,6 @@ import io.capstan.v1.PutResult;
 import io.capstan.v1.RequestId;
 import io.capstan.v1.Touch;
 import io.capstan.v1.TouchResult;
-import java.util.List;
 
 /** Conversions between API write operations and log commands. */
 final class StrongWrites {
@@ -262,20 +261,6 @@ final class StrongWrites {
       result.addResults(written);
     }
     return result.build();
-  }
-
-  static List<ByteString> keys(BatchWrite batch) {
-    return batch.getWritesList().stream().map(StrongWrites::key).toList();
-  }
-
-  private static ByteString key(BatchWrite.Write write) {
-    return switch (write.getKindCase()) {
-      case PUT -> write.getPut().getKey();
-      case DELETE -> write.getDelete().getKey();
-      case COMPARE_AND_SET -> write.getCompareAndSet().getKey();
-      case INCREMENT -> write.getIncrement().getKey();
-      case KIND_NOT_SET -> throw new AssertionError("already validated");
-    };
   }
 
   /** Returns true if the write can increase disk usage. */

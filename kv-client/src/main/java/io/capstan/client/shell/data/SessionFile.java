@@ -116,6 +116,11 @@ public final class SessionFile implements SessionStore {
           (isFromSameNamedCluster(stored) ? newSession : stored).mergeByKeyspace(seen).toBytes();
       if (lock.isValid() && !Arrays.equals(merged, stored.toBytes())) {
         replace(merged);
+        if (seen.hasUnknownFloors() && !stored.hasUnknownFloors()) {
+          terminal.say(
+              "kv: a transaction's outcome is unknown, so session reads now need a leader");
+          terminal.say("    to start a new session: rm '" + path + "'");
+        }
       }
     }
   }

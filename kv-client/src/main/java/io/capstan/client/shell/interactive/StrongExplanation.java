@@ -109,7 +109,7 @@ record StrongExplanation(
 
   private static String floor(long floor) {
     if (floor == SessionToken.READ_STRONG) {
-      return "the session only knows that it saw this shard, so the leader answers";
+      return "the session has no exact floor for this shard, so the leader answers";
     }
     return floor == 0
         ? "the session has seen nothing of this shard, so any state will do"

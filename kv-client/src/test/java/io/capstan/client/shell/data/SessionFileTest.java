@@ -42,6 +42,13 @@ class SessionFileTest {
   }
 
   @Test
+  void unknownFloorsAreStoredWithARemedy() throws IOException {
+    file().merge(SessionToken.empty(CLUSTER).withUnknownFloors());
+    assertEquals(SessionToken.READ_STRONG, file().read().strongFloor(7));
+    assertTrue(terminal.err().contains("to start a new session: rm "), terminal.err());
+  }
+
+  @Test
   void whatIsStoredIsMergedAndNotReplaced() throws IOException {
     file().merge(SessionToken.empty(CLUSTER).withStrong(7, 42).withStrong(8, 1));
     file().merge(SessionToken.empty(CLUSTER).withStrong(7, 10).withStrong(9, 5));
