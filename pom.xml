@@ -20,14 +20,15 @@
   <modules>
     <module>kv-proto</module>
     <module>kv-client</module>
+    <module>kv-server</module>
+    <!-- The dependencies of jepsen-lite come first, which shortens a parallel build. -->
+    <module>testing/kv-server-faults</module>
+    <module>extensions/kv-backup</module>
+    <module>extensions/kv-etcd</module>
+    <module>extensions/kv-backup-s3</module>
+    <module>testing/kv-sim</module>
     <module>sdk/capstan-client</module>
     <module>sdk/capstan-bom</module>
-    <module>kv-server</module>
-    <module>testing/kv-server-faults</module>
-    <module>testing/kv-sim</module>
-    <module>extensions/kv-backup</module>
-    <module>extensions/kv-backup-s3</module>
-    <module>extensions/kv-etcd</module>
     <module>sdk/capstan-ycsb</module>
     <module>jepsen-lite</module>
     <module>deploy</module>
@@ -443,7 +444,6 @@
             <googleJavaFormat>
               <version>${googlejavaformat.version}</version>
             </googleJavaFormat>
-            <removeUnusedImports/>
           </java>
         </configuration>
         <executions>

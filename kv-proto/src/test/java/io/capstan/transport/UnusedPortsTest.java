@@ -12,8 +12,8 @@ class UnusedPortsTest {
     assumeTrue(fork != null, "Maven did not start this test");
     assertTrue(fork.matches("[1-9][0-9]*"), "the number of this JVM is '" + fork + "'");
 
-    int first = 18_000 + 3_500 * (Integer.parseInt(fork) % 4);
+    int first = 18_000 + 2_450 * (Integer.parseInt(fork) % 6);
     int port = UnusedPorts.one();
-    assertTrue(first <= port && port < first + 3_500, port + " in JVM " + fork);
+    assertTrue(first <= port && port < first + 2_450, port + " in JVM " + fork);
   }
 }
