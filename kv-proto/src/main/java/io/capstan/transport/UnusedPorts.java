@@ -47,8 +47,7 @@ public final class UnusedPorts {
   public static int one(RandomGenerator random) {
     for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       int port = random.nextInt(FIRST, FIRST + PORTS);
-      // Check isNew first: probing an allocated port could prevent its node from binding it.
-      if (isNew(port) && isFree(port)) {
+      if (tryAllocate(port)) {
         return port;
       }
     }
@@ -57,13 +56,17 @@ public final class UnusedPorts {
             .formatted(FIRST, FIRST + PORTS, ATTEMPTS_MAX));
   }
 
-  private static boolean isNew(int port) {
+  private static boolean tryAllocate(int port) {
     synchronized (RECENT) {
-      boolean isNew = RECENT.add(port);
+      // Probing an allocated port could prevent its node from binding it.
+      if (RECENT.contains(port) || !isFree(port)) {
+        return false;
+      }
+      RECENT.add(port);
       if (RECENT.size() > RECENT_MAX) {
         RECENT.remove(RECENT.iterator().next());
       }
-      return isNew;
+      return true;
     }
   }
 
