@@ -24,6 +24,7 @@ import io.capstan.v1.Keyspace;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -167,15 +168,17 @@ final class Bank implements AutoCloseable {
 
   private static String kv(String... words) {
     var output = new ByteArrayOutputStream();
-    var terminal =
-        new Terminal(
-            InputStream.nullInputStream(),
-            new Output(output),
-            new PrintStream(output, true, UTF_8),
-            Terminal.Interactive.NONE,
-            Map.of());
-    assertEquals(0, Kv.run(terminal, words), () -> output.toString(UTF_8));
+    assertEquals(0, Kv.run(terminal(output), words), () -> output.toString(UTF_8));
     return output.toString(UTF_8);
+  }
+
+  static Terminal terminal(OutputStream output) {
+    return new Terminal(
+        InputStream.nullInputStream(),
+        new Output(output),
+        new PrintStream(output, true, UTF_8),
+        Terminal.Interactive.NONE,
+        Map.of());
   }
 
   private static byte[] key(int account) {
