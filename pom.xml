@@ -21,7 +21,6 @@
     <module>kv-proto</module>
     <module>kv-client</module>
     <module>kv-server</module>
-    <!-- The dependencies of jepsen-lite come first, so that a parallel build starts them early. -->
     <module>testing/kv-server-faults</module>
     <module>extensions/kv-backup</module>
     <module>extensions/kv-etcd</module>

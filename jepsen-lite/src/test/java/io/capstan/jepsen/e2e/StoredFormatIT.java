@@ -37,6 +37,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -61,6 +62,20 @@ class StoredFormatIT {
     everyReplicaHas(StoredRelease1.ROWS, cluster, client);
 
     itCanGoBackUntilTheUpgradeIsFinished(cluster, client);
+    aDeletedRowIsWrittenAgain(client);
+    assertEquals(43, client.keyspace("strong").increment(bytes("visits"), 1).value().value());
+  }
+
+  @Test
+  @Tag("slow")
+  @Tag("compatibility")
+  void theDataOfRelease1SurvivesANodeSwapAndALogPurge() throws IOException {
+    ProcessCluster cluster = StoredRelease1.CLUSTER.unpack(lab);
+    cluster.start();
+    CapstanClient client = lab.client(cluster.addresses());
+    Lab.awaitAgreement(client);
+    itCanGoBackUntilTheUpgradeIsFinished(cluster, client);
+
     itsRowsGoToANewNode(cluster, client);
     aDeletedRowIsWrittenAgain(client);
     assertEquals(43, client.keyspace("strong").increment(bytes("visits"), 1).value().value());

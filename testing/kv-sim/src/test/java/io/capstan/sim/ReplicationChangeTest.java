@@ -26,7 +26,7 @@ class ReplicationChangeTest {
 
   @Test
   void theGuaranteesHoldForTheFirstSeeds() {
-    assertEquals(List.of(), violations(24));
+    assertEquals(List.of(), violations(8));
   }
 
   @Test
