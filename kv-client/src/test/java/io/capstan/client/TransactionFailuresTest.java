@@ -15,15 +15,16 @@ import io.capstan.error.Failure;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Mode;
+import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.TransactResult;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -211,13 +212,64 @@ final class TransactionFailuresTest {
       List<Receipt> receipts = bank.batchGet(keys).receipts();
 
       assertEquals(1, receipts.size());
+      Session resumed = Session.parse(client.session().text());
+      assertEquals(1, bank.in(resumed).batchGet(keys).receipts().size());
       assertEquals(io.capstan.v1.Level.LEVEL_SESSION, receipts.get(0).served().getLevelAsked());
     }
   }
 
   @Test
-  void anExportedSessionNeedsLeadersEvenIfItsBatchSeemedToFitOneShard() throws Exception {
-    cluster.node(1).next(Behaviour.breakStream(), Behaviour.refuse(Failure.DISK_FULL));
+  void aBatchIsNotInDoubtUntilAnAttemptMayCommitAcrossShards() {
+    List<OperationHeader> sent = new CopyOnWriteArrayList<>();
+    Behaviour refusal =
+        (item, link) -> {
+          sent.add(item.getHeader());
+          Behaviour.refuse(Failure.DISK_FULL).handle(item, link);
+        };
+    cluster.node(1).next(Behaviour.breakStream(), refusal);
+    try (CapstanClient client = cluster.client().build()) {
+      Keyspace bank = client.keyspace("bank");
+      List<WriteOp> deletes = List.of(WriteOp.delete(KEY), WriteOp.delete(new byte[] {2}));
+      UnknownWrite unknown =
+          UnknownWrite.of(assertThrows(CapstanException.class, () -> bank.batchWrite(deletes)))
+              .orElseThrow();
+      assertFalse(isStrong(() -> bank.get(KEY)));
+      assertFalse(client.session().token().hasUnknownFloors());
+
+      cluster.node(1).next(Behaviour.refuse(Failure.CROSS_SHARD), refusal, refusal);
+      assertThrows(CapstanException.class, () -> bank.retry(unknown));
+      assertThrows(CapstanException.class, () -> bank.retry(unknown));
+
+      assertTrue(isStrong(() -> bank.get(KEY)));
+      assertEquals(
+          List.of(true, false, false), sent.stream().map(OperationHeader::getSingleShard).toList());
+      assertEquals(1, sent.stream().map(OperationHeader::getRequestId).distinct().count());
+    }
+  }
+
+  @Test
+  void aReadInDoubtDoesNotRelyOnTheCachedDefaultLevel() throws Exception {
+    try (CapstanClient client = cluster.client().build()) {
+      var options =
+          KeyspaceOptions.newBuilder().setDefaultLevel(io.capstan.v1.Level.LEVEL_STRONG).build();
+      Outcomes.done(client.admin().createKeyspace("vault", Mode.MODE_STRONG, options));
+      cluster.node(1).next(Behaviour.breakStream(), Behaviour.refuse(Failure.DISK_FULL));
+      assertThrows(CapstanException.class, () -> client.transact(tx -> tx.put("vault", KEY, KEY)));
+
+      OperationHeader read = headerOf(() -> client.keyspace("vault").get(KEY));
+
+      assertTrue(SessionToken.parse(read.getSession().toByteArray()).hasUnknownFloors());
+    }
+  }
+
+  @Test
+  void anExportedSessionNeedsLeadersIfItsBatchWasRetriedAcrossShards() throws Exception {
+    cluster
+        .node(1)
+        .next(
+            Behaviour.refuse(Failure.CROSS_SHARD),
+            Behaviour.breakStream(),
+            Behaviour.refuse(Failure.DISK_FULL));
     try (CapstanClient client = cluster.client().build()) {
       Session session = client.newSession();
       List<WriteOp> deletes = List.of(WriteOp.delete(KEY), WriteOp.delete(new byte[] {2}));
@@ -233,16 +285,20 @@ final class TransactionFailuresTest {
   }
 
   private boolean isStrong(Runnable read) {
-    AtomicBoolean strong = new AtomicBoolean();
-    cluster
-        .node(1)
-        .always(
-            (item, link) -> {
-              strong.set(item.getHeader().getLevel() == io.capstan.v1.Level.LEVEL_STRONG);
-              Behaviour.honest().handle(item, link);
-            });
+    return headerOf(read).getLevel() == io.capstan.v1.Level.LEVEL_STRONG;
+  }
+
+  private OperationHeader headerOf(Runnable read) {
+    CompletableFuture<OperationHeader> header = new CompletableFuture<>();
+    Behaviour recording =
+        (item, link) -> {
+          header.complete(item.getHeader());
+          Behaviour.honest().handle(item, link);
+        };
+    IntStream.rangeClosed(1, 3).forEach(node -> cluster.node(node).always(recording));
     read.run();
-    return strong.get();
+    assertTrue(header.isDone());
+    return header.join();
   }
 
   @Test

@@ -339,10 +339,10 @@ final class Call implements Exchange.Listener, IdWaiter {
 
   private void send(ClusterView view, Target target, Node to) {
     attempts++;
+    write.routedBy(view);
     long limit = deadline.attemptNanos();
     NodeStream stream = context.nodes.stream(to.getAddress());
-    OperationHeader header =
-        context.envelope.header(view, target, request, write.identity(), limit);
+    OperationHeader header = context.envelope.header(view, target, request, write, limit);
     levelRaised = header.getLevel() != request.header().getLevel();
     Exchange exchange = new Exchange(header, request.operation(), view.replicaSetOf(target), this);
     sentNanos = context.ticker.nanos();
@@ -522,7 +522,7 @@ final class Call implements Exchange.Listener, IdWaiter {
 
   /** Returns the failure to report. The write's rows stay in doubt while its outcome is unknown. */
   private CapstanException endWrite(CapstanException cause) {
-    if (!write.mayHaveHappened() || cause.failure().recorded()) {
+    if (!write.mayHaveHappened() || write.isSingleShard() || cause.failure().recorded()) {
       return write.failed(cause, callRoute::requestId);
     }
     Runnable unmark = context.envelope.markInDoubt(context.views.current(), request);

@@ -76,9 +76,13 @@ final class Envelope {
    * Makes the session read a transaction's rows at level STRONG, until the returned action runs.
    */
   Runnable markInDoubt(@Nullable ClusterView view, Request request) {
+    // A keyspace with history refuses writes across shards.
     return view == null
+            || view.keyspace(request.header().getKeyspace())
+                .filter(Keyspace::hasHistory)
+                .isPresent()
         ? () -> {}
-        : token(request).markInDoubt(view.newSession(), RowBuckets.writtenBy(request, view));
+        : token(request).markInDoubt(view.newSession(), RowBuckets.writtenBy(request));
   }
 
   /** Returns true for a SESSION read that must be sent at level STRONG. */
@@ -93,7 +97,11 @@ final class Envelope {
   }
 
   private boolean readsInDoubt(Request request) {
-    InDoubtRows rows = token(request).inDoubt();
+    HeldToken token = token(request);
+    if (token.hasUnknownFloors()) {
+      return RowBuckets.readBy(request).findAny().isPresent();
+    }
+    InDoubtRows rows = token.inDoubt();
     return !rows.isEmpty() && RowBuckets.readBy(request).anyMatch(rows::contains);
   }
 
@@ -132,15 +140,10 @@ final class Envelope {
   /**
    * Builds the header of one attempt.
    *
-   * @param identity the write's request id or stamp, or null for other requests
    * @param limitNanos the attempt's timeout
    */
   OperationHeader header(
-      ClusterView view,
-      Target target,
-      Request request,
-      @Nullable Identity identity,
-      long limitNanos) {
+      ClusterView view, Target target, Request request, WriteState write, long limitNanos) {
     OperationHeader.Builder header = request.header().toBuilder();
     view.keyspace(header.getKeyspace())
         // unless the request specifies one
@@ -148,8 +151,10 @@ final class Envelope {
         .ifPresent(keyspace -> header.setKeyspaceIncarnation(keyspace.getIncarnation()));
     header.setDeadlineMillis((int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(limitNanos)));
     target.writeTo(header);
+    Identity identity = write.identity();
     if (identity != null) {
       identity.writeTo(header);
+      header.setSingleShard(write.isSingleShard());
     } else if (needsStrong(view, request)) {
       header.setLevel(Level.LEVEL_STRONG);
     } else if (mayBeServedAsSession(request.header().getLevel())) {
@@ -172,7 +177,11 @@ final class Envelope {
     }
     if (keyspace.isEmpty() || !target.eventual()) {
       Shard named = view.layout().find(target.number());
-      return named == null ? token.floorOfAll() : token.floorOf(named.getLineage());
+      // A read of rows in doubt gets here if the cached default level, which may be stale, is not
+      // SESSION.
+      return named == null || readsInDoubt(request)
+          ? token.floorOfAll()
+          : token.floorOf(named.getLineage());
     }
     if (level(view, request) == Level.LEVEL_SESSION) {
       token.settleQueue().enable();

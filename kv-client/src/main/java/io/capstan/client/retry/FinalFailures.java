@@ -46,7 +46,7 @@ final class FinalFailures {
       return Failure.UNAVAILABLE;
     }
     return switch (reason) {
-      case NOT_LEADER, NOT_A_REPLICA, EPOCH_STALE -> Failure.UNAVAILABLE;
+      case NOT_LEADER, NOT_A_REPLICA, EPOCH_STALE, CROSS_SHARD -> Failure.UNAVAILABLE;
       default -> reason;
     };
   }

@@ -35,8 +35,14 @@ final class RecoveryActions {
       case ELSEWHERE -> Then.CONTINUE;
       case LATER -> Then.BACK_OFF;
       case REFRESH -> refresh(refusal);
+      case CROSS_SHARD -> retryAcrossShards();
       case NEW_SESSION -> changeSession();
     };
+  }
+
+  private Then retryAcrossShards() {
+    route.newRound();
+    return write.allowCrossShard() ? Then.CONTINUE : Then.FAIL;
   }
 
   private Then follow(String hint) {

@@ -18,6 +18,8 @@ final class RetryRules {
     LATER,
     /** Refresh the cluster view, then retry. */
     REFRESH,
+    /** Retry as a transaction if the attempt was restricted to one shard, or else fail. */
+    CROSS_SHARD,
     /** Retry with a request id from a new session. The shard never applied the old id. */
     NEW_SESSION
   }
@@ -35,6 +37,7 @@ final class RetryRules {
       case KEYSPACE_UNKNOWN, KEYSPACE_GONE -> Next.REFRESH;
       // The node may not know a new token yet.
       case UNAUTHENTICATED -> Next.REFRESH;
+      case CROSS_SHARD -> Next.CROSS_SHARD;
       case OVERLOADED -> Next.LATER;
       // With a new request id, the write could be applied twice.
       case SESSION_EXPIRED -> mayHaveHappened ? Next.FAIL : Next.NEW_SESSION;

@@ -1,16 +1,11 @@
 package io.capstan.client.retry;
 
 import com.google.protobuf.ByteString;
-import io.capstan.client.routing.ClusterView;
 import io.capstan.client.session.InDoubtRows.Bucket;
 import io.capstan.ring.BatchKeys;
-import io.capstan.ring.ShardLayout;
-import io.capstan.v1.Keyspace;
-import io.capstan.v1.Mode;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Transact;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -30,8 +25,8 @@ final class RowBuckets {
     };
   }
 
-  /** Returns the buckets that a request writes, if it may span shards. */
-  static Set<Bucket> writtenBy(Request request, ClusterView view) {
+  /** Returns the buckets that a transaction or batch writes. */
+  static Set<Bucket> writtenBy(Request request) {
     String first = request.header().getKeyspace();
     Set<Bucket> buckets = new HashSet<>();
     for (Transact.Step step : request.operation().getTransact().getStepsList()) {
@@ -42,26 +37,12 @@ final class RowBuckets {
             step.hasPut() ? step.getPut().getKey() : step.getDelete().getKey());
       }
     }
-    List<ByteString> batch = BatchKeys.of(request.operation().getBatchWrite());
-    if (view.keyspace(first).map(keyspace -> maySpanShards(keyspace, batch)).orElse(true)) {
-      batch.forEach(key -> add(buckets, first, key));
-    }
+    BatchKeys.of(request.operation().getBatchWrite()).forEach(key -> add(buckets, first, key));
     return buckets;
   }
 
   private static void add(Set<Bucket> buckets, String keyspace, ByteString key) {
     buckets.add(Bucket.of(keyspace, key));
     buckets.add(Bucket.anyOf(keyspace));
-  }
-
-  /** Compares slices instead of shards, because the client may not know of the latest split. */
-  private static boolean maySpanShards(Keyspace keyspace, List<ByteString> keys) {
-    return keyspace.getMode() != Mode.MODE_EVENTUAL
-        && !keyspace.hasHistory()
-        && keys.stream()
-                .map(key -> ShardLayout.sliceOf(keyspace.getHashTags(), key.toByteArray()))
-                .distinct()
-                .count()
-            > 1;
   }
 }

@@ -23,6 +23,7 @@ public final class UnknownWrite implements AutoCloseable {
   private final String requestId;
   private final AtomicReference<State> state = new AtomicReference<>(State.RETRYING);
   private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
+  private volatile boolean singleShard;
 
   UnknownWrite(Request request, Identity identity, String requestId) {
     this.request = request;
@@ -88,7 +89,8 @@ public final class UnknownWrite implements AutoCloseable {
   }
 
   /** Makes the write available for retry after a call ended with an unknown outcome. */
-  void hold() {
+  void hold(boolean singleShard) {
+    this.singleShard = singleShard;
     state.set(State.HELD);
     identity.hold();
   }
@@ -103,6 +105,10 @@ public final class UnknownWrite implements AutoCloseable {
   /** Runs an action once the write has been resolved or forgotten. */
   void onEnd(Runnable action) {
     var unused = ended.thenRun(action);
+  }
+
+  boolean isSingleShard() {
+    return singleShard;
   }
 
   Request request() {

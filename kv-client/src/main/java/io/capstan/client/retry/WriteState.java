@@ -1,7 +1,10 @@
 package io.capstan.client.retry;
 
+import io.capstan.client.routing.ClusterView;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.ring.BatchKeys;
+import io.capstan.v1.Mode;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -18,10 +21,12 @@ final class WriteState {
   private final @Nullable UnknownWrite held;
   private @Nullable Identity identity;
   private boolean mayHaveHappened;
+  private boolean singleShard;
 
   WriteState(Request request) {
     this.request = request;
     this.held = null;
+    this.singleShard = request.operation().hasBatchWrite();
   }
 
   /** Creates the state for retrying a write of unknown outcome. */
@@ -30,6 +35,7 @@ final class WriteState {
     this.held = held;
     this.identity = held.identity();
     this.mayHaveHappened = true;
+    this.singleShard = held.isSingleShard();
   }
 
   /** Returns the identity sent with each attempt, or null for a read or before one is assigned. */
@@ -48,6 +54,39 @@ final class WriteState {
 
   boolean mayHaveHappened() {
     return mayHaveHappened;
+  }
+
+  /**
+   * Returns true for a batch of which no attempt may commit across shards. Its rows are never in
+   * doubt (protocols.md R23).
+   */
+  boolean isSingleShard() {
+    return singleShard;
+  }
+
+  /** Allows a commit across shards if the view shows that the batch needs one. */
+  void routedBy(ClusterView view) {
+    String keyspace = request.header().getKeyspace();
+    if (singleShard
+        && view.shards().size() > 1
+        && view.keyspace(keyspace)
+            .filter(known -> known.getMode() != Mode.MODE_EVENTUAL)
+            .isPresent()) {
+      singleShard =
+          BatchKeys.of(request.operation().getBatchWrite()).stream()
+                  .mapToInt(key -> view.targetOf(keyspace, key).number())
+                  .distinct()
+                  .limit(2)
+                  .count()
+              < 2;
+    }
+  }
+
+  /** Lets later attempts commit across shards, and returns false if they already could. */
+  boolean allowCrossShard() {
+    boolean changed = singleShard;
+    singleShard = false;
+    return changed;
   }
 
   /** Records that an attempt was sent and its outcome is unknown. */
@@ -99,7 +138,7 @@ final class WriteState {
     if (write == null) {
       write = new UnknownWrite(request, sentUnder, requestId.apply(sentUnder));
     }
-    write.hold();
+    write.hold(singleShard);
     return new UnknownWriteException(unknown.error(), write);
   }
 }

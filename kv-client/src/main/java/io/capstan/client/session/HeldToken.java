@@ -90,6 +90,11 @@ public final class HeldToken {
     return inDoubt.add(rows);
   }
 
+  /** Returns true if the session resumed from a token that was exported with rows in doubt. */
+  public boolean hasUnknownFloors() {
+    return held().hasUnknownFloors();
+  }
+
   public SettleQueue settleQueue() {
     return settleQueue;
   }

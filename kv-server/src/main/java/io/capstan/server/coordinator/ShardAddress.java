@@ -173,7 +173,7 @@ public record ShardAddress(int named, List<Part> parts) {
     List<ByteString> keys = Routing.keys(request.operation());
     int slice = ShardLayout.sliceOf(keyspace.getHashTags(), keys.get(0).toByteArray());
     Shard owner = layout.shardOf(keyspace, slice);
-    checkBatch(state, keyspace, request.operation());
+    checkBatch(state, keyspace, request);
     int initial = layout.initialShardOf(slice).getId();
     checkHeader(
         header.getSlices().getCount() > 0
@@ -189,15 +189,21 @@ public record ShardAddress(int named, List<Part> parts) {
    * Rejects a batch that spans shards and cannot run as a transaction from the shard of its first
    * key.
    */
-  private static void checkBatch(ClusterState state, Keyspace keyspace, Operation operation) {
-    if ((keyspace.hasHistory() || !state.hasFormat9())
-        && TransactionRequests.spansShards(state, keyspace, operation)) {
+  private static void checkBatch(ClusterState state, Keyspace keyspace, Request request) {
+    String remedy;
+    if (keyspace.hasHistory()) {
+      remedy = "use a keyspace without history";
+    } else if (!state.hasFormat9()) {
+      remedy = "run kv admin upgrade --finish";
+    } else if (request.header().getSingleShard()) {
+      remedy = "omit single_shard";
+    } else {
+      return;
+    }
+    if (TransactionRequests.spansShards(state, keyspace, request.operation())) {
       throw CapstanException.of(
           Failure.CROSS_SHARD,
-          "the keys of the batch are in several shards; send one per shard, or "
-              + (keyspace.hasHistory()
-                  ? "use a keyspace without history"
-                  : "run kv admin upgrade --finish"));
+          "the keys of the batch are in several shards; send one per shard, or " + remedy);
     }
   }
 

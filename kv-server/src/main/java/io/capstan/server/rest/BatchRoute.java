@@ -11,7 +11,6 @@ import io.capstan.v1.BatchWrite;
 import io.capstan.v1.BatchWriteResult;
 import io.capstan.v1.GetResult;
 import io.capstan.v1.Keyspace;
-import io.capstan.v1.Level;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Operation;
 import java.util.Collection;
@@ -95,7 +94,7 @@ record BatchRoute(Call call, BulkWork work) {
       return List.of(keys); // The gateway splits these by replica.
     }
     ClusterState state = call.backend.state();
-    if (call.level() == Level.LEVEL_STRONG && !keyspace.hasHistory() && state.hasFormat9()) {
+    if (call.readsAreStrong() && !keyspace.hasHistory() && state.hasFormat9()) {
       return List.of(keys);
     }
     return keys.stream()

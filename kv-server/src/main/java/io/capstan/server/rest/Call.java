@@ -169,6 +169,16 @@ final class Call {
         : header.getLevel();
   }
 
+  /** Returns true if reads are served at level STRONG in every shard. */
+  boolean readsAreStrong() {
+    return switch (level()) {
+      case LEVEL_STRONG -> true;
+      case LEVEL_SESSION, LEVEL_UNSPECIFIED ->
+          backend.state().session(header.getSession()).hasUnknownFloors();
+      default -> false;
+    };
+  }
+
   /** Sends the following operations to this keyspace instead of the path's. */
   void routeTo(String keyspace) {
     header.setKeyspace(keyspace);

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.google.gson.JsonObject;
 import io.capstan.server.TestNode;
 import io.capstan.server.rest.ApiClient.Reply;
+import io.capstan.session.SessionToken;
 import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -12,6 +13,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -113,11 +115,16 @@ class BulkRoutesTest {
     assertEquals(List.of("atomic7"), scan("strong/keys?prefix=atomic&level=strong"));
   }
 
-  @Test
-  void strongGetsNeverSeeHalfOfABatch() {
+  @ParameterizedTest
+  @ValueSource(strings = {"strong", "session"})
+  void strongGetsAndSessionsInDoubtNeverSeeHalfOfABatch(String level) {
     String writes =
         batch("writes", IntStream.range(0, 12).boxed(), "{'op':'increment','key':'n%s'}");
-    api.batch("strong", writes).expect(200);
+    String session = api.batch("strong", writes).expect(200).header("Capstan-Session");
+    byte[] inDoubt =
+        SessionToken.parse(Base64.getUrlDecoder().decode(session)).withUnknownFloors().toBytes();
+    String token =
+        level.equals("strong") ? session : Base64.getUrlEncoder().encodeToString(inDoubt);
     var writer =
         CompletableFuture.runAsync(
             () ->
@@ -125,7 +132,10 @@ class BulkRoutesTest {
                     .forEach(i -> whenUnlocked(() -> api.batch("strong", writes))));
     do {
       List<String> values =
-          ApiClient.column(whenUnlocked(() -> gets("strong", "strong")).json(), "rows", "value");
+          ApiClient.column(
+              whenUnlocked(() -> gets("strong", level, "Capstan-Session", token)).json(),
+              "rows",
+              "value");
       assertEquals(Collections.nCopies(13, values.get(0)), values);
     } while (!writer.isDone());
     writer.join();
@@ -148,9 +158,9 @@ class BulkRoutesTest {
   }
 
   /** Gets twelve keys, and the first of them twice. */
-  private static Reply gets(String keyspace, String level) {
+  private static Reply gets(String keyspace, String level, String... headers) {
     String gets = batch("gets", IntStream.range(0, 13).mapToObj(i -> i % 12), "{'key':'n%s'}");
-    return api.send("POST " + keyspace + "/batch?level=" + level, gets.replace('\'', '"'));
+    return api.send("POST " + keyspace + "/batch?level=" + level, gets.replace('\'', '"'), headers);
   }
 
   @Test

@@ -16,6 +16,7 @@ import io.capstan.log.v1.TransactionCommand;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.v1.BatchGet;
 import io.capstan.v1.BatchGetRequest;
+import io.capstan.v1.BatchWriteRequest;
 import io.capstan.v1.DeleteRange;
 import io.capstan.v1.DeleteRangeRequest;
 import io.capstan.v1.GetResponse;
@@ -137,6 +138,19 @@ class AbandonedIntentsTest {
 
     assertFalse(recovered.get());
     assertEquals("", node.read(a));
+  }
+
+  @Test
+  void aSingleShardBatchNeverLeavesAnIntent() {
+    var request = BatchWriteRequest.newBuilder().setHeader(header().setSingleShard(true));
+    for (ByteString key : List.of(a, b)) {
+      request.getBatchWriteBuilder().addWritesBuilder().setPut(put(key, "new").getPut());
+    }
+    assertRefused(Failure.CROSS_SHARD, "single_shard", () -> node.data.batchWrite(request.build()));
+    assertEquals(List.of("", ""), List.of(node.read(a), node.read(b)));
+
+    request.getBatchWriteBuilder().getWritesBuilder(1).getPutBuilder().setKey(node.keyIn(0));
+    assertTrue(node.data.batchWrite(request.build()).getResult().getApplied());
   }
 
   private static void assertWeakReadsPass(ByteString key) {
