@@ -60,7 +60,9 @@ class EnvelopeTest {
             known -> chosenBefore,
             1);
     ByteString sent =
-        new Envelope(session, () -> 0).header(view, chosenBefore, read, null, 1).getSession();
+        new Envelope(session, () -> 0)
+            .header(view, chosenBefore, read, new WriteState(read), 1)
+            .getSession();
     assertEquals(Optional.of(seen), SessionToken.parse(sent.toByteArray()).exact(9, token));
   }
 
