@@ -77,7 +77,7 @@ public enum Failure {
       NEVER_HAPPENS,
       FINAL,
       Exit.REFUSED,
-      "The keys are in different shards, which history, an unfinished upgrade or single_shard forbids."),
+      "Keys cannot span shards in a keyspace with history, during an upgrade or with single_shard."),
   NOT_A_NUMBER(
       ErrorCode.ERROR_CODE_NOT_A_NUMBER,
       Status.Code.FAILED_PRECONDITION,
