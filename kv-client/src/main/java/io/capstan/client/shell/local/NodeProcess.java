@@ -1,12 +1,8 @@
 package io.capstan.client.shell.local;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.DirectoryIteratorException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -24,7 +20,7 @@ final class NodeProcess {
   static Optional<ProcessHandle> find(ClusterDirectory directory, LocalNode node) {
     Path configuration = directory.configuration(node);
     return process(directory.pidFile(node))
-        .filter(process -> commandLine(process).contains(configuration.toString()))
+        .filter(process -> ProcFs.commandLine(process).contains(configuration.toString()))
         .or(
             () ->
                 process(directory.ownPidFile(node))
@@ -37,16 +33,10 @@ final class NodeProcess {
 
   /** Returns true if the process has a file open under the directory's real path. Linux only. */
   private static boolean hasOpenFileIn(Path directory, ProcessHandle process) {
-    Path files = Path.of("/proc", Long.toString(process.pid()), "fd");
-    try (DirectoryStream<Path> links = Files.newDirectoryStream(files)) {
+    try {
       Path real = directory.toRealPath();
-      for (Path link : links) {
-        if (Files.isSymbolicLink(link) && Files.readSymbolicLink(link).startsWith(real)) {
-          return true;
-        }
-      }
-      return false;
-    } catch (IOException notOurs) {
+      return ProcFs.openFiles(process).stream().anyMatch(file -> file.startsWith(real));
+    } catch (IOException noDirectory) {
       return false;
     }
   }
@@ -60,7 +50,7 @@ final class NodeProcess {
 
   /** Returns the reason if the process is stopped or in uninterruptible sleep. Linux only. */
   static Optional<Hang> hangs(ProcessHandle process) {
-    List<Character> states = threadStates(process);
+    List<Character> states = ProcFs.threadStates(process);
     if (states.contains('T') || states.contains('t')) {
       return Optional.of(new Hang("its process is paused", "kill -CONT " + process.pid()));
     }
@@ -71,7 +61,7 @@ final class NodeProcess {
 
   /** Sends SIGCONT to a stopped process, which otherwise cannot shut down gracefully. */
   static void resume(ProcessHandle process) {
-    if (threadStates(process).contains('T')) {
+    if (ProcFs.threadStates(process).contains('T')) {
       try {
         new ProcessBuilder("kill", "-CONT", Long.toString(process.pid())).start();
       } catch (IOException noSuchProgram) {
@@ -80,41 +70,12 @@ final class NodeProcess {
     }
   }
 
-  private static List<Character> threadStates(ProcessHandle process) {
-    List<Character> states = new ArrayList<>();
-    Path threads = Path.of("/proc", Long.toString(process.pid()), "task");
-    try (DirectoryStream<Path> each = Files.newDirectoryStream(threads)) {
-      for (Path thread : each) {
-        String line = Files.readString(thread.resolve("stat"));
-        // The state follows the command name, which is in parentheses and may contain any
-        // character.
-        states.add(line.charAt(line.lastIndexOf(')') + 2));
-      }
-    } catch (IOException | DirectoryIteratorException | IndexOutOfBoundsException ended) {
-      return states;
-    }
-    return states;
-  }
-
   static void remember(ClusterDirectory directory, LocalNode node, ProcessHandle process) {
     ClusterDirectory.replace(directory.pidFile(node), process.pid() + "\n");
   }
 
   static void forget(ClusterDirectory directory, LocalNode node) throws IOException {
     Files.deleteIfExists(directory.pidFile(node));
-  }
-
-  /** Returns the full command line, or an empty string if it is unavailable. */
-  static String commandLine(ProcessHandle process) {
-    // ProcessHandle.Info truncates long command lines on Linux, but /proc has the full text.
-    Path file = Path.of("/proc", Long.toString(process.pid()), "cmdline");
-    try {
-      return new String(Files.readAllBytes(file), StandardCharsets.UTF_8)
-          .replace('\0', ' ')
-          .strip();
-    } catch (IOException notLinux) {
-      return process.info().commandLine().orElse("");
-    }
   }
 
   private static Optional<Long> readPid(Path file) {

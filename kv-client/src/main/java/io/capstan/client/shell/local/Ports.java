@@ -6,7 +6,6 @@ import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -74,7 +73,7 @@ final class Ports {
   }
 
   private static String describe(ProcessHandle process) {
-    String command = NodeProcess.commandLine(process);
+    String command = ProcFs.commandLine(process);
     String shown =
         command.length() <= COMMAND_CHARS_MAX
             ? command
@@ -83,13 +82,13 @@ final class Ports {
   }
 
   /** Returns the /proc/PID/fd link target of the socket that listens on the port. */
-  private static Optional<String> listeningSocket(int port) {
+  private static Optional<Path> listeningSocket(int port) {
     String suffix = String.format(Locale.ROOT, ":%04X", port);
     return Stream.of("/proc/net/tcp", "/proc/net/tcp6")
         .flatMap(Ports::lines)
         .map(line -> line.strip().split("\\s+"))
         .filter(field -> field.length > 9 && field[1].endsWith(suffix) && field[3].equals("0A"))
-        .map(field -> "socket:[" + field[9] + "]")
+        .map(field -> Path.of("socket:[" + field[9] + "]"))
         .findFirst();
   }
 
@@ -101,29 +100,9 @@ final class Ports {
     }
   }
 
-  private static Optional<ProcessHandle> processWith(String socket) {
-    return ProcessHandle.allProcesses().filter(process -> hasOpen(process, socket)).findFirst();
-  }
-
-  private static boolean hasOpen(ProcessHandle process, String socket) {
-    Path files = Path.of("/proc", Long.toString(process.pid()), "fd");
-    try (DirectoryStream<Path> links = Files.newDirectoryStream(files)) {
-      for (Path link : links) {
-        if (Files.isSymbolicLink(link) && isLinkTo(link, socket)) {
-          return true;
-        }
-      }
-      return false;
-    } catch (IOException notOurs) {
-      return false;
-    }
-  }
-
-  private static boolean isLinkTo(Path link, String target) {
-    try {
-      return Files.readSymbolicLink(link).toString().equals(target);
-    } catch (IOException closedMeanwhile) {
-      return false;
-    }
+  private static Optional<ProcessHandle> processWith(Path socket) {
+    return ProcessHandle.allProcesses()
+        .filter(process -> ProcFs.openFiles(process).contains(socket))
+        .findFirst();
   }
 }

@@ -126,10 +126,15 @@ class LocalCommandsTest {
       Files.writeString(cluster.ownPidFile(node), process.pid() + "\n");
       Path link = Files.createSymbolicLink(directory.resolve("link"), cluster.root());
       assertTrue(NodeProcess.find(new ClusterDirectory(link), node).isPresent());
-      assertTrue(NodeProcess.hangs(process.toHandle()).isEmpty());
+      // A process that has just started can be waiting for a disk.
+      assertTrue(
+          Poll.system()
+              .until(
+                  Duration.ofSeconds(30), () -> NodeProcess.hangs(process.toHandle()).isEmpty()));
       new ProcessBuilder("kill", "-STOP", Long.toString(process.pid())).start().waitFor();
       Poll.system()
-          .until(Duration.ofSeconds(30), () -> NodeProcess.hangs(process.toHandle()).isPresent());
+          .until(
+              Duration.ofSeconds(30), () -> ProcFs.threadStates(process.toHandle()).contains('T'));
       assertEquals(
           "its process is paused: kill -CONT " + process.pid(),
           NodeProcess.hangs(process.toHandle()).orElseThrow().text());
