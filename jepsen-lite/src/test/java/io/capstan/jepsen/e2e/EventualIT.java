@@ -60,6 +60,8 @@ class EventualIT {
   }
 
   @Test
+  @Tag("slow")
+  @Tag("consistency")
   void aNodeThatDiedGetsAllItMissedAndAllReplicasAgree() {
     String keyspace = keyspace("missed");
     CapstanClient client = lab.client(cluster.addresses());

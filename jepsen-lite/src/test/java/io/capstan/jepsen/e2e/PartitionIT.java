@@ -26,6 +26,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * long ones.
  */
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
+@Tag("slow")
+@Tag("consistency")
 class PartitionIT {
   @RegisterExtension final Lab lab = new Lab();
 
@@ -45,8 +47,6 @@ class PartitionIT {
   }
 
   @Test
-  @Tag("slow")
-  @Tag("consistency")
   void theSameHoldsForAFollowerAndForOneWayPartitions() throws InterruptedException {
     followerCutOff();
     leaderThatNobodyHears();

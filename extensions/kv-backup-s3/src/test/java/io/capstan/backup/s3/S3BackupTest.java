@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -122,6 +123,7 @@ class S3BackupTest {
   }
 
   @Test
+  @Tag("slow")
   void corruptionIsRepairedAndAnOutageIsNotMistakenForIt() {
     backup(0, "create", BUCKET);
     String file = firstFile();
