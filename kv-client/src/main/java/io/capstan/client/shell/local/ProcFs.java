@@ -17,6 +17,7 @@ import java.util.List;
 final class ProcFs {
   private static final Poll EXEC_POLL = new Poll(Ticker.system(), Duration.ofMillis(1));
   private static final int EXEC_RETRIES = 5000;
+  private static final char DEAD = 'X';
 
   private ProcFs() {}
 
@@ -55,7 +56,7 @@ final class ProcFs {
     // The state follows the thread's name, which is in parentheses and may contain any byte.
     String line = new String(read(thread.resolve("stat")), StandardCharsets.ISO_8859_1);
     int index = line.lastIndexOf(')') + 2;
-    return index < line.length() ? line.charAt(index) : 'X';
+    return index < line.length() ? line.charAt(index) : DEAD;
   }
 
   private interface EntryReader<T> {
@@ -78,7 +79,10 @@ final class ProcFs {
     }
   }
 
-  /** Reads in blocks. {@code Files.readAllBytes} would read the first byte in a separate call. */
+  /**
+   * Reads a file in blocks. {@code Files.readAllBytes} reads the first byte separately, and returns
+   * only that byte of a command line if {@code execve} starts before its second read.
+   */
   private static byte[] read(Path file) throws IOException {
     try (InputStream in = Files.newInputStream(file)) {
       return in.readAllBytes();
