@@ -19,6 +19,7 @@ import java.util.random.RandomGenerator;
  * @param logDisk the hook that runs before each log sync
  * @param shardClock the wall clock, checked against the other nodes
  * @param scheduler schedules the rounds of all shards on {@code timers} and {@code replies}
+ * @param diskStalls times the disk writes of all replicas
  */
 public record ReplicaRuntime(
     Ticker ticker,
@@ -29,7 +30,8 @@ public record ReplicaRuntime(
     ReplicaEvents events,
     LogDisk logDisk,
     ShardClock shardClock,
-    ShardScheduler scheduler) {
+    ShardScheduler scheduler,
+    DiskStalls diskStalls) {
   /** Creates the runtime of a node. */
   public ReplicaRuntime(
       Ticker ticker,
@@ -49,7 +51,8 @@ public record ReplicaRuntime(
         events,
         logDisk,
         shardClock,
-        ShardScheduler.create(ticker, timers, replies));
+        ShardScheduler.create(ticker, timers, replies),
+        new DiskStalls());
   }
 
   /** Creates a runtime whose shards trust the local clock. */
