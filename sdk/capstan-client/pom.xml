@@ -184,6 +184,10 @@
                   <shadedPattern>io.capstan.internal.peer</shadedPattern>
                 </relocation>
                 <relocation>
+                  <pattern>io.capstan.protocol</pattern>
+                  <shadedPattern>io.capstan.internal.protocol</shadedPattern>
+                </relocation>
+                <relocation>
                   <pattern>io.capstan.ring</pattern>
                   <shadedPattern>io.capstan.internal.ring</shadedPattern>
                 </relocation>

@@ -27,6 +27,7 @@ class ArchitectureTest {
     "io.capstan.ring",
     "io.capstan.version",
     "io.capstan.watch",
+    "io.capstan.protocol",
     "io.capstan.session",
     "io.capstan.error",
     "io.capstan.limits"

@@ -6,6 +6,7 @@ import io.capstan.client.transport.AdminCalls;
 import io.capstan.client.transport.BackupCalls;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.Feature;
 import io.capstan.ring.ShardLayout;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.AdjustedShards;
@@ -483,7 +484,7 @@ public final class Admin {
             .setStore(store)
             .addAllShards(shards)
             .setEpoch(view.epoch())
-            .setPauses(view.toProto().getFormat() != 0)
+            .setPauses(Feature.TRANSACTIONS.isIn(view.toProto()))
             .build();
     String address = address(view, nodeId);
     return AdminRetries.asRead(

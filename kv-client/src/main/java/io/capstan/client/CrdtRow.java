@@ -3,6 +3,7 @@ package io.capstan.client;
 import com.google.protobuf.ByteString;
 import io.capstan.client.retry.Completion;
 import io.capstan.client.routing.ClusterView;
+import io.capstan.protocol.Feature;
 import io.capstan.ring.CrdtKey;
 import io.capstan.v1.CrdtRead;
 import io.capstan.v1.CrdtRemoval;
@@ -23,9 +24,6 @@ import java.util.function.Function;
  * fail like those of {@link AsyncKeyspace}. Immutable.
  */
 public final class CrdtRow {
-  /** The metadata format from which replicas merge CRDTs. */
-  private static final int FORMAT_MIN = 9;
-
   private final AsyncKeyspace rows;
   private final CrdtWriter writer;
   private final CrdtKey key;
@@ -45,7 +43,7 @@ public final class CrdtRow {
   }
 
   static boolean isSupported(ClusterView view, String keyspace) {
-    return view.toProto().getFormat() >= FORMAT_MIN
+    return Feature.CRDT_STATES.isIn(view.toProto())
         && view.keyspace(keyspace).filter(io.capstan.v1.Keyspace::getSiblings).isPresent();
   }
 

@@ -2,6 +2,7 @@ package io.capstan.server;
 
 import io.capstan.error.CapstanException;
 import io.capstan.peer.v1.ReplicaAnswer;
+import io.capstan.protocol.Feature;
 import io.capstan.runtime.Stamper;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.config.EventualConfig;
@@ -290,7 +291,7 @@ final class EventualShards implements AutoCloseable {
                 runtime.replies()),
             () -> clock.getAsLong() - inFlight.minus(eventual.clockSkewMax()).toMillis(),
             // Release 2 shows expiry marks as deletes in watches, and they fail its GC rounds.
-            () -> view.get().hasFormat9() ? expiry.expiredMillis() : 0,
+            () -> view.get().supports(Feature.EXPIRY_MARKS) ? expiry.expiredMillis() : 0,
             newRefused,
             timeout,
             runtime.ticker(),

@@ -1,6 +1,7 @@
 package io.capstan.server;
 
 import io.capstan.error.CapstanException;
+import io.capstan.protocol.Feature;
 import io.capstan.server.admin.LivenessCheck;
 import io.capstan.server.config.ServerConfig;
 import io.capstan.server.coordinator.InFlight;
@@ -191,9 +192,8 @@ final class NodeComponents {
     reads = new StrongReads(id, threads.workers(), shardTime, lockWaits);
     metadata = new MetadataGroup(view, peers, config.timeouts().requestDeadlineMax());
     upgrade =
-        new Upgrade(
-            storage.downgradeGuard(), directory, metadata, view, peers, threads.membership());
-    metadata.refuseNew(storage.downgradeGuard()::refusal);
+        new Upgrade(storage.downgradeGuard(), directory, metadata, view, threads.membership());
+    metadata.setDowngradeGuard(storage.downgradeGuard()::allows);
     addressChanges =
         new AddressChanges(
             self, Tuning.configuredNodes(config), view, metadata, peers, seams.ticker(), fatal);
@@ -257,7 +257,7 @@ final class NodeComponents {
             completeness,
             storage.closed(),
             decisions,
-            storage.downgradeGuard()::refusal,
+            () -> storage.downgradeGuard().refusal(Feature.TOMBSTONE_GC),
             () -> disk.admitsWrite() ? Optional.empty() : Optional.of(disk.refusal()),
             disk::spareBytes,
             view,

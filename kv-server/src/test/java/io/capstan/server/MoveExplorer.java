@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.log.v1.Bootstrap;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.PlanReplicas;
+import io.capstan.protocol.Feature;
 import io.capstan.runtime.Poll;
 import io.capstan.runtime.Threads;
 import io.capstan.server.MoveSchedule.Fault;
@@ -133,7 +134,7 @@ final class MoveExplorer implements MetadataGroup.Log, AutoCloseable {
             .setClusterId(CLUSTER)
             .setStrongShards(1)
             .setReplication(3)
-            .setFormat(MetadataApplier.FORMAT_MAX);
+            .setFormat(Feature.LATEST_FORMAT);
     for (ExploredNode node : nodes.values()) {
       bootstrap
           .addNodesBuilder()
@@ -242,7 +243,7 @@ final class MoveExplorer implements MetadataGroup.Log, AutoCloseable {
 
   private void propose(MetadataCommand.Builder command) {
     byte[] entry =
-        ByteString.copyFrom(new byte[] {MetadataApplier.FORMAT_MAX})
+        ByteString.copyFrom(new byte[] {Feature.LATEST_FORMAT})
             .concat(command.build().toByteString())
             .toByteArray();
     var unused = submit(entry);

@@ -55,12 +55,13 @@ final class KeyspaceRows implements RowLoad.Rows {
     }
   }
 
-  KeyspaceRows(Keyspace keyspace, List<Source> sources, InstantSource clock, boolean hasFormat9) {
+  KeyspaceRows(
+      Keyspace keyspace, List<Source> sources, InstantSource clock, boolean hasCrdtStates) {
     this.incarnation = keyspace.getIncarnation();
     this.hasLeases = keyspace.hasHistory();
     this.strong = keyspace.getMode() == Mode.MODE_STRONG;
     this.clock = clock;
-    this.crdts = keyspace.getSiblings() ? new CrdtParts(hasFormat9) : null;
+    this.crdts = keyspace.getSiblings() ? new CrdtParts(hasCrdtStates) : null;
     sources.forEach(source -> advance(new Cursor(source)));
   }
 

@@ -66,7 +66,7 @@ final class OpenBackup implements AutoCloseable {
   }
 
   /** Returns the live rows of a keyspace, for a target cluster with or without format 9. */
-  KeyspaceRows rows(Keyspace keyspace, InstantSource clock, boolean hasFormat9) {
+  KeyspaceRows rows(Keyspace keyspace, InstantSource clock, boolean hasCrdtStates) {
     Store wanted =
         keyspace.getMode() == Mode.MODE_EVENTUAL ? Store.STORE_EVENTUAL : Store.STORE_STRONG;
     List<KeyspaceRows.Source> sources =
@@ -79,7 +79,7 @@ final class OpenBackup implements AutoCloseable {
                         open.checkpoint().getShardsList().stream().sorted().toList(),
                         key -> wanted == Store.STORE_EVENTUAL || isInItsShard(keyspace, key)))
             .toList();
-    return new KeyspaceRows(keyspace, sources, clock, hasFormat9);
+    return new KeyspaceRows(keyspace, sources, clock, hasCrdtStates);
   }
 
   /** Returns false for a row that a migration had staged, or had not deleted yet. */

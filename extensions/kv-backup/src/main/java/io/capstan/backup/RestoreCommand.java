@@ -16,8 +16,8 @@ import io.capstan.client.shell.data.ConnectionFlags;
 import io.capstan.client.shell.output.Durations;
 import io.capstan.client.shell.output.Json;
 import io.capstan.error.CapstanException;
+import io.capstan.protocol.Feature;
 import io.capstan.runtime.Clocks;
-import io.capstan.server.membership.MetadataApplier;
 import io.capstan.server.storage.StoreException;
 import io.capstan.util.Sha256;
 import io.capstan.v1.ExportedUser;
@@ -199,7 +199,7 @@ final class RestoreCommand implements Callable<Integer> {
   }
 
   private static void requireReplaceSupport(ClusterView cluster) {
-    if (cluster.toProto().getFormat() == 0) {
+    if (!Feature.KEYSPACE_REPLACEMENT.isIn(cluster.toProto())) {
       throw CommandFailed.unavailable(
           "--replace is not available while the cluster can be downgraded to release 2",
           "upgrade all nodes, then run: kv admin upgrade --finish");
@@ -396,8 +396,7 @@ final class RestoreCommand implements Callable<Integer> {
       CapstanClient client, OpenBackup open, Keyspace keyspace, String name, String retry)
       throws IOException, InterruptedException {
     int format = client.cluster().toCompletableFuture().join().toProto().getFormat();
-    KeyspaceRows rows =
-        open.rows(keyspace, Clocks.system(), format >= MetadataApplier.FORMAT_OF_RECOVERY);
+    KeyspaceRows rows = open.rows(keyspace, Clocks.system(), Feature.CRDT_STATES.isIn(format));
     Loaded loaded = new RowLoad(terminal, timeout, retry).run(client.keyspaceAsync(name), rows);
     if (!loaded.complete()) {
       return Optional.empty();

@@ -8,6 +8,7 @@ import io.capstan.client.NodeCheckpoint;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.Feature;
 import io.capstan.runtime.Randoms;
 import io.capstan.v1.Node;
 import io.capstan.v1.Shard;
@@ -58,9 +59,9 @@ final class StrongCheckpoints implements AutoCloseable {
     try {
       // Until an upgrade from release 2 is finished, there are no transactions or migrations.
       var checkpoints =
-          cluster.toProto().getFormat() == 0
-              ? beginAll(sources)
-              : beginAllPaused(sources, pauseMax);
+          Feature.TRANSACTIONS.isIn(cluster.toProto())
+              ? beginAllPaused(sources, pauseMax)
+              : beginAll(sources);
       requireCurrentMetadata();
       return checkpoints;
     } catch (CapstanException e) {

@@ -112,7 +112,7 @@ final class RecoverCommand implements Callable<Integer> {
       show(cluster, recovery.logEnds());
       warn(losses);
       cluster.migrations().stream().findFirst().ifPresent(this::warn);
-      if (!cluster.hasFormat9()) {
+      if (!cluster.hasLatestFormat()) {
         terminal.warn(
             "a recovery also finishes the upgrade: earlier releases cannot open the result");
       }

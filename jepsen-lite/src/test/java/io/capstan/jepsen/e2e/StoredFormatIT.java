@@ -126,7 +126,7 @@ class StoredFormatIT {
     assertEquals(
         0, kv.run("admin", "upgrade", "--finish", "--server", server, "--timeout", "1m"), kv::err);
 
-    assertTrue(Files.readString(identity).startsWith("format=2"));
+    assertTrue(Files.readString(identity).startsWith("format=3"));
     AutomaticGrowthIT.awaitStatus(cluster, "off because an earlier release formed the cluster");
     assertEquals(0, kv.run(replace), kv::err);
     assertEquals(expected, permanentRows(lab.client(cluster.addresses())));

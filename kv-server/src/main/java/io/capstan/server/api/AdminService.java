@@ -5,6 +5,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.MetadataCommand;
+import io.capstan.protocol.Feature;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.MemberChanges;
 import io.capstan.server.membership.MetadataGroup;
@@ -255,7 +256,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
           Limits.checkKeyspaceName(request.getName());
           MetadataCommand replace =
               MetadataCommand.newBuilder().setReplaceKeyspace(request).build();
-          return latestWith("replacing a keyspace")
+          return latestWith(Feature.KEYSPACE_REPLACEMENT)
               .thenCompose(state -> metadata.propose(replace))
               .thenApply(
                   done ->
@@ -275,7 +276,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     onWorker(
         need.withDetails("above=" + request.getAbove()),
         () ->
-            latestWith("raising versions")
+            latestWith(Feature.VERSION_FLOORS)
                 .thenApply(state -> requireKnownShards(request, state))
                 .thenCompose(
                     state ->
@@ -302,19 +303,19 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     onWorker(
         Need.admin("reset shard time").withDetails(AuditDetails.fields(request)),
         () ->
-            latestWith("resetting shard time")
+            latestWith(Feature.TIME_RESET)
                 .thenCompose(state -> local.resetTime(request.getShardsList()))
                 .thenApply(AdminService::adjusted),
         answer);
   }
 
   /** Returns the latest cluster state; fails if the cluster does not have the feature yet. */
-  private CompletionStage<ClusterState> latestWith(String feature) {
+  private CompletionStage<ClusterState> latestWith(Feature feature) {
     return metadata
         .latest()
         .thenApply(
             state -> {
-              state.requireFormat9(feature);
+              state.require(feature);
               return state;
             });
   }

@@ -31,6 +31,7 @@ import io.capstan.peer.v1.ReplicaFrame;
 import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
+import io.capstan.protocol.Feature;
 import io.capstan.server.membership.Greeter;
 import io.capstan.server.membership.MembershipView;
 import io.capstan.server.membership.MetadataFollower;
@@ -217,7 +218,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     RejoinNode rejoin =
         RejoinNode.newBuilder().setNode(request.getNode()).setOptedIn(request.getRejoin()).build();
     RejoinTransition.check(view.get(), rejoin); // fails fast, even without a metadata leader
-    view.get().requireFormat9("rejoining with an empty disk");
+    view.get().require(Feature.REJOIN);
     return MetadataCommand.newBuilder().setRejoinNode(rejoin).build();
   }
 

@@ -4,9 +4,9 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.MetadataCommand;
+import io.capstan.protocol.Feature;
 import io.capstan.ring.Member;
 import io.capstan.server.config.HostPort;
-import io.capstan.server.membership.MetadataApplier;
 import io.capstan.server.security.UserAccounts;
 import io.capstan.v1.ChangeNodesRequest;
 import io.capstan.v1.CreateKeyspaceRequest;
@@ -39,7 +39,9 @@ final class Proposals {
       case REJOIN_NODE -> checkNode(command.getRejoinNode().getNode());
       case REPLACE_KEYSPACE -> Limits.checkKeyspaceName(command.getReplaceKeyspace().getName());
       case RAISE_FORMAT -> {
-        if (command.getRaiseFormat() != MetadataApplier.FORMAT_MAX) {
+        // A member that runs an earlier release proposes the latest format of that release.
+        if (!Feature.CLUSTER_FORMAT.isIn(command.getRaiseFormat())
+            || command.getRaiseFormat() > Feature.LATEST_FORMAT) {
           throw invalid("this release cannot raise the format to " + command.getRaiseFormat());
         }
       }

@@ -3,6 +3,7 @@ package io.capstan.server.coordinator;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.Feature;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.coordinator.PackedPutsResponse.Answered;
 import io.capstan.server.coordinator.PackedPutsResponse.Deferred;
@@ -289,7 +290,7 @@ public final class Coordinator {
     boolean isWrite = StrongWrites.isWrite(operation);
     if (isWrite && IdempotencyKeys.isKeyed(request)) {
       // Precedes every redirect, because a node of release 2 would ignore the key.
-      state.requireFormat9("an idempotency key");
+      state.require(Feature.IDEMPOTENCY_KEYS);
     }
     OperationHeader header = request.header();
     Keyspace keyspace = state.keyspace(header.getKeyspace(), header.getKeyspaceIncarnation());
@@ -313,7 +314,7 @@ public final class Coordinator {
 
   /** Checks each step of a transaction against the limits of its own keyspace. */
   private void admitSteps(ClusterState state, OperationHeader header, Transact transaction) {
-    state.requireFormat9("a transaction");
+    state.require(Feature.TRANSACTIONS);
     Set<String> admitted = new HashSet<>();
     for (Transact.Step step : transaction.getStepsList()) {
       Keyspace keyspace = TransactionRequests.resolve(state, header, step);

@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.CrdtState;
+import io.capstan.protocol.Feature;
 import io.capstan.ring.CrdtKey;
 import io.capstan.ring.PartKey;
 import io.capstan.server.coordinator.EventualWrites.Written;
@@ -46,7 +47,7 @@ final class CrdtWrites {
   }
 
   CompletionStage<Response> write(EventualContext context, CrdtKey crdt) {
-    context.state().requireFormat9("an atomic update of a CRDT");
+    context.state().require(Feature.CRDT_STATES);
     Operation operation = context.request().operation();
     ReplicaKey key = context.key(EventualWrites.key(operation));
     Stamp stamp = writes.stamp(context, key);

@@ -7,6 +7,7 @@ import io.capstan.log.v1.Command;
 import io.capstan.log.v1.HistoryCommand;
 import io.capstan.log.v1.HistoryOutcome;
 import io.capstan.log.v1.Write;
+import io.capstan.protocol.Feature;
 import io.capstan.ring.KeyRanges;
 import io.capstan.server.core.history.TransactionResults;
 import io.capstan.server.membership.ClusterState;
@@ -31,7 +32,7 @@ final class HistoryWrites {
    */
   static void requireHistory(ClusterState state, Keyspace keyspace, Operation operation) {
     if (operation.getHistoryWrite().getLarge()) {
-      state.requireFormat9("a large history write");
+      state.require(Feature.LARGE_HISTORY_WRITES);
     }
     boolean needed =
         operation.hasHistoryWrite() || operation.hasHistoryRead() || operation.hasReadChanges();

@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.CounterState;
 import io.capstan.log.v1.CrdtState;
+import io.capstan.protocol.Feature;
 import io.capstan.ring.CrdtKey;
 import io.capstan.ring.PartKey;
 import io.capstan.ring.Token;
@@ -57,7 +58,8 @@ final class PartWrites {
 
   CompletionStage<Response> write(EventualContext context, PartKey part) {
     ReplicaKey key = context.key(part.row());
-    if (!context.state().hasFormat9() || key.slice() != Token.sliceOf(part.key().toByteArray())) {
+    if (!context.state().supports(Feature.CRDT_STATES)
+        || key.slice() != Token.sliceOf(part.key().toByteArray())) {
       return writes.write(context);
     }
     Operation operation = context.request().operation();

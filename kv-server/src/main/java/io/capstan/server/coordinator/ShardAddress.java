@@ -3,6 +3,7 @@ package io.capstan.server.coordinator;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.Feature;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.ShardLayout.Part;
 import io.capstan.ring.SliceRanges;
@@ -193,7 +194,7 @@ public record ShardAddress(int named, List<Part> parts) {
     String remedy;
     if (keyspace.hasHistory()) {
       remedy = "use a keyspace without history";
-    } else if (!state.hasFormat9()) {
+    } else if (!state.supports(Feature.TRANSACTIONS)) {
       remedy = "run kv admin upgrade --finish";
     } else if (request.header().getSingleShard()) {
       remedy = "omit single_shard";

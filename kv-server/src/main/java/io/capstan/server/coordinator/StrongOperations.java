@@ -5,6 +5,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.protocol.Feature;
 import io.capstan.ring.ShardLayout.Part;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.transaction.Plan;
@@ -90,7 +91,7 @@ public final class StrongOperations {
   private CompletionStage<Response> write(
       ClusterState state, Part part, Keyspace keyspace, Request request) {
     if (request.header().hasSlices() || request.header().getRequestId().hasShard()) {
-      state.requireFormat9("a write that names slices or its session's shard");
+      state.require(Feature.RESHARDING);
     }
     ShardReplica replica = replica(part.shard());
     Operation operation = request.operation();

@@ -1,5 +1,6 @@
 package io.capstan.server.eventual;
 
+import io.capstan.protocol.Feature;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.v1.Node;
 import io.capstan.v1.Slice;
@@ -37,7 +38,9 @@ final class GcScope {
   /** Returns those of the given slices that a decision can cover. */
   List<Integer> covered(List<Integer> slices) {
     List<Integer> covered = slices.stream().filter(this::includes).toList();
-    return state.hasFormat9() || (failed.isEmpty() && isAll(covered)) ? covered : List.of();
+    return state.supports(Feature.PARTIAL_TOMBSTONE_GC) || (failed.isEmpty() && isAll(covered))
+        ? covered
+        : List.of();
   }
 
   boolean includes(int slice) {
@@ -59,7 +62,7 @@ final class GcScope {
   }
 
   private boolean takesPart(String node, List<Integer> slices) {
-    return state.hasFormat9()
+    return state.supports(Feature.PARTIAL_TOMBSTONE_GC)
         ? slices.stream().anyMatch(slice -> state.replicasOfSlice(slice).contains(node))
         : !slices.isEmpty() && state.holdsAnything(node);
   }

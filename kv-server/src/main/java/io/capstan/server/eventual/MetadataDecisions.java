@@ -1,6 +1,7 @@
 package io.capstan.server.eventual;
 
 import io.capstan.log.v1.MetadataCommand;
+import io.capstan.protocol.Feature;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.MembershipView;
 import io.capstan.server.membership.MetadataGroup;
@@ -32,7 +33,7 @@ public record MetadataDecisions(LongPredicate leads, MembershipView view, Metada
     ClusterState state = view.get();
     if (!command.hasPurgeDeleted()
         || command.getPurgeDeleted().getAbandon()
-        || state.hasFormat9()) {
+        || state.supports(Feature.TOMBSTONE_GC)) {
       // An abandon needs no check: all holders supported GC when the round began. With format 9,
       // all members support it, including those that are down.
       return metadata.propose(command);

@@ -8,6 +8,7 @@ import io.capstan.peer.v1.Removable;
 import io.capstan.peer.v1.RemovableAnswer;
 import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
+import io.capstan.protocol.Feature;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.MembershipView;
@@ -312,7 +313,7 @@ public final class TombstoneGc {
       for (int slice : slices) {
         if (scope.includes(slice) && isSame(keyspace, slice)) {
           same.add(slice);
-        } else if (!state.hasFormat9()) {
+        } else if (!state.supports(Feature.PARTIAL_TOMBSTONE_GC)) {
           break;
         }
         if (ticker.nanos() - closedNanos > RENEWED_NANOS) {

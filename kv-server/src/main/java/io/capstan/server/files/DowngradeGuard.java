@@ -3,7 +3,7 @@ package io.capstan.server.files;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.capstan.error.CapstanException;
-import io.capstan.error.Failure;
+import io.capstan.protocol.Feature;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Optional;
@@ -68,15 +68,14 @@ public final class DowngradeGuard {
     return open;
   }
 
-  /** Returns the error for features newer than release 1, or empty if they are allowed. */
-  public Optional<CapstanException> refusal() {
-    return open
-        ? Optional.of(
-            CapstanException.of(
-                Failure.VERSION_UNSUPPORTED,
-                "this feature is not available while the cluster can be downgraded to a release"
-                    + " that lacks it; once all nodes are upgraded, run kv admin upgrade --finish"))
-        : Optional.empty();
+  /** Returns false if the feature would prevent a downgrade to release 1, which lacks them all. */
+  public boolean allows(Feature feature) {
+    return refusal(feature).isEmpty();
+  }
+
+  /** Returns the error for a feature that the guard does not allow yet, or else empty. */
+  public Optional<CapstanException> refusal(Feature feature) {
+    return open ? Optional.of(feature.refusal()) : Optional.empty();
   }
 
   /** Permanently allows the node to write data that release 1 cannot read. */

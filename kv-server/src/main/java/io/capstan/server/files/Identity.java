@@ -2,6 +2,7 @@ package io.capstan.server.files;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.capstan.protocol.Feature;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -27,9 +28,10 @@ public record Identity(String clusterId, String nodeId, String incarnation, int 
   /** The format of a new directory, which releases 1 and 2 read too. */
   public static final int FORMAT = 1;
 
-  /** The format of a directory whose cluster no longer works with release 2. */
-  public static final int FORMAT_MAX = 2;
+  /** The format of a directory whose cluster no longer works with release 3. */
+  public static final int FORMAT_MAX = 3;
 
+  private static final int FORMAT_OF_RELEASE_3 = 2;
   private static final Pattern INCARNATION = Pattern.compile("[0-9a-f]{16}");
   private static final String CHECKSUM = "checksum=";
 
@@ -43,6 +45,14 @@ public record Identity(String clusterId, String nodeId, String incarnation, int 
   /** Creates the identity of a new directory, with a random incarnation. */
   public static Identity create(String clusterId, String nodeId, RandomGenerator random) {
     return new Identity(clusterId, nodeId, "%016x".formatted(random.nextLong()), FORMAT);
+  }
+
+  /** Returns the directory format that only releases with the given metadata format open. */
+  public static int formatFor(int metadataFormat) {
+    if (metadataFormat >= Feature.LATEST_FORMAT) {
+      return FORMAT_MAX;
+    }
+    return Feature.CLUSTER_FORMAT.isIn(metadataFormat) ? FORMAT_OF_RELEASE_3 : FORMAT;
   }
 
   /** Returns the ID of this node's replicas in Raft groups (protocols.md R4). */

@@ -123,15 +123,11 @@ public final class NodeDirectory implements AutoCloseable {
     files.writeAtomically(root.resolve(IDENTITY), next.toBytes());
   }
 
-  /** Marks the directory so that releases 1 and 2 refuse to open it. */
-  public void raiseFormat() throws IOException {
-    if (identity.format() < Identity.FORMAT_MAX) {
+  /** Marks the directory so that releases without the given format refuse to open it. */
+  public void raiseFormat(int format) throws IOException {
+    if (identity.format() < format) {
       replaceIdentity(
-          new Identity(
-              identity.clusterId(),
-              identity.nodeId(),
-              identity.incarnation(),
-              Identity.FORMAT_MAX));
+          new Identity(identity.clusterId(), identity.nodeId(), identity.incarnation(), format));
     }
   }
 

@@ -2,6 +2,7 @@ package io.capstan.server.gateway;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.Feature;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.coordinator.Coordinator;
 import io.capstan.server.coordinator.Destination;
@@ -121,7 +122,8 @@ final class RoutedCall {
   }
 
   private boolean mayForward(ClusterState state) {
-    return !request.header().getNoForwarding() && (state.hasFormat9() || suitsOlderNodes());
+    return !request.header().getNoForwarding()
+        && (state.supports(Feature.FORWARDING) || suitsOlderNodes());
   }
 
   /**
@@ -188,7 +190,7 @@ final class RoutedCall {
 
   private Response withUpgradeAdvice(Response response) {
     Error error = response.outcome().getError();
-    if (error.getTryNode().isEmpty() || environment.cluster().get().hasFormat9()) {
+    if (error.getTryNode().isEmpty() || environment.cluster().get().supports(Feature.FORWARDING)) {
       return response;
     }
     String advice =

@@ -1,6 +1,7 @@
 package io.capstan.server.gateway;
 
 import com.google.protobuf.ByteString;
+import io.capstan.protocol.Feature;
 import io.capstan.server.coordinator.Response;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.session.SessionToken;
@@ -19,7 +20,8 @@ final class Sessions {
    */
   static SessionToken merge(ClusterState state, SessionToken sent, OutcomeHeader response) {
     SessionToken seen = state.session(response.getSession());
-    if (!response.hasUnsettled() || !state.hasFormat9()) { // release 1 needs every exact floor
+    if (!response.hasUnsettled()
+        || !state.supports(Feature.COMPACT_SESSION_TOKENS)) { // release 1 needs every exact floor
       return sent.mergeByKeyspace(seen);
     }
     // Rows on a majority need no floor of their own, which keeps the token small (protocols.md Q7).

@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.peer.v1.HelloResponse;
+import io.capstan.protocol.Feature;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.Node;
@@ -212,6 +213,6 @@ public final class AddressChanges {
         state.metadataGroup().getReplicasList().stream()
             .filter(node -> !node.equals(self.getId()))
             .toList();
-    Hellos.requireMetadataFormat(others, hellos, MetadataApplier.FORMAT_OF_ADDRESSES);
+    Hellos.require(others, hellos, Feature.ADDRESS_CHANGES);
   }
 }

@@ -7,6 +7,7 @@ import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.LogFloor;
 import io.capstan.log.v1.Purge;
 import io.capstan.log.v1.UserRecord;
+import io.capstan.protocol.Feature;
 import io.capstan.ring.ShardLayout;
 import io.capstan.server.core.quorum.PurgeHorizon;
 import io.capstan.session.ClusterIncarnation;
@@ -150,19 +151,21 @@ public final class ClusterState {
     return Optional.ofNullable(nodes.get(id));
   }
 
-  /** Returns true if the cluster is new or fully upgraded, so that no member runs release 2. */
-  public boolean hasFormat9() {
-    return metadata.getFormat() >= MetadataApplier.FORMAT_OF_RECOVERY;
+  /** Returns true if every member has the feature, and none can be downgraded to lose it. */
+  public boolean supports(Feature feature) {
+    return feature.isIn(metadata.getFormat());
   }
 
-  /** Throws VERSION_UNSUPPORTED for a feature that release 2 lacks, unless {@link #hasFormat9}. */
-  public void requireFormat9(String feature) {
-    if (!hasFormat9()) {
-      throw CapstanException.of(
-          Failure.VERSION_UNSUPPORTED,
-          "%s is not available while the cluster can be downgraded to release 2; upgrade all nodes, then run kv admin upgrade --finish"
-              .formatted(feature));
+  /** Throws VERSION_UNSUPPORTED unless the cluster {@link #supports} the feature. */
+  public void require(Feature feature) {
+    if (!supports(feature)) {
+      throw feature.refusal();
     }
+  }
+
+  /** Returns true if this release formed the cluster, or the upgrade to it is finished. */
+  public boolean hasLatestFormat() {
+    return metadata.getFormat() >= Feature.LATEST_FORMAT;
   }
 
   /** Returns whether a Raft peer id names a member together with its current disk. */

@@ -3,6 +3,7 @@ package io.capstan.server.membership;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.peer.v1.HelloResponse;
+import io.capstan.protocol.Feature;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.Node;
 import java.time.Duration;
@@ -39,7 +40,7 @@ public final class Formation {
   private final PeerClient peers;
   private final ScheduledExecutorService scheduler;
   private final Map<String, Node> answered = new ConcurrentHashMap<>();
-  private final AtomicInteger format = new AtomicInteger(MetadataApplier.FORMAT_MAX);
+  private final AtomicInteger format = new AtomicInteger(Feature.LATEST_FORMAT);
   private final AtomicInteger attempts = new AtomicInteger();
   private final CompletableFuture<List<Node>> formed = new CompletableFuture<>();
 
@@ -66,7 +67,7 @@ public final class Formation {
 
   /** Returns the new cluster's format after {@link #run}, or 0 if a member runs release 2. */
   public int format() {
-    return format.get() < MetadataApplier.FORMAT_OF_RECOVERY ? 0 : format.get();
+    return Feature.CLUSTER_FORMAT.isIn(format.get()) ? format.get() : 0;
   }
 
   private void attempt() {

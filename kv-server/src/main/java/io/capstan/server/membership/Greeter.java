@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.peer.v1.HelloRequest;
 import io.capstan.peer.v1.HelloResponse;
+import io.capstan.protocol.Feature;
 import io.capstan.server.transport.Greeting;
 import io.capstan.v1.Node;
 import java.util.List;
@@ -92,7 +93,7 @@ public final class Greeter {
         .setNode(greeting.self())
         .setFormats(greeting.formats().toProto())
         .addAllMembers(state.nodes())
-        .setMetadataFormat(MetadataApplier.FORMAT_MAX)
+        .setMetadataFormat(Feature.LATEST_FORMAT)
         .setEpoch(state.epoch())
         .setLeads(led.size())
         .addAllLedLineages(led)

@@ -5,6 +5,7 @@ import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.log.v1.PlanReplicas;
 import io.capstan.log.v1.ReportVoters;
+import io.capstan.protocol.Feature;
 import io.capstan.v1.Node;
 import io.capstan.v1.RemoveNodeRequest;
 import io.capstan.v1.Shard;
@@ -127,7 +128,7 @@ final class GroupTransition {
 
   /** Returns the reported voters, excluding those whose peer ID refers to a lost disk. */
   private static List<String> voters(ClusterState state, ReportVoters report) {
-    return report.getPeersCount() == 0 || !state.hasFormat9()
+    return report.getPeersCount() == 0 || !state.supports(Feature.REJOIN)
         ? report.getVotersList()
         : report.getVotersList().stream()
             .filter(

@@ -2,7 +2,9 @@ package io.capstan.server.membership;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.log.v1.MetadataCommand;
 import io.capstan.peer.v1.HelloResponse;
+import io.capstan.protocol.Feature;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.Node;
 import java.util.Collection;
@@ -44,11 +46,22 @@ public final class Hellos {
                         Collectors.toMap(Map.Entry::getKey, each -> each.getValue().getEpoch())));
   }
 
+  /** Throws VERSION_UNSUPPORTED unless all given nodes responded and have the feature. */
+  public static void require(
+      Collection<String> nodes, Map<String, HelloResponse> hellos, Feature feature) {
+    requireFormat(nodes, hellos, feature.format());
+  }
+
   /**
-   * Throws VERSION_UNSUPPORTED unless all given nodes responded and support the format. A metadata
-   * replica on an earlier release would halt on a command in a newer format.
+   * Throws VERSION_UNSUPPORTED unless all given nodes responded and can apply the command. A
+   * metadata replica on an earlier release would halt on it.
    */
-  public static void requireMetadataFormat(
+  static void requireSupport(
+      Collection<String> nodes, Map<String, HelloResponse> hellos, MetadataCommand command) {
+    requireFormat(nodes, hellos, MetadataFormats.of(command));
+  }
+
+  private static void requireFormat(
       Collection<String> nodes, Map<String, HelloResponse> hellos, byte format) {
     for (String node : nodes) {
       HelloResponse hello = hellos.get(node);

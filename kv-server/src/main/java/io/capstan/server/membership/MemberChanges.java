@@ -3,6 +3,7 @@ package io.capstan.server.membership;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.MetadataCommand;
+import io.capstan.protocol.Feature;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.AllowRejoinRequest;
 import io.capstan.v1.AllowRejoinResponse;
@@ -87,7 +88,7 @@ public final class MemberChanges {
   /** Allows a member to rejoin once with an empty disk, unless it is running with its old one. */
   public CompletionStage<AllowRejoinResponse> allowRejoin(AllowRejoinRequest request) {
     ClusterState state = formed();
-    state.requireFormat9("rejoining with an empty disk");
+    state.require(Feature.REJOIN);
     List<Node> member = state.node(request.getId()).stream().toList();
     return Hellos.of(peers, member)
         .thenCompose(
@@ -124,7 +125,7 @@ public final class MemberChanges {
   }
 
   private static void requireMoves(String node, int format) {
-    if (format < MetadataApplier.FORMAT_OF_MOVES) {
+    if (!Feature.REPLICA_MOVES.isIn(format)) {
       throw CapstanException.of(
           Failure.VERSION_UNSUPPORTED,
           "node %s runs an earlier release that cannot take part in moves; upgrade it first"

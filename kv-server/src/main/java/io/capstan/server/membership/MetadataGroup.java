@@ -7,17 +7,18 @@ import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.peer.v1.ProposeRequest;
+import io.capstan.protocol.Feature;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.Node;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -45,7 +46,7 @@ public final class MetadataGroup {
   private final Duration timeout;
   private volatile @Nullable Log local;
   private volatile Consumer<ClusterMetadata> stateListener = metadata -> {};
-  private volatile Supplier<Optional<CapstanException>> downgradeRefusal = Optional::empty;
+  private volatile Predicate<Feature> downgradeGuard = feature -> true;
 
   /** Creates the client, which waits up to {@code timeout} for a committed change to arrive. */
   public MetadataGroup(MembershipView view, PeerClient peers, Duration timeout) {
@@ -59,9 +60,9 @@ public final class MetadataGroup {
     stateListener = listener;
   }
 
-  /** Sets the supplier of the error, if any, for commands that release 1 cannot apply. */
-  public void refuseNew(Supplier<Optional<CapstanException>> refusal) {
-    downgradeRefusal = refusal;
+  /** Sets the test of whether this node may log a command that release 1 cannot apply. */
+  public void setDowngradeGuard(Predicate<Feature> allows) {
+    downgradeGuard = allows;
   }
 
   /**
@@ -100,10 +101,7 @@ public final class MetadataGroup {
     return Hellos.of(peers, members)
         .thenAccept(
             hellos ->
-                Hellos.requireMetadataFormat(
-                    members.stream().map(Node::getId).toList(),
-                    hellos,
-                    MetadataApplier.entry(command)[0]));
+                Hellos.requireSupport(members.stream().map(Node::getId).toList(), hellos, command));
   }
 
   /** Returns true if every member must support the change as soon as it is committed. */
@@ -149,12 +147,9 @@ public final class MetadataGroup {
    * that lacks the change, or if all members must support the change and one does not.
    */
   public CompletionStage<MetadataResult> proposeHere(MetadataCommand command) {
-    if (MetadataApplier.rescales(command)) {
-      try {
-        view.get().requireFormat9("changing shards, pins or the replication factor");
-      } catch (CapstanException unsupported) {
-        return CompletableFuture.failedFuture(unsupported);
-      }
+    Feature rescaling = MetadataFormats.rescaling(command);
+    if (rescaling != null && !view.get().supports(rescaling)) {
+      return CompletableFuture.failedFuture(rescaling.refusal());
     }
     // Every node that handles the change checks, because the originating node may predate the
     // check.
@@ -170,14 +165,10 @@ public final class MetadataGroup {
           CapstanException.of(
               Failure.NOT_A_REPLICA, "this node holds no replica of the metadata group"));
     }
-    byte[] entry = MetadataApplier.entry(command);
-    Optional<CapstanException> refusal =
-        entry[0] == MetadataApplier.FORMAT || command.hasRaiseFormat()
-            ? Optional.empty()
-            : downgradeRefusal.get();
-    return refusal.isPresent()
-        ? CompletableFuture.failedFuture(refusal.get())
-        : log.submit(entry).thenApply(MetadataResult.class::cast);
+    Feature feature = MetadataFormats.featureOf(command);
+    return feature != null && !command.hasRaiseFormat() && !downgradeGuard.test(feature)
+        ? CompletableFuture.failedFuture(feature.refusal())
+        : log.submit(MetadataApplier.entry(command)).thenApply(MetadataResult.class::cast);
   }
 
   private CompletionStage<MetadataResult> submit(MetadataCommand command) {

@@ -6,6 +6,7 @@ import io.capstan.log.v1.Bootstrap;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
+import io.capstan.protocol.Feature;
 import io.capstan.ring.Member;
 import io.capstan.ring.Placement;
 import io.capstan.ring.PreferenceList;
@@ -113,7 +114,7 @@ public final class MetadataTransition {
             .map(node -> new Member(node.getId(), node.getZone(), node.getWeight()))
             .toList();
     int shards = command.getStrongShards();
-    if (command.getFormat() >= MetadataApplier.FORMAT_OF_RECOVERY) {
+    if (Feature.RESHARDING.isIn(command.getFormat())) {
       state.setShardPolicy(ShardPolicyTransition.initial(shards));
     }
     Ring ring = Ring.of(members, SessionToken.fingerprint(command.getClusterId()));
@@ -309,7 +310,7 @@ public final class MetadataTransition {
     ClusterMetadata.Builder after = nextEpoch(state);
     remove(after, index);
     // Before this format a drop kept the grants, and replaying it must have the same effect.
-    if (state.getFormat() >= MetadataApplier.FORMAT_OF_RECOVERY) {
+    if (Feature.ATOMIC_GRANT_REVOCATION.isIn(state.getFormat())) {
       UserTransition.revoke(after, name);
     }
     return done(after.build());

@@ -5,6 +5,7 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.log.v1.RejoinNode;
+import io.capstan.protocol.Feature;
 import io.capstan.v1.Node;
 import io.capstan.v1.Shard;
 import java.util.List;
@@ -81,7 +82,7 @@ public final class RejoinTransition {
   }
 
   private static void requireRecoverable(ClusterState state, String id) {
-    state.requireFormat9("rejoining with an empty disk");
+    state.require(Feature.REJOIN);
     for (Shard group : state.groups()) {
       if (group.getReplicasList().contains(id) && group.getReplicasCount() < 3) {
         throw CapstanException.of(

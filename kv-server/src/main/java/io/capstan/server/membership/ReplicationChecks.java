@@ -2,6 +2,7 @@ package io.capstan.server.membership;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.Feature;
 import io.capstan.ring.Member;
 import io.capstan.server.core.quorum.Quorums;
 import io.capstan.v1.Keyspace;
@@ -21,7 +22,7 @@ final class ReplicationChecks {
 
   /** Throws unless the cluster's format, its nodes and its keyspaces allow the factor. */
   static void requireValid(ClusterState state, int replication, int holders) {
-    state.requireFormat9("changing the replication factor");
+    state.require(Feature.REPLICATION_CHANGES);
     if (replication < 1 || replication > REPLICATION_MAX) {
       throw invalid(
           "the replication factor must be 1 to %d, not %d".formatted(REPLICATION_MAX, replication));

@@ -5,6 +5,7 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.log.v1.ShardChange;
+import io.capstan.protocol.Feature;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.SliceRanges;
 import io.capstan.server.storage.RowKey;
@@ -33,7 +34,7 @@ public final class ShardTransition {
   static MetadataResult apply(ClusterMetadata metadata, ShardChange change) {
     ClusterState state = new ClusterState(metadata);
     try {
-      state.requireFormat9("splitting or merging shards");
+      state.require(Feature.RESHARDING);
       return MetadataTransition.done(
           switch (change.getKindCase()) {
             case PLAN -> plan(state, change.getPlan());

@@ -1,6 +1,7 @@
 package io.capstan.server.membership;
 
 import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.protocol.Feature;
 import io.capstan.session.ClusterIncarnation;
 import io.capstan.v1.Duty;
 import io.capstan.v1.Node;
@@ -47,7 +48,7 @@ public final class SingleNodeRecovery {
     ClusterMetadata.Builder after =
         before.metadata().toBuilder()
             .setEpoch(before.epoch() + GAP)
-            .setFormat(MetadataApplier.FORMAT_MAX)
+            .setFormat(Feature.LATEST_FORMAT)
             .setNextIncarnation(before.metadata().getNextIncarnation() + GAP)
             .setIncarnation(ClusterIncarnation.of(incarnation))
             .clearNodes()

@@ -3,6 +3,7 @@ package io.capstan.server.membership;
 import io.capstan.log.v1.AdvanceSlices;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataResult;
+import io.capstan.protocol.Feature;
 import io.capstan.v1.Slice;
 import io.capstan.v1.SliceOrBuilder;
 import java.util.ArrayList;
@@ -18,14 +19,14 @@ final class SliceTransition {
   static MetadataResult advance(ClusterMetadata state, AdvanceSlices command) {
     ClusterMetadata.Builder after = MetadataTransition.nextEpoch(state);
     // Replicas of release 2 must compute the same state, and they shrink a set without a merge.
-    boolean format9 = state.getFormat() >= MetadataApplier.FORMAT_OF_RECOVERY;
+    boolean safeShrinks = Feature.REPLICATION_CHANGES.isIn(state.getFormat());
     boolean changed = false;
     for (AdvanceSlices.At at : command.getSlicesList()) {
       if (isSlice(state, at.getSlice())) {
         Slice.Builder slice = after.getSlicesBuilder(at.getSlice());
         if (slice.getChangedEpoch() == at.getChangedEpoch()
-            && !(at.getNeedsNoRows() && awaitsRows(slice) && (format9 || !shrinks(slice)))
-            && advance(slice, format9)) {
+            && !(at.getNeedsNoRows() && awaitsRows(slice) && (safeShrinks || !shrinks(slice)))
+            && advance(slice, safeShrinks)) {
           slice.setChangedEpoch(after.getEpoch());
           changed = true;
         }
@@ -56,14 +57,14 @@ final class SliceTransition {
   }
 
   /** Advances the move by one step. Returns false if there is nothing to do. */
-  private static boolean advance(Slice.Builder slice, boolean format9) {
+  private static boolean advance(Slice.Builder slice, boolean safeShrinks) {
     List<String> planned = List.copyOf(slice.getPlannedReplicasList());
     if (slice.getNextReplicasCount() == 0) {
-      List<String> next = next(slice.getReplicasList(), planned, format9);
+      List<String> next = next(slice.getReplicasList(), planned, safeShrinks);
       slice.addAllNextReplicas(next);
       return !next.isEmpty();
     }
-    if (!slice.getNextAreRead() && !isWanted(slice) && (format9 || !shrinks(slice))) {
+    if (!slice.getNextAreRead() && !isWanted(slice) && (safeShrinks || !shrinks(slice))) {
       // The plan has changed, and reads have not switched yet, so cancel the step.
       slice.clearNextReplicas();
       return clearPlanIfReached(slice, planned);
@@ -92,7 +93,8 @@ final class SliceTransition {
   }
 
   /** Returns the replicas after one change toward the plan; empty if no change is planned. */
-  private static List<String> next(List<String> replicas, List<String> planned, boolean format9) {
+  private static List<String> next(
+      List<String> replicas, List<String> planned, boolean safeShrinks) {
     if (planned.isEmpty() || GroupTransition.isSame(replicas, planned)) {
       return List.of();
     }
@@ -103,7 +105,7 @@ final class SliceTransition {
       next.add(added.get(0));
     } else if (added.isEmpty()) {
       // A set in between could depend on a dead node that is about to be dropped.
-      next.removeAll(format9 ? removed : removed.subList(0, 1));
+      next.removeAll(safeShrinks ? removed : removed.subList(0, 1));
     } else {
       next.set(next.indexOf(removed.get(0)), added.get(0));
     }

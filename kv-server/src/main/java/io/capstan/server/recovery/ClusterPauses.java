@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.protocol.Feature;
 import io.capstan.ring.ShardLayout;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.api.BackupService;
@@ -51,7 +52,7 @@ public final class ClusterPauses implements BackupService.Pauses {
               .formatted(Integer.toUnsignedString(request.getMillis()), MILLIS_MAX));
     }
     ClusterState state = cluster.get();
-    state.requireFormat9("pausing transactions");
+    state.require(Feature.TRANSACTIONS);
     return sendToAll(state.layout(), request);
   }
 

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
+import io.capstan.protocol.Feature;
 import io.capstan.server.http.Response;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.v1.BatchGet;
@@ -94,7 +95,7 @@ record BatchRoute(Call call, BulkWork work) {
       return List.of(keys); // The gateway splits these by replica.
     }
     ClusterState state = call.backend.state();
-    if (call.readsAreStrong() && !keyspace.hasHistory() && state.hasFormat9()) {
+    if (call.readsAreStrong() && !keyspace.hasHistory() && state.supports(Feature.TRANSACTIONS)) {
       return List.of(keys);
     }
     return keys.stream()

@@ -7,10 +7,10 @@ import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.log.v1.UserChange;
 import io.capstan.log.v1.UserRecord;
+import io.capstan.protocol.Feature;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.Hellos;
 import io.capstan.server.membership.MembershipView;
-import io.capstan.server.membership.MetadataApplier;
 import io.capstan.server.membership.MetadataGroup;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.transport.Certificates;
@@ -70,7 +70,7 @@ public final class UserAccounts {
     if (request.getGrants().getGrantsList().stream()
         .anyMatch(grant -> grant.getRole() == Role.ROLE_BACKUP)) {
       // Release 2 would treat this role as higher than ADMIN.
-      state.requireFormat9("the backup role");
+      state.require(Feature.BACKUP_ROLE);
     }
     if (request.hasGrants()) {
       change.setGrants(request.getGrants());
@@ -100,7 +100,7 @@ public final class UserAccounts {
   private CompletionStage<SetUserResponse> commit(
       ClusterState state, UserChange.Builder change, String token) {
     if (change.hasOverlap() || change.getRestoredPreviousTokensCount() > 0) {
-      state.requireFormat9("a token overlap");
+      state.require(Feature.TOKEN_OVERLAP);
     }
     return propose(state, MetadataCommand.newBuilder().setChangeUser(change).build())
         .thenApply(
@@ -148,7 +148,7 @@ public final class UserAccounts {
    */
   public CompletionStage<Void> dropKeyspace(DropKeyspaceRequest request) {
     MetadataCommand drop = MetadataCommand.newBuilder().setDropKeyspace(request).build();
-    if (view.get().hasFormat9()) {
+    if (view.get().supports(Feature.ATOMIC_GRANT_REVOCATION)) {
       return metadata.propose(drop).thenAccept(done -> {});
     }
     String keyspace = request.getName();
@@ -216,7 +216,9 @@ public final class UserAccounts {
    * grant list unconditionally, which would undo a concurrent change to that user.
    */
   private <T> CompletionStage<T> serialized(Supplier<CompletionStage<T>> change) {
-    return view.get().hasFormat9() ? change.get() : changes.submit(change);
+    return view.get().supports(Feature.ATOMIC_GRANT_REVOCATION)
+        ? change.get()
+        : changes.submit(change);
   }
 
   private CompletionStage<MetadataResult> propose(ClusterState state, MetadataCommand command) {
@@ -227,8 +229,7 @@ public final class UserAccounts {
     return Hellos.of(peers, view.members())
         .thenCompose(
             hellos -> {
-              Hellos.requireMetadataFormat(
-                  state.metadataGroup().getReplicasList(), hellos, MetadataApplier.FORMAT_OF_USERS);
+              Hellos.require(state.metadataGroup().getReplicasList(), hellos, Feature.USERS);
               return metadata.propose(command);
             });
   }

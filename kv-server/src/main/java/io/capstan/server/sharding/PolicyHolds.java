@@ -1,5 +1,6 @@
 package io.capstan.server.sharding;
 
+import io.capstan.protocol.Feature;
 import io.capstan.ring.ShardUsages;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.v1.GetNodeStatusResponse;
@@ -21,7 +22,7 @@ final class PolicyHolds {
   private PolicyHolds() {}
 
   static Optional<String> ofCluster(ClusterState state) {
-    if (!state.hasFormat9()) {
+    if (!state.supports(Feature.RESHARDING)) {
       return Optional.of("the upgrade is not finished; see: kv admin upgrade");
     }
     return ofPolicy(state.metadata().getShardPolicy())

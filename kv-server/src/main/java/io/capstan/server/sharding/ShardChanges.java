@@ -6,6 +6,7 @@ import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.log.v1.ShardChange;
+import io.capstan.protocol.Feature;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.Hellos;
 import io.capstan.server.membership.MetadataGroup;
@@ -85,7 +86,7 @@ public final class ShardChanges {
         .latest()
         .thenApply(
             state -> {
-              state.requireFormat9("splitting or merging shards");
+              state.require(Feature.RESHARDING);
               return state;
             });
   }

@@ -3,6 +3,7 @@ package io.capstan.server.status;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.RaiseVersions;
 import io.capstan.log.v1.ResetTime;
+import io.capstan.protocol.Feature;
 import io.capstan.ring.ShardLayout;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.api.AdminService;
@@ -227,6 +228,7 @@ public final class NodeStatus implements AdminService.LocalNode {
             .setDifferingReplicas(differences.getAsLong())
             .setShardPolicyStatus(shardPolicy.get())
             .setUpgradeFinished(upgrade.isFinished())
+            .setLatestFormat(Feature.LATEST_FORMAT)
             .addAllHotKeys(request.getHotKeys() ? rates.hottest() : List.of())
             .addAllStaleness(staleness.totals())
             .addAllRequests(request.getRecentRequests() ? requests.all() : List.of(requests.now()));

@@ -1,6 +1,7 @@
 package io.capstan.server.strong;
 
 import io.capstan.log.v1.ShardEntry;
+import io.capstan.protocol.Feature;
 import io.capstan.runtime.Poll;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.membership.ClusterState;
@@ -61,7 +62,7 @@ public final class ClusterClock implements ShardClock {
     }
     peers.recordUse();
     entry.setTimeMillis(millis());
-    if (cluster.get().hasFormat9()) {
+    if (cluster.get().supports(Feature.LEADER_AGE)) {
       entry.setLeaderAgeMillis(leaderAge.get().toMillis());
     }
   }

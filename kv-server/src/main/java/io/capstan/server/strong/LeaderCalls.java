@@ -10,6 +10,7 @@ import io.capstan.log.v1.WriteOutcome;
 import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.peer.v1.ShardCommand;
+import io.capstan.protocol.Feature;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.replication.ReplicaRuntime;
 import io.capstan.server.transport.ReplicaPeers;
@@ -90,7 +91,7 @@ public final class LeaderCalls implements ShardCalls {
 
   private CompletionStage<WriteOutcome> execute(ShardCommand request) {
     ClusterState state = cluster.get();
-    if (!state.formed() || !state.hasFormat9()) {
+    if (!state.formed() || !state.supports(Feature.TRANSACTIONS)) {
       throw CapstanException.of(Failure.UNAVAILABLE, "the metadata of node " + self + " is behind");
     }
     if (request.getClusterIncarnation() != state.incarnation()) {

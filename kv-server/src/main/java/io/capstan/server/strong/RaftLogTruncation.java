@@ -1,5 +1,6 @@
 package io.capstan.server.strong;
 
+import io.capstan.protocol.Feature;
 import io.capstan.server.files.DowngradeGuard;
 import io.capstan.server.replication.ratis.RaftGroup;
 import io.capstan.server.replication.ratis.host.PurgeLimits;
@@ -86,7 +87,7 @@ public final class RaftLogTruncation implements PurgeLimits, LogHolds.Progress {
 
   @Override
   public long held(long lineage) {
-    if (downgradeGuard.isOpen()) {
+    if (!downgradeGuard.allows(Feature.LOG_COMPACTION)) {
       return -1;
     }
     return states

@@ -13,9 +13,6 @@ public record FormatRanges(Range frame, Range log, Range row) {
   public static final FormatRanges OURS =
       new FormatRanges(new Range(1, 1), new Range(1, 1), new Range(1, 1));
 
-  /** The latest metadata command format that this release supports. */
-  public static final byte METADATA_MAX = 9;
-
   /** An inclusive range of format versions, which start at 1. */
   public record Range(int from, int to) {
     boolean overlaps(Range other) {

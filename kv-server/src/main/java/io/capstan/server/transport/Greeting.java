@@ -5,6 +5,7 @@ import io.capstan.error.Failure;
 import io.capstan.peer.v1.Formats;
 import io.capstan.peer.v1.HelloRequest;
 import io.capstan.peer.v1.HelloResponse;
+import io.capstan.protocol.Feature;
 import io.capstan.v1.Node;
 import java.util.Optional;
 
@@ -19,7 +20,7 @@ public record Greeting(String clusterId, Node self, FormatRanges formats) {
         .setClusterId(clusterId)
         .setNode(self)
         .setFormats(formats.toProto())
-        .setMetadataFormat(FormatRanges.METADATA_MAX)
+        .setMetadataFormat(Feature.LATEST_FORMAT)
         .build();
   }
 

@@ -3,18 +3,17 @@ package io.capstan.server.upgrade;
 import io.capstan.error.CapstanException;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.MetadataCommand;
+import io.capstan.protocol.Feature;
 import io.capstan.server.coordinator.ShardReplica;
 import io.capstan.server.core.FirstRelease;
 import io.capstan.server.files.DowngradeGuard;
+import io.capstan.server.files.Identity;
 import io.capstan.server.files.NodeDirectory;
-import io.capstan.server.membership.Hellos;
 import io.capstan.server.membership.MembershipView;
-import io.capstan.server.membership.MetadataApplier;
 import io.capstan.server.membership.MetadataGroup;
 import io.capstan.server.replication.log.ForwardingShardLog;
 import io.capstan.server.replication.log.ShardLog;
 import io.capstan.server.replication.log.Written;
-import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.Node;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -28,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The upgrade from release 1 or 2. Until an operator finishes it, the node writes nothing that the
- * earlier release cannot read. Thread-safe.
+ * The upgrade from an earlier release. Until an operator finishes it, the node writes nothing that
+ * the earlier release cannot read. Thread-safe.
  */
 public final class Upgrade {
   private static final Logger LOG = LoggerFactory.getLogger(Upgrade.class);
@@ -38,9 +37,8 @@ public final class Upgrade {
   private final NodeDirectory directory;
   private final MetadataGroup metadata;
   private final MembershipView view;
-  private final PeerClient peers;
   private final Executor blocking;
-  private volatile boolean finishedOnDisk;
+  private int markedFormat = Identity.FORMAT;
 
   /** Creates an instance, which writes to disk on {@code blocking}. */
   public Upgrade(
@@ -48,26 +46,22 @@ public final class Upgrade {
       NodeDirectory directory,
       MetadataGroup metadata,
       MembershipView view,
-      PeerClient peers,
       Executor blocking) {
     this.downgradeGuard = downgradeGuard;
     this.directory = directory;
     this.metadata = metadata;
     this.view = view;
-    this.peers = peers;
     this.blocking = blocking;
   }
 
   public boolean isFinished() {
-    return !downgradeGuard.isOpen() && view.get().hasFormat9();
+    return !downgradeGuard.isOpen() && view.get().hasLatestFormat();
   }
 
-  /** Marks this node's directory once the cluster's upgrade is finished. May block. */
+  /** Marks this node's directory with the format that the cluster has reached. May block. */
   public void follow() {
     try {
-      if (view.get().hasFormat9()) {
-        close();
-      }
+      markDirectory();
     } catch (UncheckedIOException e) {
       LOG.warn("The node's directory cannot be marked as upgraded yet", e);
     }
@@ -83,25 +77,21 @@ public final class Upgrade {
   public CompletionStage<Void> finish(Collection<String> without) {
     List<Node> members =
         view.members().stream().filter(member -> !without.contains(member.getId())).toList();
-    return Hellos.of(peers, members)
-        .thenCompose(
-            hellos -> {
-              Hellos.requireMetadataFormat(
-                  members.stream().map(Node::getId).toList(), hellos, MetadataApplier.FORMAT_MAX);
-              return metadata.propose(
-                  MetadataCommand.newBuilder().setRaiseFormat(MetadataApplier.FORMAT_MAX).build());
-            })
-        .thenRunAsync(this::close, blocking);
+    return metadata
+        .proposeTo(
+            members, MetadataCommand.newBuilder().setRaiseFormat(Feature.LATEST_FORMAT).build())
+        .thenRunAsync(this::markDirectory, blocking);
   }
 
-  private void close() {
-    if (finishedOnDisk) {
+  private synchronized void markDirectory() {
+    int format = Identity.formatFor(view.get().metadata().getFormat());
+    if (format <= markedFormat) {
       return;
     }
     try {
       downgradeGuard.close();
-      directory.raiseFormat();
-      finishedOnDisk = true;
+      directory.raiseFormat(format);
+      markedFormat = format;
     } catch (IOException e) {
       throw new UncheckedIOException("the upgrade cannot be finished: " + e.getMessage(), e);
     }
@@ -109,7 +99,7 @@ public final class Upgrade {
 
   /** Makes a replica reject commands that release 1 cannot apply while a downgrade is possible. */
   public ShardReplica guard(ShardReplica own) {
-    return !downgradeGuard.isOpen()
+    return downgradeGuard.allows(Feature.EXTENDED_WRITES)
         ? own
         : new ShardReplica(own.shard(), new Guarded(own.log()), own.rows());
   }
@@ -122,7 +112,9 @@ public final class Upgrade {
     @Override
     public CompletionStage<Written> write(Command command, long deadlineNanos) {
       Optional<CapstanException> refusal =
-          FirstRelease.knows(command) ? Optional.empty() : downgradeGuard.refusal();
+          FirstRelease.knows(command)
+              ? Optional.empty()
+              : downgradeGuard.refusal(Feature.EXTENDED_WRITES);
       return refusal.isPresent()
           ? CompletableFuture.failedFuture(refusal.get())
           : super.write(command, deadlineNanos);

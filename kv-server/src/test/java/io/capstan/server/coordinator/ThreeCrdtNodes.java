@@ -5,6 +5,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.log.v1.Bootstrap;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
+import io.capstan.protocol.Feature;
 import io.capstan.ring.CrdtKey;
 import io.capstan.ring.PartKey;
 import io.capstan.ring.Token;
@@ -14,7 +15,6 @@ import io.capstan.server.core.Row;
 import io.capstan.server.files.ManualScheduler;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.MembershipView;
-import io.capstan.server.membership.MetadataApplier;
 import io.capstan.server.membership.MetadataTransition;
 import io.capstan.server.replication.Await;
 import io.capstan.server.replication.clock.PeerClocks;
@@ -130,7 +130,7 @@ final class ThreeCrdtNodes implements AutoCloseable {
             MetadataCommand.newBuilder().setCreateKeyspace(create))) {
       state = MetadataTransition.apply(state, command.build()).getMetadata();
     }
-    return state.toBuilder().setFormat(MetadataApplier.FORMAT_MAX).build();
+    return state.toBuilder().setFormat(Feature.LATEST_FORMAT).build();
   }
 
   static OperationHeader.Builder header(Level level, Quorum quorum) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.Feature;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -59,10 +60,11 @@ class DowngradeGuardTest {
     laterReleaseRuns();
     DowngradeGuard again = DowngradeGuard.of(files, directory);
     assertEquals(
-        Optional.of(Failure.VERSION_UNSUPPORTED), again.refusal().map(CapstanException::failure));
+        Optional.of(Failure.VERSION_UNSUPPORTED),
+        again.refusal(Feature.USERS).map(CapstanException::failure));
 
     again.close();
-    assertEquals(Optional.empty(), again.refusal());
+    assertEquals(Optional.empty(), again.refusal(Feature.USERS));
     assertFalse(DowngradeGuard.of(files, directory).isOpen());
   }
 

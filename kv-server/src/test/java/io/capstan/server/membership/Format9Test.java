@@ -13,6 +13,7 @@ import io.capstan.log.v1.MetadataResult;
 import io.capstan.log.v1.RejoinNode;
 import io.capstan.log.v1.ReportVoters;
 import io.capstan.log.v1.UserChange;
+import io.capstan.protocol.Feature;
 import io.capstan.v1.AllowRejoinRequest;
 import io.capstan.v1.ChangeNodesRequest;
 import io.capstan.v1.Duty;
@@ -161,7 +162,7 @@ class Format9Test {
   }
 
   private void raiseFormat() {
-    apply(MetadataCommand.newBuilder().setRaiseFormat(MetadataApplier.FORMAT_OF_RECOVERY).build());
+    apply(MetadataCommand.newBuilder().setRaiseFormat(Feature.CLUSTER_FORMAT.format()).build());
   }
 
   private void createAndGrant(String... names) {

@@ -11,6 +11,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
+import io.capstan.protocol.Feature;
 import io.capstan.server.replication.LogPosition;
 import io.capstan.server.storage.CorruptRowException;
 import io.capstan.server.storage.MemoryRowStore;
@@ -156,7 +157,7 @@ class MetadataApplierTest {
     MetadataApplier applier = applier();
     byte[] entry = MetadataApplier.entry(Clusters.bootstrap());
     byte[] newer = entry.clone();
-    newer[0] = MetadataApplier.FORMAT_MAX + 1;
+    newer[0] = Feature.LATEST_FORMAT + 1;
     byte[] cut = Arrays.copyOf(entry, entry.length - 1);
     LogPosition position = new LogPosition(1, 1);
     assertThrows(

@@ -11,11 +11,11 @@ import io.capstan.log.v1.MetadataResult;
 import io.capstan.peer.v1.HelloResponse;
 import io.capstan.peer.v1.ProposeRequest;
 import io.capstan.peer.v1.ProposeResponse;
+import io.capstan.protocol.Feature;
 import io.capstan.server.replication.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.BeforeEach;
@@ -77,8 +77,7 @@ class MetadataGroupTest {
     Leader leader = new Leader();
     group.open(leader);
     view.advance(DONE.getMetadata());
-    group.refuseNew(
-        () -> Optional.of(CapstanException.of(Failure.VERSION_UNSUPPORTED, "it may come back")));
+    group.setDowngradeGuard(feature -> false);
     MetadataCommand tagged =
         MetadataCommand.newBuilder()
             .setCreateKeyspace(COMMAND.getCreateKeyspace().toBuilder().setHashTags(true))
@@ -97,17 +96,17 @@ class MetadataGroupTest {
             .setCreateKeyspace(
                 COMMAND.getCreateKeyspace().toBuilder().setLinearizableRegister(true))
             .build();
-    greets(1, MetadataApplier.FORMAT_MAX);
-    greets(2, MetadataApplier.FORMAT_MAX);
+    greets(1, Feature.LATEST_FORMAT);
+    greets(2, Feature.LATEST_FORMAT);
     assertEquals(Failure.VERSION_UNSUPPORTED, Await.code(group.propose(registers)));
-    greets(3, MetadataApplier.FORMAT_OF_REGISTERS - 1);
+    greets(3, Feature.REGISTERS.format() - 1);
     assertEquals(Failure.VERSION_UNSUPPORTED, Await.code(group.propose(registers)));
     assertEquals(
         Failure.VERSION_UNSUPPORTED,
         Await.code(group.proposeHere(registers)),
         "when a node of an earlier release passes it on");
     assertEquals(List.of(), leader.entries);
-    greets(3, MetadataApplier.FORMAT_OF_REGISTERS);
+    greets(3, Feature.REGISTERS.format());
     view.advance(DONE.getMetadata());
     assertEquals(DONE, Await.result(group.propose(registers)));
   }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
+import io.capstan.protocol.Feature;
 import io.capstan.server.replication.Await;
 import io.capstan.server.sharding.ShardChanges;
 import io.capstan.v1.ChangeShardsRequest;
@@ -26,7 +27,7 @@ class OutdatedShardPlanTest {
 
   @BeforeEach
   void form() {
-    view.advance(Clusters.formed().toBuilder().setFormat(MetadataApplier.FORMAT_MAX).build());
+    view.advance(Clusters.formed().toBuilder().setFormat(Feature.LATEST_FORMAT).build());
     view.get().nodes().forEach(node -> peers.greets(node.getAddress(), node, List.of()));
     group.open(new BusyLog());
   }

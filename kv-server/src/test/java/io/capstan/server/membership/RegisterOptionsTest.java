@@ -8,6 +8,7 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
+import io.capstan.protocol.Feature;
 import io.capstan.server.replication.LogPosition;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.v1.AlterKeyspaceRequest;
@@ -85,7 +86,7 @@ class RegisterOptionsTest {
     applier.apply(
         new LogPosition(1, 1), ByteBuffer.wrap(MetadataApplier.entry(Clusters.bootstrap())));
     byte[] entry = MetadataApplier.entry(create(Mode.MODE_EVENTUAL, NONE));
-    assertEquals(MetadataApplier.FORMAT_OF_REGISTERS, entry[0]);
+    assertEquals(Feature.REGISTERS.format(), entry[0]);
     byte[] ofOthers = entry.clone();
     ofOthers[0] = MetadataApplier.FORMAT;
     MetadataResult made = applier.apply(new LogPosition(1, 2), ByteBuffer.wrap(ofOthers));

@@ -14,6 +14,7 @@ import io.capstan.log.v1.MetadataResult;
 import io.capstan.log.v1.RejoinNode;
 import io.capstan.log.v1.ReportVoters;
 import io.capstan.log.v1.ShardChange;
+import io.capstan.protocol.Feature;
 import io.capstan.ring.PreferenceList;
 import io.capstan.ring.Resharding;
 import io.capstan.v1.AlterKeyspaceRequest;
@@ -222,7 +223,7 @@ class ReplicationPlanTest {
             .clearNodes()
             .setStrongShards(1)
             .setReplication(replication)
-            .setFormat(MetadataApplier.FORMAT_OF_RECOVERY);
+            .setFormat(Feature.CLUSTER_FORMAT.format());
     IntStream.rangeClosed(1, 6)
         .forEach(
             i ->

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
+import io.capstan.protocol.Feature;
 import io.capstan.server.replication.LogPosition;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.v1.CreateKeyspaceRequest;
@@ -47,8 +48,8 @@ class SiblingsKeyspaceTest {
     applier.apply(
         new LogPosition(1, 1), ByteBuffer.wrap(MetadataApplier.entry(Clusters.bootstrap())));
     byte[] entry = MetadataApplier.entry(create(Mode.MODE_EVENTUAL, false));
-    assertEquals(MetadataApplier.FORMAT_OF_SIBLINGS, entry[0]);
-    entry[0] = MetadataApplier.FORMAT_OF_REGISTERS;
+    assertEquals(Feature.SIBLINGS.format(), entry[0]);
+    entry[0] = Feature.REGISTERS.format();
     MetadataResult made = applier.apply(new LogPosition(1, 2), ByteBuffer.wrap(entry));
     assertFalse(made.hasError());
     assertFalse(made.getKeyspace().getSiblings());

@@ -4,11 +4,11 @@ import com.google.protobuf.ByteString;
 import io.capstan.log.v1.Bootstrap;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
+import io.capstan.protocol.Feature;
 import io.capstan.ring.CrdtKey;
 import io.capstan.ring.PartKey;
 import io.capstan.ring.Token;
 import io.capstan.server.membership.ClusterState;
-import io.capstan.server.membership.MetadataApplier;
 import io.capstan.server.membership.MetadataTransition;
 import io.capstan.server.storage.ShardKeys;
 import io.capstan.v1.AlterKeyspaceRequest;
@@ -48,7 +48,7 @@ final class Formation {
   private final List<byte[]> diskKeys;
   private final int[] slices = KEYS.stream().mapToInt(Formation::slice).toArray();
 
-  private record Size(int nodes, int syncMillis, boolean hasFormat9, boolean hasCrdts) {}
+  private record Size(int nodes, int syncMillis, boolean isUpgraded, boolean hasCrdts) {}
 
   private Formation(Size size) {
     nodes = IntStream.rangeClosed(1, size.nodes()).mapToObj(n -> "n" + n).toList();
@@ -63,9 +63,7 @@ final class Formation {
             (size.hasCrdts()
                     ? after(plain, MetadataCommand.newBuilder().setCreateKeyspace(crdts))
                     : plain)
-                .toBuilder()
-                    .setFormat(size.hasFormat9() ? MetadataApplier.FORMAT_OF_RECOVERY : 0)
-                    .build());
+                .toBuilder().setFormat(size.isUpgraded() ? Feature.LATEST_FORMAT : 0).build());
     int incarnation = keyspace().getIncarnation();
     diskKeys =
         KEYS.stream()
@@ -75,7 +73,7 @@ final class Formation {
 
   static Formation of(Plan plan) {
     return MADE.computeIfAbsent(
-        new Size(plan.nodes(), plan.syncMillis(), plan.hasFormat9(), plan.hasCrdts()),
+        new Size(plan.nodes(), plan.syncMillis(), plan.isUpgraded(), plan.hasCrdts()),
         Formation::new);
   }
 

@@ -190,7 +190,7 @@ record Plan(
   }
 
   /** Returns false if the cluster can still be downgraded to release 2. */
-  boolean hasFormat9() {
+  boolean isUpgraded() {
     return seed % RELEASE_2_FORMAT_EVERY != 0 || hasCrdts();
   }
 

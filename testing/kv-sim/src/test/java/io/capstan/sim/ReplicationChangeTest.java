@@ -38,7 +38,7 @@ class ReplicationChangeTest {
   private static List<String> violations(int seeds) {
     return LongStream.rangeClosed(1, seeds)
         .mapToObj(Plan::of)
-        .filter(plan -> plan.moves() && plan.hasFormat9())
+        .filter(plan -> plan.moves() && plan.isUpgraded())
         .map(plan -> new SimulatedCluster(withChanges(plan), Substitutes.NONE).run())
         .flatMap(run -> run.violation().stream().map(what -> "seed " + run.seed() + ": " + what))
         .toList();

@@ -9,6 +9,7 @@ import io.capstan.etcd.store.GatewayHistory;
 import io.capstan.etcd.store.MemoryAccount;
 import io.capstan.etcd.store.Store;
 import io.capstan.etcd.store.Stores;
+import io.capstan.protocol.Feature;
 import io.capstan.v1.Range;
 import io.capstan.v1.Transaction;
 import io.etcd.jetcd.api.CompactionRequest;
@@ -145,7 +146,7 @@ public final class KvService extends KVGrpc.KVImplBase {
     boolean readOnly = TxnRequests.hasOnlyRanges(request, range -> true);
     // Comparisons stay linearizable unless a range explicitly asks for less.
     boolean serializable =
-        store.isUpgraded()
+        store.supports(Feature.LARGE_HISTORY_WRITES)
             && TxnRequests.hasOnlyRanges(request, RangeRequest::getSerializable)
             && !TxnRequests.hasOnlyRanges(request, range -> false);
     GatewayHistory history = serializable ? store.local() : store.history();

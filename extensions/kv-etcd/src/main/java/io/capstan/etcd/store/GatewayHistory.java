@@ -5,6 +5,7 @@ import io.capstan.client.HistoryOperations;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.history.SharedPolls;
+import io.capstan.protocol.Feature;
 import io.capstan.runtime.Randoms;
 import io.capstan.server.coordinator.Response;
 import io.capstan.server.security.Caller;
@@ -62,7 +63,7 @@ public final class GatewayHistory implements HistoryOperations {
 
   /** Runs a transaction that has no puts or deletes, if possible without a log entry. */
   public CompletionStage<HistoryResult> evaluate(Transaction transaction) {
-    return store.isUpgraded()
+    return store.supports(Feature.LARGE_HISTORY_WRITES)
         ? read(HistoryRead.newBuilder().setTransaction(transaction))
         : transact(transaction);
   }
@@ -132,9 +133,11 @@ public final class GatewayHistory implements HistoryOperations {
   }
 
   private CompletionStage<HistoryResult> write(HistoryWrite.Builder write) {
-    write.setShard(store.binding.shard()).setLarge(store.isUpgraded());
+    write.setShard(store.binding.shard()).setLarge(store.supports(Feature.LARGE_HISTORY_WRITES));
     return submit(
-        coordinates && store.isUpgraded() ? withIdempotencyKey() : store.binding.strong(),
+        coordinates && store.supports(Feature.IDEMPOTENCY_KEYS)
+            ? withIdempotencyKey()
+            : store.binding.strong(),
         Operation.newBuilder().setHistoryWrite(write),
         Outcome::getHistoryWrite);
   }
@@ -247,7 +250,8 @@ public final class GatewayHistory implements HistoryOperations {
 
     private boolean shouldRepeat(Failure failure) {
       // The leader may learn a moment after this node that the upgrade is finished.
-      boolean leaderLags = failure == Failure.VERSION_UNSUPPORTED && store.isUpgraded();
+      boolean leaderLags =
+          failure == Failure.VERSION_UNSUPPORTED && store.supports(Feature.LARGE_HISTORY_WRITES);
       return (failure == Failure.OVERLOADED
               || failure == Failure.SESSION_EXPIRED
               || leaderLags

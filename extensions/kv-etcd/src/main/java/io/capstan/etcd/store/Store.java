@@ -2,6 +2,7 @@ package io.capstan.etcd.store;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.capstan.protocol.Feature;
 import io.capstan.server.security.Caller;
 import io.etcd.jetcd.api.ResponseHeader;
 import io.grpc.Deadline;
@@ -61,9 +62,8 @@ public final class Store {
     return binding.strong().getKeyspaceIncarnation();
   }
 
-  /** Returns true if no node can run release 2, which lacks large writes. */
-  public boolean isUpgraded() {
-    return binding.cluster().hasFormat9();
+  public boolean supports(Feature feature) {
+    return binding.cluster().supports(feature);
   }
 
   public ResponseHeader header(long revision) {

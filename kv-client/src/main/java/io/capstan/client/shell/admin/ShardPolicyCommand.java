@@ -4,6 +4,7 @@ import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Json;
+import io.capstan.protocol.Feature;
 import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.ShardPolicyState;
@@ -96,7 +97,7 @@ final class ShardPolicyCommand implements Callable<Integer> {
         .max(Comparator.comparingLong(node -> node.getMetadata().getTerm()))
         .map(GetNodeStatusResponse::getShardPolicyStatus)
         .orElse(
-            view.toProto().getFormat() == 0
+            !Feature.RESHARDING.isIn(view.toProto())
                 ? "the upgrade is not finished; see: kv admin upgrade"
                 : "unknown, because the leader of the metadata group did not respond");
   }

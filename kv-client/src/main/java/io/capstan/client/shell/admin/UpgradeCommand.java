@@ -54,17 +54,17 @@ final class UpgradeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    List<GetNodeStatusResponse> nodes = fetchStatuses();
     if (finish) {
-      finish(nodes);
-      nodes = fetchStatuses();
+      finish(fetchStatuses());
     }
+    List<GetNodeStatusResponse> nodes = fetchStatuses();
     if (flags.json()) {
-      nodes.forEach(this::print);
+      nodes.forEach(node -> print(node, runsEarlierRelease(node, nodes)));
       return Exit.OK.code();
     }
     Table table = new Table("NODE", "CAN DOWNGRADE");
-    nodes.forEach(node -> table.row(node.getNodeId(), downgradeText(node)));
+    nodes.forEach(
+        node -> table.row(node.getNodeId(), downgradeText(node, runsEarlierRelease(node, nodes))));
     table.print(terminal.out());
     return Exit.OK.code();
   }
@@ -86,7 +86,7 @@ final class UpgradeCommand implements Callable<Integer> {
 
   private void finish(List<GetNodeStatusResponse> nodes) {
     for (GetNodeStatusResponse node : nodes) {
-      if (!node.hasUpgradeFinished()) {
+      if (runsEarlierRelease(node, nodes)) {
         throw CommandFailed.unavailable(
             node.getNodeId() + " runs an earlier release", "upgrade all nodes first");
       }
@@ -96,21 +96,28 @@ final class UpgradeCommand implements Callable<Integer> {
     }
   }
 
-  private static String downgradeText(GetNodeStatusResponse status) {
-    if (!status.hasUpgradeFinished()) {
+  /** Returns true if the node runs release 1, or an earlier release than another member. */
+  static boolean runsEarlierRelease(
+      GetNodeStatusResponse node, List<GetNodeStatusResponse> members) {
+    return !node.hasUpgradeFinished()
+        || members.stream().anyMatch(other -> other.getLatestFormat() > node.getLatestFormat());
+  }
+
+  private static String downgradeText(GetNodeStatusResponse status, boolean runsEarlierRelease) {
+    if (runsEarlierRelease) {
       return "runs an earlier release";
     }
     return status.getUpgradeFinished() ? "no" : "yes";
   }
 
-  private void print(GetNodeStatusResponse status) {
+  private void print(GetNodeStatusResponse status, boolean runsEarlierRelease) {
     Json.print(
         terminal.out(),
         json -> {
           json.writeStringField("node", status.getNodeId());
-          json.writeBooleanField("runs_earlier_release", !status.hasUpgradeFinished());
+          json.writeBooleanField("runs_earlier_release", runsEarlierRelease);
           json.writeBooleanField(
-              "can_go_back", status.hasUpgradeFinished() && !status.getUpgradeFinished());
+              "can_go_back", !runsEarlierRelease && !status.getUpgradeFinished());
         });
   }
 }

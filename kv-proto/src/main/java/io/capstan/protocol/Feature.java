@@ -1,0 +1,154 @@
+package io.capstan.protocol;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.v1.GetClusterResponse;
+
+/**
+ * A capability that an earlier release lacks, with the metadata format that introduced it. An
+ * upgraded cluster enables it with {@code kv admin upgrade --finish}, which rules out a downgrade.
+ *
+ * <p>A cluster records its format from format 9 on, and 0 until then. The features of formats 2 to
+ * 8 are therefore checked against each node's downgrade guard and its peers' handshakes instead.
+ *
+ * <p>A released format never gains a feature. {@code UpgradesPageTest} generates the restrictions
+ * in {@code docs/operations/upgrades.md} from these constants.
+ */
+public enum Feature {
+  EXTENDED_WRITES(
+      2,
+      "a write that release 1 lacks",
+      "`touch`, `getset`, `getdel`, `outcome`, `incr --ttl`, `cas --equals`, `cas --present` and `del --prefix` are refused."),
+  LOG_COMPACTION(
+      2,
+      "Raft log compaction",
+      "Raft logs are not compacted, so they use increasing disk space and memory. Release 1 does not start if a log exceeds its own `raft-log-bytes-max` of 8 GiB."),
+  HASH_TAGS(2, "a keyspace with hash tags"),
+  REPLICA_MOVES(3, "moving replicas or removing members"),
+  ADDRESS_CHANGES(4, "changing a member's address"),
+  USERS(5, "changing users"),
+  TOMBSTONE_GC(6, "tombstone GC", "Tombstones in EVENTUAL keyspaces are not garbage-collected."),
+  REGISTERS(6, "a keyspace with linearizable registers"),
+  CONFLICT_JOURNALS(6, "a conflict journal"),
+  SIBLINGS(7, "a keyspace with siblings"),
+  HISTORY(8, "a keyspace with history"),
+
+  CLUSTER_FORMAT(9, "a cluster-wide format", "Nodes of releases 1 and 2 can still connect."),
+  TRANSACTIONS(
+      9,
+      "a transaction",
+      "Transactions are refused, and a batch that spans shards fails with `CROSS_SHARD`. A STRONG multi-get reads each shard separately."),
+  IDEMPOTENCY_KEYS(
+      9,
+      "an idempotency key",
+      "Writes with an idempotency key are refused. A node that still runs release 1 or 2 ignores the key, so send none."),
+  FORWARDING(
+      9,
+      "forwarding",
+      "Nodes forward only anonymous reads and anonymous etcd writes. [HTTP](../http.md) and plain gRPC clients must send other requests to the node that the error names."),
+  COMPACT_SESSION_TOKENS(
+      9,
+      "a compact session token",
+      "The session tokens of HTTP and plain gRPC clients are larger in EVENTUAL keyspaces."),
+  RESHARDING(
+      9,
+      "splitting or merging shards",
+      "Splits, merges and changes to the shard policy are refused, and the cluster does not grow automatically."),
+  PINS(9, "pinning a keyspace"),
+  REPLICATION_CHANGES(9, "changing the replication factor"),
+  REJOIN(9, "rejoining with an empty disk", "`kv admin node rejoin` is refused."),
+  TIME_RESET(9, "resetting shard time", "`kv admin clock --reset` is refused."),
+  KEYSPACE_REPLACEMENT(9, "replacing a keyspace", "`kv backup restore --replace` is refused."),
+  VERSION_FLOORS(
+      9,
+      "raising versions",
+      "A restore does not raise versions and revisions, and prints a warning to that effect."),
+  BACKUP_ROLE(9, "the backup role"),
+  TOKEN_OVERLAP(
+      9,
+      "a token overlap",
+      "`kv user token --overlap` is refused, and so is restoring a user whose tokens still overlap."),
+  ATOMIC_GRANT_REVOCATION(
+      9,
+      "revoking grants atomically",
+      "Dropping a keyspace revokes its grants in separate steps, which can [undo a concurrent change](../security.md) to a user."),
+  LEADER_AGE(
+      9,
+      "the leader's age in shard log entries",
+      "Time without a leader counts against leases, and one user's sessions can evict another's."),
+  LARGE_HISTORY_WRITES(
+      9,
+      "a large history write",
+      "The [etcd API](../etcd.md) limits a value to 1 MiB and a delete to 10,000 keys."),
+  CRDT_STATES(
+      9,
+      "an atomic update of a CRDT",
+      "Siblings, sets, maps and counters work [as in release 2](../data-types.md#clients-of-release-2), and counters cannot be deleted."),
+  PARTIAL_TOMBSTONE_GC(
+      9,
+      "tombstone GC of some slices",
+      "Tombstone GC covers all slices or none, so one unavailable node stops it."),
+  EXPIRY_MARKS(
+      9,
+      "discarding expired values early",
+      "Expired values in EVENTUAL keyspaces use disk space until tombstone GC removes their rows."),
+
+  KEEP_EXPIRY(10, "a write that keeps the expiry");
+
+  /** The latest metadata format, in which new clusters start. */
+  public static final byte LATEST_FORMAT = 10;
+
+  private final byte format;
+  private final String description;
+  private final String restriction;
+
+  Feature(int format, String description) {
+    this(
+        format,
+        description,
+        Character.toUpperCase(description.charAt(0)) + description.substring(1) + " is refused.");
+  }
+
+  Feature(int format, String description, String restriction) {
+    this.format = (byte) format;
+    this.description = description;
+    this.restriction = restriction;
+  }
+
+  public byte format() {
+    return format;
+  }
+
+  /** Returns the behavior of a cluster without the feature, in Markdown. */
+  String restriction() {
+    return restriction;
+  }
+
+  /** Returns the latest release that lacks the feature. */
+  int lastReleaseWithout() {
+    return switch (format) {
+      case 2, 3, 4, 5, 6, 7, 8 -> 1;
+      case 9 -> 2;
+      case 10 -> 3;
+      default -> throw new AssertionError("no release has format " + format);
+    };
+  }
+
+  /** Returns true if a cluster, node or log entry of the given metadata format has the feature. */
+  public boolean isIn(int metadataFormat) {
+    return metadataFormat >= format;
+  }
+
+  /** Returns true if a cluster, as a client sees it, has enabled the feature. */
+  public boolean isIn(GetClusterResponse cluster) {
+    return isIn(cluster.getFormat());
+  }
+
+  /** Returns the VERSION_UNSUPPORTED error for a request that needs the feature too early. */
+  public CapstanException refusal() {
+    return CapstanException.of(
+        Failure.VERSION_UNSUPPORTED,
+        "%s is not available while the cluster can be downgraded to release %d; upgrade all nodes, then run kv admin upgrade --finish"
+            .formatted(description, lastReleaseWithout()));
+  }
+}
