@@ -56,6 +56,7 @@ record AdminListener(AdminHttp http) implements AutoCloseable {
     Backend backend =
         new Backend(
             requests.gateway(),
+            requests.clients(),
             parts.view,
             parts.access,
             (node, request) -> merges(parts, node, request),

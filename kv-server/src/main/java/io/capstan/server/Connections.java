@@ -24,6 +24,7 @@ import io.capstan.transport.PlaintextChannels;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.ServerCredentials;
+import io.grpc.ServerStreamTracer;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.TlsServerCredentials;
 import io.grpc.TlsServerCredentials.ClientAuth;
@@ -110,15 +111,17 @@ final class Connections {
     return new NettyChannels(1, tls.get().outbound(config));
   }
 
-  ServerFactory servers(int threads, Access access) {
+  ServerFactory servers(int threads, Access access, ServerStreamTracer.Factory tracer) {
     var handshakes = new InboundHandshakes(tls.map(Tls::open), Ticker.system());
     if (tls.isEmpty()) {
-      return new NettyServers(InsecureServerCredentials.create(), threads, List.of(), handshakes);
+      return new NettyServers(
+          InsecureServerCredentials.create(), threads, List.of(), List.of(tracer), handshakes);
     }
     return new NettyServers(
         tls.get().inbound(tls.get().hosts()),
         threads,
         List.of(new CallerInterceptor(new Authenticator(access, config))),
+        List.of(tracer),
         handshakes);
   }
 

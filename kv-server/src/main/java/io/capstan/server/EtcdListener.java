@@ -14,6 +14,7 @@ import io.capstan.server.etcd.SharedPort;
 import io.capstan.server.gateway.Gateway;
 import io.capstan.server.http.HttpLimits;
 import io.capstan.server.http.HttpService;
+import io.capstan.server.metrics.ClientMeters;
 import io.capstan.server.security.Authenticator;
 import io.capstan.server.transport.RunningServer;
 import java.time.Duration;
@@ -52,7 +53,7 @@ record EtcdListener(
    *
    * @throws ConfigException if the port cannot be bound or kv-etcd is not on the class path
    */
-  static EtcdListener start(NodeComponents parts, Gateway gateway, CallTracker calls) {
+  static EtcdListener start(NodeComponents parts, RequestPath requests, CallTracker calls) {
     ServerConfig config = parts.config;
     EtcdProvider provider = provider();
     var stopping = new AtomicBoolean();
@@ -60,13 +61,16 @@ record EtcdListener(
     EtcdProvider.Services services =
         provider.open(
             settings(parts),
-            backend(parts, batched(gateway, port)),
-            describe(parts, port, calls, stopping));
+            backend(parts, batched(requests.gateway(), port)),
+            describe(parts, port, calls, requests.clients(), stopping));
     var http = new HttpService(HTTP_LIMITS, services.http());
     try {
       RunningServer server =
           port.start(
-              new HostPort(config.listen().host(), config.etcd().port()), services.all(), http);
+              new HostPort(config.listen().host(), config.etcd().port()),
+              services.all(),
+              services.outcomes(),
+              http);
       parts.readiness.listen(server::setServing);
       return new EtcdListener(
           server,
@@ -114,7 +118,11 @@ record EtcdListener(
   }
 
   private static EtcdProvider.Port describe(
-      NodeComponents parts, SharedPort port, CallTracker calls, AtomicBoolean stopping) {
+      NodeComponents parts,
+      SharedPort port,
+      CallTracker calls,
+      ClientMeters clients,
+      AtomicBoolean stopping) {
     // The readiness check takes locks of the Raft groups, so probes report its latest result.
     var notReady = new AtomicReference<>(Optional.of("the node is starting"));
     parts.readiness.listen(
@@ -123,6 +131,7 @@ record EtcdListener(
         parts.config.security().tls().isPresent(),
         new Authenticator(parts.access, parts.config.security()),
         calls,
+        clients,
         port::execute,
         () ->
             new NodeHealth(

@@ -6,6 +6,8 @@ import io.capstan.server.etcd.NodeHealth;
 import io.capstan.server.http.HttpServer;
 import io.capstan.server.membership.MembershipView;
 import io.capstan.server.membership.MetadataGroup;
+import io.capstan.server.metrics.CallOutcomes;
+import io.capstan.server.metrics.ClientMeters;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.Authenticator;
 import io.capstan.server.security.Caller;
@@ -37,12 +39,17 @@ public interface EtcdProvider {
   /**
    * The gRPC services, which must not block their callers.
    *
+   * @param outcomes the tracer that counts the gRPC calls
    * @param http the handler of the port's HTTP/1.1 requests
    * @param watchers the current number of watchers; thread-safe
    * @param close releases the services' resources
    */
   record Services(
-      List<BindableService> all, HttpServer.Handler http, IntSupplier watchers, Runnable close) {}
+      List<BindableService> all,
+      CallOutcomes outcomes,
+      HttpServer.Handler http,
+      IntSupplier watchers,
+      Runnable close) {}
 
   /** The signature of {@link io.capstan.server.gateway.Gateway#execute}. */
   @FunctionalInterface
@@ -75,6 +82,7 @@ public interface EtcdProvider {
       boolean tls,
       Authenticator authenticator,
       ServerInterceptor tracker,
+      ClientMeters clients,
       Executor eventLoop,
       Supplier<NodeHealth> health) {}
 

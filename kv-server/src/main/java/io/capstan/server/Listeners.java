@@ -62,7 +62,10 @@ final class Listeners {
   RunningServer startGrpc(BooleanSupplier recovering) {
     HostPort address = new HostPort(parts.config.listen().host(), parts.config.listen().port());
     RunningServer listening =
-        parts.connections.servers(EVENT_LOOPS, parts.access).start(address, services(recovering));
+        parts
+            .connections
+            .servers(EVENT_LOOPS, parts.access, KeyValueService.outcomes(requests.clients()))
+            .start(address, services(recovering));
     server = listening;
     return listening;
   }
@@ -71,9 +74,7 @@ final class Listeners {
   void startEtcd() {
     var calls = new CallTracker(parts.metrics.etcd(), parts.runtime.ticker());
     EtcdListener listener =
-        parts.config.etcd().port() == 0
-            ? null
-            : EtcdListener.start(parts, requests.gateway(), calls);
+        parts.config.etcd().port() == 0 ? null : EtcdListener.start(parts, requests, calls);
     etcd = listener;
     parts.metrics.watch(Metric.ETCD_OPEN_CALLS, calls::open);
     parts.metrics.watch(
@@ -142,6 +143,7 @@ final class Listeners {
             requests.coordinator(),
             requests.operations(),
             requests.gateway(),
+            requests.clients(),
             parts.threads.workers(),
             parts.runtime.ticker(),
             parts.config.timeouts(),

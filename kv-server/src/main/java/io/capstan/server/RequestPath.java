@@ -9,6 +9,7 @@ import io.capstan.server.coordinator.StrongOperations;
 import io.capstan.server.gateway.Dispatcher;
 import io.capstan.server.gateway.Gateway;
 import io.capstan.server.membership.ClusterState;
+import io.capstan.server.metrics.ClientMeters;
 import io.capstan.server.metrics.Metric;
 import io.capstan.server.transport.Forwarder;
 import io.capstan.server.transport.ForwardingLinks;
@@ -16,7 +17,8 @@ import io.capstan.v1.RequestContext;
 import java.util.function.BooleanSupplier;
 
 /** The components between a node's ports and its replicas, which all front ends share. */
-record RequestPath(Coordinator coordinator, CheckedOperations operations, Gateway gateway) {
+record RequestPath(
+    Coordinator coordinator, CheckedOperations operations, Gateway gateway, ClientMeters clients) {
   /** Wires the components. The gateway rejects requests until {@code started} returns true. */
   static RequestPath of(NodeComponents parts, BooleanSupplier started) {
     Coordinator coordinator = coordinator(parts);
@@ -39,7 +41,9 @@ record RequestPath(Coordinator coordinator, CheckedOperations operations, Gatewa
             parts.runtime.ticker(),
             parts.threads.timer());
     parts.metrics.count(Metric.REQUEST_RELAYED, gateway::relayed);
-    return new RequestPath(coordinator, operations, gateway);
+    ClientMeters clients =
+        parts.metrics.newClientMeters(name -> parts.view.get().hasKeyspace(name));
+    return new RequestPath(coordinator, operations, gateway, clients);
   }
 
   /** The admin port opens before the stale-disk check, until which no row may be served. */

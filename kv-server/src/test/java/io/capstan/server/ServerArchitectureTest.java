@@ -126,6 +126,7 @@ class ServerArchitectureTest {
         SERVER + ".coordinator",
         SERVER + ".gateway",
         SERVER + ".membership",
+        SERVER + ".metrics",
         SERVER + ".security",
         SERVER + ".sharding");
   }

@@ -9,6 +9,7 @@ import io.capstan.etcd.lease.LeaseList;
 import io.capstan.etcd.lease.LeaseService;
 import io.capstan.etcd.lock.ElectionService;
 import io.capstan.etcd.lock.LockService;
+import io.capstan.etcd.store.EtcdOutcomes;
 import io.capstan.etcd.store.LeaderRequirement;
 import io.capstan.etcd.store.MemoryBudget;
 import io.capstan.etcd.store.Stores;
@@ -51,9 +52,15 @@ public final class EtcdApi implements EtcdProvider {
             .map(service -> ServerInterceptors.intercept(leader.addedTo(service), port.tracker()))
             .toList();
     var callers = new EtcdCallers(port.authenticator(), backend.access(), backend.view());
+    var outcomes = new EtcdOutcomes(port.clients(), settings.keyspace());
     return new Services(
-        tracked.stream().map(callers::guard).toList(),
-        new JsonGateway(tracked, callers, new Probes(VERSION, port.health()), port.eventLoop()),
+        tracked.stream()
+            .map(callers::guard)
+            .<BindableService>map(service -> () -> ServerInterceptors.intercept(service, outcomes))
+            .toList(),
+        outcomes.tracer(),
+        new JsonGateway(
+            tracked, callers, outcomes, new Probes(VERSION, port.health()), port.eventLoop()),
         watch::watchers,
         watching::shutdown);
   }

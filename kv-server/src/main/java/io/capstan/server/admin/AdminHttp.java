@@ -16,6 +16,7 @@ import io.capstan.server.http.HttpServer;
 import io.capstan.server.http.Request;
 import io.capstan.server.http.Response;
 import io.capstan.server.http.ServerTls;
+import io.capstan.server.metrics.ClientRequest;
 import io.capstan.server.rest.RestApi;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -147,6 +148,13 @@ public final class AdminHttp implements AutoCloseable {
 
   private final class Router implements HttpServer.Handler {
     @Override
+    public ClientRequest count(String method, String rawPath) {
+      return RestApi.owns(rawPath)
+          ? pages.api().count(rawPath)
+          : pages.playground().count(method, rawPath);
+    }
+
+    @Override
     public Admission admit(Request head) {
       if (RestApi.owns(head.rawPath())) {
         return pages.api().admit(head);
@@ -176,10 +184,11 @@ public final class AdminHttp implements AutoCloseable {
     if (acceptsPost && request.method().equals("POST")) {
       return pageThreads.submit(client, () -> post(request));
     }
-    if (!request.method().equals("GET")) {
+    // Netty omits the body of a response to HEAD.
+    if (!request.method().equals("GET") && !request.method().equals("HEAD")) {
       return completedFuture(
-          response(405, TEXT, "Only GET is served here.\n")
-              .withHeader("Allow", acceptsPost ? "GET, POST" : "GET"));
+          response(405, TEXT, "Only GET and HEAD are served here.\n")
+              .withHeader("Allow", acceptsPost ? "GET, HEAD, POST" : "GET, HEAD"));
     }
     return switch (request.path()) {
       case "/health" -> status(pages.notLive().get());
@@ -212,7 +221,7 @@ public final class AdminHttp implements AutoCloseable {
             request.header("Authorization"),
             request.address(),
             request.body());
-    return pages.playground().post(posted).thenApply(AdminHttp::reply);
+    return pages.playground().post(posted, request.counted()).thenApply(AdminHttp::reply);
   }
 
   private Response page(Request request) {

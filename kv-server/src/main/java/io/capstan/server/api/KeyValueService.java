@@ -7,6 +7,11 @@ import io.capstan.server.coordinator.Coordinator;
 import io.capstan.server.coordinator.Request;
 import io.capstan.server.coordinator.Response;
 import io.capstan.server.gateway.Gateway;
+import io.capstan.server.metrics.CallOutcomes;
+import io.capstan.server.metrics.ClientMeters;
+import io.capstan.server.metrics.ClientRequest;
+import io.capstan.server.metrics.ClientRequest.Kind;
+import io.capstan.server.metrics.FrontEnd;
 import io.capstan.server.security.Caller;
 import io.capstan.server.security.ForwardedCallers;
 import io.capstan.v1.BatchGetRequest;
@@ -64,6 +69,7 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
   private final Coordinator coordinator;
   private final CheckedOperations operations;
   private final Gateway gateway;
+  private final ClientMeters clients;
   private final Executor workers;
   private final Ticker ticker;
   private final Timeouts timeouts;
@@ -84,6 +90,7 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
       Coordinator coordinator,
       CheckedOperations operations,
       Gateway gateway,
+      ClientMeters clients,
       Executor workers,
       Ticker ticker,
       Timeouts timeouts,
@@ -93,10 +100,24 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
     this.newFrames = newFrames;
     this.operations = operations;
     this.gateway = gateway;
+    this.clients = clients;
     this.workers = workers;
     this.ticker = ticker;
     this.timeouts = timeouts;
     this.streamOperations = streamOperations;
+  }
+
+  /** Returns the tracer that counts this service's calls. The server must install it. */
+  public static CallOutcomes outcomes(ClientMeters clients) {
+    return new CallOutcomes(
+        method -> {
+          if (method.equals(KeyValueGrpc.getPipelineMethod().getFullMethodName())) {
+            return clients.begin(FrontEnd.PIPELINE, Kind.CARRIER);
+          }
+          return method.startsWith(KeyValueGrpc.SERVICE_NAME + "/")
+              ? clients.begin(FrontEnd.GRPC, Kind.SHORT)
+              : ClientRequest.UNCOUNTED;
+        });
   }
 
   /** Returns the number of frames that the replay windows of all pipelines have rejected. */
@@ -277,7 +298,8 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
     Operation scan = Operation.newBuilder().setScan(request.getScan()).build();
     Request whole =
         new Request(request.getContext(), request.getHeader(), scan, caller.name(), deadline());
-    respond(gateway.scan(caller, whole, request.getReverse()), answer, KeyValueService::page);
+    respond(
+        whole, gateway.scan(caller, whole, request.getReverse()), answer, KeyValueService::page);
   }
 
   private static ScanResponse page(Response done) {
@@ -295,6 +317,7 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
         new PipelineStream(
             coordinator,
             gateway,
+            clients,
             caller,
             (context, item) ->
                 operations.check(
@@ -330,17 +353,24 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
       Function<Response, R> encode) {
     Caller caller = Caller.current();
     Request request = new Request(context, header, operation, caller.name(), deadline());
-    respond(gateway.execute(caller, request), answer, encode);
+    respond(request, gateway.execute(caller, request), answer, encode);
   }
 
   private static <R> void respond(
-      CompletionStage<Response> result, StreamObserver<R> answer, Function<Response, R> encode) {
-    Responses.send(() -> result.thenApply(done -> encoded(done, encode)), answer);
+      Request request,
+      CompletionStage<Response> result,
+      StreamObserver<R> answer,
+      Function<Response, R> encode) {
+    ClientRequest counted =
+        CallOutcomes.current().describe(request.operation().getKindCase(), request.header());
+    Responses.send(() -> result.thenApply(done -> encoded(done, counted, encode)), answer);
   }
 
-  private static <R> R encoded(Response done, Function<Response, R> encode) {
+  private static <R> R encoded(Response done, ClientRequest counted, Function<Response, R> encode) {
     if (done.outcome().hasError()) {
-      throw CapstanException.from(done.outcome().getError());
+      CapstanException error = CapstanException.from(done.outcome().getError());
+      counted.answered(error.failure());
+      throw error;
     }
     return encode.apply(done);
   }

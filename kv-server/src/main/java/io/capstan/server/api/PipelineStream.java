@@ -15,6 +15,8 @@ import io.capstan.server.coordinator.PackedResponse;
 import io.capstan.server.coordinator.Request;
 import io.capstan.server.coordinator.Response;
 import io.capstan.server.gateway.Gateway;
+import io.capstan.server.metrics.ClientMeters;
+import io.capstan.server.metrics.FrameOutcomes;
 import io.capstan.server.security.Caller;
 import io.capstan.server.security.ForwardedCallers;
 import io.capstan.v1.Error;
@@ -47,6 +49,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
   static final int FORMAT = 1;
   private final Coordinator coordinator;
   private final Gateway gateway;
+  private final ClientMeters clients;
   private final Caller sender;
   private final BiConsumer<RequestContext, RequestFrame.Item> authorizer;
   private final LongPredicate isNew;
@@ -67,6 +70,9 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
   private volatile boolean ending;
   private volatile boolean closed;
 
+  /** The state that the items of a frame share. An item is identified by its index in the frame. */
+  private record Received(RequestContext context, long arrivedNanos, FrameOutcomes outcomes) {}
+
   /**
    * Takes ownership of the stream and requests its first frame.
    *
@@ -78,6 +84,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
   PipelineStream(
       Coordinator coordinator,
       Gateway gateway,
+      ClientMeters clients,
       Caller sender,
       BiConsumer<RequestContext, RequestFrame.Item> authorizer,
       LongPredicate isNew,
@@ -89,6 +96,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
       Consumer<PipelineStream> onClose) {
     this.coordinator = coordinator;
     this.gateway = gateway;
+    this.clients = clients;
     this.sender = sender;
     this.authorizer = authorizer;
     this.isNew = isNew;
@@ -149,8 +157,9 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
       operations += PackedItems.operations(item);
     }
     inFlight.addAndGet(operations);
-    long now = ticker.nanos();
-    inbound.add(operations, () -> start(frame, frame.getItemsList(), now));
+    var outcomes = new FrameOutcomes(clients, frame, PackedItems::operations, ticker);
+    var received = new Received(frame.getContext(), ticker.nanos(), outcomes);
+    inbound.add(operations, () -> start(received, frame.getItemsList()));
   }
 
   @Override
@@ -169,105 +178,119 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     onClose.accept(this);
   }
 
-  private void start(RequestFrame frame, List<RequestFrame.Item> items, long arrivedNanos) {
-    for (RequestFrame.Item item : items) {
+  private void start(Received frame, List<RequestFrame.Item> items) {
+    for (int index = 0; index < items.size(); index++) {
+      RequestFrame.Item item = items.get(index);
       if (item.hasGets() || item.hasPuts()) {
-        startPacked(frame, item, arrivedNanos);
+        startPacked(frame, index, item);
       } else {
-        startSingle(frame, item, arrivedNanos);
+        startSingle(frame, index, item);
       }
     }
   }
 
-  private void check(RequestFrame frame, RequestFrame.Item item) {
+  private void startUnpacked(Received frame, int index, List<RequestFrame.Item> singles) {
+    singles.forEach(single -> startSingle(frame, index, single));
+  }
+
+  private void check(Received frame, RequestFrame.Item item) {
     Validation.check(item.getHeader(), item.getOperation());
-    authorizer.accept(frame.getContext(), item);
+    authorizer.accept(frame.context(), item);
     backlog.admit(item.getOperation());
   }
 
   /** Starts a packed item. Permissions are per keyspace, so its first operation stands for all. */
-  private void startPacked(RequestFrame frame, RequestFrame.Item packed, long arrivedNanos) {
+  private void startPacked(Received frame, int index, RequestFrame.Item packed) {
     RequestFrame.Item first = PackedItems.single(packed, 0);
     try {
       PackedItems.checkLimits(packed);
       check(frame, first);
     } catch (CapstanException refusal) { // each operation needs its own error and audit record
-      start(frame, PackedItems.singles(packed), arrivedNanos);
+      startUnpacked(frame, index, PackedItems.singles(packed));
       return;
     }
-    Request request = request(frame.getContext(), first, arrivedNanos);
+    Request request = request(frame, first);
     var unused =
         packed.hasGets()
             ? coordinator
-                .getAll(request, packed.getGets().getKeysList(), arrivedNanos)
-                .thenAccept(done -> finishGets(frame, packed, done, arrivedNanos))
+                .getAll(request, packed.getGets().getKeysList(), frame.arrivedNanos())
+                .thenAccept(done -> finishGets(frame, index, packed, done))
             : coordinator
-                .putAll(request, packed.getPuts(), arrivedNanos)
-                .thenAccept(done -> finishPuts(frame, packed, done, arrivedNanos));
+                .putAll(request, packed.getPuts(), frame.arrivedNanos())
+                .thenAccept(done -> finishPuts(frame, index, packed, done));
   }
 
   private void finishPuts(
-      RequestFrame frame, RequestFrame.Item packed, PackedPutsResponse done, long arrivedNanos) {
+      Received frame, int index, RequestFrame.Item packed, PackedPutsResponse done) {
     if (done instanceof Answered answered) {
-      answer(PackedItems.answered(packed, answered));
+      answer(frame, index, PackedItems.answered(packed, answered));
     } else if (done == Deferred.UNSENT) {
       Flushes.hereOr(workers)
-          .execute(() -> start(frame, PackedItems.singles(packed), arrivedNanos));
+          .execute(() -> startUnpacked(frame, index, PackedItems.singles(packed)));
     } else {
-      Flushes.hereOr(workers).execute(() -> startAgain(frame, packed, arrivedNanos));
+      Flushes.hereOr(workers).execute(() -> startAgain(frame, index, packed));
     }
   }
 
   /** Starts the checked puts of a packed item singly, after replicas may have stored them. */
-  private void startAgain(RequestFrame frame, RequestFrame.Item packed, long arrivedNanos) {
+  private void startAgain(Received frame, int index, RequestFrame.Item packed) {
     for (RequestFrame.Item put : PackedItems.singles(packed)) {
       var unused =
           coordinator
-              .execute(request(frame.getContext(), put, arrivedNanos), arrivedNanos)
-              .thenAccept(done -> answer(answered(put.getId(), done.afterEarlierAttempt())));
+              .execute(request(frame, put), frame.arrivedNanos())
+              .thenAccept(
+                  done -> answer(frame, index, answered(put.getId(), done.afterEarlierAttempt())));
     }
   }
 
   private void finishGets(
-      RequestFrame frame, RequestFrame.Item packed, PackedResponse done, long arrivedNanos) {
+      Received frame, int index, RequestFrame.Item packed, PackedResponse done) {
     ResponseFrame.Item item = PackedItems.answered(packed, done);
     int answered = PackedItems.operations(item);
     if (backlog.overflows(item)) {
-      answer(PackedItems.answered(packed, PackedResponse.refused(backlog.refusal().error())));
+      answer(
+          frame,
+          index,
+          PackedItems.answered(packed, PackedResponse.refused(backlog.refusal().error())));
       return;
     }
     if (answered > 0) {
-      answer(item);
+      answer(frame, index, item);
     }
     if (answered < PackedItems.operations(packed)) {
       // This thread may be an event loop, which must not read rows.
       Flushes.hereOr(workers)
-          .execute(() -> start(frame, PackedItems.deferred(packed, done), arrivedNanos));
+          .execute(() -> startUnpacked(frame, index, PackedItems.deferred(packed, done)));
     }
   }
 
-  private void startSingle(RequestFrame frame, RequestFrame.Item item, long arrivedNanos) {
+  private void startSingle(Received frame, int index, RequestFrame.Item item) {
     try {
       check(frame, item);
     } catch (CapstanException refusal) {
-      answer(refused(item.getId(), refusal.error()));
+      answer(frame, index, refused(item.getId(), refusal.error()));
       return;
     }
-    Request request = request(frame.getContext(), item, arrivedNanos);
+    Request request = request(frame, item);
     CompletionStage<Response> response =
         coordinator.needsRelay(request)
             ? gateway.relay(ForwardedCallers.of(sender, item), request)
-            : coordinator.execute(request, arrivedNanos);
+            : coordinator.execute(request, frame.arrivedNanos());
     var unused =
         response.thenAccept(
-            done -> answer(backlog.sendable(item.getOperation(), answered(item.getId(), done))));
+            done ->
+                answer(
+                    frame,
+                    index,
+                    backlog.sendable(item.getOperation(), answered(item.getId(), done))));
   }
 
-  private Request request(RequestContext context, RequestFrame.Item item, long arrivedNanos) {
+  private Request request(Received frame, RequestFrame.Item item) {
     long requestedNanos = item.getHeader().getDeadlineMillis() * 1_000_000L;
     long left = requestedNanos == 0 ? deadlineMaxNanos : Math.min(requestedNanos, deadlineMaxNanos);
     String user = ForwardedCallers.of(sender, item).name();
-    return new Request(context, item.getHeader(), item.getOperation(), user, arrivedNanos + left);
+    return new Request(
+        frame.context(), item.getHeader(), item.getOperation(), user, frame.arrivedNanos() + left);
   }
 
   private static ResponseFrame.Item refused(long id, Error error) {
@@ -285,7 +308,8 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
         .build();
   }
 
-  private void answer(ResponseFrame.Item item) {
+  private void answer(Received frame, int index, ResponseFrame.Item item) {
+    frame.outcomes().answered(index, item.getOutcome(), PackedItems.operations(item));
     backlog.queued(item.getSerializedSize());
     frames.add(item);
   }

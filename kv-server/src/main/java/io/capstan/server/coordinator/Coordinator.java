@@ -391,13 +391,6 @@ public final class Coordinator {
     // Unknown keyspace names would exhaust the metric labels.
     String named = request.header().getKeyspace();
     String keyspace = cluster.get().hasKeyspace(named) ? named : "";
-    if (response.outcome().hasError()) {
-      Failure failure = Failure.of(response.outcome().getError().getCode());
-      for (int i = 0; i < count; i++) {
-        metrics.requestFailed(operation, level, keyspace, now - began, failure);
-      }
-    } else {
-      metrics.requestsDone(operation, level, keyspace, now - began, count);
-    }
+    metrics.requestsDone(operation, level, keyspace, now - began, count);
   }
 }

@@ -9,6 +9,7 @@ import io.capstan.server.transport.NettyServers;
 import io.capstan.server.transport.RunningServer;
 import io.grpc.BindableService;
 import io.grpc.InsecureServerCredentials;
+import io.grpc.ServerStreamTracer;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;
@@ -69,13 +70,18 @@ public final class SharedPort {
    *
    * @throws io.capstan.server.config.ConfigException if the port cannot be bound
    */
-  public RunningServer start(HostPort address, List<BindableService> services, HttpService http) {
+  public RunningServer start(
+      HostPort address,
+      List<BindableService> services,
+      ServerStreamTracer.Factory tracer,
+      HttpService http) {
     NettyServerBuilder builder =
         NettyServers.builder(
                 address,
                 InsecureServerCredentials.create(),
                 eventLoop,
                 (listening, connection) -> accept(listening, connection, http))
+            .addStreamTracerFactory(tracer)
             .addStreamTracerFactory(new CallAbort())
             // A fixed window saves the ping with which gRPC probes the bandwidth after a request.
             .flowControlWindow(NettyServerBuilder.DEFAULT_FLOW_CONTROL_WINDOW);

@@ -1,6 +1,7 @@
 package io.capstan.server.http;
 
 import com.google.protobuf.ByteString;
+import io.capstan.error.Failure;
 import io.capstan.runtime.Clocks;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufUtil;
@@ -66,6 +67,7 @@ final class Exchange {
             address,
             certificates,
             memory,
+            handler.count(head.method().name(), target[0]),
             ByteString.EMPTY);
     this.admission = admit();
   }
@@ -148,9 +150,28 @@ final class Exchange {
     return handler.waitsIndefinitely(request);
   }
 
+  /** Records the outcome of the request, unless the client has stopped waiting for it. */
+  void answered(Response response) {
+    Failure failure = response.failure();
+    if (failure == null && admission instanceof Admission.Refused) {
+      failure = response.status() == 429 ? Failure.OVERLOADED : Failure.INVALID_ARGUMENT;
+    }
+    request.counted().answered(failure);
+  }
+
+  /** Records that the client has stopped waiting, unless the request has been answered. */
+  void abandoned() {
+    if (admission instanceof Admission.Refused refused) {
+      answered(refused.response());
+    } else {
+      request.counted().abandoned();
+    }
+  }
+
   /** Releases the request's memory. Idempotent. */
   void end() {
     if (ended.complete(true)) {
+      abandoned();
       request.memory().release();
     }
   }

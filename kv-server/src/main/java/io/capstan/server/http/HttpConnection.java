@@ -1,5 +1,7 @@
 package io.capstan.server.http;
 
+import io.capstan.error.Failure;
+import io.capstan.runtime.Ticker;
 import io.capstan.transport.PeerCertificates;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;
@@ -38,6 +40,13 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
    */
   private static final int PIPELINED_MAX = 16;
 
+  /**
+   * The wait after which the end of a client's input counts as a timeout in the metrics. TCP does
+   * not distinguish a closed socket from a half-closed one, but clients half-close right after
+   * sending.
+   */
+  private static final Duration HALF_CLOSE_WINDOW = Duration.ofMillis(50);
+
   private final Channel channel;
   private final String address;
   private final HttpLimits limits;
@@ -51,6 +60,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   private CompletableFuture<Response> response = new CompletableFuture<>();
   private @Nullable StreamWriter stream;
   private volatile boolean serving;
+  private long servingSinceNanos;
   private boolean halfClosed;
   private boolean reused;
   private boolean inputEnded;
@@ -144,6 +154,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
         abort();
       } else if (stream != null) {
         stream.finish();
+      } else if (Ticker.system().nanos() - servingSinceNanos > HALF_CLOSE_WINDOW.toNanos()) {
+        unanswered.forEach(Exchange::abandoned);
       }
     }
   }
@@ -205,6 +217,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     serving = true;
     connections.used(this);
     response = unanswered.element().dispatch();
+    servingSinceNanos = Ticker.system().nanos();
     if (unanswered.element().waitsIndefinitely()) {
       deadline.cancel(false);
     }
@@ -222,12 +235,14 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
 
   private Response internalError(Throwable failure) {
     LOG.error("Failed to serve an HTTP request from {}", address, failure);
-    return Response.text(500, "Internal error. See the server log for details.\n");
+    return Response.text(500, "Internal error. See the server log for details.\n")
+        .withFailure(Failure.INTERNAL);
   }
 
   private void send(Response result) {
     response = new CompletableFuture<>(); // An idle connection must not retain the body.
     Exchange exchange = unanswered.element();
+    exchange.answered(result);
     if (deadline.isCancelled()) {
       abortAfter(limits.response());
     }

@@ -1,6 +1,7 @@
 package io.capstan.server.http;
 
 import io.capstan.runtime.Threads;
+import io.capstan.server.metrics.ClientRequest;
 import io.grpc.netty.shaded.io.netty.bootstrap.ServerBootstrap;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInitializer;
@@ -32,6 +33,13 @@ public final class HttpServer implements AutoCloseable {
      * close a stream that it cannot deliver because the future was canceled.
      */
     CompletableFuture<Response> handle(Request request);
+
+    /**
+     * Begins a request in the metrics. The server records its outcome. The path may be malformed.
+     */
+    default ClientRequest count(String method, String rawPath) {
+      return ClientRequest.UNCOUNTED;
+    }
 
     /** Decides whether to read the body of a request. {@code head} has an empty body. */
     default Admission admit(Request head) {

@@ -1,6 +1,7 @@
 package io.capstan.server.http;
 
 import com.google.protobuf.ByteString;
+import io.capstan.server.metrics.ClientRequest;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Locale;
@@ -15,6 +16,7 @@ import java.util.Map;
  * @param address the client's IP address
  * @param certificates the client's verified certificate chain, or an empty list
  * @param memory covers the body, and whatever the handler adds for its response
+ * @param counted the request in the metrics; the handler sets its labels
  * @param body the body, truncated to one byte more than {@link HttpLimits#bodyBytes}
  */
 public record Request(
@@ -25,6 +27,7 @@ public record Request(
     String address,
     List<X509Certificate> certificates,
     Reservation memory,
+    ClientRequest counted,
     ByteString body) {
   /** Returns the decoded path. */
   public String path() {
@@ -32,7 +35,8 @@ public record Request(
   }
 
   Request withBody(ByteString received) {
-    return new Request(method, rawPath, query, headers, address, certificates, memory, received);
+    return new Request(
+        method, rawPath, query, headers, address, certificates, memory, counted, received);
   }
 
   public List<String> headerValues(String name) {

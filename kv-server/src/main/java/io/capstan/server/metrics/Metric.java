@@ -2,6 +2,11 @@ package io.capstan.server.metrics;
 
 /** The catalog of all metrics, which are named {@code capstan_<area>_<what>_<unit>}. */
 public enum Metric {
+  CLIENT_REQUESTS(
+      "capstan_client_requests_total",
+      Kind.COUNTER,
+      Labels.OUTCOME,
+      "requests that clients sent to this node, each counted once with the outcome that its client saw"),
   REQUEST_DURATION(
       "capstan_request_duration_seconds",
       Kind.TIMER,
@@ -11,12 +16,12 @@ public enum Metric {
       "capstan_request_refused_total",
       Kind.COUNTER,
       Labels.REQUEST,
-      "operations that failed and definitely did not take effect"),
+      "client requests that failed or were rejected, and definitely did not take effect"),
   REQUEST_UNKNOWN(
       "capstan_request_unknown_total",
       Kind.COUNTER,
       Labels.REQUEST,
-      "operations that failed but may have taken effect"),
+      "client requests that failed but may have taken effect"),
   REQUEST_IN_FLIGHT(
       "capstan_request_in_flight_bytes",
       Kind.GAUGE,
@@ -184,6 +189,11 @@ public enum Metric {
       Kind.COUNTER,
       Labels.NONE,
       "comparisons in which this node's replica of a shard differed from the others; alert on any"),
+  RAFT_UNREADABLE(
+      "capstan_raft_unreadable_replicas_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "comparisons in which this node could not read its replica of a shard; alert on any"),
   SESSIONS(
       "capstan_session_open_sessions",
       Kind.GAUGE,
@@ -490,6 +500,8 @@ public enum Metric {
     SHARD,
     /** The peer label, which names another member of the cluster. */
     PEER,
+    /** The api, keyspace, outcome and code labels. */
+    OUTCOME,
     /** The method label, which names a gRPC method. */
     METHOD,
     /** The method label and the gRPC status code. */

@@ -1,6 +1,5 @@
 package io.capstan.server.metrics;
 
-import io.capstan.error.Failure;
 import io.capstan.server.metrics.Metric.Kind;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation.KindCase;
@@ -22,6 +21,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -51,12 +51,14 @@ public final class Metrics implements AutoCloseable {
   private final Map<MultiGauge, Supplier<List<MultiGauge.Row<?>>>> labeled =
       new ConcurrentHashMap<>();
 
+  private final Queue<Runnable> beforeScrape = new ConcurrentLinkedQueue<>();
+
   public Metrics() {
     counted.add(JvmMeters.register(registry));
   }
 
   /**
-   * Records {@code count} successful operations that completed together.
+   * Records the latency of {@code count} operations that completed together.
    *
    * @param level the consistency level of a read, or LEVEL_UNSPECIFIED for a write
    * @param keyspace an existing keyspace, or empty if the operation has none
@@ -69,10 +71,11 @@ public final class Metrics implements AutoCloseable {
     }
   }
 
-  /** Records a failure; see {@link #requestsDone}. An unknown keyspace is passed as empty. */
-  public void requestFailed(
-      KindCase operation, Level level, String keyspace, long elapsedNanos, Failure failure) {
-    requests.of(operation, level, keyspace).failed(elapsedNanos, failure);
+  /** Creates the counters of client requests, which label only the keyspaces that exist. */
+  public ClientMeters newClientMeters(Predicate<String> keyspaceExists) {
+    var clients = new ClientMeters(registry, labels, requests, keyspaceExists);
+    beforeScrape.add(clients::recordOverdue);
+    return clients;
   }
 
   public void batchSubmitted(int operations, int bytes) {
@@ -162,6 +165,7 @@ public final class Metrics implements AutoCloseable {
 
   /** Returns all metrics in the Prometheus text format. */
   public synchronized String scrape() {
+    beforeScrape.forEach(Runnable::run);
     labeled.forEach((gauge, rows) -> gauge.register(rows.get(), true));
     return registry.scrape();
   }

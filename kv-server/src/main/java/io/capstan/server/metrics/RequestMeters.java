@@ -98,9 +98,8 @@ final class RequestMeters {
       duration.record(elapsedNanos, TimeUnit.NANOSECONDS);
     }
 
-    void failed(long elapsedNanos, Failure failure) {
-      done(elapsedNanos);
-      (failure.definite() ? refused : unknown).increment();
+    void failed(Failure failure, int count) {
+      (failure.definite() ? refused : unknown).increment(count);
     }
 
     private void addTo(RequestTotals.Builder totals) {

@@ -5,6 +5,7 @@ import io.capstan.error.Failure;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.gateway.Gateway;
 import io.capstan.server.membership.ClusterState;
+import io.capstan.server.metrics.ClientMeters;
 import io.capstan.server.security.Access;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
@@ -19,6 +20,7 @@ import java.util.function.Supplier;
  */
 public record Backend(
     Gateway gateway,
+    ClientMeters clients,
     Supplier<ClusterState> cluster,
     Access access,
     BiFunction<String, ReadMergesRequest, CompletionStage<ReadMergesResponse>> merges,

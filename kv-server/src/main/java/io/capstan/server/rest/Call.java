@@ -11,6 +11,7 @@ import io.capstan.server.security.Caller;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
+import io.capstan.v1.Operation.KindCase;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.OutcomeHeader;
@@ -151,15 +152,22 @@ final class Call {
   CompletionStage<Outcome> execute(Operation operation) {
     return backend
         .gateway()
-        .execute(caller, header.build(), operation, operationTimeout())
+        .execute(caller, headerFor(operation.getKindCase()), operation, operationTimeout())
         .thenApply(done -> note(done.header(), done.outcome()));
   }
 
   CompletionStage<Outcome> scan(Scan scan, boolean reverse) {
     return backend
         .gateway()
-        .scan(caller, header.build(), scan, reverse, operationTimeout())
+        .scan(caller, headerFor(KindCase.SCAN), scan, reverse, operationTimeout())
         .thenApply(done -> note(done.header(), done.outcome()));
+  }
+
+  /** Builds the header of the next operation, which also labels the request in the metrics. */
+  private OperationHeader headerFor(KindCase operation) {
+    OperationHeader built = header.build();
+    request.counted().describe(operation, built);
+    return built;
   }
 
   /** Returns the requested level, or else the keyspace's default. */

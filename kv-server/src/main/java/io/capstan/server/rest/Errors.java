@@ -30,18 +30,19 @@ public final class Errors {
     Error error = cause.error();
     Response response =
         response(
-            status(failure),
-            failure.name(),
-            error.getMessage(),
-            json -> {
-              outcome(
-                  json,
-                  failure.definite(),
-                  failure.mayPass() && (failure.definite() || repeatable));
-              if (!error.getTryNode().isEmpty()) {
-                json.writeStringField("try_node", error.getTryNode());
-              }
-            });
+                status(failure),
+                failure.name(),
+                error.getMessage(),
+                json -> {
+                  outcome(
+                      json,
+                      failure.definite(),
+                      failure.mayPass() && (failure.definite() || repeatable));
+                  if (!error.getTryNode().isEmpty()) {
+                    json.writeStringField("try_node", error.getTryNode());
+                  }
+                })
+            .withFailure(failure);
     long retrySeconds = Math.max(1, (error.getRetryAfterMillis() + 999L) / 1000);
     return switch (response.status()) {
       case 401 -> response.withHeader("WWW-Authenticate", "Bearer realm=\"capstan\"");

@@ -11,8 +11,12 @@ import io.capstan.server.http.BodyStream;
 import io.capstan.server.http.Request;
 import io.capstan.server.http.Response;
 import io.capstan.server.http.SameOriginGuard;
+import io.capstan.server.metrics.ClientRequest;
+import io.capstan.server.metrics.ClientRequest.Kind;
+import io.capstan.server.metrics.FrontEnd;
 import io.capstan.server.security.Authenticator;
 import io.capstan.server.security.Caller;
+import io.capstan.v1.OperationHeader;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -75,6 +79,13 @@ public final class RestApi implements AutoCloseable {
             ? Errors.of(Errors.memoryExhausted(), true)
             : Errors.refusal(status, Failure.INVALID_ARGUMENT.name(), message);
     return response.withHeaders(INERT);
+  }
+
+  /** Begins a request in the metrics, for a path that the API {@link #owns}. */
+  public ClientRequest count(String rawPath) {
+    return backend
+        .clients()
+        .begin(rawPath.startsWith(PLAYGROUND) ? FrontEnd.PLAYGROUND : FrontEnd.HTTP, Kind.SHORT);
   }
 
   /** Decides on a request for a path that the API {@link #owns}. */
@@ -142,6 +153,9 @@ public final class RestApi implements AutoCloseable {
   }
 
   private Admission accept(Request head, Route route, Target target) {
+    head.counted()
+        .describe(
+            route.operation(), OperationHeader.newBuilder().setKeyspace(target.keyspace()).build());
     Caller caller = authorize(head, route, target);
     Query query = Query.parse(head.query(), route.parameters());
     for (String name : route.refusedHeaders()) {

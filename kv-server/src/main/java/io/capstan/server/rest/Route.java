@@ -2,6 +2,7 @@ package io.capstan.server.rest;
 
 import io.capstan.limits.Limits;
 import io.capstan.server.security.Need;
+import io.capstan.v1.Operation.KindCase;
 import io.capstan.v1.Role;
 import java.util.List;
 import java.util.stream.Stream;
@@ -64,6 +65,20 @@ enum Route {
       case OPENAPI, KEYSPACES -> Need.KNOWN;
       case SCAN, GET, HEAD, BATCH, TRANSACT, WATCH -> Need.of(Role.ROLE_READ, keyspace);
       case PUT, DELETE, INCREMENT -> Need.of(Role.ROLE_WRITE, keyspace);
+    };
+  }
+
+  /** Returns the operation label of a request that ends before it reaches the gateway. */
+  KindCase operation() {
+    return switch (this) {
+      case OPENAPI, KEYSPACES, BATCH -> KindCase.KIND_NOT_SET;
+      case SCAN -> KindCase.SCAN;
+      case GET, HEAD -> KindCase.GET;
+      case PUT -> KindCase.PUT;
+      case DELETE -> KindCase.DELETE;
+      case INCREMENT -> KindCase.INCREMENT;
+      case TRANSACT -> KindCase.TRANSACT;
+      case WATCH -> KindCase.READ_CHANGES;
     };
   }
 

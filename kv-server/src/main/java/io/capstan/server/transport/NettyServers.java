@@ -8,6 +8,7 @@ import io.grpc.BindableService;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.ServerCredentials;
 import io.grpc.ServerInterceptor;
+import io.grpc.ServerStreamTracer;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
@@ -54,6 +55,7 @@ public final class NettyServers implements ServerFactory {
   private final ServerCredentials credentials;
   private final int threads;
   private final List<ServerInterceptor> interceptors;
+  private final List<ServerStreamTracer.Factory> tracers;
   private final Consumer<Channel> accepted;
 
   /**
@@ -64,17 +66,19 @@ public final class NettyServers implements ServerFactory {
       ServerCredentials credentials,
       int threads,
       List<ServerInterceptor> interceptors,
+      List<ServerStreamTracer.Factory> tracers,
       Consumer<Channel> accepted) {
     this.credentials = credentials;
     this.threads = threads;
     this.interceptors = List.copyOf(interceptors);
+    this.tracers = List.copyOf(tracers);
     this.accepted = accepted;
   }
 
   /** Returns a factory for servers without TLS, for trusted networks only. */
   public static NettyServers plaintext(int threads, List<ServerInterceptor> interceptors) {
     return new NettyServers(
-        InsecureServerCredentials.create(), threads, interceptors, connection -> {});
+        InsecureServerCredentials.create(), threads, interceptors, List.of(), connection -> {});
   }
 
   @Override
@@ -83,6 +87,7 @@ public final class NettyServers implements ServerFactory {
         new MultiThreadIoEventLoopGroup(
             threads, Threads.unblocked("capstan-server"), NioIoHandler.newFactory());
     NettyServerBuilder builder = builder(address, credentials, eventLoops, this::accept);
+    tracers.forEach(builder::addStreamTracerFactory);
     if (!(credentials instanceof InsecureServerCredentials)) {
       builder.addStreamTracerFactory(new AnonymousCalls(eventLoops));
     }

@@ -107,7 +107,7 @@ class AdminHttpTest {
     HttpRequest post = request("/metrics").POST(BodyPublishers.ofString("x")).build();
     HttpResponse<String> response = client.send(post, BodyHandlers.ofString());
     assertEquals(405, response.statusCode());
-    assertEquals(Optional.of("GET"), response.headers().firstValue("Allow"));
+    assertEquals(Optional.of("GET, HEAD"), response.headers().firstValue("Allow"));
   }
 
   @Test

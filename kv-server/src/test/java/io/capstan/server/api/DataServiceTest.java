@@ -17,6 +17,7 @@ import io.capstan.server.config.ServerConfig;
 import io.capstan.server.coordinator.OneNode;
 import io.capstan.server.gateway.Gateways;
 import io.capstan.server.membership.MembershipView;
+import io.capstan.server.metrics.Metrics;
 import io.capstan.server.replication.Await;
 import io.capstan.server.security.Access;
 import io.capstan.server.transport.UnreadableRequests;
@@ -97,6 +98,7 @@ class DataServiceTest {
         node.coordinator,
         operations,
         Gateways.isolated(node::state, operations, workers, ticker),
+        new Metrics().newClientMeters(keyspace -> true),
         workers,
         ticker,
         config.timeouts(),

@@ -22,6 +22,8 @@ class MetricsPageTest {
       - `shard`: the ID of a STRONG shard. A series ends when the node no longer has a replica of the shard.
       - `peer`: the ID of the other node, for anti-entropy metrics.
       - `method`, `code`: the method of the etcd API, such as `Range`, and the gRPC status code, such as `OK`.
+      - `api`, `outcome`, `code`: the front end, the [outcome](operations/monitoring.md#request-outcomes) of a client's
+        request, and its [error code](errors.md) or `OK`.
 
       A timer is a Prometheus histogram, with buckets, `_count` and `_sum`. A summary has `_count`
       and `_sum`. Both also have a gauge `…_max`, the largest value of the last few minutes.
@@ -52,6 +54,7 @@ class MetricsPageTest {
     return switch (labels) {
       case NONE -> "";
       case REQUEST -> "operation, level, keyspace";
+      case OUTCOME -> "api, keyspace, outcome, code";
       case KEYSPACE -> "keyspace";
       case SHARD -> "shard";
       case PEER -> "peer";

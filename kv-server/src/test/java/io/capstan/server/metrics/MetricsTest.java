@@ -10,6 +10,7 @@ import io.capstan.error.Failure;
 import io.capstan.server.metrics.Metric.Kind;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation.KindCase;
+import io.capstan.v1.OperationHeader;
 import io.capstan.v1.ReadStaleness;
 import io.capstan.v1.RequestTotals;
 import io.capstan.v1.RequestsWithin;
@@ -47,7 +48,7 @@ class MetricsTest {
   void onlyTheAllowedLabelsAreScraped() {
     touchEverything();
     Set<String> allowedAndTheBucketBound =
-        Set.of("operation", "level", "keyspace", "method", "code", "le");
+        Set.of("operation", "level", "keyspace", "method", "code", "api", "outcome", "le");
     assertEquals(new TreeSet<>(allowedAndTheBucketBound), found(LABEL));
   }
 
@@ -125,11 +126,9 @@ class MetricsTest {
 
   @Test
   void failuresAreRefusedOrUnknownNeverBoth() {
-    metrics.requestFailed(KindCase.PUT, Level.LEVEL_UNSPECIFIED, "orders", 1, Failure.NOT_LEADER);
-    metrics.requestFailed(
-        KindCase.PUT, Level.LEVEL_UNSPECIFIED, "orders", 1, Failure.OUTCOME_UNKNOWN);
-    metrics.requestFailed(
-        KindCase.PUT, Level.LEVEL_UNSPECIFIED, "orders", 1, Failure.DEADLINE_EXCEEDED);
+    failPut(Failure.NOT_LEADER);
+    failPut(Failure.OUTCOME_UNKNOWN);
+    failPut(Failure.DEADLINE_EXCEEDED);
     String labels = "{keyspace=\"orders\",level=\"none\",operation=\"put\"}";
     assertScraped("capstan_request_refused_total" + labels + " 1");
     assertScraped("capstan_request_unknown_total" + labels + " 2");
@@ -189,15 +188,24 @@ class MetricsTest {
     assertScraped("capstan_read_round_reads_sum 8");
   }
 
+  private void failPut(Failure failure) {
+    metrics.requestsDone(KindCase.PUT, Level.LEVEL_UNSPECIFIED, "orders", 1, 1);
+    metrics
+        .newClientMeters("orders"::equals)
+        .begin(FrontEnd.GRPC, ClientRequest.Kind.SHORT)
+        .describe(KindCase.PUT, OperationHeader.newBuilder().setKeyspace("orders").build())
+        .answered(failure);
+  }
+
   private void touchEverything() {
     metrics.requestsDone(KindCase.GET, Level.LEVEL_STRONG, "orders", 1_000, 1);
-    metrics.requestFailed(
-        KindCase.PUT, Level.LEVEL_UNSPECIFIED, "orders", 1_000, Failure.OVERLOADED);
+    failPut(Failure.OVERLOADED);
     metrics.batchSubmitted(3, 1_000);
     metrics.readRoundDone(2);
     metrics.readRoundFailed(2);
     metrics.count(Metric.RAFT_ENTRIES, () -> 1);
     metrics.count(Metric.RAFT_DIFFERENCES, () -> 1);
+    metrics.count(Metric.RAFT_UNREADABLE, () -> 1);
     metrics.count(Metric.ACCESS_REFUSED, () -> 1);
     metrics.count(Metric.COPIED, () -> 1);
     metrics.count(Metric.REQUEST_OVER_RATE, () -> 1);

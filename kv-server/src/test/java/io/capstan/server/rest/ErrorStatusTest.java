@@ -20,6 +20,7 @@ import io.capstan.server.coordinator.Response;
 import io.capstan.server.gateway.Gateways;
 import io.capstan.server.gateway.LocalOperations;
 import io.capstan.server.membership.ClusterState;
+import io.capstan.server.metrics.Metrics;
 import io.capstan.server.replication.Await;
 import io.capstan.server.rest.ApiClient.Reply;
 import io.capstan.server.security.Access;
@@ -163,6 +164,7 @@ class ErrorStatusTest implements LocalOperations {
     Backend backend =
         new Backend(
             Gateways.isolated(cluster, this, Runnable::run, ticker),
+            new Metrics().newClientMeters(keyspace -> true),
             cluster,
             new Access(cluster, InstantSource.system()),
             (node, read) -> new CompletableFuture<>(),

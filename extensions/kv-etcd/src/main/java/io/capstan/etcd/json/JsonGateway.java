@@ -5,10 +5,13 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.capstan.error.CapstanException;
 import io.capstan.etcd.auth.EtcdCallers;
 import io.capstan.etcd.store.EtcdError;
+import io.capstan.etcd.store.EtcdOutcomes;
 import io.capstan.server.http.Admission;
 import io.capstan.server.http.HttpServer;
 import io.capstan.server.http.Request;
 import io.capstan.server.http.Response;
+import io.capstan.server.metrics.ClientRequest;
+import io.capstan.server.metrics.FrontEnd;
 import io.capstan.server.security.Caller;
 import io.capstan.server.transport.AnonymousCalls;
 import io.grpc.Metadata;
@@ -36,6 +39,7 @@ public final class JsonGateway implements HttpServer.Handler {
 
   private final Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
   private final EtcdCallers callers;
+  private final EtcdOutcomes outcomes;
   private final Probes probes;
   private final Executor eventLoop;
 
@@ -45,6 +49,7 @@ public final class JsonGateway implements HttpServer.Handler {
   public JsonGateway(
       List<ServerServiceDefinition> services,
       EtcdCallers callers,
+      EtcdOutcomes outcomes,
       Probes probes,
       Executor eventLoop) {
     for (ServerServiceDefinition service : services) {
@@ -53,8 +58,16 @@ public final class JsonGateway implements HttpServer.Handler {
           .forEach(method -> methods.put(method.getMethodDescriptor().getBareMethodName(), method));
     }
     this.callers = callers;
+    this.outcomes = outcomes;
     this.probes = probes;
     this.eventLoop = eventLoop;
+  }
+
+  @Override
+  public ClientRequest count(String method, String rawPath) {
+    return Routes.method(rawPath)
+        .map(name -> outcomes.begin(FrontEnd.ETCD_JSON, name))
+        .orElse(ClientRequest.UNCOUNTED);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.capstan.etcd.json;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import io.capstan.etcd.store.EtcdError;
 import io.capstan.server.http.BodyStream;
 import io.capstan.server.http.Response;
 import io.grpc.Status;
@@ -83,9 +84,10 @@ final class JsonReply implements BodyStream {
     } else {
       respond(
           new Response(
-              JsonResponses.httpStatus(result),
-              JsonResponses.HEADERS,
-              JsonResponses.errorLine(result)));
+                  JsonResponses.httpStatus(result),
+                  JsonResponses.HEADERS,
+                  JsonResponses.errorLine(result))
+              .withFailure(EtcdError.failureOf(result)));
     }
   }
 

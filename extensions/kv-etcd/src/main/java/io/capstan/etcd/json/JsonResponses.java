@@ -3,6 +3,7 @@ package io.capstan.etcd.json;
 import static com.google.protobuf.ByteString.copyFromUtf8;
 
 import com.google.protobuf.ByteString;
+import io.capstan.etcd.store.EtcdError;
 import io.capstan.server.http.Response;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpResponseStatus;
@@ -26,8 +27,9 @@ final class JsonResponses {
   static Response error(Status status) {
     String text = text(status);
     return of(
-        httpStatus(status),
-        JsonPrinter.object("error", text, "code", status.getCode().value(), "message", text));
+            httpStatus(status),
+            JsonPrinter.object("error", text, "code", status.getCode().value(), "message", text))
+        .withFailure(EtcdError.failureOf(status));
   }
 
   /** Returns the last line of a stream that failed. */

@@ -1,8 +1,12 @@
 package io.capstan.etcd.store;
 
 import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.server.metrics.CallOutcomes;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import java.util.Objects;
+import java.util.stream.Stream;
 
 /** etcd's errors. Clients recognize them by their text, which must match etcd's exactly. */
 public enum EtcdError {
@@ -74,7 +78,36 @@ public enum EtcdError {
       case INVALID_ARGUMENT -> Status.INVALID_ARGUMENT.withDescription(own);
       default ->
           (failure.failure().retryable() ? Status.UNAVAILABLE : Status.UNKNOWN)
-              .withDescription(own);
+              .withDescription(own)
+              .withCause(failure);
+    };
+  }
+
+  /** Returns the error code under which the metrics count a status other than OK. */
+  public static Failure failureOf(Status status) {
+    if (status.getCause() instanceof CapstanException cause) {
+      return cause.failure();
+    }
+    return Stream.of(values())
+        .filter(error -> Objects.equals(error.status.getDescription(), status.getDescription()))
+        .findFirst()
+        .map(EtcdError::failure)
+        .orElseGet(() -> CallOutcomes.failureOf(status));
+  }
+
+  private Failure failure() {
+    return switch (this) {
+      case COMPACTED -> Failure.REVISION_COMPACTED;
+      case FUTURE_REVISION -> Failure.REVISION_AHEAD;
+      case LEASE_NOT_FOUND -> Failure.LEASE_UNKNOWN;
+      case LEASE_EXISTS -> Failure.LEASE_EXISTS;
+      case KEY_NOT_FOUND, NOT_ELECTED, NOBODY_ELECTED -> Failure.ROW_ABSENT;
+      case NO_SPACE -> Failure.DISK_FULL;
+      case TOO_MANY_OPS, REQUEST_TOO_LARGE -> Failure.LIMIT_EXCEEDED;
+      case AUTH_FAILED, USER_EMPTY -> Failure.UNAUTHENTICATED;
+      case LEADER_NOT_PROVIDED -> Failure.INVALID_ARGUMENT;
+      case TIMED_OUT -> Failure.OUTCOME_UNKNOWN;
+      default -> CallOutcomes.failureOf(status);
     };
   }
 

@@ -11,6 +11,9 @@ import io.capstan.server.gateway.LocalOperations;
 import io.capstan.server.http.Admission;
 import io.capstan.server.http.Request;
 import io.capstan.server.http.SameOriginGuard;
+import io.capstan.server.metrics.ClientRequest;
+import io.capstan.server.metrics.ClientRequest.Kind;
+import io.capstan.server.metrics.FrontEnd;
 import io.capstan.server.rest.Backend;
 import io.capstan.server.rest.Errors;
 import io.capstan.server.rest.Json;
@@ -98,18 +101,29 @@ public final class Playground {
     return path.equals(ROWS) || path.equals(LINKS) || path.startsWith(NODES);
   }
 
+  /** Begins a request in the metrics. A relayed request is counted by the node that answers it. */
+  public ClientRequest count(String method, String rawPath) {
+    if (rawPath.startsWith(NODES)) {
+      return backend.clients().begin(FrontEnd.PLAYGROUND, Kind.CARRIER);
+    }
+    return method.equals("POST") && rawPath.equals(ROWS)
+        ? backend.clients().begin(FrontEnd.PLAYGROUND, Kind.SHORT)
+        : ClientRequest.UNCOUNTED;
+  }
+
   /** Handles a GET request, or returns empty if the path is unknown. */
   public Optional<CompletionStage<Reply>> get(String path) {
     return switch (path) {
       case ROWS -> Optional.of(CompletableFuture.completedFuture(Reply.of(this::writeFeatures)));
-      case LINKS -> Optional.of(respond(links::state));
+      case LINKS -> Optional.of(respond(ClientRequest.UNCOUNTED, links::state));
       default -> Optional.empty();
     };
   }
 
   /** Handles a POST request. The returned stage never fails: errors become error responses. */
-  public CompletionStage<Reply> post(PostRequest posted) {
+  public CompletionStage<Reply> post(PostRequest posted, ClientRequest counted) {
     return respond(
+        counted,
         () -> {
           check(posted);
           if (posted.path().startsWith(NODES)) {
@@ -120,7 +134,7 @@ public final class Playground {
               callers.identify(posted.authorization(), List.of(), posted.address(), posted.path());
           return posted.path().equals(LINKS)
               ? links.change(caller, posted.body())
-              : rows.answer(caller, RowRequest.parse(posted.body()));
+              : rows.answer(caller, RowRequest.parse(posted.body()), counted);
         });
   }
 
@@ -178,7 +192,8 @@ public final class Playground {
     return address;
   }
 
-  private CompletionStage<Reply> respond(Supplier<CompletionStage<Reply>> work) {
+  private CompletionStage<Reply> respond(
+      ClientRequest counted, Supplier<CompletionStage<Reply>> work) {
     return CompletableFuture.supplyAsync(work, workers)
         .thenCompose(Function.identity())
         .exceptionally(
@@ -187,6 +202,7 @@ public final class Playground {
               if (refusal.failure() == Failure.INTERNAL) {
                 LOG.error("the playground failed", failure);
               }
+              counted.answered(refusal.failure());
               return Reply.refused(refusal);
             });
   }

@@ -1,10 +1,12 @@
 package io.capstan.server.admin.playground;
 
 import com.google.protobuf.ByteString;
+import io.capstan.error.Failure;
 import io.capstan.server.coordinator.Request;
 import io.capstan.server.coordinator.Response;
 import io.capstan.server.gateway.LocalOperations;
 import io.capstan.server.membership.ClusterState;
+import io.capstan.server.metrics.ClientRequest;
 import io.capstan.server.rest.Backend;
 import io.capstan.server.rest.Json;
 import io.capstan.server.rest.Replicas;
@@ -26,7 +28,10 @@ record Rows(String self, Backend backend, LocalOperations operations) {
   private static final Duration DEADLINE = Duration.ofSeconds(3);
 
   /** Executes a request, or throws if it is malformed or not permitted. */
-  CompletionStage<Reply> answer(Caller caller, RowRequest rowRequest) {
+  CompletionStage<Reply> answer(Caller caller, RowRequest rowRequest, ClientRequest counted) {
+    counted.describe(
+        rowRequest.operation().getKindCase(),
+        rowRequest.header().toBuilder().setNoForwarding(true).build());
     ClusterState state = backend.gateway().cluster();
     SessionToken seen = state.session(rowRequest.session());
     long began = backend.ticker().nanos();
@@ -42,7 +47,13 @@ record Rows(String self, Backend backend, LocalOperations operations) {
     return backend
         .gateway()
         .executeLocally(caller, request.header(), request.operation(), DEADLINE)
-        .thenApply(done -> Reply.of(answer(state, rowRequest, seen, began, done)::write));
+        .thenApply(
+            done -> {
+              if (done.outcome().hasError()) {
+                counted.answered(Failure.of(done.outcome().getError().getCode()));
+              }
+              return Reply.of(answer(state, rowRequest, seen, began, done)::write);
+            });
   }
 
   private RowAnswer answer(

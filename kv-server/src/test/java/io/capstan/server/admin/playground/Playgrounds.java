@@ -9,6 +9,8 @@ import io.capstan.server.coordinator.OneNode;
 import io.capstan.server.gateway.Gateway;
 import io.capstan.server.gateway.Gateways;
 import io.capstan.server.membership.ClusterState;
+import io.capstan.server.metrics.ClientRequest;
+import io.capstan.server.metrics.Metrics;
 import io.capstan.server.replication.Await;
 import io.capstan.server.rest.Backend;
 import io.capstan.server.rest.RestApi;
@@ -77,7 +79,12 @@ public final class Playgrounds {
   private Backend backend() {
     Gateway gateway = Gateways.isolated(this::state, operations, Runnable::run, Ticker.system());
     return new Backend(
-        gateway, this::state, access, (id, read) -> new CompletableFuture<>(), Ticker.system());
+        gateway,
+        new Metrics().newClientMeters(keyspace -> true),
+        this::state,
+        access,
+        (id, read) -> new CompletableFuture<>(),
+        Ticker.system());
   }
 
   private ClusterState state() {
@@ -108,6 +115,6 @@ public final class Playgrounds {
   }
 
   static Reply send(Playground playground, PostRequest posted) {
-    return Await.result(playground.post(posted));
+    return Await.result(playground.post(posted, ClientRequest.UNCOUNTED));
   }
 }
