@@ -41,8 +41,8 @@ import org.junit.jupiter.api.Test;
 final class SchemaTest {
   private static final Path GOLDEN = Path.of("src", "test", "resources", "wire", "schema.txt");
 
-  /** The same text of the first release. */
-  private static final Path RELEASED = GOLDEN.resolveSibling("schema-53c4fc9.txt");
+  /** The same text of the latest release, which includes those of the earlier ones. */
+  private static final Path RELEASED = GOLDEN.resolveSibling("schema-e3133d3.txt");
 
   private static final List<FileDescriptor> FILES =
       List.of(

@@ -99,7 +99,7 @@ class StoredFormatIT {
     theFeaturesOfRelease2Work(cluster, client);
     aDeletedRowIsWrittenAgain(client);
     assertEquals(8, client.keyspace("strong").increment(bytes("n"), 1).value().value());
-    theBackupIsRestored(cluster, directory.resolve("backup"), backedUp);
+    theBackupIsRestored(cluster, directory.resolve("backup"), StoredRelease2.ROWS, backedUp);
     assertEquals(
         List.of(),
         get(client.admin().users()).stream()
@@ -108,6 +108,46 @@ class StoredFormatIT {
             .toList(),
         "the drops have revoked the grants");
     theUpgradeIsFinished(cluster, directory.resolve("backup"), backedUp);
+  }
+
+  @Test
+  @Tag("slow")
+  @Tag("compatibility")
+  void theClusterOfRelease3OpensAndItsBackupIsRestored() throws IOException {
+    ProcessCluster cluster = StoredRelease3.CLUSTER.unpack(lab);
+    Path directory = lab.directory(StoredRelease3.CLUSTER.id());
+    cluster.start();
+    CapstanClient client = lab.client(cluster.addresses());
+    theSessionContinues(cluster, Files.readAllBytes(directory.resolve(StoredRelease3.SESSION)));
+    StoredRelease3.assertBank(client);
+    everyReplicaHas(StoredRelease3.ROWS, cluster, client);
+    Map<String, Map<String, String>> backedUp = permanentRows(StoredRelease3.ROWS, client);
+    backedUp.values().forEach(keyspace -> keyspace.remove(MISSED));
+
+    Shell kv = new Shell();
+    String server = cluster.addresses().get(0);
+    assertEquals(
+        0, kv.run("admin", "upgrade", "--finish", "--server", server, "--timeout", "1m"), kv::err);
+    cluster.killAll();
+    cluster.start();
+    StoredRelease3.ROWS.forEach(rows -> rows.assertIn(client));
+    theFeaturesOfRelease3Work(client);
+
+    theBackupIsRestored(cluster, directory.resolve("backup"), StoredRelease3.ROWS, backedUp);
+    CapstanClient restored = lab.client(cluster.addresses());
+    StoredRelease3.assertBank(restored);
+    StoredRelease3.assertCrdts(restored);
+  }
+
+  private static void theFeaturesOfRelease3Work(CapstanClient client) {
+    StoredRelease3.assertLayout(client);
+    StoredRelease3.assertBank(client);
+    StoredRelease3.assertCrdts(client);
+    StoredRelease3.assertUser(client);
+    StoredRelease2.assertHistory(client);
+    StoredRelease2.assertLock(client);
+    StoredRelease2.assertQueue(client);
+    StoredRelease2.assertRegisters(client);
   }
 
   /** Until then, release 2 can open the directories, and what it lacks is refused. */
@@ -129,7 +169,7 @@ class StoredFormatIT {
     assertTrue(Files.readString(identity).startsWith("format=3"));
     AutomaticGrowthIT.awaitStatus(cluster, "off because an earlier release formed the cluster");
     assertEquals(0, kv.run(replace), kv::err);
-    assertEquals(expected, permanentRows(lab.client(cluster.addresses())));
+    assertEquals(expected, permanentRows(StoredRelease2.ROWS, lab.client(cluster.addresses())));
   }
 
   private static long hints(CapstanClient client) {
@@ -198,7 +238,7 @@ class StoredFormatIT {
 
   /** Returns the cluster's verified rows, without the writes that followed the backup. */
   private static Map<String, Map<String, String>> rowsAtTheTimeOfTheBackup(CapstanClient client) {
-    Map<String, Map<String, String>> rows = permanentRows(client);
+    Map<String, Map<String, String>> rows = permanentRows(StoredRelease2.ROWS, client);
     rows.values().forEach(keyspace -> keyspace.remove(MISSED));
     Objects.requireNonNull(rows.get("eventual"))
         .put("0042", "0042;LATIN CAPITAL LETTER B;Lu;0;L;;;;;N;;;;0062;");
@@ -207,7 +247,10 @@ class StoredFormatIT {
 
   /** Drops all keyspaces first, which saves starting another cluster to restore to. */
   private void theBackupIsRestored(
-      ProcessCluster cluster, Path backup, Map<String, Map<String, String>> expected) {
+      ProcessCluster cluster,
+      Path backup,
+      List<StoredRows> keyspaces,
+      Map<String, Map<String, String>> expected) {
     CapstanClient admin = lab.client(cluster.addresses());
     List<String> before = keyspaceSettings(admin);
     get(admin.cluster())
@@ -221,8 +264,8 @@ class StoredFormatIT {
     CapstanClient client = lab.client(cluster.addresses());
     Lab.awaitAgreement(client);
     assertEquals(before, keyspaceSettings(client));
-    assertEquals(expected, permanentRows(client));
-    for (StoredRows stored : StoredRelease2.ROWS) {
+    assertEquals(expected, permanentRows(keyspaces, client));
+    for (StoredRows stored : keyspaces) {
       Keyspace rows = client.keyspace(stored.keyspace());
       stored.expiring().forEach(row -> row.assertRestoredIn(rows));
     }
@@ -236,9 +279,10 @@ class StoredFormatIT {
         .toList();
   }
 
-  private static Map<String, Map<String, String>> permanentRows(CapstanClient client) {
+  private static Map<String, Map<String, String>> permanentRows(
+      List<StoredRows> keyspaces, CapstanClient client) {
     Map<String, Map<String, String>> all = new HashMap<>();
-    for (StoredRows stored : StoredRelease2.ROWS) {
+    for (StoredRows stored : keyspaces) {
       Map<String, String> rows = new HashMap<>();
       stored
           .permanent(client.keyspace(stored.keyspace()))
