@@ -6,6 +6,7 @@ import io.grpc.ChannelCredentials;
 import io.grpc.ClientInterceptor;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
@@ -20,10 +21,10 @@ import java.util.concurrent.TimeUnit;
  * A factory of channels that share a small group of Netty event loops. Thread-safe.
  *
  * <p>Callbacks run on the event loops and must not block. gRPC's built-in retries are disabled,
- * because only the client knows which requests are safe to resend. A connection that receives
- * nothing for {@value #PING_SECONDS} s is pinged, even if it has no calls, and is closed after
- * another {@value #PING_TIMEOUT_SECONDS} s without a reply. A dead peer is detected by then, or
- * earlier through call timeouts.
+ * because only the client knows which requests are safe to resend. {@link ConnectionProbe} replaces
+ * a silently dropped connection within about 4 s. If the peer cannot be reached at all, gRPC's
+ * keepalive closes the connection after {@value #PING_SECONDS} s of silence and another {@value
+ * #PING_TIMEOUT_SECONDS} s without a reply.
  */
 public final class NettyChannels implements ChannelFactory {
 
@@ -31,6 +32,9 @@ public final class NettyChannels implements ChannelFactory {
   private static final int PING_SECONDS = 10;
 
   private static final int PING_TIMEOUT_SECONDS = 5;
+
+  /** Limits TCP's backoff between SYNs, which delays reconnecting after a partition. */
+  private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
 
   private final ChannelCredentials credentials;
   private final List<ClientInterceptor> interceptors;
@@ -59,10 +63,8 @@ public final class NettyChannels implements ChannelFactory {
   public ManagedChannel open(String hostPort) {
     channels.removeIf(ManagedChannel::isTerminated);
     ManagedChannel channel =
-        NettyChannelBuilder.forTarget(SystemNameResolverProvider.target(hostPort), credentials)
-            .eventLoopGroup(eventLoops)
-            .channelType(NioSocketChannel.class)
-            .directExecutor()
+        builder(hostPort)
+            .channelFactory(() -> probedSocket(hostPort))
             .intercept(interceptors)
             .disableRetry()
             .maxInboundMessageSize(Limits.ANSWER_BYTES_MAX)
@@ -77,6 +79,23 @@ public final class NettyChannels implements ChannelFactory {
       throw new IllegalStateException("the channel factory is closed");
     }
     return channel;
+  }
+
+  private NettyChannelBuilder builder(String hostPort) {
+    return NettyChannelBuilder.forTarget(SystemNameResolverProvider.target(hostPort), credentials)
+        .eventLoopGroup(eventLoops)
+        .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
+        .directExecutor();
+  }
+
+  private NioSocketChannel probedSocket(String hostPort) {
+    NioSocketChannel socket = new NioSocketChannel();
+    socket
+        .pipeline()
+        .addLast(
+            new ConnectionProbe(
+                () -> builder(hostPort).channelType(NioSocketChannel.class).build()));
+    return socket;
   }
 
   @Override
