@@ -24,6 +24,9 @@ final class Backoff {
 
   static final long PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
+  /** The minimum delay while a node holds an attempt, since further rounds are then only hedges. */
+  static final long OVERDUE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
   /** The delay, outside the budget, while a migration may have frozen the request's slices. */
   static final long FROZEN_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 

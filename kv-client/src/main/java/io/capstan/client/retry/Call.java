@@ -12,8 +12,10 @@ import io.capstan.error.GrpcErrors;
 import io.capstan.v1.Node;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.ResponseFrame;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -26,8 +28,12 @@ import org.jspecify.annotations.Nullable;
  * still return and the deadline is how long the caller is willing to wait. {@link WriteState}
  * decides whether a failed write is reported as definite or unknown.
  *
- * <p>A slow get is hedged by a second call to other nodes ({@link Hedges}), and the first response
- * wins.
+ * <p>An attempt that outlasts its hedge delay stays open ({@link OverdueAttempts}), while the
+ * rounds continue without its node. That is safe because all attempts of a write share one {@link
+ * Identity}.
+ *
+ * <p>A slow get is hedged much sooner, by a second call to other nodes ({@link Hedges}), and the
+ * first response wins.
  *
  * <p>Thread safety: one thread at a time runs the call, with handoff through {@link CallOwnership}.
  * Fields are confined to that thread, except those that the sweep reads.
@@ -60,7 +66,15 @@ final class Call implements Exchange.Listener, IdWaiter {
   private volatile @Nullable PendingHedge pendingHedge;
 
   private long sentNanos;
-  private volatile boolean hedged;
+
+  /** The second call of a hedged get. Set by the sweep. */
+  private volatile @Nullable Call hedgeCall;
+
+  /** The node that this call, if it is a hedge, has tried last. Read by the original call. */
+  private volatile @Nullable String hedgeNodeId;
+
+  /** Also read by the sweep, which resumes the call when a late response has arrived. */
+  private volatile OverdueAttempts overdue = OverdueAttempts.NONE;
 
   /** Returns true if the current backoff should end early. */
   private volatile BooleanSupplier backoffEndsEarly = Call::never;
@@ -124,11 +138,18 @@ final class Call implements Exchange.Listener, IdWaiter {
 
   /** Creates an internal call, which does not count toward the limit on calls in flight. */
   static Call uncounted(CallContext context, Request request) {
+    return prerequisite(context, request, request.deadlineNanos());
+  }
+
+  /**
+   * Creates an internal call that fails after {@code retryNanos} unless a node holds an attempt.
+   */
+  static Call prerequisite(CallContext context, Request request, long retryNanos) {
     return new Call(
         context,
         request,
         new WriteState(request),
-        Deadline.in(request.deadlineNanos(), context.ticker),
+        Deadline.in(retryNanos, request.deadlineNanos(), context.ticker),
         new CompletableFuture<>(),
         false,
         false);
@@ -156,15 +177,20 @@ final class Call implements Exchange.Listener, IdWaiter {
   }
 
   /**
-   * Handles expired timeouts, backoffs and hedge delays. Called only by the sweep.
+   * Handles late responses, and expired timeouts, backoffs and hedge delays. Called only by the
+   * sweep.
    *
    * @param mayHedge false if the process was just paused, so responses may be waiting unread
    */
   void tick(long nowNanos, boolean mayHedge) {
-    Exchange exchange = ownership.timedOutExchange(nowNanos);
+    boolean succeeded = overdue.anySucceeded();
+    Exchange exchange =
+        succeeded ? ownership.exchangeInFlight() : ownership.timedOutExchange(nowNanos);
     if (exchange != null) {
-      timeOut(exchange);
-    } else if (ownership.isParkedTooLong(nowNanos) || backoffEndsEarly.getAsBoolean()) {
+      detach(exchange, !succeeded);
+    } else if (succeeded
+        || ownership.isParkedTooLong(nowNanos)
+        || backoffEndsEarly.getAsBoolean()) {
       stopWaiting();
     } else if (mayHedge) {
       hedge(nowNanos);
@@ -178,9 +204,10 @@ final class Call implements Exchange.Listener, IdWaiter {
         && nowNanos - waiting.untilNanos() >= 0
         && ownership.isInFlight()
         && context.hedges.spend()) {
-      hedged = true;
+      Call second = new Call(this, waiting);
+      hedgeCall = second;
       pendingHedge = null;
-      var unused = new Call(this, waiting).start();
+      var unused = second.start();
     }
   }
 
@@ -208,12 +235,17 @@ final class Call implements Exchange.Listener, IdWaiter {
   private void step() {
     backoffEndsEarly = Call::never; // ending another wait early could grant the write a second id
     ClusterView view = context.views.current();
+    Optional<OverdueAttempts.Attempt> late = overdue.ended();
     if (future.isDone()) { // completed by the other call of a hedged get
       end();
+    } else if (late.isPresent()) {
+      endedLate(late.get());
     } else if (context.closed) {
       fail(CapstanException.of(Failure.CLIENT_CLOSED, "the client is closed"));
-    } else if (deadline.isPassed()) {
+    } else if (deadline.isPassed(!overdue.isEmpty())) {
       giveUp();
+    } else if (hedge && !overdue.isEmpty()) {
+      awaitOverdue(); // the original call tries the remaining nodes
     } else if (view == null) {
       awaitView();
     } else if (request.needsOnlyTheView()) {
@@ -272,10 +304,11 @@ final class Call implements Exchange.Listener, IdWaiter {
     write.identify(context.envelope.stamped(view, request, context.stamps, isLater));
   }
 
-  /** Runs a register write's first phase, within one attempt's timeout so it can be retried. */
+  /** Runs a register write's first phase. */
   private void readLatestStamp(ClusterView view) {
+    long retryNanos = deadline.hedgeNanos(context.ticker.nanos(), 0);
     var unused =
-        uncounted(context, FirstPhase.of(request, deadline.attemptNanos()))
+        prerequisite(context, FirstPhase.of(request, deadline.leftNanos()), retryNanos)
             .start()
             .whenComplete((answer, failure) -> latestStampSeen(view, failure));
   }
@@ -324,6 +357,12 @@ final class Call implements Exchange.Listener, IdWaiter {
   }
 
   private void attempt(Target target, ClusterView view) {
+    overdue.skipIn(callRoute);
+    Call second = hedgeCall;
+    String hedgedAt = second == null || second.hasEnded() ? null : second.hedgeNodeId;
+    if (hedgedAt != null) {
+      callRoute.skip(hedgedAt);
+    }
     callRoute
         .next(view, target)
         .ifPresentOrElse(to -> send(view, target, to), () -> endRound(view));
@@ -340,17 +379,25 @@ final class Call implements Exchange.Listener, IdWaiter {
   private void send(ClusterView view, Target target, Node to) {
     attempts++;
     write.routedBy(view);
-    long limit = deadline.attemptNanos();
+    sentNanos = context.ticker.nanos();
+    long limit = deadline.nodeTimeoutNanos(sentNanos);
     NodeStream stream = context.nodes.stream(to.getAddress());
     OperationHeader header = context.envelope.header(view, target, request, write, limit);
     levelRaised = header.getLevel() != request.header().getLevel();
     Exchange exchange = new Exchange(header, request.operation(), view.replicaSetOf(target), this);
-    sentNanos = context.ticker.nanos();
+    if (hedge) {
+      hedgeNodeId = to.getId();
+    }
     pendingHedge =
-        request.isGet() && !hedge && !hedged && context.envelope.servedByAny(view, target, request)
+        request.isGet()
+                && !hedge
+                && hedgeCall == null
+                && overdue.isEmpty()
+                && context.envelope.servedByAny(view, target, request)
             ? new PendingHedge(to.getId(), attempts, sentNanos + context.hedges.delayNanos())
             : null;
-    ownership.awaitResponse(exchange, sentNanos + limit);
+    int pollMillis = request.operation().getReadChanges().getWaitMillis();
+    ownership.awaitResponse(exchange, sentNanos + deadline.hedgeNanos(sentNanos, pollMillis));
     stream.send(exchange);
   }
 
@@ -381,16 +428,49 @@ final class Call implements Exchange.Listener, IdWaiter {
     proceed();
   }
 
-  private void timeOut(Exchange exchange) {
-    Exchange.Cancelled cancelled = exchange.cancel();
-    if (cancelled != Exchange.Cancelled.TOO_LATE) {
-      boolean sent = cancelled == Exchange.Cancelled.AFTER_IT_WAS_SENT;
-      lost(
-          sent,
-          CapstanException.of(
-              sent ? Failure.DEADLINE_EXCEEDED : Failure.UNAVAILABLE,
-              callRoute.described() + " did not respond in time"));
+  /** Stops waiting for the attempt in flight, which stays open if it was sent. */
+  private void detach(Exchange exchange, boolean timedOut) {
+    CompletableFuture<ResponseFrame.Item> answer = new CompletableFuture<>();
+    Exchange.Cancelled state = exchange.detach(answer);
+    if (state == Exchange.Cancelled.TOO_LATE) {
+      return;
     }
+    ownership.landed();
+    boolean sent = state == Exchange.Cancelled.AFTER_IT_WAS_SENT;
+    if (sent) {
+      setOverdue(
+          overdue.with(
+              new OverdueAttempts.Attempt(callRoute.node(), exchange, levelRaised, answer)));
+      context.limit.overdue();
+    }
+    if (timedOut) {
+      callRoute.unanswered();
+      reason.ended(FinalFailures.noResponse(callRoute.node(), sent), rounds);
+    }
+    proceed();
+  }
+
+  /** Handles the end of an overdue attempt like that of the current one. */
+  private void endedLate(OverdueAttempts.Attempt attempt) {
+    setOverdue(overdue.without(attempt));
+    callRoute.returnTo(attempt.node());
+    levelRaised = attempt.levelRaised();
+    ResponseFrame.Item answer;
+    try {
+      answer = attempt.answer().join();
+    } catch (CompletionException broken) {
+      lost(true, GrpcErrors.fromStatus(broken));
+      return;
+    }
+    if (attempt.hasSucceeded()) {
+      write.unanswered(); // an exception while the response is handled must not report a refusal
+    }
+    answered(answer);
+  }
+
+  private void setOverdue(OverdueAttempts open) {
+    overdue = open;
+    write.setOpenAttempts(!open.isEmpty());
   }
 
   private void onRejection(CapstanException refusal) {
@@ -398,7 +478,13 @@ final class Call implements Exchange.Listener, IdWaiter {
     RetryRules.Next next = RetryRules.after(refusal.failure(), write.mayHaveHappened());
     reason.refused(refusal, next, rounds);
     switch (recovery.apply(next, refusal)) {
-      case FAIL -> fail(refusal);
+      case FAIL -> {
+        if (request.isWrite() && !overdue.isEmpty() && !refusal.failure().recorded()) {
+          awaitOverdue(); // the refusal says nothing about the earlier attempts
+        } else {
+          fail(refusal);
+        }
+      }
       case CONTINUE -> proceed();
       case BACK_OFF -> backOff(refusal.error().getRetryAfterMillis());
       case AWAIT_VIEW -> awaitView();
@@ -407,14 +493,25 @@ final class Call implements Exchange.Listener, IdWaiter {
 
   // Waiting.
 
+  /** Waits for the end of an overdue attempt, without making further attempts. */
+  private void awaitOverdue() {
+    backoffEndsEarly = this::hasLateResult;
+    park(deadline.endNanos(), () -> {});
+  }
+
+  private boolean hasLateResult() {
+    return overdue.ended().isPresent() || future.isDone();
+  }
+
   private void backOff(long atLeastMillis) {
     if (hedge) {
       end(); // only the original call backs off
       return;
     }
     BooleanSupplier newLeader = callRoute.newRoundLater();
-    backoffEndsEarly = atLeastMillis == 0 ? newLeader : Call::never;
-    long wait = backoffNanos(atLeastMillis);
+    backoffEndsEarly = () -> hasLateResult() || (atLeastMillis == 0 && newLeader.getAsBoolean());
+    long wait =
+        Math.max(backoffNanos(atLeastMillis), overdue.isEmpty() ? 0 : Backoff.OVERDUE_NANOS);
     context.live.backsOff(this);
     boolean refusedWrite = atLeastMillis > 0 && request.isWrite() && !write.mayHaveHappened();
     long until =
@@ -505,6 +602,10 @@ final class Call implements Exchange.Listener, IdWaiter {
   }
 
   private void giveUp() {
+    for (OverdueAttempts.Attempt open : overdue.all()) {
+      reason.ended(FinalFailures.noResponse(open.node(), true), rounds);
+      context.limit.overdue();
+    }
     if (!isWatch()) {
       context.limit.timedOut();
     }
@@ -533,6 +634,7 @@ final class Call implements Exchange.Listener, IdWaiter {
 
   private void end() {
     ownership.end();
+    overdue.cancel();
     context.ended(this);
   }
 

@@ -11,9 +11,10 @@ import org.jspecify.annotations.Nullable;
  * queues and nodes work on requests that were already abandoned, so the limit drops and excess
  * calls are rejected immediately.
  *
- * <p>The limit drops only when some calls time out while others succeed late. A burst that is
- * served in time, or a shard that is down, does not affect it. After a drop, it shrinks while
- * responses are slow and otherwise grows back to the configured maximum.
+ * <p>The limit drops only when some calls time out while others succeed late, or while nodes hold
+ * overdue attempts and nothing succeeds. A burst that is served in time, or a shard that is down,
+ * does not affect it. After a drop, it shrinks while responses are slow and otherwise grows back to
+ * the configured maximum.
  *
  * <p>Watch requests are long polls, so they count only toward the configured maximum.
  *
@@ -30,6 +31,9 @@ final class CallLimit {
   private static final int SHRINK = 10;
   private static final int GROW = 16;
 
+  /** The number of periods without any success after which overdue attempts count as late. */
+  static final int STALL_PERIODS = 20;
+
   private final int callsMax;
   private final Limit fixed;
   private volatile Limit limit;
@@ -38,8 +42,11 @@ final class CallLimit {
   private volatile boolean timedOut;
   private volatile boolean late;
   private volatile boolean slow;
+  private volatile boolean overdue;
+  private volatile boolean succeeded;
 
   private long adjustedNanos;
+  private long periodsWithoutSuccess;
 
   /**
    * A limit with its preallocated rejection, which keeps load shedding cheap. The exception is
@@ -73,12 +80,20 @@ final class CallLimit {
   }
 
   void succeeded(long elapsedNanos, long allowedNanos) {
+    if (!succeeded) {
+      succeeded = true;
+    }
     if (elapsedNanos > allowedNanos / SLOW) {
       slow = true;
       if (elapsedNanos > allowedNanos / LATE) {
         late = true;
       }
     }
+  }
+
+  /** Records that a node holds an attempt beyond its hedge delay. */
+  void overdue() {
+    overdue = true;
   }
 
   void timedOut() {
@@ -96,19 +111,23 @@ final class CallLimit {
       return;
     }
     adjustedNanos = nowNanos;
+    periodsWithoutSuccess = succeeded ? 0 : periodsWithoutSuccess + 1;
+    boolean stalled = overdue && periodsWithoutSuccess >= STALL_PERIODS;
     int before = limit.calls();
     int calls = before;
-    if (timedOut && late && working > CALLS_MIN && callsMax > CALLS_MIN) {
+    if (timedOut && (late || stalled) && working > CALLS_MIN && callsMax > CALLS_MIN) {
       calls = CALLS_MIN;
     } else if (before < callsMax) {
       calls =
-          slow
+          slow || stalled
               ? Math.max(CALLS_MIN, before - before / SHRINK)
               : (int) Math.min(callsMax, (long) before + before / GROW);
     }
     timedOut = false;
     late = false;
     slow = false;
+    overdue = false;
+    succeeded = false;
     if (calls != before) {
       limit = limit(calls);
     }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The running thread gives up ownership with {@link #park} or {@link #awaitResponse} and must
  * not touch the call afterward. The next owner is the thread that wins {@link #resume}, or the one
- * that ends the exchange and calls {@link #landed}.
+ * that ends or detaches the exchange and calls {@link #landed}.
  *
  * <p>Thread-safe. An owner's writes are visible to the next owner.
  */
@@ -67,9 +67,13 @@ final class CallOwnership {
     return phase.get() == Phase.PARKED && nowNanos - dueNanos >= 0;
   }
 
+  @Nullable Exchange exchangeInFlight() {
+    return isInFlight() ? exchange : null;
+  }
+
   /** Returns the exchange in flight if it has timed out, otherwise null. */
   @Nullable Exchange timedOutExchange(long nowNanos) {
-    Exchange current = phase.get() == Phase.IN_FLIGHT ? exchange : null;
+    Exchange current = exchangeInFlight();
     return nowNanos - dueNanos >= 0 ? current : null;
   }
 }

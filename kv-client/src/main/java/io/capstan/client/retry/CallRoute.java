@@ -29,6 +29,7 @@ final class CallRoute {
   private @Nullable Target destination;
 
   private long routedEpoch;
+  private boolean targetIsStale;
 
   private @Nullable Node node;
   private @Nullable String excludedNodeId;
@@ -49,7 +50,9 @@ final class CallRoute {
    */
   Target target(ClusterView view) {
     Target before = target;
-    if (before != null && (before.eventual() || !mayHaveMigrated(view, routedEpoch))) {
+    long sinceEpoch = targetIsStale ? -1 : routedEpoch;
+    targetIsStale = false;
+    if (before != null && (before.eventual() || !mayHaveMigrated(view, sinceEpoch))) {
       return before;
     }
     Target resolved;
@@ -140,6 +143,24 @@ final class CallRoute {
     tried.add(next.getId());
   }
 
+  /** Returns the node of the current attempt. */
+  Node node() {
+    return Objects.requireNonNull(node);
+  }
+
+  /** Makes an earlier attempt's node the current one, because that attempt has ended. */
+  void returnTo(Node earlier) {
+    node = earlier;
+    targetIsStale = true; // the target may have been kept only because the attempt was open
+  }
+
+  /** Skips a node in this round, because it still holds an attempt. */
+  void skip(String nodeId) {
+    if (!tried.contains(nodeId)) {
+      tried.add(nodeId);
+    }
+  }
+
   /** Excludes the node that the original call of a hedged get is waiting for. */
   void exclude(String nodeId) {
     excludedNodeId = nodeId;
@@ -187,11 +208,6 @@ final class CallRoute {
   /** Returns the address of the last node tried, or an empty string if there is none. */
   String address() {
     return node == null ? "" : node.getAddress();
-  }
-
-  /** Describes the last node tried, for messages. */
-  String described() {
-    return node == null ? "no node" : node.getId() + " (" + node.getAddress() + ")";
   }
 
   /** Records that the current node did not respond. */

@@ -3,23 +3,36 @@ package io.capstan.client.retry;
 import io.capstan.runtime.Ticker;
 import java.util.concurrent.TimeUnit;
 
-/** The start time and deadline of a call, in ticker time. */
-record Deadline(Ticker ticker, long startNanos, long endNanos) {
-  private static final long ATTEMPT_SECONDS_MAX = 2;
+/**
+ * The start time and deadline of a call, in ticker time.
+ *
+ * @param retryEndNanos when the call fails unless a node still holds an attempt. It is earlier than
+ *     {@code endNanos} only for a prerequisite of other calls, which need the cause of its failure
+ *     before their own deadlines
+ */
+record Deadline(Ticker ticker, long startNanos, long retryEndNanos, long endNanos) {
+  private static final long HEDGE_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
   private static final long RESERVE_MILLIS_MAX = 100;
+  private static final long STEP_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final int STEPS_MIN = 32;
 
   static Deadline in(long nanos, Ticker ticker) {
+    return in(nanos, nanos, ticker);
+  }
+
+  static Deadline in(long retryNanos, long nanos, Ticker ticker) {
     long now = ticker.nanos();
-    return new Deadline(ticker, now, now + nanos);
+    return new Deadline(ticker, now, now + retryNanos, now + nanos);
   }
 
-  boolean isPassed() {
-    return leftNanos() <= 0;
+  boolean isPassed(boolean hasOpenAttempts) {
+    return (hasOpenAttempts ? endNanos : retryEndNanos) - ticker.nanos() <= 0;
   }
 
-  /** Returns the ticker time {@code nanos} from now, capped at the deadline. */
+  /** Returns the ticker time {@code nanos} from now, capped at the next of the two ends. */
   long endOf(long nanos) {
-    return ticker.nanos() + Math.min(nanos, leftNanos());
+    long now = ticker.nanos();
+    return now + Math.min(nanos, (retryEndNanos - now > 0 ? retryEndNanos : endNanos) - now);
   }
 
   /**
@@ -37,23 +50,40 @@ record Deadline(Ticker ticker, long startNanos, long endNanos) {
   }
 
   /**
-   * Returns the timeout for an attempt that starts now: a third of the total time and at most
-   * {@value #ATTEMPT_SECONDS_MAX} s, so that one unresponsive node cannot consume the deadline.
+   * Returns how long an attempt waits before other nodes are tried too: a third of the total time
+   * and at most 2 s, so that one unresponsive node cannot consume the deadline.
+   *
+   * @param pollMillis the wait that a long poll asks for, or 0. A node grants at most half of the
+   *     time left
    */
-  long attemptNanos() {
-    long third = (endNanos - startNanos) / 3;
-    return Math.min(leftNanos(), Math.min(third, TimeUnit.SECONDS.toNanos(ATTEMPT_SECONDS_MAX)));
+  long hedgeNanos(long nowNanos, int pollMillis) {
+    long left = endNanos - nowNanos;
+    long usual = Math.min((retryEndNanos - startNanos) / 3, HEDGE_NANOS_MAX);
+    long poll =
+        Math.min(TimeUnit.MILLISECONDS.toNanos(Integer.toUnsignedLong(pollMillis)), left / 2);
+    return Math.min(left, Math.max(usual, poll + usual / 3));
+  }
+
+  /**
+   * Returns the timeout to send to a node: the time left, rounded down in steps, because only
+   * operations with equal headers can be packed.
+   */
+  long nodeTimeoutNanos(long nowNanos) {
+    long total = endNanos - startNanos;
+    long step = Math.max(1, Math.min(total / STEPS_MIN, STEP_NANOS_MAX));
+    long rounded = total - ((nowNanos - startNanos) / step + 1) * step;
+    return rounded < step ? endNanos - nowNanos : rounded;
   }
 
   long totalMillis() {
-    return TimeUnit.NANOSECONDS.toMillis(endNanos - startNanos);
+    return TimeUnit.NANOSECONDS.toMillis(retryEndNanos - startNanos);
   }
 
   long elapsedNanos() {
     return ticker.nanos() - startNanos;
   }
 
-  private long leftNanos() {
+  long leftNanos() {
     return endNanos - ticker.nanos();
   }
 }

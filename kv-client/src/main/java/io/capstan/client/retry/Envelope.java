@@ -140,7 +140,7 @@ final class Envelope {
   /**
    * Builds the header of one attempt.
    *
-   * @param limitNanos the attempt's timeout
+   * @param limitNanos how long the node may work on the request
    */
   OperationHeader header(
       ClusterView view, Target target, Request request, WriteState write, long limitNanos) {
@@ -149,7 +149,8 @@ final class Envelope {
         // unless the request specifies one
         .filter(keyspace -> header.getKeyspaceIncarnation() == 0)
         .ifPresent(keyspace -> header.setKeyspaceIncarnation(keyspace.getIncarnation()));
-    header.setDeadlineMillis((int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(limitNanos)));
+    long millis = Math.max(1, TimeUnit.NANOSECONDS.toMillis(limitNanos));
+    header.setDeadlineMillis((int) Math.min(millis, Integer.MAX_VALUE));
     target.writeTo(header);
     Identity identity = write.identity();
     if (identity != null) {

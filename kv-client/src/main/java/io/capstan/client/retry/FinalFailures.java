@@ -2,6 +2,7 @@ package io.capstan.client.retry;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.v1.Node;
 
 /** Pure functions that decide which error a failed call reports (protocols.md R7). */
 final class FinalFailures {
@@ -26,6 +27,13 @@ final class FinalFailures {
             + attempts
             + " attempts: "
             + reason.getMessage());
+  }
+
+  /** Returns the cause to report for a node that has not responded to an attempt. */
+  static CapstanException noResponse(Node node, boolean sent) {
+    return CapstanException.of(
+        sent ? Failure.DEADLINE_EXCEEDED : Failure.UNAVAILABLE,
+        node.getId() + " (" + node.getAddress() + ") did not respond in time");
   }
 
   /** Returns the error for a write that may have been applied. */

@@ -39,7 +39,7 @@ final class Reason {
   CapstanException known() {
     return lastCause == null
         ? CapstanException.of(
-            Failure.UNAVAILABLE, "the deadline passed before any node was contacted")
+            Failure.UNAVAILABLE, "the deadline passed before the request could be sent")
         : lastCause;
   }
 }

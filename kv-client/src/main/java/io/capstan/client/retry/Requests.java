@@ -25,7 +25,11 @@ import org.jspecify.annotations.Nullable;
 
 /** The entry point for requests, each of which runs as a {@link Call}. Thread-safe. */
 public final class Requests implements AutoCloseable {
-  private static final long OPEN_SESSION_NANOS = TimeUnit.SECONDS.toNanos(3);
+  /** How long opening a session is retried before the waiting writes learn why it fails. */
+  private static final long OPEN_SESSION_RETRY_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  /** How long a slow node may take to open a session, which writes with any deadline share. */
+  private static final long OPEN_SESSION_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private final CallContext context;
 
@@ -204,7 +208,7 @@ public final class Requests implements AutoCloseable {
             OperationHeader.getDefaultInstance(),
             view -> sessionTarget(view, shard),
             OPEN_SESSION_NANOS);
-    return new Call(context, request)
+    return Call.prerequisite(context, request, OPEN_SESSION_RETRY_NANOS)
         .start()
         .thenApply(completion -> completion.outcome().getOpenSession());
   }

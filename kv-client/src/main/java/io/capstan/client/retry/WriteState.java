@@ -12,15 +12,17 @@ import org.jspecify.annotations.Nullable;
  * The write state of one call: its identity, and whether any attempt may have been applied. Unused
  * for reads, and confined to its call.
  *
- * <p>A write fails definitely only if no attempt can have been applied. Once an attempt was sent
- * without a response, or failed indefinitely, {@link #mayHaveHappened} stays true, because a later
- * rejection says nothing about that attempt (protocols.md R7).
+ * <p>A write fails definitely only if no attempt can have been applied. Once an attempt has lost
+ * its response, or failed indefinitely, {@link #mayHaveHappened} stays true, because a later
+ * rejection says nothing about that attempt (protocols.md R7). It is also true while an overdue
+ * attempt is open.
  */
 final class WriteState {
   private final Request request;
   private final @Nullable UnknownWrite held;
   private @Nullable Identity identity;
   private boolean mayHaveHappened;
+  private boolean hasOpenAttempts;
   private boolean singleShard;
 
   WriteState(Request request) {
@@ -53,7 +55,12 @@ final class WriteState {
   }
 
   boolean mayHaveHappened() {
-    return mayHaveHappened;
+    return mayHaveHappened || hasOpenAttempts;
+  }
+
+  /** Records whether nodes hold overdue attempts, which they may still apply or refuse. */
+  void setOpenAttempts(boolean open) {
+    hasOpenAttempts = open && request.isWrite();
   }
 
   /**
@@ -125,7 +132,7 @@ final class WriteState {
    */
   CapstanException failed(CapstanException cause, Function<Identity, String> requestId) {
     Identity sentUnder = identity;
-    if (!mayHaveHappened || cause.failure().recorded() || sentUnder == null) {
+    if (!mayHaveHappened() || cause.failure().recorded() || sentUnder == null) {
       releaseIdentity();
       return cause;
     }

@@ -6,6 +6,8 @@ import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Put;
 import io.capstan.v1.ResponseFrame;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +31,7 @@ public final class Exchange {
   private final Listener listener;
   private final AtomicReference<State> state = new AtomicReference<>(State.QUEUED);
   private volatile @Nullable Runnable onCancel;
+  private volatile @Nullable CompletableFuture<ResponseFrame.Item> lateAnswer;
 
   /** Creates an exchange. Operations are packed together only if {@code replicaSet} is equal. */
   public Exchange(OperationHeader header, Operation operation, int replicaSet, Listener listener) {
@@ -50,7 +53,7 @@ public final class Exchange {
     void lost(boolean sent, CapstanException cause);
   }
 
-  /** The state of the exchange when it was canceled. */
+  /** The state of the exchange when it was canceled or detached. */
   public enum Cancelled {
     /** The operation will never be sent. */
     BEFORE_IT_WAS_SENT,
@@ -62,6 +65,7 @@ public final class Exchange {
   private enum State {
     QUEUED,
     SENT,
+    DETACHED,
     ENDED
   }
 
@@ -75,7 +79,22 @@ public final class Exchange {
     if (cleanUp != null) {
       cleanUp.run();
     }
-    return before == State.SENT ? Cancelled.AFTER_IT_WAS_SENT : Cancelled.BEFORE_IT_WAS_SENT;
+    return before == State.QUEUED ? Cancelled.BEFORE_IT_WAS_SENT : Cancelled.AFTER_IT_WAS_SENT;
+  }
+
+  /**
+   * Disconnects the listener. A queued exchange is canceled. One that was sent stays open, and its
+   * response or loss completes {@code late}. Only one thread may call this method.
+   */
+  public Cancelled detach(CompletableFuture<ResponseFrame.Item> late) {
+    State before = state.compareAndExchange(State.QUEUED, State.ENDED);
+    if (before != State.SENT) {
+      return before == State.QUEUED ? Cancelled.BEFORE_IT_WAS_SENT : Cancelled.TOO_LATE;
+    }
+    lateAnswer = late;
+    return state.compareAndSet(State.SENT, State.DETACHED)
+        ? Cancelled.AFTER_IT_WAS_SENT
+        : Cancelled.TOO_LATE;
   }
 
   boolean isEnded() {
@@ -92,14 +111,19 @@ public final class Exchange {
   }
 
   void answer(ResponseFrame.Item answer) {
-    if (state.getAndSet(State.ENDED) != State.ENDED) {
+    State before = state.getAndSet(State.ENDED);
+    if (before == State.DETACHED) {
+      Objects.requireNonNull(lateAnswer).complete(answer);
+    } else if (before != State.ENDED) {
       listener.answered(answer);
     }
   }
 
   void lose(CapstanException cause) {
     State before = state.getAndSet(State.ENDED);
-    if (before != State.ENDED) {
+    if (before == State.DETACHED) {
+      Objects.requireNonNull(lateAnswer).completeExceptionally(cause);
+    } else if (before != State.ENDED) {
       listener.lost(before == State.SENT, cause);
     }
   }

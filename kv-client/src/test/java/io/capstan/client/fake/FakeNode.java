@@ -46,6 +46,7 @@ public final class FakeNode {
   private volatile long lastFrameNumber;
   private volatile long describedEpoch;
   private volatile @Nullable Stamp latestStamp;
+  private volatile boolean scriptsSessions;
   private volatile Behaviour usual = Behaviour.honest();
 
   FakeNode(String id, FakeCluster cluster) {
@@ -61,6 +62,12 @@ public final class FakeNode {
   /** What it does with the next operations, one each. */
   public FakeNode next(Behaviour... behaviours) {
     script.addAll(List.of(behaviours));
+    return this;
+  }
+
+  /** Makes the node script and count the opening of sessions like other operations. */
+  public FakeNode scriptSessions() {
+    scriptsSessions = true;
     return this;
   }
 
@@ -212,7 +219,7 @@ public final class FakeNode {
     }
 
     private void take(RequestFrame.Item item) {
-      if (item.getOperation().hasOpenSession()) {
+      if (item.getOperation().hasOpenSession() && !scriptsSessions) {
         Behaviour.honest().handle(item, this);
         return;
       }

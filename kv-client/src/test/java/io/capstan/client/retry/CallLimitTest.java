@@ -47,6 +47,29 @@ final class CallLimitTest {
   }
 
   @Test
+  void itFallsIfNodesHoldCallsUntilTheirDeadlinesAndNothingSucceeds() {
+    for (int period = 0; period < 2 * CallLimit.STALL_PERIODS; period++) {
+      limit.overdue();
+      limit.timedOut();
+      endPeriod(calls());
+    }
+    assertEquals(CallLimit.CALLS_MIN, calls());
+  }
+
+  @Test
+  void callsToAHungShardDoNotLimitOccasionalCallsToOthers() {
+    for (int period = 0; period < 2 * CallLimit.STALL_PERIODS; period++) {
+      limit.overdue();
+      limit.timedOut();
+      if (period % 10 == 0) {
+        limit.succeeded(1, ALLOWED);
+      }
+      endPeriod(50_000);
+    }
+    assertEquals(MAX, calls());
+  }
+
+  @Test
   void theLargestLimitIsReachedAgain() {
     CallLimit largest = new CallLimit(Integer.MAX_VALUE, 0);
     largest.timedOut();

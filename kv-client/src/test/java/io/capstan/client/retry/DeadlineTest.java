@@ -26,6 +26,21 @@ class DeadlineTest {
   }
 
   @Test
+  void callsThatAreSentPromptlyHaveEqualTimeoutsAndCanBePacked() {
+    Deadline deadline = Deadline.in(5_000 * MILLIS, () -> now);
+    assertEquals(4_950 * MILLIS, deadline.nodeTimeoutNanos(0));
+    assertEquals(4_950 * MILLIS, deadline.nodeTimeoutNanos(49 * MILLIS));
+    assertEquals(10 * MILLIS, deadline.nodeTimeoutNanos(4_990 * MILLIS));
+  }
+
+  @Test
+  void aLongPollIsNotHedgedWhileTheNodeMayWaitForChanges() {
+    Deadline deadline = Deadline.in(900 * MILLIS, () -> now);
+    assertEquals(300 * MILLIS, deadline.hedgeNanos(0, 0));
+    assertEquals(550 * MILLIS, deadline.hedgeNanos(0, 1_000));
+  }
+
+  @Test
   void moreIsKeptWhileSweepsAreRare() {
     Deadline deadline = Deadline.in(5_000 * MILLIS, () -> now);
     assertEquals(4_800 * MILLIS, deadline.endOfPause(4_800 * MILLIS, 100));

@@ -1,0 +1,163 @@
+package io.capstan.client;
+
+import static io.capstan.client.Outcomes.bytes;
+import static io.capstan.client.Outcomes.done;
+import static io.capstan.client.Outcomes.failed;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.client.fake.Behaviour;
+import io.capstan.client.fake.FakeCluster;
+import io.capstan.client.fake.FakeTicker;
+import io.capstan.error.Failure;
+import io.capstan.runtime.Poll;
+import io.capstan.runtime.Ticker;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Calls whose first attempt outlasts the hedge delay. The leader is n1. */
+final class LateResponsesTest {
+  private static final Duration DEADLINE = Duration.ofMinutes(10);
+
+  private final FakeTicker ticker = new FakeTicker();
+  private final CompletableFuture<Behaviour> lateResponse = new CompletableFuture<>();
+  private FakeCluster cluster;
+  private CapstanClient client;
+
+  @BeforeEach
+  void start() throws Exception {
+    cluster = new FakeCluster(1);
+    client = ticker.open(cluster.client().deadline(DEADLINE).prefer("n1"));
+    cluster
+        .node(1)
+        .next(
+            (item, link) -> {
+              var unused = lateResponse.thenAccept(late -> late.handle(item, link));
+            });
+  }
+
+  @AfterEach
+  void stop() {
+    client.close();
+    cluster.close();
+  }
+
+  @Test
+  void aSlowLeaderReceivesAWriteOnceWithTheWholeDeadline() throws Exception {
+    var write = overduePut();
+    advanceUntil(() -> write.isDone() || cluster.node(3).receivedCount() >= 3);
+    lateResponse.complete(Behaviour.honest());
+    done(write);
+    assertEquals(1, cluster.node(1).receivedCount());
+    assertTrue(
+        cluster.node(1).received().getHeader().getDeadlineMillis() > DEADLINE.toMillis() - 100);
+  }
+
+  @Test
+  void aLateResponseCountsWhileAnotherAttemptIsInFlight() throws Exception {
+    cluster.node(2).always(Behaviour.silent());
+    var write = overduePut();
+    lateResponse.complete(Behaviour.honest());
+    done(write);
+  }
+
+  @Test
+  void aRefusedHedgeDoesNotEndAWriteThatMayStillSucceed() throws Exception {
+    cluster.node(2).always(Behaviour.refuse(Failure.DISK_FULL));
+    var write = overduePut();
+    lateResponse.complete(Behaviour.honest());
+    done(write);
+  }
+
+  @Test
+  void aRefusedHedgeLeavesAnUnansweredWriteUnknown() throws Exception {
+    cluster.node(2).always(Behaviour.refuse(Failure.DISK_FULL));
+    var write = overduePut();
+    ticker.advance(DEADLINE);
+    assertEquals(Failure.OUTCOME_UNKNOWN, failed(write).failure());
+  }
+
+  @Test
+  void aLateRefusalIsDefiniteIfAllOtherAttemptsWereRefused() throws Exception {
+    var write = overduePut();
+    lateResponse.complete(Behaviour.refuse(Failure.DISK_FULL));
+    advanceUntil(write::isDone);
+    assertEquals(Failure.DISK_FULL, failed(write).failure());
+  }
+
+  @Test
+  void aLateRefusalIsNotReportedWhileAHedgeMayApply() throws Exception {
+    cluster.node(2).always(Behaviour.silent());
+    var write = overduePut();
+    lateResponse.complete(Behaviour.refuse(Failure.DISK_FULL));
+    ticker.advance(DEADLINE);
+    assertEquals(Failure.OUTCOME_UNKNOWN, failed(write).failure());
+  }
+
+  @Test
+  void anOverdueWriteIsSentAgainWhenItsStreamBreaksAndAppliesOnce() throws Exception {
+    var write = overduePut();
+    lateResponse.complete(Behaviour.applyThenBreakStream());
+    advanceUntil(write::isDone);
+    done(write);
+    assertEquals(2, cluster.index(), "one session and one write");
+  }
+
+  @Test
+  void aWriteReachesTheNewLeaderAlthoughTheOldOneNeverResponds() throws Exception {
+    var write = overduePut();
+    cluster.leaderIs("n2");
+    advanceUntil(write::isDone);
+    done(write);
+    assertEquals(1, cluster.node(1).receivedCount());
+  }
+
+  @Test
+  void aSessionThatOpensSlowlyIsUsed() throws Exception {
+    cluster.node(1).scriptSessions();
+    cluster.node(2).scriptSessions();
+    var write = overduePut();
+    ticker.advance(Duration.ofSeconds(5));
+    advanceUntil(() -> write.isDone() || cluster.node(2).receivedCount() >= 3);
+    lateResponse.complete(Behaviour.honest());
+    done(write);
+    assertEquals(2, cluster.node(1).receivedCount(), "one session and one write");
+  }
+
+  @Test
+  void aGetThatIsSlowEverywhereIsSentToEachNodeOnce() throws Exception {
+    cluster.node(2).always(Behaviour.silent());
+    cluster.node(3).always(Behaviour.silent());
+    var read = client.keyspaceAsync("k").get(bytes("a"));
+    long start = ticker.nanos();
+    advanceUntil(() -> ticker.nanos() - start > Duration.ofSeconds(8).toNanos());
+    lateResponse.complete(Behaviour.honest());
+    done(read);
+    for (int node = 1; node <= 3; node++) {
+      assertTrue(cluster.node(node).receivedCount() <= 1);
+    }
+  }
+
+  /** Starts a put, and returns when it has been hedged. */
+  private CompletableFuture<?> overduePut() throws InterruptedException {
+    var write = client.keyspaceAsync("k").put(bytes("a"), bytes("1")).toCompletableFuture();
+    ticker.advance(Duration.ofSeconds(2));
+    cluster.node(2).received();
+    return write;
+  }
+
+  private void advanceUntil(BooleanSupplier condition) {
+    assertTrue(
+        new Poll(Ticker.system(), Duration.ofMillis(20))
+            .until(
+                Duration.ofMinutes(1),
+                () -> {
+                  ticker.advance(Duration.ofMillis(200));
+                  return condition.getAsBoolean();
+                }));
+  }
+}
