@@ -1,5 +1,6 @@
 package io.capstan.client;
 
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
@@ -191,6 +192,34 @@ final class TransactionFailuresTest {
       }
       assertFalse(isStrong(() -> bank.get(KEY)));
       assertFalse(client.session().token().hasUnknownFloors());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aRowThatWasReadAndThenWrittenIsInDoubt(boolean deletes) {
+    byte[] onlyRead = {2};
+    try (CapstanClient client = cluster.client().build();
+        OpenTransaction tx = client.transactions().begin()) {
+      tx.get("bank", KEY);
+      tx.get("bank", onlyRead);
+      if (deletes) {
+        tx.delete("bank", KEY);
+      } else {
+        write(tx);
+      }
+      cluster.node(1).next(Behaviour.breakStream(), Behaviour.refuse(Failure.DISK_FULL));
+      assertThrows(CapstanException.class, tx::commit);
+
+      Keyspace bank = client.keyspace("bank");
+      assertAll(
+          () -> assertTrue(isStrong(() -> bank.get(KEY)), "get"),
+          () ->
+              assertTrue(isStrong(() -> assertFalse(bank.scan(ScanRange.all()).hasNext())), "scan"),
+          () ->
+              assertTrue(
+                  Session.parse(client.session().text()).token().hasUnknownFloors(), "token"),
+          () -> assertFalse(isStrong(() -> bank.get(onlyRead)), "a row that was only read"));
     }
   }
 

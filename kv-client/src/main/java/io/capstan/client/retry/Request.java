@@ -3,6 +3,7 @@ package io.capstan.client.retry;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.Target;
 import io.capstan.client.session.HeldToken;
+import io.capstan.protocol.TransactSteps;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import java.util.Optional;
@@ -64,9 +65,7 @@ public record Request(
   /** Returns whether the operation modifies rows, and so needs an identity for safe retries. */
   public boolean isWrite() {
     return switch (operation.getKindCase()) {
-      case TRANSACT ->
-          operation.getTransact().getStepsList().stream()
-              .anyMatch(step -> !step.hasCheck() && !step.hasGet());
+      case TRANSACT -> TransactSteps.anyWrites(operation.getTransact());
       case GET,
           BATCH_GET,
           SCAN,

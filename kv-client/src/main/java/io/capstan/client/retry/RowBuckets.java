@@ -2,6 +2,7 @@ package io.capstan.client.retry;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.session.InDoubtRows.Bucket;
+import io.capstan.protocol.TransactSteps;
 import io.capstan.ring.BatchKeys;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Transact;
@@ -30,11 +31,8 @@ final class RowBuckets {
     String first = request.header().getKeyspace();
     Set<Bucket> buckets = new HashSet<>();
     for (Transact.Step step : request.operation().getTransact().getStepsList()) {
-      if (step.hasPut() || step.hasDelete()) { // the only writes of this client's transactions
-        add(
-            buckets,
-            step.getKeyspace().isEmpty() ? first : step.getKeyspace(),
-            step.hasPut() ? step.getPut().getKey() : step.getDelete().getKey());
+      if (TransactSteps.writes(step)) {
+        add(buckets, TransactSteps.keyspace(request.header(), step), TransactSteps.key(step));
       }
     }
     BatchKeys.of(request.operation().getBatchWrite()).forEach(key -> add(buckets, first, key));

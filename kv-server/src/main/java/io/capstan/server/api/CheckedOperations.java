@@ -1,10 +1,10 @@
 package io.capstan.server.api;
 
 import io.capstan.error.CapstanException;
+import io.capstan.protocol.TransactSteps;
 import io.capstan.server.coordinator.Coordinator;
 import io.capstan.server.coordinator.Request;
 import io.capstan.server.coordinator.Response;
-import io.capstan.server.coordinator.TransactionRequests;
 import io.capstan.server.gateway.LocalOperations;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.Caller;
@@ -47,8 +47,8 @@ public final class CheckedOperations implements LocalOperations {
             .map(
                 step ->
                     Need.of(
-                        TransactionRequests.writes(step) ? Role.ROLE_WRITE : Role.ROLE_READ,
-                        TransactionRequests.keyspace(header, step)))
+                        TransactSteps.writes(step) ? Role.ROLE_WRITE : Role.ROLE_READ,
+                        TransactSteps.keyspace(header, step)))
             .distinct()
             .forEach(need -> access.check(caller, need));
       } else {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
+import io.capstan.protocol.TransactSteps;
 import io.capstan.ring.SliceRanges;
 import io.capstan.server.coordinator.TransactionRequests;
 import io.capstan.v1.BatchWrite;
@@ -182,20 +183,19 @@ final class Validation {
     List<Transact.Step> steps = request.getStepsList();
     count("steps", steps.size());
     Limits.checkFrame(request.getSerializedSize());
-    if (!TransactionRequests.keyspace(header, steps.get(0)).equals(header.getKeyspace())) {
+    if (!TransactSteps.keyspace(header, steps.get(0)).equals(header.getKeyspace())) {
       throw invalid("the header must name the keyspace of the transaction's first step");
     }
     Set<Map.Entry<String, ByteString>> keys = new HashSet<>();
     for (Transact.Step step : steps) {
       step(step);
-      if (!keys.add(
-          Map.entry(TransactionRequests.keyspace(header, step), TransactionRequests.key(step)))) {
+      if (!keys.add(Map.entry(TransactSteps.keyspace(header, step), TransactSteps.key(step)))) {
         throw invalid(
             "a transaction may name each key once; to check and write a key, use a compare-and-set");
       }
     }
     if (steps.stream().anyMatch(Transact.Step::hasGet)
-        && steps.stream().anyMatch(TransactionRequests::writes)) {
+        && steps.stream().anyMatch(TransactSteps::writes)) {
       throw invalid(
           "a transaction cannot both get and write; get the rows first, then check their versions");
     }

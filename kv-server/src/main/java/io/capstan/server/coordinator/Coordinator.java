@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
+import io.capstan.protocol.TransactSteps;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.coordinator.PackedPutsResponse.Answered;
 import io.capstan.server.coordinator.PackedPutsResponse.Deferred;
@@ -324,7 +325,7 @@ public final class Coordinator {
       if (admitted.add(keyspace.getName())) {
         rates.admit(keyspace.getName(), single);
       } else {
-        rates.count(keyspace.getName(), TransactionRequests.key(step));
+        rates.count(keyspace.getName(), TransactSteps.key(step));
       }
     }
   }

@@ -3,6 +3,7 @@ package io.capstan.server.coordinator;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.TransactSteps;
 import io.capstan.ring.BatchKeys;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.session.ClusterIncarnation;
@@ -118,7 +119,7 @@ final class Routing {
       return List.of(key);
     }
     return switch (operation.getKindCase()) {
-      case TRANSACT -> List.of(TransactionRequests.key(operation.getTransact().getSteps(0)));
+      case TRANSACT -> List.of(TransactSteps.key(operation.getTransact().getSteps(0)));
       case BATCH_GET -> operation.getBatchGet().getKeysList();
       case BATCH_WRITE -> BatchKeys.of(operation.getBatchWrite());
       default ->

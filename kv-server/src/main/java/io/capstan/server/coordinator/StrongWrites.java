@@ -8,6 +8,7 @@ import io.capstan.log.v1.Batch;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.Write;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.protocol.TransactSteps;
 import io.capstan.ring.ShardLayout.Part;
 import io.capstan.server.core.SessionTable;
 import io.capstan.v1.BatchWrite;
@@ -322,8 +323,7 @@ final class StrongWrites {
           OPEN_SESSION,
           FIND_OUTCOME ->
           true;
-      case TRANSACT ->
-          operation.getTransact().getStepsList().stream().anyMatch(TransactionRequests::writes);
+      case TRANSACT -> TransactSteps.anyWrites(operation.getTransact());
       case GET, BATCH_GET, SCAN, REVERSE_SCAN, HISTORY_READ, READ_CHANGES -> false;
       case KIND_NOT_SET ->
           throw CapstanException.of(

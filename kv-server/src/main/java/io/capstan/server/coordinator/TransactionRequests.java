@@ -7,6 +7,7 @@ import io.capstan.log.v1.Command;
 import io.capstan.log.v1.TransactionStep;
 import io.capstan.log.v1.Write;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.protocol.TransactSteps;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.ShardLayout.Part;
 import io.capstan.server.core.transaction.Plan;
@@ -33,14 +34,6 @@ import java.util.TreeMap;
 public final class TransactionRequests {
   private TransactionRequests() {}
 
-  public static boolean writes(Transact.Step step) {
-    return !step.hasCheck() && !step.hasGet();
-  }
-
-  public static String keyspace(OperationHeader header, Transact.Step step) {
-    return step.getKeyspace().isEmpty() ? header.getKeyspace() : step.getKeyspace();
-  }
-
   /**
    * Returns the single-row operation that has the limits of a step. A check counts as a conditional
    * delete.
@@ -57,11 +50,6 @@ public final class TransactionRequests {
       case KIND_NOT_SET -> {}
     }
     return single.build();
-  }
-
-  /** Returns the key of a validated step. */
-  public static ByteString key(Transact.Step step) {
-    return Routing.keys(asOperation(step)).get(0);
   }
 
   private static CompareAndSet.Builder condition(Check check) {
@@ -89,7 +77,8 @@ public final class TransactionRequests {
 
   /** Resolves a step's keyspace, or throws if it does not support transactions. */
   static Keyspace resolve(ClusterState state, OperationHeader header, Transact.Step step) {
-    Keyspace keyspace = state.keyspace(keyspace(header, step), step.getKeyspaceIncarnation());
+    Keyspace keyspace =
+        state.keyspace(TransactSteps.keyspace(header, step), step.getKeyspaceIncarnation());
     if (keyspace.getMode() == Mode.MODE_EVENTUAL) {
       throw CapstanException.of(
           Failure.OPERATION_UNSUPPORTED,

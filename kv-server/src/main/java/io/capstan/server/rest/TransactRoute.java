@@ -1,6 +1,7 @@
 package io.capstan.server.rest;
 
 import com.google.protobuf.ByteString;
+import io.capstan.protocol.TransactSteps;
 import io.capstan.server.http.Response;
 import io.capstan.v1.CompareAndSetResult;
 import io.capstan.v1.DeleteResult;
@@ -26,7 +27,7 @@ record TransactRoute(Call call, BulkWork work) {
     List<Transact.Step> steps = transaction.getTransact().getStepsList();
     call.reserve(transaction.getSerializedSize());
     call.routeTo(steps.get(0).getKeyspace());
-    if (steps.stream().allMatch(step -> step.hasGet() || step.hasCheck())) {
+    if (!TransactSteps.anyWrites(transaction.getTransact())) {
       return work.readStrong(
           call,
           () -> call.execute(transaction).thenApply(outcome -> () -> response(steps, outcome)));

@@ -36,7 +36,19 @@ public final class Steps {
   private Steps() {}
 
   public static boolean writes(TransactionStep step) {
-    return !step.getWrite().hasCheck() && !step.getWrite().hasGet();
+    return switch (step.getWrite().getKindCase()) {
+      case CHECK, GET -> false;
+      case PUT,
+          DELETE,
+          COMPARE_AND_SET,
+          INCREMENT,
+          INCREMENT_OR_BEGIN,
+          TOUCH,
+          GET_AND_SET,
+          GET_AND_DELETE,
+          KIND_NOT_SET ->
+          true;
+    };
   }
 
   public static boolean anyWrites(List<TransactionStep> steps) {

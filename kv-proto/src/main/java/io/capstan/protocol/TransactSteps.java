@@ -1,0 +1,42 @@
+package io.capstan.protocol;
+
+import com.google.protobuf.ByteString;
+import io.capstan.v1.OperationHeader;
+import io.capstan.v1.Transact;
+
+/**
+ * The row that each step of a transaction names, and whether the step writes it. Routing, roles,
+ * deduplication and sessions all rely on these definitions.
+ */
+public final class TransactSteps {
+  private TransactSteps() {}
+
+  public static String keyspace(OperationHeader header, Transact.Step step) {
+    return step.getKeyspace().isEmpty() ? header.getKeyspace() : step.getKeyspace();
+  }
+
+  /** Returns the step's key, which is empty for a step of an unknown kind. */
+  public static ByteString key(Transact.Step step) {
+    return switch (step.getKindCase()) {
+      case PUT -> step.getPut().getKey();
+      case DELETE -> step.getDelete().getKey();
+      case COMPARE_AND_SET -> step.getCompareAndSet().getKey();
+      case INCREMENT -> step.getIncrement().getKey();
+      case CHECK -> step.getCheck().getKey();
+      case GET -> step.getGet().getKey();
+      case KIND_NOT_SET -> ByteString.EMPTY;
+    };
+  }
+
+  /** Returns true if the step may change its row, which is assumed of an unknown kind. */
+  public static boolean writes(Transact.Step step) {
+    return switch (step.getKindCase()) {
+      case PUT, DELETE, COMPARE_AND_SET, INCREMENT, KIND_NOT_SET -> true;
+      case CHECK, GET -> false;
+    };
+  }
+
+  public static boolean anyWrites(Transact transaction) {
+    return transaction.getStepsList().stream().anyMatch(TransactSteps::writes);
+  }
+}
