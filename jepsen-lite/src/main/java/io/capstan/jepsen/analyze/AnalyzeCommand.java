@@ -110,6 +110,7 @@ final class AnalyzeCommand implements Callable<Integer> {
   private @Nullable Path html;
 
   @Mixin private final TransactionFlags transactions = new TransactionFlags();
+  @Mixin private final LivenessFlag liveness = new LivenessFlag();
 
   AnalyzeCommand(Terminal terminal) {
     this.terminal = terminal;
@@ -119,6 +120,11 @@ final class AnalyzeCommand implements Callable<Integer> {
   public Integer call() {
     if (isStoredRun()) {
       return run(RunFiles.directory(Files.isDirectory(file) ? file : file.resolveSibling("")));
+    }
+    if (liveness.isSet()) {
+      throw CommandFailed.usage(
+          "--require-liveness needs the fault timeline of a run, which " + file + " does not have",
+          "specify a run directory");
     }
     AnalysisResult found =
         InputFile.read(file, "specify a complete, readable history", this::analyze);
@@ -172,7 +178,7 @@ final class AnalyzeCommand implements Callable<Integer> {
     } else {
       TextReport.print(result, terminal.out(), terminal.colours());
     }
-    return Exits.of(result.verdict().kind());
+    return liveness.exitCode(result, terminal);
   }
 
   private AnalysisResult analyze(BufferedReader in) throws IOException {

@@ -3,6 +3,7 @@ package io.capstan.jepsen.analyze;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Amounts;
+import io.capstan.jepsen.nemesis.StallFault;
 import io.capstan.jepsen.run.Plan;
 import io.capstan.jepsen.run.Planner;
 import io.capstan.jepsen.run.Schedule;
@@ -36,6 +37,7 @@ import picocli.CommandLine.Option;
       "%nExamples:",
       "  kv jepsen run --workload register --nemesis partition-leader --seconds 30 --seed 1",
       "  kv jepsen run --workload counter --nemesis kill-leader,pause --lanes strong",
+      "  kv jepsen run --nemesis disk-hang-leader --lanes strong --require-liveness",
     })
 final class RunCommand implements Callable<Integer> {
   private static final int ETCD_LANES = 2;
@@ -147,9 +149,10 @@ final class RunCommand implements Callable<Integer> {
     requireWithin("--processes", clients, 1, 200);
     requireWithin("--rate", rate, 1, 100_000);
     requireWithin("--seconds", seconds, 1, 86_400);
-    requireRoom(faults(), Duration.ofSeconds(seconds));
+    Duration length = length();
+    requireRoom(faults(), length);
     long chosen = seed == null ? Randoms.system().nextInt(1_000_000) : seed;
-    Duration length = Duration.ofSeconds(seconds);
+
     return new Plan(
         target,
         chosenBackend(),
@@ -161,6 +164,14 @@ final class RunCommand implements Callable<Integer> {
         length,
         chosen,
         Schedule.of(faults(), length, Randoms.seeded(chosen)));
+  }
+
+  /** Returns {@code --seconds}, or as much more as stall faults need. */
+  private Duration length() {
+    Duration asked = Duration.ofSeconds(seconds);
+    Duration needed = Schedule.lengthFor(faults());
+    boolean stalls = faults().stream().anyMatch(fault -> StallFault.of(fault).isPresent());
+    return stalls && needed.compareTo(asked) > 0 ? needed : asked;
   }
 
   /** etcd spends no CPU on JIT compilation, so a full cluster of it fits on any machine. */

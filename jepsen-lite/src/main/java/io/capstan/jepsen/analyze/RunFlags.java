@@ -19,6 +19,7 @@ import picocli.CommandLine.Option;
 /** Options shared by the commands that execute a plan and print its result. */
 final class RunFlags {
   @Mixin private StoreFlags store = new StoreFlags();
+  @Mixin private LivenessFlag liveness = new LivenessFlag();
 
   @Option(
       names = "--promise",
@@ -71,7 +72,7 @@ final class RunFlags {
       TextReport.print(result, terminal.out(), terminal.colours());
       terminal.out().println("Report: " + carried.directory().root().resolve(Report.PAGE));
     }
-    return Exits.of(result.verdict().kind());
+    return liveness.exitCode(result, terminal);
   }
 
   private Set<Guarantee> guarantees() {

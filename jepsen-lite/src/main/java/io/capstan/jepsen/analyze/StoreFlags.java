@@ -4,6 +4,7 @@ import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Durations;
 import io.capstan.jepsen.checker.run.Sufficiency;
+import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.nemesis.UnsupportedFaultException;
 import io.capstan.jepsen.nemesis.docker.DockerException;
 import io.capstan.jepsen.report.Report;
@@ -16,6 +17,7 @@ import io.capstan.jepsen.run.Stores;
 import io.capstan.jepsen.workload.Guarantee;
 import io.capstan.runtime.Clocks;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -39,10 +41,9 @@ final class StoreFlags {
       names = "--timeout",
       paramLabel = "TIME",
       converter = Durations.class,
-      defaultValue = "2s",
       description =
-          "Request timeout. Default: ${DEFAULT-VALUE}. A timed-out write has an unknown outcome.")
-  private Duration timeout = Duration.ofSeconds(2);
+          "Request timeout. Default: 2s, or 20s with stall faults. A timed-out write has an unknown outcome.")
+  private @Nullable Duration timeout;
 
   @Option(
       names = "--server-faults",
@@ -57,6 +58,12 @@ final class StoreFlags {
       paramLabel = "FILE",
       description = "The jar with the injected bugs. Default: the one in the checkout.")
   private @Nullable Path faultsJar;
+
+  @Option(
+      names = "--server-lib",
+      paramLabel = "DIR",
+      description = "Runs the servers from the lib directory of another Capstan release.")
+  private @Nullable Path serverLib;
 
   Path out() {
     return out;
@@ -89,14 +96,20 @@ final class StoreFlags {
       Sufficiency enough,
       boolean needsVerdict) {
     try {
-      Stores stores = Stores.of(plan, serverFaults, Optional.ofNullable(faultsJar), timeout);
+      Stores stores =
+          Stores.of(
+              plan,
+              serverJvm(),
+              serverFaults,
+              Optional.ofNullable(faultsJar),
+              timeout == null ? Stores.defaultTimeout(plan) : timeout);
       Harness harness =
           new Harness(
               stores,
               promised,
               enough,
               Runtime.getRuntime().maxMemory(),
-              Harness.release(),
+              Harness.release() + (serverLib == null ? "" : ", servers from " + serverLib),
               terminal::say,
               needsVerdict,
               true);
@@ -112,5 +125,18 @@ final class StoreFlags {
     } catch (IOException e) {
       throw CommandFailed.usage("cannot save the run: " + e, "specify another --out");
     }
+  }
+
+  private ServerJvm serverJvm() {
+    if (serverLib == null) {
+      return ServerJvm.ofThisProcess();
+    }
+    if (!Files.isRegularFile(serverLib.resolve("kv.jar"))) {
+      throw CommandFailed.usage(
+          "--server-lib is " + serverLib + ", which has no kv.jar",
+          "specify the lib directory of a release");
+    }
+    return ServerJvm.ofThisProcess()
+        .withClasses(serverLib.toAbsolutePath().resolve("*").toString());
   }
 }

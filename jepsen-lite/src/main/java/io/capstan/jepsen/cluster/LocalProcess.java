@@ -24,6 +24,10 @@ public final class LocalProcess implements ServerProcess {
   private volatile @Nullable Process process;
   private volatile boolean retired;
 
+  // Guarded by this.
+  private final List<Integer> unexpectedExits = new ArrayList<>();
+  private @Nullable Process expectedToRun;
+
   /** Creates a node, without starting it, that runs {@code program} through the plan's launcher. */
   public LocalProcess(NodePlan plan, List<String> program) {
     this.plan = plan;
@@ -51,6 +55,7 @@ public final class LocalProcess implements ServerProcess {
       // The plan has all settings. Inherited variables may be meant for clients or other nodes.
       builder.environment().keySet().removeIf(name -> name.startsWith("CAPSTAN_"));
       process = Watchdog.start(builder);
+      expectToRun(process);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot start " + plan.id(), e);
     }
@@ -65,6 +70,26 @@ public final class LocalProcess implements ServerProcess {
   public void retire() {
     retired = true;
     killAtOnce();
+  }
+
+  private synchronized void expectToRun(@Nullable Process next) {
+    recordExit();
+    expectedToRun = next;
+  }
+
+  private synchronized void recordExit() {
+    if (expectedToRun != null && !expectedToRun.isAlive()) {
+      unexpectedExits.add(expectedToRun.exitValue());
+      expectedToRun = null;
+    }
+  }
+
+  @Override
+  public synchronized List<Integer> takeUnexpectedExits() {
+    recordExit();
+    List<Integer> codes = List.copyOf(unexpectedExits);
+    unexpectedExits.clear();
+    return codes;
   }
 
   private List<String> command() {
@@ -103,6 +128,7 @@ public final class LocalProcess implements ServerProcess {
 
   @Override
   public void killAtOnce() {
+    expectToRun(null);
     Process current = process;
     if (current != null) {
       current.destroyForcibly();
@@ -111,6 +137,7 @@ public final class LocalProcess implements ServerProcess {
 
   @Override
   public int stop() {
+    expectToRun(null);
     running().destroy();
     return awaitEnd();
   }

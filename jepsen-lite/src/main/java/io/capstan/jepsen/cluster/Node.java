@@ -1,5 +1,7 @@
 package io.capstan.jepsen.cluster;
 
+import java.util.List;
+
 /**
  * A member of the system under test, which can be restarted after it exits. Thread-safe, but a
  * caller of {@link #start} must know that the node is not running.
@@ -17,6 +19,11 @@ public interface Node {
   void start();
 
   boolean isAlive();
+
+  /** Returns the codes of the exits since the previous call that no kill or stop caused. */
+  default List<Integer> takeUnexpectedExits() {
+    return List.of();
+  }
 
   /** Returns true if the operating system reports the process as alive but suspended. */
   boolean isPaused();

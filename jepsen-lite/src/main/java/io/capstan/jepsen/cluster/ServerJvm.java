@@ -17,9 +17,15 @@ import java.util.stream.Stream;
  * @param feature the launcher's feature release number
  * @param archiving JVM options that read or write a class-data archive, which covers only classes
  *     in jars; empty if there is no archive
+ * @param launcher a command prefix that execs a server's JVM; may be empty
  */
 public record ServerJvm(
-    Path java, int feature, String classPath, int heapMebibytes, List<String> archiving) {
+    Path java,
+    int feature,
+    String classPath,
+    int heapMebibytes,
+    List<String> archiving,
+    List<String> launcher) {
   /** The environment variable that names the directory for the servers' class-data archives. */
   public static final String ARCHIVES_VARIABLE = "KV_SERVER_ARCHIVES";
 
@@ -33,10 +39,11 @@ public record ServerJvm(
 
   public ServerJvm {
     archiving = List.copyOf(archiving);
+    launcher = List.copyOf(launcher);
   }
 
   public ServerJvm(Path java, int feature, String classPath, int heapMebibytes) {
-    this(java, feature, classPath, heapMebibytes, List.of());
+    this(java, feature, classPath, heapMebibytes, List.of(), List.of());
   }
 
   /**
@@ -51,33 +58,40 @@ public record ServerJvm(
             Runtime.version().feature(),
             System.getProperty("java.class.path"),
             HEAP_MEBIBYTES,
-            ClassArchive.inheritedOptions());
+            ClassArchive.inheritedOptions(),
+            List.of());
     return jvm.archiving.isEmpty()
         ? ServerArchive.addTo(jvm, System.getenv(ARCHIVES_VARIABLE))
         : jvm;
   }
 
   ServerJvm withArchiving(String... switches) {
-    return new ServerJvm(java, feature, classPath, heapMebibytes, List.of(switches));
+    return new ServerJvm(java, feature, classPath, heapMebibytes, List.of(switches), launcher);
+  }
+
+  ServerJvm withLauncher(List<String> prefix) {
+    return new ServerJvm(java, feature, classPath, heapMebibytes, archiving, prefix);
   }
 
   public ServerJvm withHeap(int mebibytes) {
-    return new ServerJvm(java, feature, classPath, mebibytes, archiving);
+    return new ServerJvm(java, feature, classPath, mebibytes, archiving, launcher);
   }
 
   /** Returns a copy with the given class path and no class-data archive. */
   public ServerJvm withClasses(String path) {
-    return new ServerJvm(java, feature, path, heapMebibytes);
+    return new ServerJvm(java, feature, path, heapMebibytes, List.of(), launcher);
   }
 
   /** Returns a copy with a jar appended to the class path. */
   public ServerJvm with(Path jar) {
     String path = classPath + File.pathSeparator + jar;
-    return new ServerJvm(java, feature, path, heapMebibytes, archiving);
+    return new ServerJvm(java, feature, path, heapMebibytes, archiving, launcher);
   }
 
   List<String> command(NodePlan plan) {
-    return archivedCommand(ServerCommand.MAIN, names(plan), plan.arguments());
+    List<String> command = new ArrayList<>(launcher);
+    command.addAll(archivedCommand(ServerCommand.MAIN, names(plan), plan.arguments()));
+    return command;
   }
 
   /** Returns the command for a program that reads or writes the archive, if there is one. */

@@ -36,4 +36,7 @@ public @interface CapstanCluster {
 
   /** Whether to start a new cluster for each test, which takes a few seconds each time. */
   boolean freshForEachTest() default false;
+
+  /** Whether tests may hang and slow down disks, which requires a C compiler named {@code cc}. */
+  boolean diskFaults() default false;
 }

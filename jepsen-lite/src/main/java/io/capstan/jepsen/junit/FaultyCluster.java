@@ -8,6 +8,7 @@ import io.capstan.jepsen.cluster.Keyspaces;
 import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.cluster.ServerProcess;
+import io.capstan.jepsen.cluster.SyncDelay;
 import io.capstan.jepsen.nemesis.Disturbance;
 import io.capstan.jepsen.nemesis.Link;
 import io.capstan.jepsen.nemesis.ProxyNetwork;
@@ -53,9 +54,8 @@ public final class FaultyCluster implements AutoCloseable {
   private final CapstanTarget target;
   private final CapstanClient client;
 
-  private FaultyCluster(Path directory, int nodes, Map<String, String> settings) {
-    this.cluster =
-        new ProcessCluster(directory, ID, nodes, ServerJvm.ofThisProcess(), settings, network);
+  private FaultyCluster(Path directory, int nodes, ServerJvm jvm, Map<String, String> settings) {
+    this.cluster = new ProcessCluster(directory, ID, nodes, jvm, settings, network);
     this.target = new CapstanTarget(cluster, network, REQUEST_MAX, false);
     this.client = CapstanClient.builder().seeds(seeds()).build();
   }
@@ -68,7 +68,22 @@ public final class FaultyCluster implements AutoCloseable {
    * @throws IllegalStateException if the cluster does not become ready; the message gives the cause
    */
   public static FaultyCluster start(Path directory, int nodes, Map<String, String> settings) {
-    FaultyCluster started = new FaultyCluster(directory, nodes, settings);
+    return serving(new FaultyCluster(directory, nodes, ServerJvm.ofThisProcess(), settings));
+  }
+
+  /**
+   * Starts a cluster like {@link #start(Path, int, Map)} that also supports {@link #hangDisk} and
+   * {@link #slowDisk}.
+   *
+   * @throws IllegalStateException if there is no C compiler named {@code cc}
+   */
+  public static FaultyCluster startWithDiskFaults(
+      Path directory, int nodes, Map<String, String> settings) {
+    ServerJvm jvm = SyncDelay.install(ServerJvm.ofThisProcess(), directory);
+    return serving(new FaultyCluster(directory, nodes, jvm, settings));
+  }
+
+  private static FaultyCluster serving(FaultyCluster started) {
     try {
       started.restore();
       return started;
@@ -207,9 +222,42 @@ public final class FaultyCluster implements AutoCloseable {
     return cluster.node(node).id();
   }
 
-  /** Heals all partitions. */
+  /**
+   * Silently drops the established connections between nodes, like a firewall that has lost its
+   * state. They never deliver anything again; new connections work.
+   */
+  public void dropConnections() {
+    var unused = network.dropConnections();
+  }
+
+  /**
+   * Blocks every sync of a node's disk until {@link #heal} is called.
+   *
+   * @throws IllegalStateException unless {@link CapstanCluster#diskFaults} is set
+   */
+  public void hangDisk(String node) {
+    slowDisk(node, SyncDelay.FOREVER);
+  }
+
+  /**
+   * Adds a delay to every sync of a node's disk until {@link #heal} is called.
+   *
+   * @throws IllegalStateException unless {@link CapstanCluster#diskFaults} is set
+   */
+  public void slowDisk(String node, Duration delay) {
+    target
+        .syncs(node)
+        .orElseThrow(
+            () ->
+                new IllegalStateException(
+                    "disk faults are disabled; use @CapstanCluster(diskFaults = true) or startWithDiskFaults"))
+        .set(delay);
+  }
+
+  /** Heals all partitions and disks. */
   public void heal() {
     network.heal();
+    nodes().forEach(node -> target.syncs(node).ifPresent(SyncDelay::clear));
   }
 
   /** Suspends a node's process with SIGSTOP. Its connections stay open. */

@@ -4,6 +4,7 @@ import io.capstan.jepsen.cluster.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /** The cluster of one test or test class. Not thread-safe. */
@@ -21,8 +22,11 @@ final class TestCluster {
   static TestCluster start(String test, CapstanCluster annotation) throws IOException {
     Path all = Files.createDirectories(output().resolve("capstan-clusters"));
     Path directory = Files.createTempDirectory(all, test + "-");
+    Map<String, String> settings = Settings.of(annotation.settings());
     return new TestCluster(
-        FaultyCluster.start(directory, annotation.nodes(), Settings.of(annotation.settings())),
+        annotation.diskFaults()
+            ? FaultyCluster.startWithDiskFaults(directory, annotation.nodes(), settings)
+            : FaultyCluster.start(directory, annotation.nodes(), settings),
         directory);
   }
 

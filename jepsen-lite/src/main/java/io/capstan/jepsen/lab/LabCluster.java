@@ -6,7 +6,9 @@ import io.capstan.error.CapstanException;
 import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.cluster.Digests;
 import io.capstan.jepsen.cluster.Directories;
+import io.capstan.jepsen.cluster.LocalProcess;
 import io.capstan.jepsen.cluster.LoopbackNetwork;
+import io.capstan.jepsen.cluster.Members;
 import io.capstan.jepsen.cluster.Network;
 import io.capstan.jepsen.cluster.NodePlan;
 import io.capstan.jepsen.cluster.ProcessCluster;
@@ -25,8 +27,11 @@ import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongPredicate;
@@ -49,6 +54,8 @@ public final class LabCluster implements AutoCloseable {
   private final HttpClient http = HttpClient.newHttpClient();
   private final ProcessCluster cluster;
   private final CapstanClient client;
+  private final Set<String> removed = new HashSet<>();
+  private Optional<LabLiveness> liveness = Optional.empty();
 
   public LabCluster(Path directory, String name, Map<String, String> settings) {
     this(directory, name, ServerJvm.ofThisProcess(), settings);
@@ -94,6 +101,14 @@ public final class LabCluster implements AutoCloseable {
     }
   }
 
+  /**
+   * Makes {@link #close} wait for the seed's tracked requests, and report the nodes that exited.
+   */
+  public LabCluster watchedBy(LabContext context) {
+    liveness = Optional.of(context.liveness());
+    return this;
+  }
+
   public CapstanClient client() {
     return client;
   }
@@ -106,6 +121,12 @@ public final class LabCluster implements AutoCloseable {
   public void join(String id, ServerJvm jvm) {
     cluster.add(cluster.joining(id), jvm).start();
     cluster.awaitReady(id);
+  }
+
+  /** Removes a drained node from the cluster. Its exit then does not count against liveness. */
+  public void remove(String id) {
+    new Members(client).remove(id);
+    removed.add(id);
   }
 
   /** Starts a stopped node and returns the time that it took to become ready. */
@@ -197,6 +218,10 @@ public final class LabCluster implements AutoCloseable {
 
   @Override
   public void close() {
+    liveness.ifPresent(
+        evidence ->
+            evidence.finish(
+                cluster.nodes().stream().filter(node -> !removed.contains(node.id())).toList()));
     client.close();
     cluster.close();
   }
@@ -271,6 +296,21 @@ public final class LabCluster implements AutoCloseable {
     } catch (UncheckedIOException notYet) {
       return false;
     }
+  }
+
+  /** Forces a full garbage collection on a node, and returns the bytes left on its heap. */
+  public long liveHeapBytes(ServerProcess node) throws IOException, InterruptedException {
+    Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
+    String pid = Long.toString(((LocalProcess) node).handle().pid());
+    Process collection =
+        new ProcessBuilder(jcmd.toString(), pid, "GC.run")
+            .redirectErrorStream(true)
+            .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+            .start();
+    if (collection.waitFor() != 0) {
+      throw new IOException(jcmd + " failed to trigger a garbage collection on " + node.id());
+    }
+    return metric(node, "capstan_jvm_heap_used_bytes");
   }
 
   /** Returns the sum of a metric over all running nodes. */

@@ -9,5 +9,10 @@ import java.util.function.Consumer;
  * @param directory an empty directory for this seed; by default removed if the outcome is as
  *     expected, and kept otherwise
  * @param progress receives occasional human-readable progress lines
+ * @param liveness collects the evidence for the liveness verdict
  */
-public record LabContext(Path directory, Consumer<String> progress) {}
+public record LabContext(Path directory, Consumer<String> progress, LabLiveness liveness) {
+  public LabContext(Path directory, Consumer<String> progress) {
+    this(directory, progress, new LabLiveness());
+  }
+}

@@ -27,25 +27,24 @@ public record LabProcess(LabFiles files, Await await, Map<String, String> enviro
 
   /** Returns the arguments of the equivalent foreground run. */
   private static List<String> arguments(
-      LabFiles files, Seeds seeds, boolean resume, String commit) {
+      LabFiles files, Seeds seeds, List<String> flags, String commit) {
     List<String> arguments = new ArrayList<>(List.of("lab", files.lab(), "--foreground"));
     arguments.addAll(List.of("--seeds", seeds.toString()));
     arguments.addAll(List.of("--results", files.results().toString()));
     arguments.addAll(List.of("--work", files.work().toString(), "--commit", commit));
-    if (resume) {
-      arguments.add("--resume");
-    }
+    arguments.addAll(flags);
     return arguments;
   }
 
   /**
    * Launches the process and waits until the run has started.
    *
+   * @param flags further options of the run, such as {@code --resume}
    * @return the process id
    * @throws CommandFailed if another lab is writing to the same results file, or the process exits
    *     immediately
    */
-  public long start(Installation installation, Seeds seeds, boolean resume, String commit) {
+  public long start(Installation installation, Seeds seeds, List<String> flags, String commit) {
     if (ResultsFile.isOpen(files.results())) {
       throw CommandFailed.unavailable(
           "a lab is writing to " + files.results() + " already" + describeProcess(),
@@ -53,7 +52,7 @@ public record LabProcess(LabFiles files, Await await, Map<String, String> enviro
     }
     List<String> command = new ArrayList<>(Detacher.find(environment));
     command.add(installation.copyTo(files.copy()).launcher().toString());
-    command.addAll(arguments(files, seeds, resume, commit));
+    command.addAll(arguments(files, seeds, flags, commit));
     Process process = launch(command);
     await.until(
         () -> "the lab has started", START_MAX, () -> hasStarted(process) || !process.isAlive());

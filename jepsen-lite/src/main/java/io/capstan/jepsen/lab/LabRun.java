@@ -5,6 +5,7 @@ import io.capstan.jepsen.cluster.Directories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
@@ -89,7 +90,13 @@ public record LabRun(SeedRunner attempt, LabFiles files, Terminal terminal, bool
   }
 
   private boolean finish(Map<Long, ResultLine> done) {
-    List<String> objections = attempt.lab().objections(done.values());
+    List<String> objections = new ArrayList<>(attempt.lab().objections(done.values()));
+    // A resumed run includes seeds that may have run without the requirement.
+    long unavailable =
+        done.values().stream().filter(line -> !LabLiveness.isValid(line.outcome())).count();
+    if (attempt.requiresLiveness() && unavailable > 0) {
+      objections.add(unavailable + " without liveness");
+    }
     String verdicts = LabStatus.verdicts(done.values(), objections);
     say("%s: %d seeds, %s".formatted(lab(), done.size(), verdicts));
     return objections.isEmpty();

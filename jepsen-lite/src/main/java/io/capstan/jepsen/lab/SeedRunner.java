@@ -1,5 +1,6 @@
 package io.capstan.jepsen.lab;
 
+import io.capstan.jepsen.checker.Verdict;
 import io.capstan.runtime.Ticker;
 import java.io.PrintStream;
 import java.time.Duration;
@@ -12,15 +13,26 @@ import java.util.Map;
  * A runner that executes and times individual seeds of a lab.
  *
  * @param err receives the stack trace if a seed throws
+ * @param requiresLiveness whether a seed fails unless its liveness verdict is VALID
  */
 public record SeedRunner(
-    Lab lab, String commit, Ticker ticker, InstantSource clock, PrintStream err) {
+    Lab lab,
+    String commit,
+    Ticker ticker,
+    InstantSource clock,
+    PrintStream err,
+    boolean requiresLiveness) {
   private static final String ERROR = "ERROR";
 
   ResultLine run(long seed, boolean brief, LabContext context) {
     Instant begun = clock.instant().truncatedTo(ChronoUnit.SECONDS);
     long start = ticker.nanos();
     Outcome outcome = outcome(seed, brief, context);
+    if (lab instanceof LivenessLab) {
+      Verdict liveness = context.liveness().verdict();
+      context.progress().accept("liveness: " + liveness.kind() + ", " + liveness.reason());
+      outcome = context.liveness().addTo(outcome, requiresLiveness);
+    }
     Duration elapsed = Duration.ofNanos(ticker.nanos() - start);
     String java = Runtime.version().toString();
     return new ResultLine(lab.name(), commit, seed, outcome, elapsed, java, begun);

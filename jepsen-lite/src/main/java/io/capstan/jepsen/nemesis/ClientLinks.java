@@ -30,7 +30,7 @@ import java.util.random.RandomGenerator;
  * <p>A cut behaves like an unplugged cable: connections stay open, nothing sent on the link
  * arrives, and neither end is notified. After healing, all sent data arrives in order, unless the
  * sender has reset the connection. Opening a connection requires the links in both directions.
- * Traffic between a client and its own node is never affected.
+ * Traffic between a client and its own node is never cut or delayed.
  *
  * <p>All proxies run on one event loop thread. Buffering is bounded for each direction of each
  * connection.
@@ -49,6 +49,7 @@ public final class ClientLinks implements AutoCloseable {
   private final boolean messages;
   private final List<ManagedChannel> channels = new ArrayList<>();
   private final List<MessageProxy> messageProxies = new ArrayList<>();
+  private final List<ProxiedPort> proxies = new ArrayList<>(); // confined to the event loop
   private final EventLoopGroup eventLoop =
       new MultiThreadIoEventLoopGroup(
           1, Threads.daemon("proxy-network"), NioIoHandler.newFactory());
@@ -143,6 +144,7 @@ public final class ClientLinks implements AutoCloseable {
               ProxiedPort proxied = new ProxiedPort(eventLoop, address, next, toNode, fromNode);
               run(
                   () -> {
+                    proxies.add(proxied);
                     toNode.watch(proxied::followLinks);
                     fromNode.watch(proxied::followLinks);
                     proxied.followLinks(); // The links may already be cut.
@@ -215,6 +217,17 @@ public final class ClientLinks implements AutoCloseable {
           "a byte-level proxy cannot inject " + how + ": it does not parse messages");
     }
     run(() -> disturbed.forEach(gate -> gate.disturb(how)));
+  }
+
+  /** Implements {@link FaultyNetwork#dropConnections} for all ports but one. */
+  DroppedConnections dropConnectionsExcept(int sparedPort) {
+    DroppedConnections dropped = new DroppedConnections();
+    run(
+        () ->
+            proxies.stream()
+                .filter(proxy -> proxy.port() != sparedPort)
+                .forEach(proxy -> proxy.dropConnections(dropped)));
+    return dropped;
   }
 
   /** Removes all link faults and delivers buffered data immediately. */

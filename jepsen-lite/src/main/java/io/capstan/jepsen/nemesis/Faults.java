@@ -2,6 +2,7 @@ package io.capstan.jepsen.nemesis;
 
 import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.cluster.Node;
+import io.capstan.jepsen.cluster.SyncDelay;
 import io.capstan.jepsen.store.Target;
 import io.capstan.runtime.Ticker;
 import java.time.Duration;
@@ -63,6 +64,9 @@ public final class Faults {
 
   static {
     ScalingFault.ALL.forEach((name, fault) -> DESCRIPTIONS.put(name, fault.description()));
+    for (StallFault fault : StallFault.values()) {
+      DESCRIPTIONS.put(fault.word(), fault.description());
+    }
   }
 
   private final FaultyNetwork network;
@@ -103,6 +107,9 @@ public final class Faults {
     requireSupportedBy(network.name(), fault);
     nodeFaults.require(fault);
     var unused = ScalingFault.of(fault).map(this::scaling);
+    if (delaysSyncs(fault)) {
+      var unusedToo = syncs(ids(), SyncDelay.FOREVER);
+    }
     requireKindOf(fault, on);
     if (ids().size() < Topology.leastNodes(fault)) {
       throw new UnsupportedFaultException(fault + " needs more than " + ids().size() + " nodes");
@@ -117,10 +124,14 @@ public final class Faults {
   public static void requireSupportedBy(String network, String fault) {
     requireKnown(fault);
     boolean wantsProxy =
-        isMessageFault(fault) || fault.equals("delay") || NodeFaults.isNameResolutionFault(fault);
+        isMessageFault(fault)
+            || fault.equals("delay")
+            || NodeFaults.isNameResolutionFault(fault)
+            || dropsConnections(fault);
     boolean wantsNoContainer =
         PARTIAL_PARTITIONS.contains(fault)
             || NodeFaults.knows(fault)
+            || delaysSyncs(fault)
             || ScalingFault.of(fault).isPresent();
     if ((wantsProxy && !network.equals("proxy"))
         || (wantsNoContainer && network.equals("docker"))) {
@@ -146,6 +157,15 @@ public final class Faults {
   /** Returns true if the fault affects a disk, so may need server-side injection. */
   public static boolean isDiskFault(String fault) {
     return NodeFaults.isDiskFault(fault);
+  }
+
+  /** Returns true if the fault needs servers that run with a {@link SyncDelay}. */
+  public static boolean delaysSyncs(String fault) {
+    return StallFault.of(fault).filter(StallFault::delaysSyncs).isPresent();
+  }
+
+  public static boolean dropsConnections(String fault) {
+    return fault.equals(StallFault.CONNECTION_DROP.word());
   }
 
   /** Returns true if the fault destroys data that may exist on only one replica. */
@@ -185,6 +205,7 @@ public final class Faults {
     if ((named && (!isLinkFault || nodes))
         || (nodes && isLinkFault && !fault.startsWith("partition"))
         || (nodes && ScalingFault.of(fault).isPresent())
+        || (nodes && dropsConnections(fault))
         || (single && on.size() > 1)) {
       throw new UnsupportedFaultException(fault + " cannot be applied to " + on);
     }
@@ -239,8 +260,33 @@ public final class Faults {
       default ->
           ScalingFault.of(fault)
               .map(this::scaling)
+              .or(() -> StallFault.of(fault).map(stall -> stall(stall, on)))
               .orElseGet(() -> nodeFaults.action(fault, hit(on, any()).get(0)));
     };
+  }
+
+  private Action stall(StallFault fault, List<String> on) {
+    return switch (fault) {
+      case DISK_HANG -> syncs(hit(on, any()), SyncDelay.FOREVER);
+      case DISK_HANG_LEADER -> syncs(hit(on, leader()), SyncDelay.FOREVER);
+      case DISK_VERY_SLOW -> syncs(hit(on, any()), StallFault.SLOW_SYNC);
+      case DISK_VERY_SLOW_ALL -> syncs(ids(), StallFault.SLOW_SYNC);
+      case CONNECTION_DROP -> new DropAction(ticker, network);
+    };
+  }
+
+  private Action syncs(List<String> nodes, Duration delay) {
+    Map<String, SyncDelay> disks = new TreeMap<>();
+    for (String node : nodes) {
+      disks.put(
+          node,
+          target
+              .syncs(node)
+              .orElseThrow(
+                  () ->
+                      new UnsupportedFaultException("cannot delay the syncs of " + target.name())));
+    }
+    return new SyncAction(ticker, disks, delay);
   }
 
   private Action scaling(ScalingFault fault) {

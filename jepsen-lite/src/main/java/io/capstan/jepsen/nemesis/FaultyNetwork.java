@@ -38,6 +38,16 @@ public interface FaultyNetwork extends Network {
     throw new UnsupportedFaultException("nodes on " + name() + " are not addressed by host name");
   }
 
+  /**
+   * Silently drops all established connections: they deliver nothing more, even after {@link
+   * #heal}, and neither end sees a close. New connections and canaries are not affected.
+   *
+   * @throws UnsupportedFaultException if this network cannot tell connections apart
+   */
+  default DroppedConnections dropConnections() {
+    throw new UnsupportedFaultException("the back-end " + name() + " cannot drop connections");
+  }
+
   /** Removes all faults. */
   void heal();
 
@@ -74,4 +84,9 @@ public interface FaultyNetwork extends Network {
    * @throws IllegalArgumentException if a node does not exist
    */
   String hostBeside(String node, String other);
+
+  /** Like {@link #hostBeside}, but valid only for the other node's client port. */
+  default String clientHostBeside(String node, String other) {
+    return hostBeside(node, other);
+  }
 }

@@ -8,6 +8,7 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.grpc.netty.shaded.io.netty.channel.socket.SocketChannel;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One direction of a proxied connection, which copies bytes from one socket to the other through a
@@ -25,15 +26,26 @@ final class Pipe extends ChannelInboundHandlerAdapter {
   private final LinkGate link;
   private final SocketChannel target;
   private int bufferedBytes;
+  private @Nullable DroppedConnections dropped;
 
   Pipe(LinkGate link, SocketChannel target) {
     this.link = link;
     this.target = target;
   }
 
+  /** Discards all further bytes, and hides the closing of the source from the target. */
+  void drop(DroppedConnections evidence) {
+    dropped = evidence;
+  }
+
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
     ByteBuf piece = copyAndRelease((ByteBuf) message);
+    if (dropped != null) {
+      dropped.discard(piece.readableBytes());
+      context.read();
+      return;
+    }
     bufferedBytes += piece.readableBytes();
     link.pass(() -> write(context.channel(), piece));
     continueReading(context.channel());
@@ -70,7 +82,12 @@ final class Pipe extends ChannelInboundHandlerAdapter {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
-    if (event == ChannelInputShutdownEvent.INSTANCE) {
+    if (event != ChannelInputShutdownEvent.INSTANCE) {
+      return;
+    }
+    if (dropped != null) {
+      var unused = context.close();
+    } else {
       link.pass(() -> end((SocketChannel) context.channel()));
     }
   }
@@ -86,6 +103,9 @@ final class Pipe extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelInactive(ChannelHandlerContext context) {
+    if (dropped != null) {
+      return;
+    }
     link.pass(
         () -> {
           var unused = target.close();

@@ -15,6 +15,8 @@ import io.grpc.netty.shaded.io.netty.channel.socket.SocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import java.net.InetSocketAddress;
+import java.util.HashSet;
+import java.util.Set;
 
 /**
  * A TCP proxy through which one node reaches one port of another node.
@@ -34,6 +36,7 @@ final class ProxiedPort {
   private final LinkGate toNode;
   private final LinkGate fromNode;
   private final Channel listener;
+  private final Set<Pipe> pipes = new HashSet<>();
 
   /** Starts listening on {@code address}, and forwards connections to {@code target}. */
   ProxiedPort(
@@ -68,6 +71,16 @@ final class ProxiedPort {
     listener.config().setAutoRead(toNode.isOpen() && fromNode.isOpen());
   }
 
+  int port() {
+    return ((InetSocketAddress) listener.localAddress()).getPort();
+  }
+
+  /** Silently drops the established connections. New ones are not affected. */
+  void dropConnections(DroppedConnections evidence) {
+    pipes.forEach(pipe -> pipe.drop(evidence));
+    pipes.clear();
+  }
+
   private static RecvByteBufAllocator oneBuffer() {
     return new FixedRecvByteBufAllocator(BUFFER_BYTES).maxMessagesPerRead(1);
   }
@@ -98,9 +111,15 @@ final class ProxiedPort {
       return;
     }
     SocketChannel owner = (SocketChannel) connected.channel();
-    opener.pipeline().addLast(new Pipe(toNode, owner));
-    owner.pipeline().addLast(new Pipe(fromNode, opener));
+    attach(opener, new Pipe(toNode, owner));
+    attach(owner, new Pipe(fromNode, opener));
     opener.read();
     owner.read();
+  }
+
+  private void attach(SocketChannel source, Pipe pipe) {
+    source.pipeline().addLast(pipe);
+    pipes.add(pipe);
+    var unused = source.closeFuture().addListener(closed -> pipes.remove(pipe));
   }
 }

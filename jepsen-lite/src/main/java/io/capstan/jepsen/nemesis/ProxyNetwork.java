@@ -27,6 +27,7 @@ public final class ProxyNetwork implements FaultyNetwork {
   private final ClientLinks links;
   private final Canaries canaries;
   private final boolean anyClient;
+  private volatile boolean proxiesAllClients;
   private volatile Map<String, NodePlan> plans = Map.of();
 
   /** Nodes whose host names the other nodes cannot resolve. */
@@ -157,6 +158,24 @@ public final class ProxyNetwork implements FaultyNetwork {
   public String hostBeside(String node, String other) {
     String host = links.hostBeside(node, other);
     return node.equals(other) ? NodePlan.HOST : host;
+  }
+
+  /**
+   * Routes clients through a proxy even to their own node, so that {@link #dropConnections} affects
+   * all of their connections.
+   */
+  public void proxyAllClients() {
+    proxiesAllClients = true;
+  }
+
+  @Override
+  public String clientHostBeside(String node, String other) {
+    return proxiesAllClients ? links.hostBeside(node, other) : hostBeside(node, other);
+  }
+
+  @Override
+  public DroppedConnections dropConnections() {
+    return links.dropConnectionsExcept(canaries.address().getPort());
   }
 
   @Override

@@ -34,6 +34,7 @@ final class HeadlineSection {
     html.element("p.lead", lead(verdict.kind()));
     html.element("p.reason", verdict.reason());
     writeReasons(verdict.kind());
+    writeLiveness(result.liveness().verdict());
     html.close().line();
     html.open("section", "aria-label", "Basis of the verdict").open("ul.tiles");
     tiles();
@@ -44,6 +45,12 @@ final class HeadlineSection {
     }
     html.close().line();
     verdicts();
+  }
+
+  private void writeLiveness(Verdict verdict) {
+    html.open("p.reason").text("Liveness: ");
+    Marks.badge(html, verdict.kind());
+    html.text(" " + verdict.reason()).close();
   }
 
   private static String lead(Verdict.Kind kind) {

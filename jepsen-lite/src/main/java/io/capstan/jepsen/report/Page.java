@@ -38,6 +38,7 @@ final class Page {
     patterns();
     new HeadlineSection(html, result, lanes).write();
     html.open("main");
+    new LivenessSection(html, result.liveness()).write();
     new CardSection(html, lanes).write();
     new FaultSection(html, result, clock).write();
     List<FaultSpan> faults = FaultSpan.of(result, clock);

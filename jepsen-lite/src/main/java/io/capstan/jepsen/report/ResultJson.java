@@ -4,9 +4,11 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.capstan.jepsen.checker.Verdict;
+import io.capstan.jepsen.checker.liveness.Liveness;
 import io.capstan.jepsen.nemesis.Injection;
 import io.capstan.jepsen.nemesis.Link;
 import io.capstan.jepsen.nemesis.Nemesis.LinkTimes;
+import io.capstan.jepsen.run.LivenessResult;
 import io.capstan.jepsen.run.Plan;
 import io.capstan.jepsen.run.RunResult;
 import java.util.OptionalLong;
@@ -35,6 +37,7 @@ final class ResultJson {
         .put("replay", replay)
         .put("duration_ms", clock.seconds() * 1000)
         .putPOJO("nodes", result.nodes());
+    liveness(json.putObject("liveness"), result.liveness());
     plan(json.putObject("plan"), result.plan());
     ArrayNode faults = json.putArray("faults");
     result.injections().forEach(fault -> fault(faults.addObject(), fault));
@@ -47,6 +50,19 @@ final class ResultJson {
 
   static ObjectNode verdict(ObjectNode json, Verdict verdict) {
     return json.put("verdict", Marks.word(verdict.kind())).put("reason", verdict.reason());
+  }
+
+  private static void liveness(ObjectNode json, LivenessResult liveness) {
+    verdict(json, liveness.verdict())
+        .put("bound_ms", Numbers.millis(Liveness.BOUND))
+        .putPOJO("exits", liveness.exits());
+    ArrayNode lanes = json.putArray("lanes");
+    liveness
+        .lanes()
+        .forEach(
+            (name, lane) ->
+                verdict(lanes.addObject().put("name", name), lane.verdict())
+                    .put("longest_outage_ms", Numbers.millis(lane.longestOutage())));
   }
 
   private static void plan(ObjectNode json, Plan plan) {

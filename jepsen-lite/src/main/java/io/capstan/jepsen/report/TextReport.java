@@ -7,6 +7,7 @@ import io.capstan.jepsen.checker.linear.KeyFinding;
 import io.capstan.jepsen.checker.run.ServiceStats;
 import io.capstan.jepsen.checker.version.Staleness;
 import io.capstan.jepsen.nemesis.Injection;
+import io.capstan.jepsen.run.LivenessResult;
 import io.capstan.jepsen.run.RunResult;
 import io.capstan.jepsen.workload.Guarantee;
 import java.io.PrintStream;
@@ -32,7 +33,7 @@ public final class TextReport {
     this.lanes = LaneFacts.of(result);
   }
 
-  /** Prints the summary, whose last line begins with the verdict. */
+  /** Prints the summary, whose last line begins with the safety verdict. */
   public static void print(RunResult result, PrintStream out, boolean colours) {
     new TextReport(result, out, colours).print();
   }
@@ -47,8 +48,24 @@ public final class TextReport {
     card();
     lanes.forEach(this::reasons);
     out.println();
+    liveness();
     Verdict verdict = result.verdict();
     out.println(paint.verdict(verdict.kind()) + "  " + Markup.visible(verdict.reason()));
+  }
+
+  private void liveness() {
+    LivenessResult liveness = result.liveness();
+    liveness("liveness", liveness.verdict());
+    liveness
+        .lanes()
+        .forEach((lane, found) -> liveness("  " + PlainText.brief(lane), found.verdict()));
+    liveness.exits().forEach(exit -> out.println("  " + Markup.visible(exit)));
+    out.println();
+  }
+
+  private void liveness(String subject, Verdict verdict) {
+    out.println(
+        subject + ": " + paint.verdict(verdict.kind()) + ", " + Markup.visible(verdict.reason()));
   }
 
   private void faults() {

@@ -2,10 +2,12 @@ package io.capstan.jepsen.run;
 
 import io.capstan.jepsen.checker.run.Sufficiency;
 import io.capstan.jepsen.history.Event;
+import io.capstan.jepsen.nemesis.Injection;
 import io.capstan.jepsen.nemesis.Nemesis;
 import io.capstan.jepsen.workload.Lane;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The data needed to check a run, in addition to its plan and history.
@@ -18,6 +20,7 @@ import java.util.List;
  * @param outcomes the fault outcomes, in order
  * @param quietNanos the time after which no writes were sent
  * @param settled whether the replicas converged in time
+ * @param liveness empty for a run of release 3 or earlier
  */
 public record Facts(
     String version,
@@ -27,7 +30,8 @@ public record Facts(
     List<String> nodes,
     List<Nemesis.Outcome> outcomes,
     long quietNanos,
-    boolean settled) {
+    boolean settled,
+    Optional<LivenessFacts> liveness) {
   public Facts {
     lanes = List.copyOf(lanes);
     nodes = List.copyOf(nodes);
@@ -35,7 +39,12 @@ public record Facts(
   }
 
   public static Facts of(
-      String version, Instant begun, Sufficiency enough, List<Lane> lanes, Run.Recorded recorded) {
+      String version,
+      Instant begun,
+      Sufficiency enough,
+      List<Lane> lanes,
+      Run.Recorded recorded,
+      LivenessFacts liveness) {
     return new Facts(
         version,
         begun,
@@ -44,10 +53,15 @@ public record Facts(
         recorded.nodes(),
         recorded.outcomes(),
         recorded.quietNanos(),
-        recorded.settled());
+        recorded.settled(),
+        Optional.of(liveness));
   }
 
   public Run.Recorded recorded(List<Event> events) {
     return new Run.Recorded(events, outcomes, quietNanos, settled, nodes);
+  }
+
+  List<Injection> injections() {
+    return outcomes.stream().map(Nemesis.Outcome::injection).toList();
   }
 }

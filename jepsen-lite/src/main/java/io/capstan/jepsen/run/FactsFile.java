@@ -59,7 +59,8 @@ public final class FactsFile {
       long quietNanos,
       boolean settled,
       List<StoredLane> lanes,
-      List<StoredFault> faults) {
+      List<StoredFault> faults,
+      @Nullable StoredLiveness liveness) {
     static StoredFacts of(Facts facts) {
       return new StoredFacts(
           facts.version(),
@@ -71,7 +72,8 @@ public final class FactsFile {
           facts.quietNanos(),
           facts.settled(),
           facts.lanes().stream().map(StoredLane::of).toList(),
-          facts.outcomes().stream().map(StoredFault::of).toList());
+          facts.outcomes().stream().map(StoredFault::of).toList(),
+          facts.liveness().map(StoredLiveness::of).orElse(null));
     }
 
     Facts toFacts() {
@@ -83,7 +85,8 @@ public final class FactsFile {
           nodes,
           faults.stream().map(StoredFault::toOutcome).toList(),
           quietNanos,
-          settled);
+          settled,
+          Optional.ofNullable(liveness).map(StoredLiveness::toFacts));
     }
   }
 
@@ -193,6 +196,17 @@ public final class FactsFile {
 
     Nemesis.LinkTimes toLinkTimes() {
       return new Nemesis.LinkTimes(faultNumber, link, optional(bitNanos), optional(healedNanos));
+    }
+  }
+
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  private record StoredLiveness(long timeoutNanos, List<String> exits) {
+    static StoredLiveness of(LivenessFacts facts) {
+      return new StoredLiveness(facts.timeout().toNanos(), facts.exits());
+    }
+
+    LivenessFacts toFacts() {
+      return new LivenessFacts(Duration.ofNanos(timeoutNanos), exits);
     }
   }
 

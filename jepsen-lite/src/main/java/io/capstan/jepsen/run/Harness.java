@@ -119,8 +119,10 @@ public record Harness(
     Run.Recorded recorded = execute(run, directory, recorder);
     Plan effectivePlan = run.effectivePlan();
     directory.writePlan(directory.plan(), effectivePlan);
+    LivenessFacts liveness = new LivenessFacts(stores.timeout(), run.unexpectedExits());
     StoredRun stored =
-        new StoredRun(effectivePlan, Facts.of(version, begun, enough, lanes, recorded), recorded);
+        new StoredRun(
+            effectivePlan, Facts.of(version, begun, enough, lanes, recorded, liveness), recorded);
     directory.writeFacts(stored.facts());
     directory.writePlan(directory.done(), withActualTargets(effectivePlan, recorded));
     progress.accept("checking " + recorded.events().size() + " events");

@@ -2,6 +2,7 @@ package io.capstan.jepsen.run;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * The specification of a run. Runs of the same plan differ only through the nondeterminism of
@@ -46,6 +47,11 @@ public record Plan(
                   .formatted(requests, ratePerLane, lanesUsed, length.toSeconds(), REQUESTS_MAX)
               + " be checked; use fewer lanes, less time or a lower rate");
     }
+  }
+
+  /** Returns true if the name of any scheduled fault matches. */
+  public boolean injects(Predicate<String> fault) {
+    return steps.stream().map(Step::fault).anyMatch(fault);
   }
 
   public Plan with(List<Step> others) {

@@ -43,6 +43,7 @@ public final class Run {
   private final Recorder recorder;
   private final Consumer<String> progress;
   private final AtomicInteger processes = new AtomicInteger();
+  private final ExitWatch exits;
   private Plan effectivePlan;
 
   /**
@@ -88,6 +89,7 @@ public final class Run {
     this.plan = plan;
     this.effectivePlan = plan;
     this.target = target;
+    this.exits = new ExitWatch(target);
     this.workload = workload;
     this.lanes = List.copyOf(lanes);
     this.nemesis = nemesis;
@@ -139,6 +141,11 @@ public final class Run {
     return effectivePlan;
   }
 
+  /** Describes the node exits that no fault explains. Call after {@link #execute}. */
+  List<String> unexpectedExits() {
+    return exits.finish();
+  }
+
   private Load load(Lane lane) {
     return new Load(target, workload, lane, effectivePlan, ids(), recorder, processes);
   }
@@ -157,6 +164,7 @@ public final class Run {
       awaitUntil(at);
       long until = Math.max(at, recorder.nanos()) + step.length().toNanos();
       boolean last = outcomes.size() + 1 == effectivePlan.steps().size();
+      exits.beforeFault();
       outcomes.add(
           nemesis.run(
               outcomes.size(),
@@ -165,6 +173,7 @@ public final class Run {
               until,
               () -> served.getAsBoolean() || !last));
       served.ended();
+      exits.afterFault(outcomes.get(outcomes.size() - 1).injection());
       if (last) {
         Duration now = Duration.ofNanos(recorder.nanos() - start);
         effectivePlan =

@@ -14,7 +14,8 @@ import java.util.Map;
 /**
  * The result of a run, with all data that a report needs.
  *
- * @param verdict the overall verdict, which is the worst of all lanes
+ * @param verdict the safety verdict, which is the worst of all lanes
+ * @param liveness whether the store stayed available
  * @param plan the plan of the run
  * @param version the human-readable version of Capstan, and of the store under test if known
  * @param begun the wall-clock start time
@@ -25,6 +26,7 @@ import java.util.Map;
  */
 public record RunResult(
     Verdict verdict,
+    LivenessResult liveness,
     Plan plan,
     String version,
     Instant begun,

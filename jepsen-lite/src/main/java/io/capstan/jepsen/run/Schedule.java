@@ -1,5 +1,6 @@
 package io.capstan.jepsen.run;
 
+import io.capstan.jepsen.nemesis.StallFault;
 import io.capstan.jepsen.run.Plan.Step;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,8 +25,9 @@ public final class Schedule {
   }
 
   /**
-   * Schedules faults round-robin, each lasting seven to nine seconds, a few seconds apart. If the
-   * duration is too short for that, one fault covers its middle third.
+   * Schedules faults round-robin, each lasting seven to nine seconds, a few seconds apart. Stall
+   * faults last longer by their liveness bound. If the duration is too short for that, one fault
+   * covers its middle third.
    *
    * @param faults the fault names; may be empty
    * @param random chooses the fault durations
@@ -34,12 +36,14 @@ public final class Schedule {
     List<Step> steps = new ArrayList<>();
     Duration at = LEAD_IN;
     while (!faults.isEmpty()) {
+      String fault = faults.get(steps.size() % faults.size());
       Duration lasts =
-          Duration.ofMillis(random.nextLong(FAULT_MIN.toMillis(), FAULT_MAX.toMillis() + 1));
+          Duration.ofMillis(random.nextLong(FAULT_MIN.toMillis(), FAULT_MAX.toMillis() + 1))
+              .plus(extension(fault));
       if (at.plus(lasts).plus(LEAD_OUT).compareTo(length) > 0) {
         break;
       }
-      steps.add(new Step(faults.get(steps.size() % faults.size()), at, lasts, List.of()));
+      steps.add(new Step(fault, at, lasts, List.of()));
       at = at.plus(lasts).plus(GAP);
     }
     if (steps.isEmpty() && !faults.isEmpty()) {
@@ -47,5 +51,17 @@ public final class Schedule {
       steps.add(new Step(faults.get(0), third, third, List.of()));
     }
     return steps;
+  }
+
+  /** Returns the duration in which each of the faults always fits once. */
+  public static Duration lengthFor(List<String> faults) {
+    return faults.stream()
+        .map(fault -> FAULT_MAX.plus(extension(fault)).plus(GAP))
+        .reduce(LEAD_IN.plus(LEAD_OUT).minus(GAP), Duration::plus);
+  }
+
+  /** Returns the time added to a fault, so that a store cannot pass by waiting for its end. */
+  private static Duration extension(String fault) {
+    return StallFault.of(fault).isPresent() ? FaultPhases.bound(fault) : Duration.ZERO;
   }
 }

@@ -1,7 +1,6 @@
 package io.capstan.jepsen.run;
 
 import io.capstan.jepsen.checker.linear.Bounds;
-import io.capstan.jepsen.nemesis.Nemesis;
 import io.capstan.jepsen.workload.Workloads;
 import java.util.List;
 
@@ -15,11 +14,12 @@ public record StoredRun(Plan plan, Facts facts, Run.Recorded recorded) {
     List<RunResult.LaneResult> lanes = judge(bounds).judge(recorded);
     return new RunResult(
         Judge.overall(lanes),
+        LivenessResult.of(plan, facts, lanes),
         plan,
         facts.version(),
         facts.begun(),
         facts.nodes(),
-        facts.outcomes().stream().map(Nemesis.Outcome::injection).toList(),
+        facts.injections(),
         facts.outcomes().stream().flatMap(outcome -> outcome.links().stream()).toList(),
         lanes);
   }

@@ -5,10 +5,12 @@ import static io.capstan.jepsen.run.RefusedPlanException.preparing;
 import io.capstan.jepsen.cluster.NodePlan;
 import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.cluster.ServerJvm;
+import io.capstan.jepsen.cluster.SyncDelay;
 import io.capstan.jepsen.nemesis.Faults;
 import io.capstan.jepsen.nemesis.FaultyNetwork;
 import io.capstan.jepsen.nemesis.ProxyNetwork;
 import io.capstan.jepsen.nemesis.ScalingFault;
+import io.capstan.jepsen.nemesis.StallFault;
 import io.capstan.jepsen.nemesis.UnsupportedFaultException;
 import io.capstan.jepsen.nemesis.docker.DockerNetwork;
 import io.capstan.jepsen.nemesis.netns.NetnsNetwork;
@@ -50,6 +52,16 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
   }
 
   /**
+   * Returns the default request timeout. Under stall faults it is long, because a client that times
+   * out is replaced, which would hide whether it recovers.
+   */
+  public static Duration defaultTimeout(Plan plan) {
+    return plan.injects(fault -> StallFault.of(fault).isPresent())
+        ? StallFault.SLOW_REQUEST_MAX
+        : Duration.ofSeconds(2);
+  }
+
+  /**
    * Validates a plan and returns a factory configured for it.
    *
    * @param serverFaults server faults to enable, in addition to those that the schedule needs
@@ -58,18 +70,26 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
    *     does not support, or if the faults jar is needed but not found
    */
   public static Stores of(
-      Plan plan, List<String> serverFaults, Optional<Path> faultsJar, Duration timeout) {
+      Plan plan,
+      ServerJvm jvm,
+      List<String> serverFaults,
+      Optional<Path> faultsJar,
+      Duration timeout) {
     return preparing(
         () -> {
           requirePossible(plan);
-          return create(plan, serverFaults, faultsJar, timeout);
+          return create(plan, jvm, serverFaults, faultsJar, timeout);
         });
   }
 
   private static Stores create(
-      Plan plan, List<String> serverFaults, Optional<Path> faultsJar, Duration timeout) {
+      Plan plan,
+      ServerJvm jvm,
+      List<String> serverFaults,
+      Optional<Path> faultsJar,
+      Duration timeout) {
     List<String> faults = faults(plan, serverFaults);
-    ServerJvm jvm = ServerJvm.ofThisProcess();
+
     Map<String, String> settings = settings(plan, timeout);
     if (faults.isEmpty()) {
       return new Stores(jvm, settings, timeout);
@@ -97,7 +117,7 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
     Map<String, String> settings = new TreeMap<>();
     settings.put("raft-log-flush-bytes", LOG_BYTES);
     settings.put("raft-log-bytes-max", LOG_BYTES);
-    if (plan.steps().stream().anyMatch(step -> Faults.isLogFault(step.fault()))) {
+    if (plan.injects(Faults::isLogFault)) {
       settings.put("timeout-request-max", timeout.plus(REQUEST_SLACK).toMillis() + "ms");
     }
     return settings;
@@ -105,13 +125,13 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
 
   private static List<String> faults(Plan plan, List<String> serverFaults) {
     List<String> faults = new ArrayList<>(serverFaults);
-    if (plan.steps().stream().anyMatch(step -> Faults.isClockFault(step.fault()))) {
+    if (plan.injects(Faults::isClockFault)) {
       faults.add(CapstanTarget.CLOCK_FAULT);
     }
-    if (plan.steps().stream().anyMatch(step -> Faults.isDiskFault(step.fault()))) {
+    if (plan.injects(Faults::isDiskFault)) {
       faults.add(CapstanTarget.DISK_FAULT);
     }
-    if (plan.steps().stream().anyMatch(step -> Faults.isLongPauseFault(step.fault()))) {
+    if (plan.injects(Faults::isLongPauseFault)) {
       faults.add(CapstanTarget.TIME_FAULT);
     }
     if (plan.steps().stream()
@@ -150,13 +170,22 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
 
   /** Creates a network without nodes. The caller closes it. */
   FaultyNetwork network(Plan plan, Ticker ticker) {
-    boolean messages = plan.steps().stream().anyMatch(step -> Faults.isMessageFault(step.fault()));
+
     return switch (plan.backend()) {
-      case "proxy" -> new ProxyNetwork(Randoms.system(), ticker, messages);
+      case "proxy" -> proxyNetwork(plan, ticker);
       case "netns" -> new NetnsNetwork(Randoms.system(), ticker);
       case "docker" -> new DockerNetwork(Randoms.system(), ticker);
       default -> throw new AssertionError("unknown back-end: " + plan.backend());
     };
+  }
+
+  private static ProxyNetwork proxyNetwork(Plan plan, Ticker ticker) {
+    ProxyNetwork network =
+        new ProxyNetwork(Randoms.system(), ticker, plan.injects(Faults::isMessageFault));
+    if (plan.injects(Faults::dropsConnections)) {
+      network.proxyAllClients();
+    }
+    return network;
   }
 
   /** Creates a store on the given network without starting it. The caller closes it. */
@@ -181,9 +210,17 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
       all.put("http-api", "true");
     }
     ProcessCluster cluster =
-        new ProcessCluster(directory, "jepsen", plan.nodes(), jvm, all, network);
-    boolean spare = plan.steps().stream().anyMatch(step -> Faults.wantsSpare(step.fault()));
-    boolean large = plan.steps().stream().anyMatch(step -> Faults.wantsLargeShard(step.fault()));
+        new ProcessCluster(directory, "jepsen", plan.nodes(), jvm(plan, directory), all, network);
+    boolean spare = plan.injects(Faults::wantsSpare);
+    boolean large = plan.injects(Faults::wantsLargeShard);
     return new CapstanTarget(cluster, network, timeout, spare, large);
+  }
+
+  private ServerJvm jvm(Plan plan, Path directory) {
+    try {
+      return plan.injects(Faults::delaysSyncs) ? SyncDelay.install(jvm, directory) : jvm;
+    } catch (IllegalStateException e) {
+      throw new UnsupportedFaultException(String.valueOf(e.getMessage()));
+    }
   }
 }

@@ -1,6 +1,7 @@
 package io.capstan.jepsen.store;
 
 import io.capstan.jepsen.cluster.Node;
+import io.capstan.jepsen.cluster.SyncDelay;
 import io.capstan.jepsen.nemesis.NodeChange;
 import io.capstan.jepsen.nemesis.NodeClock;
 import io.capstan.jepsen.nemesis.NodeDisk;
@@ -68,6 +69,11 @@ public interface Target extends AutoCloseable {
 
   /** Returns the node's disk, or empty if disk faults are unsupported. */
   default Optional<NodeDisk> disk(Node node) {
+    return Optional.empty();
+  }
+
+  /** Returns the delay of a node's syncs, or empty if they cannot be delayed. */
+  default Optional<SyncDelay> syncs(String node) {
     return Optional.empty();
   }
 

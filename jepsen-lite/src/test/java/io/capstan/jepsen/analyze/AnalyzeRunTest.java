@@ -115,4 +115,31 @@ class AnalyzeRunTest {
     assertEquals(2, kv.run("jepsen", "analyze", run.root()));
     assertTrue(kv.err().contains("workload \"registry\" is not one of register"), kv::err);
   }
+
+  @Test
+  void anExitOfANodeDecidesTheExitCodeOnlyIfLivenessIsRequired() throws IOException {
+    RunDirectory run = stored(StoredRuns.run(Flaw.NONE));
+    Files.writeString(
+        run.facts(),
+        Files.readString(run.facts()).replace("\"exits\" : [ ]", "\"exits\" : [ \"n2 exited\" ]"));
+    assertEquals(4, kv.run("jepsen", "analyze", run.root()));
+    assertTrue(kv.out().contains("liveness: INVALID, n2 exited"), kv::out);
+    assertEquals(1, kv.run("jepsen", "analyze", run.root(), "--require-liveness", "--json"));
+    assertTrue(kv.out().contains("\"liveness\":{\"verdict\":\"invalid\""), kv::out);
+  }
+
+  @Test
+  void aRunOfAnEarlierReleaseHasUnknownLiveness() throws IOException {
+    RunDirectory run = stored(STALE);
+    Files.writeString(
+        run.facts(), Files.readString(run.facts()).replace("\"liveness\"", "\"ignored\""));
+    assertEquals(1, kv.run("jepsen", "analyze", run.root()));
+    assertTrue(kv.out().contains("liveness: UNKNOWN"), kv::out);
+  }
+
+  @Test
+  void livenessCannotBeRequiredOfAHistoryWithoutItsRun() throws IOException {
+    Path alone = Files.move(stored(STALE).history(), parent.resolve("alone.jsonl"));
+    assertEquals(2, kv.run("jepsen", "analyze", alone, "--require-liveness"));
+  }
 }

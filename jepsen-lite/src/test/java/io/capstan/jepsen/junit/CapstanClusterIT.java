@@ -13,6 +13,7 @@ import io.capstan.client.CapstanClient;
 import io.capstan.client.Level;
 import io.capstan.client.RequestOptions;
 import io.capstan.client.Value;
+import io.capstan.error.CapstanException;
 import io.capstan.jepsen.cluster.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +34,7 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
 /** The cluster of {@link CapstanCluster}, with clients that know its seeds and nothing else. */
-@CapstanCluster
+@CapstanCluster(diskFaults = true)
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("slow")
@@ -76,6 +77,22 @@ class CapstanClusterIT {
         assertEquals("Bob", get(client, Level.STRONG));
         assertTrue(client.admin().nodeStatus(node).toCompletableFuture().join().getReady());
       }
+    }
+  }
+
+  @Test
+  @Order(4)
+  void aWriteNeedsDisksThatSync(FaultyCluster cluster) {
+    cluster.createStrongKeyspace("bookings");
+    try (CapstanClient client = client(cluster, "n1")) {
+      put(client, "Cy");
+      cluster.nodes().forEach(cluster::hangDisk);
+      RequestOptions brief = RequestOptions.DEFAULT.withDeadline(Duration.ofSeconds(2));
+      assertThrows(
+          CapstanException.class, () -> client.keyspace("bookings").with(brief).put(SEAT, SEAT));
+      cluster.heal();
+      cluster.dropConnections();
+      put(client, "Di");
     }
   }
 

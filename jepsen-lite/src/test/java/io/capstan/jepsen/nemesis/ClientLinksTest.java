@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.capstan.jepsen.cluster.Await;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Ticker;
 import java.io.IOException;
@@ -12,6 +13,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
@@ -78,6 +80,31 @@ class ClientLinksTest {
       }
       links.heal();
       assertArrives();
+    }
+  }
+
+  @Test
+  void aDroppedConnectionStaysSilentAndANewOneWorks() throws IOException {
+    Socket near = callFromBeside("n2");
+    try (Socket far = elsewhere.accept()) {
+      DroppedConnections dropped;
+      try (near) {
+        assertEquals(1, far.getInputStream().read());
+        dropped = links.dropConnectionsExcept(0);
+        links.heal();
+        near.getOutputStream().write(2);
+        far.getOutputStream().write(3);
+      }
+      Await.system()
+          .until(
+              () -> "both bytes are discarded",
+              Duration.ofMillis(SOON_MILLIS),
+              () -> dropped.discardedBytes() == 2);
+      try (Socket again = callFromBeside("n2")) {
+        assertArrives();
+      }
+      far.setSoTimeout(SILENCE_MILLIS);
+      assertThrows(SocketTimeoutException.class, far.getInputStream()::read);
     }
   }
 }

@@ -115,6 +115,7 @@ class PageTest {
     RunResult both =
         new RunResult(
             small.verdict(),
+            small.liveness(),
             small.plan(),
             small.version(),
             small.begun(),

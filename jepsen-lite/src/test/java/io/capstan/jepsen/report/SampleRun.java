@@ -1,9 +1,11 @@
 package io.capstan.jepsen.report;
 
 import io.capstan.jepsen.checker.Verdict;
+import io.capstan.jepsen.checker.liveness.Liveness;
 import io.capstan.jepsen.nemesis.Injection;
 import io.capstan.jepsen.nemesis.Link;
 import io.capstan.jepsen.nemesis.Nemesis.LinkTimes;
+import io.capstan.jepsen.run.LivenessResult;
 import io.capstan.jepsen.run.Plan;
 import io.capstan.jepsen.run.RunResult;
 import io.capstan.jepsen.workload.Guarantee;
@@ -136,6 +138,7 @@ final class SampleRun {
     Verdict verdict = new Verdict(Verdict.Kind.INVALID, text);
     return new RunResult(
         verdict,
+        liveness(verdict, text),
         plan,
         text,
         Instant.EPOCH,
@@ -179,6 +182,7 @@ final class SampleRun {
             .toList();
     return new RunResult(
         Verdict.worst(lanes.stream().map(RunResult.LaneResult::verdict).toList()),
+        liveness(new Verdict(Verdict.Kind.INVALID, "n2 exited"), "strong"),
         new Plan(
             "capstan",
             "proxy",
@@ -200,5 +204,12 @@ final class SampleRun {
 
   private static long nanos(double millis) {
     return Math.round(millis * 1e6);
+  }
+
+  static LivenessResult liveness(Verdict verdict, String lane) {
+    return new LivenessResult(
+        verdict,
+        Map.of(lane, new Liveness.Result(verdict, Duration.ofSeconds(1))),
+        verdict.isValid() ? List.of() : List.of(verdict.reason()));
   }
 }

@@ -71,6 +71,7 @@ final class SmallRun {
             List.of());
     return new RunResult(
         lane.verdict(),
+        SampleRun.liveness(new Verdict(Verdict.Kind.VALID, "served"), "strong"),
         plan,
         "0.1.0",
         Instant.EPOCH,

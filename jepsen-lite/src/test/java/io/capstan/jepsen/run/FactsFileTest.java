@@ -9,13 +9,14 @@ import io.capstan.jepsen.workload.WorkloadStore.Flaw;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class FactsFileTest {
-  private static final Facts FACTS = StoredRuns.run(Flaw.NONE).facts();
+  private static final Facts FACTS = withoutLiveness(StoredRuns.run(Flaw.NONE).facts());
 
   /** The file as release 2 wrote it. */
   private static final String RELEASE_2 =
@@ -80,6 +81,19 @@ class FactsFileTest {
         } ]
       }
       """;
+
+  private static Facts withoutLiveness(Facts facts) {
+    return new Facts(
+        facts.version(),
+        facts.begun(),
+        facts.enough(),
+        facts.lanes(),
+        facts.nodes(),
+        facts.outcomes(),
+        facts.quietNanos(),
+        facts.settled(),
+        Optional.empty());
+  }
 
   private static String written() throws IOException {
     StringWriter out = new StringWriter();

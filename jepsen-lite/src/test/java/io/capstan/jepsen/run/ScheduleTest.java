@@ -3,9 +3,11 @@ package io.capstan.jepsen.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.jepsen.nemesis.StallFault;
 import io.capstan.runtime.Randoms;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ScheduleTest {
@@ -58,5 +60,17 @@ class ScheduleTest {
       assertTrue(Schedule.room(length) <= fewest, seconds + " s");
     }
     assertEquals(2, Schedule.room(Duration.ofSeconds(30)));
+  }
+
+  @Test
+  void everyStallFaultFitsAndOutlastsItsBound() {
+    List<String> faults = Stream.of(StallFault.values()).map(StallFault::word).toList();
+    for (long seed = 0; seed < 20; seed++) {
+      List<Plan.Step> steps = Schedule.of(faults, Schedule.lengthFor(faults), Randoms.seeded(seed));
+      assertEquals(faults, steps.stream().map(Plan.Step::fault).toList());
+      steps.forEach(
+          step ->
+              assertTrue(step.length().minus(FaultPhases.bound(step.fault())).toSeconds() >= 7));
+    }
   }
 }

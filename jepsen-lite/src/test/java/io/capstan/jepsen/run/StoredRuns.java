@@ -93,7 +93,8 @@ public final class StoredRuns {
             Instant.parse("2026-01-02T03:04:05.678Z"),
             new Sufficiency(100, 10, 1),
             List.of(STRONG, EVENTUAL),
-            recorded);
+            recorded,
+            new LivenessFacts(Duration.ofSeconds(2), List.of()));
     return new StoredRun(PLAN, facts, recorded);
   }
 

@@ -13,6 +13,7 @@ import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.LabFiles;
 import io.capstan.jepsen.lab.LabProcess;
 import io.capstan.jepsen.lab.LabRun;
+import io.capstan.jepsen.lab.LivenessLab;
 import io.capstan.jepsen.lab.SeedRunner;
 import io.capstan.jepsen.lab.Seeds;
 import io.capstan.jepsen.lab.ShortRun;
@@ -20,6 +21,8 @@ import io.capstan.jepsen.upgrade.UpgradeCommand;
 import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Ticker;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -71,6 +74,12 @@ final class LabCommand implements Callable<Integer> {
       names = "--resume",
       description = "Skips seeds that already have a result for this commit.")
   private boolean resume;
+
+  @Option(
+      names = "--require-liveness",
+      description =
+          "Fails a seed unless a healthy majority kept serving requests and no node exited.")
+  private boolean requiresLiveness;
 
   @Option(names = "--foreground", description = "Runs in the foreground until done.")
   private boolean foreground;
@@ -125,6 +134,9 @@ final class LabCommand implements Callable<Integer> {
       return list();
     }
     Lab lab = labs.named(name);
+    if (requiresLiveness && !(lab instanceof LivenessLab)) {
+      throw usageError("the lab " + name + " has no liveness verdict", "omit --require-liveness");
+    }
     boolean passed = true;
     if (brief) {
       long chosen = seed == null ? Clocks.system().instant().getEpochSecond() : seed;
@@ -139,7 +151,7 @@ final class LabCommand implements Callable<Integer> {
 
   private void validateOptions() {
     boolean many = seeds != null || resume || foreground || results.isGiven();
-    if (name == null && (many || brief || seed != null)) {
+    if (name == null && (many || brief || requiresLiveness || seed != null)) {
       throw usageError("no lab specified", "specify a lab; see: kv lab");
     }
     if (brief && many) {
@@ -174,7 +186,19 @@ final class LabCommand implements Callable<Integer> {
   }
 
   private SeedRunner runner(Lab lab) {
-    return new SeedRunner(lab, commit(), Ticker.system(), Clocks.system(), terminal.err());
+    return new SeedRunner(
+        lab, commit(), Ticker.system(), Clocks.system(), terminal.err(), requiresLiveness);
+  }
+
+  private List<String> flags() {
+    List<String> flags = new ArrayList<>();
+    if (resume) {
+      flags.add("--resume");
+    }
+    if (requiresLiveness) {
+      flags.add("--require-liveness");
+    }
+    return flags;
   }
 
   private void detach(Lab lab) {
@@ -182,7 +206,7 @@ final class LabCommand implements Callable<Integer> {
     Seeds chosen = seeds(lab);
     long pid =
         new LabProcess(files, Await.system(), terminal.environment())
-            .start(installation, chosen, resume, commit());
+            .start(installation, chosen, flags(), commit());
     if (json) {
       Json.print(
           terminal.out(),

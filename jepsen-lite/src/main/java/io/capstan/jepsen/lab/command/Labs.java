@@ -18,6 +18,7 @@ import io.capstan.jepsen.lab.scenario.ExpansionLab;
 import io.capstan.jepsen.lab.scenario.GrowthLab;
 import io.capstan.jepsen.lab.scenario.HonestLab;
 import io.capstan.jepsen.lab.scenario.HotKeyLab;
+import io.capstan.jepsen.lab.scenario.HungDiskLab;
 import io.capstan.jepsen.lab.scenario.JournalLab;
 import io.capstan.jepsen.lab.scenario.LargeMoveLab;
 import io.capstan.jepsen.lab.scenario.LargeSplitLab;
@@ -27,6 +28,7 @@ import io.capstan.jepsen.lab.scenario.RebuildLab;
 import io.capstan.jepsen.lab.scenario.ScaleOutLab;
 import io.capstan.jepsen.lab.scenario.ShardsLab;
 import io.capstan.jepsen.lab.scenario.SoakLab;
+import io.capstan.jepsen.lab.scenario.StallsLab;
 import io.capstan.jepsen.lab.scenario.TombstonesLab;
 import io.capstan.jepsen.lab.scenario.TransactionSpeedLab;
 import io.capstan.jepsen.lab.scenario.TransactionsLab;
@@ -50,6 +52,8 @@ record Labs(List<Lab> each) {
             new BrokenTransactionsLab(),
             new ChurnLab(),
             new CoordinationLab(),
+            new StallsLab(),
+            new HungDiskLab(),
             new WatchersLab(),
             new BackupLab(),
             new CrashLab(),

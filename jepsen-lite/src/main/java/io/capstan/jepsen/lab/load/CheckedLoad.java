@@ -3,6 +3,7 @@ package io.capstan.jepsen.lab.load;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.capstan.client.Keyspace;
+import io.capstan.jepsen.lab.LabLiveness;
 import io.capstan.ring.SliceRanges;
 import io.capstan.ring.Token;
 import io.capstan.runtime.Ticker;
@@ -37,7 +38,8 @@ public final class CheckedLoad implements AutoCloseable {
    * @param rows a keyspace whose reads see every acknowledged write
    * @param slices the slices of the keys
    */
-  public CheckedLoad(String name, Keyspace rows, SliceRange slices, int writesPerSecond) {
+  public CheckedLoad(
+      String name, Keyspace rows, SliceRange slices, int writesPerSecond, LabLiveness liveness) {
     this.name = name;
     this.rows = rows;
     this.keys =
@@ -46,7 +48,9 @@ public final class CheckedLoad implements AutoCloseable {
             .filter(key -> SliceRanges.contains(slices, Token.sliceOf(key.getBytes(UTF_8))))
             .iterator();
     this.ledger = new Ledger(rows.async()::put, PADDING_BYTES);
-    this.load = new SteadyLoad(number -> writeAndRead(keys.next()), writesPerSecond, ticker);
+    this.load =
+        new SteadyLoad(
+            number -> liveness.track(writeAndRead(keys.next())), writesPerSecond, ticker);
   }
 
   private CompletionStage<?> writeAndRead(String key) {

@@ -64,7 +64,7 @@ public final class SteadyLoad implements AutoCloseable {
 
   /** Starts a load that uses the workloads round-robin. */
   public SteadyLoad(List<Workload> workloads, double perSecond, Ticker ticker) {
-    this(number -> workloads.get((int) (number % workloads.size())).next(), perSecond, ticker);
+    this(inTurn(workloads), perSecond, ticker);
   }
 
   /** Starts a load in which {@code requests} sends the request with a given zero-based number. */
@@ -72,6 +72,11 @@ public final class SteadyLoad implements AutoCloseable {
     this.requests = requests;
     this.ticker = ticker;
     driver.startFixedRate(perSecond, ticker, this::request);
+  }
+
+  /** Returns requests that use the workloads round-robin. */
+  public static LongFunction<CompletionStage<?>> inTurn(List<Workload> workloads) {
+    return number -> workloads.get((int) (number % workloads.size())).next();
   }
 
   private void request(long number, long dueNanos) {

@@ -5,9 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.capstan.client.AsyncKeyspace;
 import io.capstan.client.bench.LatencyRecorder;
 import io.capstan.jepsen.cluster.ServerJvm;
-import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.LabCluster;
 import io.capstan.jepsen.lab.LabContext;
+import io.capstan.jepsen.lab.LivenessLab;
 import io.capstan.jepsen.lab.Outcome;
 import io.capstan.jepsen.lab.load.BulkLoader;
 import io.capstan.jepsen.lab.load.SteadyLoad;
@@ -28,7 +28,7 @@ import java.util.function.LongFunction;
  * the maximum write latency and the longest interval without an acknowledged write, before and
  * during each backup.
  */
-public final class BackupLab implements Lab {
+public final class BackupLab implements LivenessLab {
   private static final int WRITES_PER_SECOND = 500;
   private static final int VALUE_BYTES = 1_000;
   private static final int HEAP_MEBIBYTES = 512;
@@ -59,7 +59,8 @@ public final class BackupLab implements Lab {
     Randoms.seeded(seed).nextBytes(value);
     Map<String, String> results = new TreeMap<>();
     ServerJvm jvm = ServerJvm.ofThisProcess().withHeap(HEAP_MEBIBYTES);
-    try (LabCluster cluster = new LabCluster(context.directory(), name(), jvm, Map.of())) {
+    try (LabCluster cluster =
+        new LabCluster(context.directory(), name(), jvm, Map.of()).watchedBy(context)) {
       List<AsyncKeyspace> keyspaces =
           KEYSPACES.stream().map(cluster.client()::keyspaceAsync).toList();
       LongFunction<CompletionStage<?>> write =
@@ -73,12 +74,15 @@ public final class BackupLab implements Lab {
           number -> write.apply(number).thenRun(stalls.get((int) (number % 2))::answered);
       long longest = 0;
       long writes = 0;
-      try (SteadyLoad load = new SteadyLoad(timed, WRITES_PER_SECOND, ticker)) {
+      try (SteadyLoad load =
+          new SteadyLoad(context.liveness().tracking(timed), WRITES_PER_SECOND, ticker)) {
         pause(brief ? 3 : 45);
         var unused = recordWindow("warm-up", load, stalls, new HashMap<>(), context);
         String backups = context.directory().resolve("backups").toAbsolutePath().toString();
         for (String backup : List.of("first", "second", "third")) {
+          context.liveness().phase("between backups");
           pause(brief ? 1 : 8);
+          context.liveness().phase(backup + " backup");
           var unusedToo = recordWindow("before-" + backup, load, stalls, results, context);
           cluster
               .nodes()

@@ -2,9 +2,9 @@ package io.capstan.jepsen.lab.scenario;
 
 import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.cluster.ServerProcess;
-import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.LabCluster;
 import io.capstan.jepsen.lab.LabContext;
+import io.capstan.jepsen.lab.LivenessLab;
 import io.capstan.jepsen.lab.Outcome;
 import io.capstan.jepsen.lab.load.CacheTraffic;
 import io.capstan.jepsen.lab.load.SteadyLoad;
@@ -22,9 +22,10 @@ import java.util.TreeMap;
  * for the second half. The running nodes' disk usage may grow only by tombstones, and nearly all of
  * the space must come back after the node has returned. No live value may be missing.
  */
-public final class CacheLab implements Lab {
+public final class CacheLab implements LivenessLab {
   private static final List<String> RUNNING = List.of("n1", "n2");
   private static final String STOPPED = "n3";
+  private static final String ALL_UP = "all nodes up";
   private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(1);
   private static final Duration ANSWERS_WITHIN = Duration.ofSeconds(30);
   private static final int LEFT_PERCENT_MAX = 10;
@@ -85,7 +86,8 @@ public final class CacheLab implements Lab {
   @Override
   public Outcome run(long seed, boolean brief, LabContext context) throws InterruptedException {
     Size size = Size.of(brief);
-    try (LabCluster cluster = new LabCluster(context.directory(), name(), size.settings())) {
+    try (LabCluster cluster =
+        new LabCluster(context.directory(), name(), size.settings()).watchedBy(context)) {
       return new Run(cluster, size, seed, context).run(brief);
     }
   }
@@ -114,9 +116,11 @@ public final class CacheLab implements Lab {
     }
 
     Outcome run(boolean brief) throws InterruptedException {
-      SteadyLoad load = new SteadyLoad(traffic::request, size.perSecond(), ticker);
+      context.liveness().phase(ALL_UP);
+      SteadyLoad load =
+          new SteadyLoad(context.liveness().tracking(traffic::request), size.perSecond(), ticker);
       try (load) {
-        var unused = leastBytes("all nodes up", size.healthy());
+        var unused = leastBytes(ALL_UP, size.healthy());
         cluster.nodes().node(STOPPED).kill();
         watchOutage(brief);
       }
@@ -175,6 +179,7 @@ public final class CacheLab implements Lab {
      * on average. Usage has a sawtooth shape, whose troughs show what compaction cannot free.
      */
     private long leastBytes(String period, Duration length) throws InterruptedException {
+      context.liveness().phase(period);
       LongSummaryStatistics bytes = new LongSummaryStatistics();
       Map<String, Long> least = new TreeMap<>();
       long begun = ticker.nanos();

@@ -7,9 +7,9 @@ import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.cluster.Members;
 import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.cluster.ServerProcess;
-import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.LabCluster;
 import io.capstan.jepsen.lab.LabContext;
+import io.capstan.jepsen.lab.LivenessLab;
 import io.capstan.jepsen.lab.Outcome;
 import io.capstan.jepsen.lab.load.BulkLoader;
 import io.capstan.jepsen.lab.load.SteadyLoad;
@@ -33,7 +33,7 @@ import java.util.stream.Collectors;
  * <p>On shared CPUs, five nodes may have a lower throughput than three. The load is half of the
  * lower of the two, so it is at most half of the cluster's capacity in every step.
  */
-public final class ExpansionLab implements Lab {
+public final class ExpansionLab implements LivenessLab {
   /**
    * Enough concurrent requests to saturate the nodes, which batch queued requests. Throughput is a
    * third of this with 64 in flight, and no higher with 4,096.
@@ -80,7 +80,8 @@ public final class ExpansionLab implements Lab {
     Map<String, String> results = new TreeMap<>();
     ServerJvm jvm = ServerJvm.ofThisProcess().withHeap(HEAP_MEBIBYTES);
     try (LabCluster cluster =
-        new LabCluster(context.directory(), name(), jvm, Map.of("strong-shards", "4"))) {
+        new LabCluster(context.directory(), name(), jvm, Map.of("strong-shards", "4"))
+            .watchedBy(context)) {
       List<Workload> workloads =
           List.of(workload(cluster, "strong", keys), workload(cluster, "eventual", keys));
       for (Workload workload : workloads) {
@@ -101,7 +102,9 @@ public final class ExpansionLab implements Lab {
       results.put("highest_rate", rounded(highest));
       long longest = 0;
       long requests = 0;
-      try (SteadyLoad load = new SteadyLoad(workloads, highest / 2, ticker)) {
+      try (SteadyLoad load =
+          new SteadyLoad(
+              context.liveness().tracking(SteadyLoad.inTurn(workloads)), highest / 2, ticker)) {
         Await.sleep(measured);
         var unused = load.take();
         Await.sleep(measured);
@@ -110,7 +113,9 @@ public final class ExpansionLab implements Lab {
         for (Step step : steps(cluster).subList(0, brief ? 1 : 5)) {
           Map<String, Long> copied = copiedBytes(cluster);
           long begun = ticker.nanos();
+          context.liveness().phase(step.name());
           step.run().run();
+          context.liveness().phase("after " + step.name());
           results.put(step.name() + "_seconds", rounded((ticker.nanos() - begun) / 1e9));
           LatencyRecorder during = load.take();
           recordLatencies(step.name(), during, results, context);
@@ -186,11 +191,9 @@ public final class ExpansionLab implements Lab {
             () -> {
               members.drain("n3");
               members.awaitMoved();
-              members.remove("n3");
-              cluster
-                  .nodes()
-                  .node("n3")
-                  .kill(); // The removed node shuts down, and must not be queried for metrics.
+              cluster.remove("n3");
+              // The removed node shuts down, and must not be queried for metrics.
+              cluster.nodes().node("n3").kill();
             }));
   }
 

@@ -6,9 +6,9 @@ import io.capstan.client.AsyncKeyspace;
 import io.capstan.client.bench.ClosedLoop;
 import io.capstan.client.bench.Tally;
 import io.capstan.jepsen.cluster.ServerProcess;
-import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.LabCluster;
 import io.capstan.jepsen.lab.LabContext;
+import io.capstan.jepsen.lab.LivenessLab;
 import io.capstan.jepsen.lab.Outcome;
 import io.capstan.runtime.Ticker;
 import java.time.Duration;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * nodes is down. Disk usage, memory and startup time must not grow with the number of writes, and
  * the node must rejoin while the others keep serving.
  */
-public final class GrowthLab implements Lab {
+public final class GrowthLab implements LivenessLab {
   private static final int KEYS = 10_000;
   private static final int VALUE_BYTES = 1_000;
   private static final long LIVE_BYTES = (long) KEYS * VALUE_BYTES;
@@ -54,17 +54,20 @@ public final class GrowthLab implements Lab {
   public Outcome run(long seed, boolean brief, LabContext context) throws InterruptedException {
     long writes = brief ? 200_000 : 10_000_000;
     Map<String, String> measured = new TreeMap<>();
-    try (LabCluster cluster = new LabCluster(context.directory(), name(), Map.of())) {
+    try (LabCluster cluster =
+        new LabCluster(context.directory(), name(), Map.of()).watchedBy(context)) {
       AsyncKeyspace rows = cluster.client().keyspaceAsync("strong");
       overwrite(rows, KEYS, cluster, context);
       Duration before = restart(cluster);
       cluster.nodes().node(KILLED).kill();
 
+      context.liveness().phase("one node down");
       Peaks peaks = overwrite(rows, writes, cluster, context);
       Duration after = restart(cluster);
       AtomicLong more = new AtomicLong();
-      ClosedLoop serving = loop(rows, Long.MAX_VALUE, more);
+      ClosedLoop serving = loop(rows, Long.MAX_VALUE, more, context);
       Tally meanwhile = serving.newTally();
+      context.liveness().phase("rejoin");
       serving.start();
       Duration rejoinTime = cluster.start(KILLED);
       serving.stop();
@@ -103,7 +106,7 @@ public final class GrowthLab implements Lab {
       AsyncKeyspace rows, long writes, LabCluster cluster, LabContext context)
       throws InterruptedException {
     AtomicLong next = new AtomicLong();
-    ClosedLoop loop = loop(rows, writes, next);
+    ClosedLoop loop = loop(rows, writes, next, context);
     Peaks peaks = new Peaks();
     long reported = 0;
     loop.start();
@@ -128,12 +131,13 @@ public final class GrowthLab implements Lab {
     return peaks;
   }
 
-  private static ClosedLoop loop(AsyncKeyspace rows, long writes, AtomicLong next) {
-    return new ClosedLoop(() -> put(rows, writes, next), IN_FLIGHT, Ticker.system());
+  private static ClosedLoop loop(
+      AsyncKeyspace rows, long writes, AtomicLong next, LabContext context) {
+    return new ClosedLoop(() -> put(rows, writes, next, context), IN_FLIGHT, Ticker.system());
   }
 
   private static @Nullable CompletionStage<?> put(
-      AsyncKeyspace rows, long writes, AtomicLong next) {
+      AsyncKeyspace rows, long writes, AtomicLong next, LabContext context) {
     long number = next.getAndIncrement();
     if (number >= writes) {
       return null;
@@ -141,7 +145,9 @@ public final class GrowthLab implements Lab {
     // Visit every row, but not in key order.
     long key = number * 7919 % KEYS;
     String value = "%0" + VALUE_BYTES + "d";
-    return rows.put(("row-" + key).getBytes(UTF_8), value.formatted(number).getBytes(UTF_8));
+    return context
+        .liveness()
+        .track(rows.put(("row-" + key).getBytes(UTF_8), value.formatted(number).getBytes(UTF_8)));
   }
 
   private static String mebibytes(long bytes) {

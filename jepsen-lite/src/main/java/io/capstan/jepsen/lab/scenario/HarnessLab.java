@@ -4,8 +4,8 @@ import static java.util.stream.Collectors.joining;
 
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.run.Sufficiency;
-import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.LabContext;
+import io.capstan.jepsen.lab.LivenessLab;
 import io.capstan.jepsen.lab.Outcome;
 import io.capstan.jepsen.lab.ResultLine;
 import io.capstan.jepsen.lab.Seeds;
@@ -23,7 +23,7 @@ import java.util.Map;
  * A base class for labs that run the Jepsen harness against unmodified servers under faults. No run
  * may be INVALID. One in twenty may be UNKNOWN, because a busy machine can serve too few requests.
  */
-abstract class HarnessLab implements Lab {
+abstract class HarnessLab implements LivenessLab {
   private static final int SEEDS_PER_UNKNOWN = 20;
 
   private static final Sufficiency ENOUGH = new Sufficiency(2_000, 200, 1);
@@ -31,6 +31,10 @@ abstract class HarnessLab implements Lab {
 
   /** Returns the plan for a seed. A brief run has time for only one fault. */
   abstract Plan plan(long seed, boolean brief);
+
+  Sufficiency enough(boolean brief) {
+    return brief ? ENOUGH_BRIEFLY : ENOUGH;
+  }
 
   @Override
   public Duration typicalDuration() {
@@ -45,7 +49,7 @@ abstract class HarnessLab implements Lab {
   @Override
   public Outcome run(long seed, boolean brief, LabContext context) throws IOException {
     Plan plan = plan(seed, brief);
-    RunResult result = LabRuns.run(plan, List.of(), brief ? ENOUGH_BRIEFLY : ENOUGH, context);
+    RunResult result = LabRuns.run(plan, List.of(), enough(brief), context);
     return outcome(plan, result);
   }
 
@@ -68,12 +72,13 @@ abstract class HarnessLab implements Lab {
 
   @Override
   public boolean keepsFiles(ResultLine line) {
-    return !line.outcome().verdict().equals(word(Verdict.Kind.VALID));
+    return !line.outcome().asExpected()
+        || !line.outcome().verdict().equals(word(Verdict.Kind.VALID));
   }
 
   @Override
   public List<String> objections(Collection<ResultLine> lines) {
-    List<String> objections = new ArrayList<>(Lab.super.objections(lines));
+    List<String> objections = new ArrayList<>(LivenessLab.super.objections(lines));
     String word = word(Verdict.Kind.UNKNOWN);
     long unknown = lines.stream().filter(line -> line.outcome().verdict().equals(word)).count();
     long allowed = Math.max(1, lines.size() / SEEDS_PER_UNKNOWN);

@@ -1,6 +1,7 @@
 package io.capstan.jepsen.lab.scenario;
 
 import io.capstan.jepsen.lab.LabContext;
+import io.capstan.jepsen.lab.LabLiveness;
 import io.capstan.jepsen.lab.Outcome;
 import io.capstan.runtime.Ticker;
 import java.util.List;
@@ -42,6 +43,10 @@ final class LabReport {
             : value.toString();
     details.put(name, text);
     context.progress().accept(name + ": " + text);
+  }
+
+  LabLiveness liveness() {
+    return context.liveness();
   }
 
   /** Runs a step and records its duration. */

@@ -2,6 +2,7 @@ package io.capstan.jepsen.lab.scenario;
 
 import io.capstan.jepsen.checker.run.FailureCodes;
 import io.capstan.jepsen.checker.run.Sufficiency;
+import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.lab.LabContext;
 import io.capstan.jepsen.report.Report;
 import io.capstan.jepsen.run.Harness;
@@ -20,7 +21,6 @@ import java.util.Optional;
 
 /** Helpers for labs whose seeds are complete {@code kv jepsen run} tests. */
 final class LabRuns {
-  private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   private LabRuns() {}
 
@@ -58,7 +58,7 @@ final class LabRuns {
    */
   static RunResult run(Plan plan, List<String> serverFaults, Sufficiency enough, LabContext context)
       throws IOException {
-    return run(plan, serverFaults, enough, TIMEOUT, context);
+    return run(plan, serverFaults, enough, Stores.defaultTimeout(plan), context);
   }
 
   /** Executes a plan with the given timeout for each request. */
@@ -77,7 +77,9 @@ final class LabRuns {
       Plan plan, List<String> serverFaults, Sufficiency enough, LabContext context)
       throws IOException {
     return run(
-        plan, harness(plan, serverFaults, enough, TIMEOUT, context).withoutWarmUp(), context);
+        plan,
+        harness(plan, serverFaults, enough, Stores.defaultTimeout(plan), context).withoutWarmUp(),
+        context);
   }
 
   private static Harness harness(
@@ -87,7 +89,7 @@ final class LabRuns {
       Duration timeout,
       LabContext context) {
     return new Harness(
-        Stores.of(plan, serverFaults, Optional.empty(), timeout),
+        Stores.of(plan, ServerJvm.ofThisProcess(), serverFaults, Optional.empty(), timeout),
         Optional.empty(),
         enough,
         Runtime.getRuntime().maxMemory(),
@@ -100,6 +102,7 @@ final class LabRuns {
     RunDirectory directory = RunDirectory.create(context.directory(), plan, now);
     RunResult result = harness.run(plan, directory, now);
     Report.write(result, "kv jepsen replay " + directory.plan(), directory.root());
+    context.liveness().add(result.liveness().verdict());
     return result;
   }
 

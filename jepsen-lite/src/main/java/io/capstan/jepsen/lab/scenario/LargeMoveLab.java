@@ -6,9 +6,9 @@ import io.capstan.jepsen.cluster.Ballast;
 import io.capstan.jepsen.cluster.Members;
 import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.cluster.ServerProcess;
-import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.LabCluster;
 import io.capstan.jepsen.lab.LabContext;
+import io.capstan.jepsen.lab.LivenessLab;
 import io.capstan.jepsen.lab.Outcome;
 import io.capstan.jepsen.lab.Seeds;
 import io.capstan.jepsen.lab.load.SteadyLoad;
@@ -21,7 +21,7 @@ import java.util.Map;
  * exactly one snapshot transfer, and no request may fail. Odd seeds move a follower's replica, and
  * even seeds the leader's.
  */
-public final class LargeMoveLab implements Lab {
+public final class LargeMoveLab implements LivenessLab {
   private static final long SHARD_BYTES = 2L << 30;
   private static final long BRIEF_SHARD_BYTES = 128 << 20;
   private static final int WRITTEN_BYTES_PER_SECOND = 1 << 20;
@@ -51,7 +51,8 @@ public final class LargeMoveLab implements Lab {
   public Outcome run(long seed, boolean brief, LabContext context) throws InterruptedException {
     ServerJvm jvm = ServerJvm.ofThisProcess().withHeap(HEAP_MEBIBYTES);
     long bytes = brief ? BRIEF_SHARD_BYTES : SHARD_BYTES;
-    try (LabCluster cluster = new LabCluster(context.directory(), name(), jvm, Map.of())) {
+    try (LabCluster cluster =
+        new LabCluster(context.directory(), name(), jvm, Map.of()).watchedBy(context)) {
       CapstanClient client = cluster.client();
       Ballast.load(client, bytes);
       context.progress().accept("the shard has %d MiB".formatted(bytes >> 20));
@@ -69,7 +70,7 @@ public final class LargeMoveLab implements Lab {
       SteadyLoad.Stretch writes;
       try (SteadyLoad load =
           new SteadyLoad(
-              number -> Ballast.put(rows, number),
+              number -> context.liveness().track(Ballast.put(rows, number)),
               (double) WRITTEN_BYTES_PER_SECOND / Ballast.ROW_BYTES,
               ticker)) {
         writes = load.begin();

@@ -7,9 +7,9 @@ import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.cluster.Ballast;
 import io.capstan.jepsen.cluster.Resharder;
 import io.capstan.jepsen.cluster.ServerJvm;
-import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.LabCluster;
 import io.capstan.jepsen.lab.LabContext;
+import io.capstan.jepsen.lab.LivenessLab;
 import io.capstan.jepsen.lab.Outcome;
 import io.capstan.jepsen.lab.load.CheckedLoad;
 import io.capstan.ring.SliceRanges;
@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * A lab that splits a large shard under load, with default settings, and measures the longest write
  * to the slices that migrate and to those that stay. No request may fail, and no row may be lost.
  */
-public final class LargeSplitLab implements Lab {
+public final class LargeSplitLab implements LivenessLab {
   private static final SliceRange STAYING = SliceRanges.between(0, Token.SLICES / 2);
   private static final SliceRange MIGRATING = SliceRanges.remove(SliceRanges.ALL, STAYING);
   private static final int HEAP_MEBIBYTES = 1024;
@@ -52,17 +52,21 @@ public final class LargeSplitLab implements Lab {
     int rate = report.setting("KV_SPLIT_RATE", brief ? 25 : 100);
     ServerJvm jvm =
         brief ? ServerJvm.ofThisProcess() : ServerJvm.ofThisProcess().withHeap(HEAP_MEBIBYTES);
-    try (LabCluster cluster = new LabCluster(context.directory(), name(), jvm, Map.of())) {
+    try (LabCluster cluster =
+        new LabCluster(context.directory(), name(), jvm, Map.of()).watchedBy(context)) {
       report.time("fill", () -> Ballast.load(cluster.client(), bytes));
       Keyspace rows = cluster.client().keyspace("strong");
-      CheckedLoad migrating = new CheckedLoad("migrating", rows, MIGRATING, rate);
-      CheckedLoad staying = new CheckedLoad("staying", rows, STAYING, rate);
+      CheckedLoad migrating =
+          new CheckedLoad("migrating", rows, MIGRATING, rate, context.liveness());
+      CheckedLoad staying = new CheckedLoad("staying", rows, STAYING, rate, context.liveness());
       try (migrating;
           staying) {
         for (String phase : List.of("warm_up", "before")) {
+          context.liveness().phase(phase);
           Await.sleep(Duration.ofSeconds(brief ? 5 : 30));
           recordPauses(phase, migrating, staying, report);
         }
+        context.liveness().phase("split");
         report.time("split", () -> split(new Resharder(cluster.client())));
       }
       recordPauses("split", migrating, staying, report);

@@ -5,9 +5,9 @@ import io.capstan.client.bench.LatencyRecorder;
 import io.capstan.client.bench.Workload;
 import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.cluster.ServerJvm;
-import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.LabCluster;
 import io.capstan.jepsen.lab.LabContext;
+import io.capstan.jepsen.lab.LivenessLab;
 import io.capstan.jepsen.lab.Outcome;
 import io.capstan.jepsen.lab.load.BulkLoader;
 import io.capstan.jepsen.lab.load.SteadyLoad;
@@ -15,7 +15,6 @@ import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Ticker;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
@@ -27,7 +26,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * anti-entropy traffic for identical replicas and for replicas in which 1% of the rows differ. In
  * brief mode, odd seeds run the first part and even seeds the second.
  */
-public final class RebuildLab implements Lab {
+public final class RebuildLab implements LivenessLab {
   private static final int IN_FLIGHT = 128;
   private static final int KEY_BYTES = 16;
   private static final int VALUE_BYTES = 200;
@@ -132,7 +131,8 @@ public final class RebuildLab implements Lab {
     Size size = Size.of(brief);
     Map<String, String> results = new TreeMap<>();
     try (LabCluster cluster =
-        new LabCluster(context.directory(), name(), size.jvm(), size.settings())) {
+        new LabCluster(context.directory(), name(), size.jvm(), size.settings())
+            .watchedBy(context)) {
       AsyncKeyspace keyspace = cluster.client().keyspaceAsync("eventual");
       Workload rows = new Workload(keyspace, size.rows(), PUT_PERCENT, VALUE_BYTES);
       write(rows, size.rows());
@@ -170,11 +170,14 @@ public final class RebuildLab implements Lab {
       throws IOException, InterruptedException {
     SteadyLoad.Stretch during;
     boolean cheap;
-    try (SteadyLoad load = new SteadyLoad(List.of(rows), size.perSecond(), ticker)) {
+    try (SteadyLoad load =
+        new SteadyLoad(
+            context.liveness().tracking(number -> rows.next()), size.perSecond(), ticker)) {
       Await.sleep(size.measured()); // JIT warm-up
       var unused = load.take();
       Await.sleep(size.measured());
       recordLatencies("before", load.take(), results, context);
+      context.liveness().phase("rebuild");
       during = load.begin();
       cluster.nodes().node(lost).kill();
       cluster.loseRows(lost);

@@ -7,9 +7,9 @@ import io.capstan.jepsen.cluster.Resharder;
 import io.capstan.jepsen.cluster.Retried;
 import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.cluster.ServerProcess;
-import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.LabCluster;
 import io.capstan.jepsen.lab.LabContext;
+import io.capstan.jepsen.lab.LivenessLab;
 import io.capstan.jepsen.lab.Outcome;
 import io.capstan.jepsen.lab.load.CheckedLoad;
 import io.capstan.ring.SliceRanges;
@@ -28,7 +28,7 @@ import java.util.stream.IntStream;
  * shrinks the cluster to three nodes and three shards, under load in both modes. No request may
  * fail, no write may be lost, and the replicas must be equal at both sizes.
  */
-public final class ScaleOutLab implements Lab {
+public final class ScaleOutLab implements LivenessLab {
   private static final int REPLICAS = 3;
   private static final Duration REBALANCE_MAX = Duration.ofMinutes(10);
 
@@ -54,7 +54,8 @@ public final class ScaleOutLab implements Lab {
     int rate = report.setting("KV_SCALE_RATE", brief ? 10 : 50);
     ServerJvm first = from.isEmpty() ? ServerJvm.ofThisProcess() : release(Path.of(from));
     try (LabCluster cluster =
-        new LabCluster(context.directory(), name(), 1, first, Map.of(), new LoopbackNetwork())) {
+        new LabCluster(context.directory(), name(), 1, first, Map.of(), new LoopbackNetwork())
+            .watchedBy(context)) {
       Scenario scenario = new Scenario(cluster, report, rate, brief ? 4 : 6);
       scenario.underLoad("one_node", () -> Await.sleep(Duration.ofSeconds(5)));
       if (!from.isEmpty()) {
@@ -94,6 +95,7 @@ public final class ScaleOutLab implements Lab {
 
     /** Runs a phase under load. The load then stops, because EVENTUAL digests need quiescence. */
     void underLoad(String phase, Runnable steps) {
+      report.liveness().phase(phase);
       CheckedLoad strong = startLoad(phase, "strong");
       CheckedLoad eventual = startLoad(phase, "eventual");
       try (strong;
@@ -109,7 +111,11 @@ public final class ScaleOutLab implements Lab {
     private CheckedLoad startLoad(String phase, String keyspace) {
       CheckedLoad load =
           new CheckedLoad(
-              phase + "-" + keyspace, cluster.client().keyspace(keyspace), SliceRanges.ALL, rate);
+              phase + "-" + keyspace,
+              cluster.client().keyspace(keyspace),
+              SliceRanges.ALL,
+              rate,
+              report.liveness());
       loads.add(load);
       return load;
     }
@@ -149,7 +155,7 @@ public final class ScaleOutLab implements Lab {
     void shrink() {
       List<String> removed = nodes.subList(0, nodes.size() - REPLICAS);
       report.time("shrink_nodes", () -> change(removed, Members::leaves));
-      removed.forEach(members::remove);
+      removed.forEach(cluster::remove);
       report.time("shrink_shards", () -> rebalance(nodes.subList(removed.size(), nodes.size())));
     }
 

@@ -9,16 +9,15 @@ import io.capstan.client.bench.Distribution;
 import io.capstan.client.bench.Workload;
 import io.capstan.jepsen.cluster.LocalProcess;
 import io.capstan.jepsen.cluster.ServerProcess;
-import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.LabCluster;
 import io.capstan.jepsen.lab.LabContext;
+import io.capstan.jepsen.lab.LivenessLab;
 import io.capstan.jepsen.lab.Outcome;
 import io.capstan.jepsen.lab.load.Ledger;
 import io.capstan.jepsen.lab.load.SteadyLoad;
 import io.capstan.runtime.Poll;
 import io.capstan.runtime.Ticker;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +30,7 @@ import java.util.function.LongFunction;
  * one per minute. No acknowledged write may be lost, and all replicas must converge. The resource
  * usage of n1, which is never restarted, must not grow; see {@link LeakDetector}.
  */
-public final class SoakLab implements Lab {
+public final class SoakLab implements LivenessLab {
   /** The environment variable that sets the duration. */
   private static final String MINUTES = "KV_SOAK_MINUTES";
 
@@ -85,7 +84,8 @@ public final class SoakLab implements Lab {
     if (minutes < 1) {
       throw new IllegalArgumentException(MINUTES + " must be at least 1");
     }
-    try (LabCluster cluster = new LabCluster(context.directory(), name(), SMALL_STORES)) {
+    try (LabCluster cluster =
+        new LabCluster(context.directory(), name(), SMALL_STORES).watchedBy(context)) {
       Duration each = Duration.ofSeconds(brief ? 15 : 60);
       return run(cluster, brief ? each : Duration.ofMinutes(minutes), each, context);
     }
@@ -111,7 +111,13 @@ public final class SoakLab implements Lab {
     while (ticker.nanos() - begun < length.toNanos()) {
       List<Ledger> ledgers =
           keyspaces.stream().map(rows -> new Ledger(rows.async()::put, 0)).toList();
-      failed += round(cluster, "n" + (2 + rounds % 2), requests(ledgers, mixed, rounds + 1), each);
+      context.liveness().phase("kill " + (rounds + 1));
+      failed +=
+          round(
+              cluster,
+              "n" + (2 + rounds % 2),
+              context.liveness().tracking(requests(ledgers, mixed, rounds + 1)),
+              each);
       rounds++;
       for (int i = 0; i < ledgers.size(); i++) {
         acknowledged += ledgers.get(i).acknowledged();
@@ -179,18 +185,10 @@ public final class SoakLab implements Lab {
       throws IOException, InterruptedException {
     ServerProcess node = cluster.nodes().node("n1");
     ProcessHandle process = ((LocalProcess) node).handle();
-    Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
-    Process collection =
-        new ProcessBuilder(jcmd.toString(), Long.toString(process.pid()), "GC.run")
-            .redirectErrorStream(true)
-            .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-            .start();
-    if (collection.waitFor() != 0) {
-      throw new IOException(jcmd + " failed to trigger a garbage collection on n1");
-    }
+    long heapBytes = cluster.liveHeapBytes(node);
     Footprint footprint = Footprint.of(process);
     return Map.of(
-        "heap_mib", cluster.metric(node, "capstan_jvm_heap_used_bytes") >> 20,
+        "heap_mib", heapBytes >> 20,
         "resident_mib", footprint.residentMebibytes(),
         "threads", footprint.threads(),
         "files", footprint.files());

@@ -2,8 +2,8 @@ package io.capstan.jepsen.lab.scenario;
 
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.run.Sufficiency;
-import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.LabContext;
+import io.capstan.jepsen.lab.LivenessLab;
 import io.capstan.jepsen.lab.Outcome;
 import io.capstan.jepsen.lab.Seeds;
 import io.capstan.jepsen.nemesis.Injection;
@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
  * Each seed must be VALID, which also requires that all faults took effect, no intent remains, and
  * the replicas agree.
  */
-public final class TransactionsLab implements Lab {
+public final class TransactionsLab implements LivenessLab {
   private static final int NODES = 3;
   private static final int PROCESSES = 10;
   private static final int RATE = 80;

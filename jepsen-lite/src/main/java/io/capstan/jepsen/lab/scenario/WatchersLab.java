@@ -9,9 +9,10 @@ import io.capstan.client.Watches;
 import io.capstan.jepsen.cluster.Keyspaces;
 import io.capstan.jepsen.cluster.LocalProcess;
 import io.capstan.jepsen.cluster.ServerJvm;
-import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.LabCluster;
 import io.capstan.jepsen.lab.LabContext;
+import io.capstan.jepsen.lab.LabLiveness;
+import io.capstan.jepsen.lab.LivenessLab;
 import io.capstan.jepsen.lab.Outcome;
 import io.capstan.jepsen.lab.load.SteadyLoad;
 import io.capstan.ring.KeyRanges;
@@ -40,7 +41,7 @@ import java.util.function.LongFunction;
  * A lab that measures the cost of 10,000 watchers of one prefix, in 20 clients, at 1,000 writes per
  * second. Each watcher must receive every revision exactly once and in order.
  */
-public final class WatchersLab implements Lab {
+public final class WatchersLab implements LivenessLab {
   private static final String KEYSPACE = "watched";
   private static final int CLIENTS = 20;
   private static final int WRITES_PER_SECOND = 1_000;
@@ -70,7 +71,8 @@ public final class WatchersLab implements Lab {
     List<CapstanClient> clients = new ArrayList<>();
     ExecutorService signals = Threads.fixed("lab-watchers", 1);
     ServerJvm jvm = ServerJvm.ofThisProcess().withHeap(HEAP_MEBIBYTES);
-    try (LabCluster cluster = new LabCluster(context.directory(), name(), jvm, Map.of())) {
+    try (LabCluster cluster =
+        new LabCluster(context.directory(), name(), jvm, Map.of()).watchedBy(context)) {
       CapstanClient writer = cluster.client();
       Keyspaces.ensure(
           writer,
@@ -88,6 +90,7 @@ public final class WatchersLab implements Lab {
       }
       return measure(
           cluster,
+          context.liveness(),
           from -> watch(clients, brief ? 50 : 500, from, signals),
           Duration.ofSeconds(brief ? 4 : 40));
     } finally {
@@ -124,7 +127,11 @@ public final class WatchersLab implements Lab {
    *
    * @param watch starts the watchers after the given revision
    */
-  private Outcome measure(LabCluster cluster, LongFunction<List<Watcher>> watch, Duration measured)
+  private Outcome measure(
+      LabCluster cluster,
+      LabLiveness liveness,
+      LongFunction<List<Watcher>> watch,
+      Duration measured)
       throws InterruptedException {
     AsyncKeyspace rows = cluster.client().keyspaceAsync(KEYSPACE);
     byte[] value = new byte[100];
@@ -137,12 +144,13 @@ public final class WatchersLab implements Lab {
     List<Watcher> watchers;
     try (SteadyLoad load =
         new SteadyLoad(
-            number -> rows.put(("config/" + number % 1_000).getBytes(UTF_8), value),
+            number -> liveness.track(rows.put(("config/" + number % 1_000).getBytes(UTF_8), value)),
             WRITES_PER_SECOND,
             ticker)) {
       boolean unused = pause.pause();
       long failedBefore = load.failures();
       first = revision(rows);
+      liveness.phase("watching");
       watchers = watch.apply(first);
       unused = pause.pause();
       var unusedToo = load.take();

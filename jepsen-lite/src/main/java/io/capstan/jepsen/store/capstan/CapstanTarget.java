@@ -10,6 +10,7 @@ import io.capstan.jepsen.cluster.NodePlan;
 import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.cluster.Resharder;
 import io.capstan.jepsen.cluster.ServerProcess;
+import io.capstan.jepsen.cluster.SyncDelay;
 import io.capstan.jepsen.nemesis.FaultyNetwork;
 import io.capstan.jepsen.nemesis.NamedChannels;
 import io.capstan.jepsen.nemesis.NodeChange;
@@ -206,6 +207,11 @@ public final class CapstanTarget implements Target {
     return lanes.stream().anyMatch(CapstanLanes::usesHttpApi);
   }
 
+  /** Returns true if the lane's clients use other nodes when their own is faulty. */
+  public static boolean failsOver(Lane lane) {
+    return !CapstanLanes.usesEtcdApi(lane.name()) && !CapstanLanes.usesHttpApi(lane.name());
+  }
+
   private String adminAddress(String node) {
     return network.hostBeside(node, node) + ":" + cluster.node(node).plan().ports().admin();
   }
@@ -279,7 +285,7 @@ public final class CapstanTarget implements Target {
   private Map<String, String> hostsBeside(String node) {
     Map<String, String> hosts = new TreeMap<>();
     for (ServerProcess other : cluster.nodes()) {
-      hosts.put(other.plan().host(), network.hostBeside(node, other.id()));
+      hosts.put(other.plan().host(), network.clientHostBeside(node, other.id()));
     }
     return Map.copyOf(hosts);
   }
@@ -306,6 +312,11 @@ public final class CapstanTarget implements Target {
     NodePlan plan = cluster.node(node.id()).plan();
     FaultFile file = new FaultFile(plan.directory().resolve(DISK_FILE));
     return runsWith(DISK_FAULT, plan) ? Optional.of(new FileDisk(file)) : Optional.empty();
+  }
+
+  @Override
+  public Optional<SyncDelay> syncs(String node) {
+    return SyncDelay.of(cluster.node(node).plan());
   }
 
   @Override

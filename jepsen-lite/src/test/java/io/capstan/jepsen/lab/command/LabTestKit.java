@@ -93,7 +93,8 @@ public final class LabTestKit {
         commit,
         () -> Duration.ofSeconds(nanos.incrementAndGet()).toNanos(),
         () -> Instant.parse("2026-01-02T03:04:05.678Z"),
-        new PrintStream(err, true, UTF_8));
+        new PrintStream(err, true, UTF_8),
+        false);
   }
 
   public ResultLine line(long seed) {

@@ -1,0 +1,169 @@
+package io.capstan.jepsen.checker.liveness;
+
+import io.capstan.jepsen.checker.Verdict;
+import io.capstan.jepsen.checker.run.FailureCodes;
+import io.capstan.jepsen.history.Operation;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/**
+ * The liveness checker of one lane. While the clients beside a node can reach a healthy majority,
+ * each kind of their requests must satisfy two rules:
+ *
+ * <ul>
+ *   <li>No outage is longer than the bound. An outage is the wait of one request, or a series of
+ *       failures without a success.
+ *   <li>Once a phase has lasted for its bound, at most a tenth of the requests fail. This detects a
+ *       partial outage, such as that of one shard.
+ * </ul>
+ */
+public final class Liveness {
+  /** The time that a store has to recover from a fault that leaves a healthy majority. */
+  public static final Duration BOUND = Duration.ofSeconds(10);
+
+  private static final int FAILED_PERCENT_MAX = 10;
+
+  /** Fewer failures than this are too few to estimate a rate. */
+  private static final int FAILURES_MIN = 5;
+
+  private final List<String> violations = new ArrayList<>();
+  private long longestOutageNanos;
+
+  /** A lane's verdict, and the longest outage while a healthy majority was reachable. */
+  public record Result(Verdict verdict, Duration longestOutage) {}
+
+  private record Outage(long fromNanos, long untilNanos) {
+    long nanos() {
+      return untilNanos - fromNanos;
+    }
+  }
+
+  private Liveness() {}
+
+  /**
+   * Checks a lane. The verdict is UNKNOWN if some kind of request could not have shown a violation.
+   *
+   * @param phases adjacent phases, in order
+   */
+  public static Result check(List<Operation> operations, List<Phase> phases) {
+    Liveness check = new Liveness();
+    Map<String, List<Operation>> kinds = RequestKinds.group(operations);
+    List<String> unjudged = new ArrayList<>(kinds.isEmpty() ? List.of("requests") : List.of());
+    kinds.forEach(
+        (kind, requests) -> {
+          if (!check.judgeKind(kind, requests, phases)) {
+            unjudged.add(kind);
+          }
+        });
+    return new Result(check.verdict(unjudged), Duration.ofNanos(check.longestOutageNanos));
+  }
+
+  private Verdict verdict(List<String> unjudged) {
+    if (!violations.isEmpty()) {
+      String more = violations.size() == 1 ? "" : " (and %d more)".formatted(violations.size() - 1);
+      return new Verdict(Verdict.Kind.INVALID, violations.get(0) + more);
+    } else if (!unjudged.isEmpty()) {
+      return new Verdict(
+          Verdict.Kind.UNKNOWN,
+          "no window with a healthy majority was long enough to judge "
+              + String.join(", ", unjudged));
+    }
+    return new Verdict(
+        Verdict.Kind.VALID, "the longest outage took " + seconds(longestOutageNanos));
+  }
+
+  /** Returns true if the requests of some window spanned more than its bound. */
+  private boolean judgeKind(String kind, List<Operation> requests, List<Phase> phases) {
+    boolean judged = false;
+    for (String node :
+        requests.stream().map(one -> one.invoke().node()).distinct().sorted().toList()) {
+      for (Window window : Window.of(node, phases)) {
+        List<Operation> inside =
+            requests.stream()
+                .filter(one -> one.invoke().node().equals(node) && window.overlaps(one))
+                .sorted(Comparator.comparingLong(one -> one.end().nanos()))
+                .toList();
+        String subject = kind + " beside " + node;
+        judged |= judgeOutages(subject, outages(inside, window), window);
+        window.phases().forEach(phase -> judgeFailures(subject, inside, phase));
+      }
+    }
+    return judged;
+  }
+
+  /** Returns the outage up to the completion of each request, clipped to the window. */
+  private static List<Outage> outages(List<Operation> byCompletion, Window window) {
+    List<Outage> outages = new ArrayList<>();
+    long lastSuccess = window.fromNanos();
+    Outage failing = null;
+    for (Operation request : byCompletion) {
+      long from = Math.max(request.invoke().nanos(), window.fromNanos());
+      long until = Math.min(request.end().nanos(), window.untilNanos());
+      outages.add(new Outage(from, until));
+      if (!request.acknowledged()) {
+        long since = Math.max(from, lastSuccess);
+        failing = new Outage(failing == null ? since : Math.min(since, failing.fromNanos()), until);
+        outages.add(failing);
+        continue;
+      }
+      if (failing != null) {
+        // The store may have been available while nobody asked, so that time does not count.
+        long idle = Math.max(0, from - failing.untilNanos());
+        outages.add(new Outage(failing.fromNanos(), until - idle));
+      }
+      failing = null;
+      lastSuccess = until;
+    }
+    return outages;
+  }
+
+  private boolean judgeOutages(String subject, List<Outage> outages, Window window) {
+    outages.forEach(outage -> longestOutageNanos = Math.max(longestOutageNanos, outage.nanos()));
+    outages.stream()
+        .filter(outage -> window.exceedsBound(outage.fromNanos(), outage.untilNanos()))
+        .max(Comparator.comparingLong(Outage::nanos))
+        .ifPresent(outage -> violations.add(describe(subject, outage, window)));
+    return !outages.isEmpty()
+        && window.exceedsBound(
+            outages.get(0).fromNanos(),
+            outages.stream().mapToLong(Outage::untilNanos).max().orElseThrow());
+  }
+
+  private static String describe(String subject, Outage outage, Window window) {
+    return "%s were not served for %s %s; the bound is %d s"
+        .formatted(
+            subject,
+            seconds(outage.nanos()),
+            window.mainPhase(outage.fromNanos(), outage.untilNanos()).name(),
+            window.bound(outage.fromNanos(), outage.untilNanos()).toSeconds());
+  }
+
+  private void judgeFailures(String subject, List<Operation> requests, Phase phase) {
+    long recovered = phase.fromNanos() + phase.bound().toNanos();
+    List<Operation> late =
+        requests.stream()
+            .filter(
+                one -> one.invoke().nanos() >= recovered && one.end().nanos() <= phase.untilNanos())
+            .toList();
+    long failed = late.stream().filter(one -> !one.acknowledged()).count();
+    if (failed >= FAILURES_MIN && 100 * failed > (long) FAILED_PERCENT_MAX * late.size()) {
+      violations.add(
+          "%d of %d %s failed %s, after the first %d s: %s"
+              .formatted(
+                  failed,
+                  late.size(),
+                  subject,
+                  phase.name(),
+                  phase.bound().toSeconds(),
+                  FailureCodes.of(late)));
+    }
+  }
+
+  private static String seconds(long nanos) {
+    return String.format(Locale.ROOT, "%.1f s", nanos / 1e9);
+  }
+}

@@ -1,0 +1,30 @@
+package io.capstan.jepsen.report;
+
+import io.capstan.client.html.Markup;
+import io.capstan.jepsen.checker.Verdict;
+import io.capstan.jepsen.checker.liveness.Liveness;
+import io.capstan.jepsen.run.LivenessResult;
+import java.util.List;
+
+/** The section with the liveness verdict of each lane, and the nodes that exited. */
+record LivenessSection(Markup html, LivenessResult liveness) {
+  void write() {
+    html.open("section", "id", "liveness").element("h2", "Liveness");
+    html.element(
+        "p",
+        "While a healthy majority is reachable, requests must succeed within %s s. No node may exit unless it is killed."
+            .formatted(Liveness.BOUND.toSeconds()));
+    List<String> headings = List.of("lane", "verdict", "because");
+    try (HtmlTable table = new HtmlTable(html, "table.verdicts", "Liveness per lane", headings)) {
+      liveness.lanes().forEach((lane, result) -> table.row(() -> cells(lane, result.verdict())));
+    }
+    liveness.exits().forEach(exit -> html.element("p.note", exit));
+    html.close().line();
+  }
+
+  private void cells(String lane, Verdict verdict) {
+    html.element("th", PlainText.brief(lane), "scope", "row").open("td");
+    Marks.badge(html, verdict.kind());
+    html.close().element("td.text", verdict.reason());
+  }
+}

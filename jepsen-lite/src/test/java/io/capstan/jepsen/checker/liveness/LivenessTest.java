@@ -1,0 +1,147 @@
+package io.capstan.jepsen.checker.liveness;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.jepsen.checker.Verdict;
+import io.capstan.jepsen.history.Event;
+import io.capstan.jepsen.history.Operation;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class LivenessTest {
+  private static final Set<String> ALL = Set.of("n1", "n2");
+  private static final List<Phase> MINUTE = List.of(phase(0, 60, ALL));
+
+  private final List<Operation> history = new ArrayList<>();
+
+  private static long nanos(double seconds) {
+    return (long) (seconds * 1e9);
+  }
+
+  private static Phase phase(int from, int until, Set<String> nodes) {
+    return new Phase("from " + from, nanos(from), nanos(until), nodes, Liveness.BOUND);
+  }
+
+  private void add(String node, String operation, double from, double until, String error) {
+    Event invoke = new Event(Event.Type.INVOKE, 0, nanos(from), node, "lane", operation, "k", null);
+    Event end = invoke.end(error.isEmpty() ? Event.Type.OK : Event.Type.FAIL, nanos(until), null);
+    history.add(new Operation(invoke, end.answeredBy("", error), 0, 1));
+  }
+
+  /** Adds one request per second for a minute, which fails in the given interval. */
+  private void failing(String node, String operation, int from, int until) {
+    for (int second = 0; second < 60; second++) {
+      add(
+          node,
+          operation,
+          second,
+          second + 1,
+          second >= from && second < until ? "UNAVAILABLE" : "");
+    }
+  }
+
+  private void assertVerdict(Verdict.Kind kind, String reason, List<Phase> phases) {
+    Verdict verdict = Liveness.check(history, phases).verdict();
+    assertEquals(kind, verdict.kind(), verdict::reason);
+    assertTrue(verdict.reason().contains(reason), verdict::reason);
+  }
+
+  @Test
+  void anOutageOfExactlyTheBoundIsValid() {
+    failing("n1", "write", 0, 9);
+    assertVerdict(Verdict.Kind.VALID, "10.0 s", MINUTE);
+  }
+
+  @Test
+  void readsAndOtherNodesDoNotHideFailingWrites() {
+    failing("n1", "write", 0, 10);
+    failing("n1", "read", 0, 0);
+    failing("n2", "write", 0, 0);
+    assertVerdict(Verdict.Kind.INVALID, "writes beside n1 were not served for 11.0 s", MINUTE);
+  }
+
+  @Test
+  void anOutageThatNeverEndsIsInvalid() {
+    failing("n1", "write", 45, 60);
+    assertVerdict(Verdict.Kind.INVALID, "not served for 15.0 s", MINUTE);
+  }
+
+  @Test
+  void oneLateSuccessIsInvalid() {
+    failing("n1", "write", 0, 0);
+    add("n1", "write", 20, 32, "");
+    assertVerdict(Verdict.Kind.INVALID, "not served for 12.0 s", MINUTE);
+  }
+
+  @Test
+  void occasionalSuccessesDoNotHideFailures() {
+    failing("n1", "write", 0, 0);
+    failing("n1", "write", 0, 60);
+    assertVerdict(Verdict.Kind.INVALID, "50 of 100 writes beside n1 failed", MINUTE);
+  }
+
+  @Test
+  void timeWithoutAMajorityDoesNotCount() {
+    failing("n1", "write", 15, 44);
+    assertVerdict(
+        Verdict.Kind.VALID,
+        "5.0 s",
+        List.of(phase(0, 15, ALL), phase(15, 40, Set.of("n2")), phase(40, 60, ALL)));
+  }
+
+  @Test
+  void anOutageContinuesAcrossPhases() {
+    failing("n1", "write", 4, 16);
+    assertVerdict(
+        Verdict.Kind.INVALID,
+        "13.0 s from 4",
+        List.of(phase(0, 4, ALL), phase(4, 12, ALL), phase(12, 60, ALL)));
+  }
+
+  @Test
+  void aLongerBoundAppliesOnlyToItsPhase() {
+    List<Phase> phases =
+        List.of(new Phase("slow", 0, nanos(30), ALL, Duration.ofSeconds(20)), phase(30, 60, ALL));
+    failing("n1", "write", 0, 15);
+    assertVerdict(Verdict.Kind.VALID, "16.0 s", phases);
+    add("n1", "write", 35, 50, "");
+    assertVerdict(Verdict.Kind.INVALID, "the bound is 10 s", phases);
+  }
+
+  @Test
+  void timeWithoutRequestsIsNoOutage() {
+    add("n1", "write", 0, 1, "UNAVAILABLE");
+    add("n1", "write", 30, 31, "");
+    assertVerdict(Verdict.Kind.VALID, "2.0 s", MINUTE);
+  }
+
+  @Test
+  void conflictsAreNeitherFailuresNorProgress() {
+    for (int second = 0; second < 60; second++) {
+      add("n1", "write", second, second + 1, "TRANSACTION_CONFLICT: aborted");
+    }
+    assertVerdict(Verdict.Kind.UNKNOWN, "to judge requests", MINUTE);
+    failing("n1", "write", 0, 0);
+    assertVerdict(Verdict.Kind.VALID, "1.0 s", MINUTE);
+  }
+
+  @Test
+  void shortWindowsProveNothing() {
+    failing("n1", "write", 0, 0);
+    assertVerdict(
+        Verdict.Kind.UNKNOWN,
+        "long enough to judge writes",
+        List.of(phase(0, 9, ALL), phase(9, 51, Set.of()), phase(51, 60, ALL)));
+  }
+
+  @Test
+  void aLongWindowWithABriefLoadProvesNothing() {
+    failing("n1", "read", 0, 0);
+    add("n1", "write", 3, 4, "");
+    assertVerdict(Verdict.Kind.UNKNOWN, "to judge writes", MINUTE);
+  }
+}

@@ -1,0 +1,66 @@
+package io.capstan.jepsen.lab;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.jepsen.checker.Verdict;
+import io.capstan.jepsen.cluster.LocalProcess;
+import io.capstan.jepsen.cluster.NodePlan;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class LabLivenessTest {
+  private static final Outcome SAFE = new Outcome(1, "reclaimed", true, Map.of());
+
+  private final LabLiveness liveness = new LabLiveness();
+
+  @Test
+  void aFailureCountsInThePhaseInWhichItsRequestWasSent() {
+    CompletableFuture<String> request = new CompletableFuture<>();
+    liveness.phase("outage");
+    liveness.track(request);
+    liveness.track(request);
+    liveness.phase("recovery");
+    request.completeExceptionally(CapstanException.of(Failure.OUTCOME_UNKNOWN, "late"));
+    liveness.track(
+        CompletableFuture.failedFuture(CapstanException.of(Failure.UNAVAILABLE, "down")));
+    Outcome outcome = liveness.addTo(SAFE, false);
+    assertEquals(
+        "2 OUTCOME_UNKNOWN (outage), 1 UNAVAILABLE (recovery)",
+        outcome.details().get("failures_by_phase"));
+    assertTrue(outcome.asExpected());
+    assertFalse(liveness.addTo(SAFE, true).asExpected());
+  }
+
+  @Test
+  void aSeedPassesOnlyOnceARequestHasSucceeded() {
+    assertFalse(liveness.addTo(SAFE, true).asExpected());
+    liveness.track(CompletableFuture.completedFuture(""));
+    assertTrue(liveness.addTo(SAFE, true).asExpected());
+  }
+
+  @Test
+  @Tag("slow")
+  void anExitCountsUnlessTheNodeWasKilled(@TempDir Path directory) {
+    NodePlan plan =
+        new NodePlan("n1", new NodePlan.Ports(1, 2, 3), directory, Map.of(), Optional.empty());
+    LocalProcess killed = new LocalProcess(plan, List.of("cat"));
+    killed.start();
+    killed.kill();
+    LocalProcess crashed = new LocalProcess(plan, List.of("sh", "-c", "exit 3"));
+    crashed.start();
+    crashed.awaitEnd();
+    crashed.kill();
+    liveness.finish(List.of(killed, crashed));
+    assertEquals(new Verdict(Verdict.Kind.INVALID, "n1 exited with code 3"), liveness.verdict());
+  }
+}
