@@ -91,7 +91,13 @@ final class CreateCommand implements Callable<Integer> {
         Progress progress = new Progress(terminal)) {
       BackupManifest done;
       try {
-        done = new BackupRun(client, backups, without, Clocks.system(), stop, progress).run();
+        done =
+            backups
+                .storage()
+                .whileLocked(
+                    () ->
+                        new BackupRun(client, backups, without, Clocks.system(), stop, progress)
+                            .run());
       } catch (CommandFailed | CapstanException e) {
         if (!stop.asked()) {
           throw e;

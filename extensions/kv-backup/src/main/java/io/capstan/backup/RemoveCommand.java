@@ -49,7 +49,7 @@ final class RemoveCommand implements Callable<Integer> {
   /** Removes backups and reports the result on the terminal. */
   static void remove(Terminal terminal, BackupRepository backups, List<String> ids)
       throws IOException {
-    List<String> unreadable = backups.remove(ids);
+    List<String> unreadable = backups.storage().whileLocked(() -> backups.remove(ids));
     if (!ids.isEmpty()) {
       terminal.say("removed: " + String.join(", ", ids));
     }

@@ -3,6 +3,7 @@ package io.capstan.backup.s3;
 import io.capstan.backup.storage.Bucket;
 import io.capstan.backup.storage.BucketUrl;
 import io.capstan.backup.storage.ContentReader;
+import io.capstan.backup.storage.OutageException;
 import io.capstan.client.shell.CommandFailed;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
+import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
@@ -33,6 +35,7 @@ final class S3Bucket implements Bucket {
   private final BucketUrl url;
   private final S3Errors errors;
   private final Uploads uploads;
+  private volatile boolean reached;
 
   private interface Request<E extends Exception> {
     void send() throws E;
@@ -97,7 +100,7 @@ final class S3Bucket implements Bucket {
       throw new NoSuchFileException(url + "/" + name);
     } catch (SdkException | UncheckedIOException e) {
       throw S3Errors.cause(e, ReaderFailed.class)
-          .orElseThrow(() -> errors.translate(e, "s3:GetObject"))
+          .orElseThrow(() -> errors.translate(e, "s3:GetObject", reached))
           .failure;
     }
   }
@@ -129,7 +132,7 @@ final class S3Bucket implements Bucket {
   public void abortUploads(String folder) {
     try {
       send("s3:AbortMultipartUpload", () -> uploads.abortAll(key(folder)));
-    } catch (CommandFailed e) {
+    } catch (CommandFailed | OutageException e) {
       // Unfinished uploads only take up space, and a lifecycle rule can remove them instead.
     }
   }
@@ -151,8 +154,12 @@ final class S3Bucket implements Bucket {
   private <E extends Exception> void send(String permission, Request<E> request) throws E {
     try (var context = new PluginContext()) {
       request.send();
+      reached = true;
     } catch (SdkException | UncheckedIOException e) {
-      throw errors.translate(e, permission);
+      if (e instanceof AwsServiceException) {
+        reached = true;
+      }
+      throw errors.translate(e, permission, reached);
     }
   }
 

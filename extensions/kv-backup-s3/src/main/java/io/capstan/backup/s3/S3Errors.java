@@ -1,6 +1,7 @@
 package io.capstan.backup.s3;
 
 import io.capstan.backup.storage.BucketUrl;
+import io.capstan.backup.storage.OutageException;
 import io.capstan.client.shell.CommandFailed;
 import java.io.IOException;
 import java.net.UnknownHostException;
@@ -20,25 +21,42 @@ record S3Errors(BucketUrl url, String service) {
   private static final String CHECK_ENDPOINT =
       "check the scheme, host and port of --s3-endpoint or AWS_ENDPOINT_URL";
   private static final String RETRY = "run the same command again when the service is available";
-  private static final Set<Integer> TRANSIENT = Set.of(408, 429, 500, 502, 503, 504, 507);
+  private static final Set<Integer> TRANSIENT = Set.of(408, 429, 500, 502, 503, 504);
+  private static final int INSUFFICIENT_STORAGE = 507;
 
-  /** Translates the failure of a request that needs the given IAM permission. */
-  CommandFailed translate(RuntimeException e, String permission) {
+  /** NoSuchUpload follows the completion of an upload whose response was lost. */
+  private static final Set<String> TRANSIENT_CODES =
+      Set.of(
+          "RequestTimeout",
+          "BadDigest",
+          "IncompleteBody",
+          "InternalError",
+          "SlowDown",
+          "NoSuchUpload");
+
+  /**
+   * Translates the failure of a request that needs the given IAM permission.
+   *
+   * @param reached whether the service has answered before; if not, the endpoint is probably wrong
+   */
+  RuntimeException translate(RuntimeException e, String permission, boolean reached) {
     if (e instanceof AwsServiceException response) {
       return rejected(response, permission);
     }
-    return cause(e, CommandFailed.class).orElseGet(() -> unanswered(e));
+    Optional<CommandFailed> local = cause(e, CommandFailed.class);
+    return local.isPresent() ? local.get() : unanswered(e, reached);
   }
 
-  private CommandFailed rejected(AwsServiceException e, String permission) {
+  private RuntimeException rejected(AwsServiceException e, String permission) {
     AwsErrorDetails details = e.awsErrorDetails();
     String code = Objects.requireNonNullElse(details.errorCode(), "");
     String reason = code.isEmpty() ? "HTTP status " + e.statusCode() : code;
     String explanation = details.errorMessage() == null ? "" : " (" + details.errorMessage() + ")";
     String message = "%s cannot be used at %s: %s%s".formatted(url, service, reason, explanation);
-    if (TRANSIENT.contains(e.statusCode())
-        || code.equals("RequestTimeout")
-        || code.equals("BadDigest")) {
+    if (TRANSIENT.contains(e.statusCode()) || TRANSIENT_CODES.contains(code)) {
+      return new OutageException(CommandFailed.unavailable(message, RETRY));
+    }
+    if (e.statusCode() == INSUFFICIENT_STORAGE) {
       return CommandFailed.unavailable(message, RETRY);
     }
     boolean denied = e.statusCode() == 401 || e.statusCode() == 403;
@@ -69,7 +87,7 @@ record S3Errors(BucketUrl url, String service) {
     };
   }
 
-  private CommandFailed unanswered(RuntimeException e) {
+  private RuntimeException unanswered(RuntimeException e, boolean reached) {
     Optional<CertificateException> untrusted = cause(e, CertificateException.class);
     if (untrusted.isPresent()) {
       return CommandFailed.usage(
@@ -77,14 +95,18 @@ record S3Errors(BucketUrl url, String service) {
               .formatted(service, rootMessage(untrusted.get())),
           "check the host name, or set AWS_CA_BUNDLE to a PEM file with the service's CA");
     }
-    if (cause(e, XMLStreamException.class).isPresent() && cause(e, IOException.class).isEmpty()) {
+    if (!reached
+        && cause(e, XMLStreamException.class).isPresent()
+        && cause(e, IOException.class).isEmpty()) {
       return notS3("its response is not XML");
     }
     String reason =
         cause(e, UnknownHostException.class).isPresent() ? "unknown host" : rootMessage(e);
-    return CommandFailed.unavailable(
-        "%s cannot be reached at %s: %s".formatted(url, service, reason),
-        CHECK_ENDPOINT + ", or " + RETRY);
+    var failure =
+        CommandFailed.unavailable(
+            "%s cannot be reached at %s: %s".formatted(url, service, reason),
+            CHECK_ENDPOINT + ", or " + RETRY);
+    return reached ? new OutageException(failure) : failure;
   }
 
   CommandFailed notS3(String reason) {

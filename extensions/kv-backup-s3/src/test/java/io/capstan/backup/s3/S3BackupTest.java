@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -142,6 +143,25 @@ class S3BackupTest {
     backup(5, "remove", BUCKET, manifests().get(0).replace(PREFIX, "").replace(".backup", ""));
     server.heal();
     backup(0, "verify", BUCKET);
+  }
+
+  @Test
+  @Tag("slow")
+  void everyCommandOutlastsTheRetriesOfTheSdk() {
+    failSevenTimes("PUT " + PREFIX + "files/");
+    backup(0, "create", BUCKET);
+    server.truncations.set(7);
+    backup(0, "verify", BUCKET);
+    failSevenTimes("GET " + firstFile());
+    assertTrue(backup(0, "restore", BUCKET, "--replace").contains("retrying"));
+    failSevenTimes("DELETE " + firstFile());
+    backup(0, "remove", BUCKET, manifests().get(0).replace(PREFIX, "").replace(".backup", ""));
+    assertEquals(Map.of(), server.objects);
+  }
+
+  private void failSevenTimes(String prefix) {
+    AtomicInteger left = new AtomicInteger(7);
+    server.fail(request -> request.startsWith(prefix) && left.getAndDecrement() > 0, 503, "");
   }
 
   /** Creates a backup in a later second than all earlier ones, so that its ID is new. */

@@ -75,6 +75,16 @@ public interface BackupStorage extends AutoCloseable {
   /** Acquires the exclusive lock, which is held until this storage is closed. */
   void lock() throws IOException;
 
+  /** Work that needs the exclusive lock, and that can start over. */
+  interface LockedWork<T> {
+    T run() throws IOException;
+  }
+
+  /** Runs work after {@link #lock}. If the lock lapses, acquires it again and restarts the work. */
+  default <T> T whileLocked(LockedWork<T> work) throws IOException {
+    return work.run();
+  }
+
   /** Acquires a shared lock until this storage is closed, unless the storage is read-only. */
   void lockToRead() throws IOException;
 

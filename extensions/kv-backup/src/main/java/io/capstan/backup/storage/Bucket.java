@@ -12,8 +12,8 @@ import java.util.List;
  * The objects under one prefix of a bucket. Names are relative to the prefix. Reads and listings
  * must reflect all completed writes.
  *
- * <p>A failed request throws {@link CommandFailed}: a usage error if the service rejects it, and
- * "unavailable" if a later attempt may succeed. Thread-safe.
+ * <p>A failed request throws {@link OutageException} if it is worth repeating, and otherwise {@link
+ * CommandFailed}. Thread-safe.
  */
 public interface Bucket extends AutoCloseable {
   /** The time after which {@link #delete} and {@link #touch} give up, including retries. */

@@ -68,6 +68,9 @@ final class BucketLock implements AutoCloseable {
   BucketLock(Bucket bucket, Time time) {
     this.bucket = bucket;
     this.time = time;
+    var unused =
+        renewer.scheduleWithFixedDelay(
+            this::renew, RENEWAL_SECONDS, RENEWAL_SECONDS, TimeUnit.SECONDS);
   }
 
   /**
@@ -79,9 +82,6 @@ final class BucketLock implements AutoCloseable {
     for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
       List<Bucket.Entry> conflicts = tryAcquire(shared);
       if (conflicts.isEmpty()) {
-        var unused =
-            renewer.scheduleWithFixedDelay(
-                this::renew, RENEWAL_SECONDS, RENEWAL_SECONDS, TimeUnit.SECONDS);
         return true;
       }
       conflicts.forEach(other -> firstSeen.putIfAbsent(other.name(), other.modified()));
@@ -100,11 +100,12 @@ final class BucketLock implements AutoCloseable {
   }
 
   /** Returns the locks that conflict, or an empty list if this lock is now held. */
-  private List<Bucket.Entry> tryAcquire(boolean shared) {
+  private synchronized List<Bucket.Entry> tryAcquire(boolean shared) {
     // Each attempt has a new name, so that other contenders do not take it for a renewal.
     String candidate = "%s-%016x".formatted(shared ? "shared" : "exclusive", random.nextLong());
     Moment start = now();
     bucket.touch(FOLDER + candidate);
+    release(); // a lapsed lease, or an attempt that an outage interrupted
     name = candidate;
     List<Bucket.Entry> conflicts =
         otherLiveLocks().stream()
@@ -113,7 +114,7 @@ final class BucketLock implements AutoCloseable {
     if (conflicts.isEmpty()) {
       renewed = start;
     } else {
-      remove(name);
+      release();
     }
     return conflicts;
   }
@@ -156,12 +157,12 @@ final class BucketLock implements AutoCloseable {
         bucket.touch(FOLDER + name);
       }
       renewed = isHeld() ? start : null;
-    } catch (CommandFailed e) {
+    } catch (CommandFailed | OutageException e) {
       // The next renewal tries again, and requireHeld reports a lapse.
     }
   }
 
-  private boolean isHeld() {
+  boolean isHeld() {
     Moment last = renewed;
     Moment now = now();
     return last != null
@@ -186,17 +187,22 @@ final class BucketLock implements AutoCloseable {
   private void remove(String lock) {
     try {
       bucket.delete(FOLDER + lock);
-    } catch (CommandFailed e) {
+    } catch (CommandFailed | OutageException e) {
       // The lock expires instead.
     }
   }
 
   @Override
   public synchronized void close() {
-    renewed = null;
     renewer.shutdownNow();
+    release();
+  }
+
+  private void release() {
+    renewed = null;
     if (!name.isEmpty()) {
       remove(name);
+      name = "";
     }
   }
 }

@@ -29,10 +29,13 @@ public final class BucketStorage implements BackupStorage {
    */
   private static final String PARTIAL = ".partial";
 
+  private static final int RESTARTS_MAX = 3;
+
   private final Bucket bucket;
   private final Path temporary;
   private final Consumer<String> notices;
   private final BucketLock lock;
+  private final OutageRetries retries;
   private final Map<String, Path> fetched = new HashMap<>();
   private @Nullable ScratchDirectory scratch;
 
@@ -46,11 +49,12 @@ public final class BucketStorage implements BackupStorage {
     this.temporary = temporary;
     this.notices = notices;
     this.lock = new BucketLock(bucket, time);
+    this.retries = new OutageRetries(time, notices);
   }
 
   @Override
   public void requireExists() {
-    if (bucket.list(ROOT).isEmpty()) {
+    if (retries.get(() -> bucket.list(ROOT)).isEmpty()) {
       throw CommandFailed.usage(
           bucket + " has no backups", "name the URL that was given to kv backup create");
     }
@@ -64,7 +68,7 @@ public final class BucketStorage implements BackupStorage {
   @Override
   public Map<String, Long> list(String folder) {
     Map<String, Long> sizes = new HashMap<>();
-    for (var entry : bucket.list(folder)) {
+    for (var entry : retries.get(() -> bucket.list(folder))) {
       String name = entry.name();
       if (folder.equals(ROOT) && name.endsWith(PARTIAL)) {
         sizes.putIfAbsent(name.substring(0, name.length() - PARTIAL.length()), entry.size());
@@ -79,12 +83,12 @@ public final class BucketStorage implements BackupStorage {
   @Override
   public <T> T read(String name, ContentReader<T> reader) throws IOException {
     try {
-      return bucket.read(name, reader);
+      return retries.get(() -> bucket.read(name, reader));
     } catch (NoSuchFileException missing) {
       if (name.startsWith(FILES)) {
         throw missing;
       }
-      return bucket.read(name + PARTIAL, reader);
+      return retries.get(() -> bucket.read(name + PARTIAL, reader));
     }
   }
 
@@ -111,7 +115,10 @@ public final class BucketStorage implements BackupStorage {
 
   private Path download(String name, Path to) throws NoSuchFileException {
     try {
-      bucket.read(name, content -> Files.copy(content, to, StandardCopyOption.REPLACE_EXISTING));
+      retries.run(
+          () ->
+              bucket.read(
+                  name, content -> Files.copy(content, to, StandardCopyOption.REPLACE_EXISTING)));
       return to;
     } catch (NoSuchFileException e) {
       throw e;
@@ -123,7 +130,7 @@ public final class BucketStorage implements BackupStorage {
   @Override
   public void write(String name, byte[] content) {
     writeLocked(name, content);
-    bucket.delete(name + PARTIAL);
+    retries.run(() -> bucket.delete(name + PARTIAL));
   }
 
   @Override
@@ -132,8 +139,7 @@ public final class BucketStorage implements BackupStorage {
   }
 
   private void writeLocked(String name, byte[] content) {
-    lock.requireHeld();
-    bucket.write(name, content);
+    change(() -> bucket.write(name, content));
     lock.requireHeld(); // otherwise, another command may have deleted the manifest's files
   }
 
@@ -144,16 +150,14 @@ public final class BucketStorage implements BackupStorage {
 
   @Override
   public void storeIncoming(String name) throws IOException {
-    lock.requireHeld();
-    bucket.upload(name, incoming());
+    change(() -> bucket.upload(name, incoming()));
   }
 
   @Override
   public void delete(String name) {
-    lock.requireHeld();
-    bucket.delete(name);
+    change(() -> bucket.delete(name));
     if (!name.startsWith(FILES)) {
-      bucket.delete(name + PARTIAL);
+      change(() -> bucket.delete(name + PARTIAL));
     }
   }
 
@@ -179,9 +183,32 @@ public final class BucketStorage implements BackupStorage {
 
   @Override
   public void lock() {
-    if (!lock.acquire(false, notices)) {
+    if (!retries.get(() -> lock.acquire(false, notices))) {
       throw DirectoryStorage.inUse(toString());
     }
+  }
+
+  @Override
+  public <T> T whileLocked(LockedWork<T> work) throws IOException {
+    for (int restarts = 0; ; restarts++) {
+      try {
+        return work.run();
+      } catch (CommandFailed e) {
+        if (lock.isHeld() || retries.exhausted() || restarts == RESTARTS_MAX) {
+          throw e;
+        }
+        notices.accept(e.getMessage() + "; starting over with a new lock");
+        lock();
+      }
+    }
+  }
+
+  private <E extends Exception> void change(OutageRetries.Request<E> request) throws E {
+    retries.run(
+        () -> {
+          lock.requireHeld();
+          request.send();
+        });
   }
 
   @Override
@@ -190,7 +217,7 @@ public final class BucketStorage implements BackupStorage {
       if (lock.acquire(true, notices)) {
         return;
       }
-    } catch (CommandFailed cannotWrite) {
+    } catch (CommandFailed | OutageException cannotWrite) {
       // Read-only credentials or a full bucket must not prevent a restore. Hashes protect all
       // reads.
       return;

@@ -100,6 +100,39 @@ class BucketLockTest {
   }
 
   @Test
+  void workStartsOverAfterAnOutageThatOutlastsTheLease() throws IOException {
+    List.of("files/reused", "files/unused").forEach(bucket::touch);
+    try (var storage = new BucketStorage(bucket, temporary, notices::add, time)) {
+      storage.lock();
+      bucket.outageEnd = bucket.now.plusSeconds(100);
+      // Another command may start to use a file while the lock is lost.
+      var garbage = List.of("files/reused", "files/unused").iterator();
+
+      assertTrue(
+          storage.whileLocked(
+              () -> {
+                storage.delete(garbage.next());
+                return true;
+              }));
+    }
+    assertEquals(Set.of("files/reused"), bucket.objects.keySet());
+  }
+
+  @Test
+  void aLastingOutageIsWaitedForOnlyOnce() throws IOException {
+    try (var storage = new BucketStorage(bucket, temporary, notices::add, time)) {
+      storage.lock();
+      Instant start = bucket.now;
+      bucket.outageEnd = Instant.MAX;
+
+      assertThrows(CommandFailed.class, () -> storage.whileLocked(() -> storage.fetch("files/a")));
+      assertThrows(CommandFailed.class, () -> storage.list(""));
+
+      assertEquals(start.plus(OutageRetries.LIMIT), bucket.now);
+    }
+  }
+
+  @Test
   void ofSimultaneousContendersAtMostOneWins() {
     var frozen = new BucketLock.Time(time.ticker(), time.clock(), pause -> {});
     for (int round = 0; round < 50; round++) {

@@ -1,5 +1,6 @@
 package io.capstan.backup.storage;
 
+import io.capstan.client.shell.CommandFailed;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -12,9 +13,17 @@ import java.util.concurrent.ConcurrentSkipListMap;
 final class MemoryBucket implements Bucket {
   final Map<String, Instant> objects = new ConcurrentSkipListMap<>();
   volatile Instant now = Instant.parse("2026-12-24T01:00:00Z");
+  volatile Instant outageEnd = Instant.MIN;
+
+  private void requireAvailable() {
+    if (now.isBefore(outageEnd)) {
+      throw new OutageException(CommandFailed.unavailable("status 503", "wait"));
+    }
+  }
 
   @Override
   public List<Bucket.Entry> list(String folder) {
+    requireAvailable();
     return objects.entrySet().stream()
         .filter(object -> object.getKey().startsWith(folder))
         .map(
@@ -25,11 +34,13 @@ final class MemoryBucket implements Bucket {
 
   @Override
   public <T> T read(String name, ContentReader<T> reader) throws IOException {
+    requireAvailable();
     return reader.read(InputStream.nullInputStream());
   }
 
   @Override
   public void touch(String name) {
+    requireAvailable();
     objects.put(name, now);
   }
 
@@ -48,6 +59,7 @@ final class MemoryBucket implements Bucket {
 
   @Override
   public void delete(String name) {
+    requireAvailable();
     objects.remove(name);
   }
 
