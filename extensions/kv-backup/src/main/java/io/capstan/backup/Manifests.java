@@ -21,6 +21,7 @@ final class Manifests {
 
   private static final String HASH = "# sha256 ";
   private static final Pattern PLAIN_NAME = Pattern.compile("\\w[\\w.-]*");
+  private static final Pattern NUMBERED_POLICY = Pattern.compile("\n  16: \\{([^}]*)");
 
   private Manifests() {}
 
@@ -59,7 +60,10 @@ final class Manifests {
       throw new IOException("its content does not match its checksum");
     }
     BackupManifest.Builder manifest = BackupManifest.newBuilder();
-    TextFormat.Parser.newBuilder().setAllowUnknownFields(true).build().merge(text, manifest);
+    TextFormat.Parser.newBuilder()
+        .setAllowUnknownFields(true)
+        .build()
+        .merge(withFieldNames(text), manifest);
     if (manifest.getFormat() != FORMAT && manifest.getFormat() != FORMAT_WITH_SPLITS) {
       throw new IOException(
           "it has format %d, but this kv supports formats up to %d: use a later release"
@@ -67,6 +71,25 @@ final class Manifests {
     }
     requirePlainNames(manifest);
     return manifest.build();
+  }
+
+  /**
+   * Names the settings that release 2 does not know. It writes them as field numbers, which the
+   * parser would skip.
+   */
+  private static String withFieldNames(String text) {
+    String named =
+        text.replace("\n    43: 1\n", "\n    pinned: true\n")
+            .replace("\n  15: ", "\n  replication: ");
+    return NUMBERED_POLICY
+        .matcher(named)
+        .replaceFirst(
+            policy ->
+                "\n  shard_policy {"
+                    + policy
+                        .group(1)
+                        .replace(" 1: ", " activation: ")
+                        .replace(" 2: ", " earlier_clients: "));
   }
 
   /** Rejects file names that could escape the backup directory, whose content is untrusted. */

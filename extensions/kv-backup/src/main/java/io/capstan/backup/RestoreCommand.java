@@ -151,14 +151,23 @@ final class RestoreCommand implements Callable<Integer> {
       Map<Keyspace, String> names = names(backup);
       requireComplete(backup);
       ClusterView cluster = client.cluster().toCompletableFuture().join();
+      var settings = new SettingsRestore(client, backup.getCluster(), terminal);
       if (replace) {
         requireReplaceSupport(cluster);
       } else {
         names.forEach((keyspace, name) -> requireUsableTarget(client, keyspace, name));
       }
+      requirePins(settings, names);
       requireIntact(backups, backup, stop);
+      requirePins(settings, names); // the cluster may have split during the download
       boolean sameCluster = Manifests.cluster(backup).equals(Manifests.cluster(cluster));
       try (OpenBackup open = new OpenBackup(backups.storage(), backup)) {
+        if (!sameCluster) {
+          settings.applyToCluster(names.keySet(), wanted.isEmpty() && as == null);
+        }
+        if (!replace) {
+          names.forEach(settings::applyToExisting);
+        }
         if (!(replace ? replace(client, open, names) : merge(client, open, names, sameCluster))) {
           return Exit.UNAVAILABLE.code();
         }
@@ -171,6 +180,12 @@ final class RestoreCommand implements Callable<Integer> {
           "the backup cannot be opened in %s: %s"
               .formatted(System.getProperty("java.io.tmpdir"), e.getMessage()),
           "free up space there, or choose another directory: KV_JAVA_OPTS=-Djava.io.tmpdir=DIR");
+    }
+  }
+
+  private void requirePins(SettingsRestore settings, Map<Keyspace, String> names) {
+    if (!replace && !overwrite) {
+      names.forEach(settings::requirePinnable);
     }
   }
 

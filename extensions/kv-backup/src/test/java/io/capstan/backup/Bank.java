@@ -33,6 +33,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** A cluster in this process with accounts whose balances always add up to zero. */
 final class Bank implements AutoCloseable {
@@ -86,8 +87,18 @@ final class Bank implements AutoCloseable {
   /** Stops a single-node cluster, recovers it, and starts it again. */
   void recover(Substitutes substitutes) throws IOException {
     close();
-    kv("admin", "recover", root.resolve("n0").toString(), "--unsafe", "--yes");
+    kv(0, "admin", "recover", root.resolve("n0").toString(), "--unsafe", "--yes");
     client = start(Seams.system().with(substitutes));
+  }
+
+  void stop(String node) {
+    nodes.get(Integer.parseInt(node.substring(1))).close();
+  }
+
+  void restart(String node) throws IOException {
+    int index = Integer.parseInt(node.substring(1));
+    nodes.set(index, new Node(configs.get(index), Seams.system()));
+    nodes.get(index).start();
   }
 
   Admin admin() {
@@ -140,35 +151,23 @@ final class Bank implements AutoCloseable {
 
   /** Creates a backup in its own directory, and returns the command's output. */
   String backUp(String name) {
-    return kv(
-        "backup",
-        "create",
-        root.resolve(name).toString(),
-        "--server",
-        addresses.get(0),
-        "--timeout",
-        "1m");
+    return run(0, "backup", "create", root.resolve(name).toString());
   }
 
   /** Restores a backup's accounts to a keyspace with the backup's name. */
   void restore(String name) {
-    kv(
-        "backup",
-        "restore",
-        root.resolve(name).toString(),
-        "-k",
-        "strong",
-        "--as",
-        name,
-        "--server",
-        addresses.get(0),
-        "--timeout",
-        "1m");
+    run(0, "backup", "restore", root.resolve(name).toString(), "-k", "strong", "--as", name);
   }
 
-  private static String kv(String... words) {
+  /** Runs a command against this cluster, checks its exit code, and returns its output. */
+  String run(int exit, String... words) {
+    var connection = Stream.of("--server", String.join(",", addresses), "--timeout", "1m");
+    return kv(exit, Stream.concat(Stream.of(words), connection).toArray(String[]::new));
+  }
+
+  private static String kv(int exit, String... words) {
     var output = new ByteArrayOutputStream();
-    assertEquals(0, Kv.run(terminal(output), words), () -> output.toString(UTF_8));
+    assertEquals(exit, Kv.run(terminal(output), words), () -> output.toString(UTF_8));
     return output.toString(UTF_8);
   }
 

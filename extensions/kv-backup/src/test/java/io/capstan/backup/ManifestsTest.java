@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.backup.v1.StoredCheckpoint;
 import io.capstan.backup.v1.StoredFile;
+import io.capstan.util.Sha256;
 import io.capstan.v1.Store;
 import java.io.IOException;
 import java.util.List;
@@ -26,6 +27,34 @@ class ManifestsTest {
                   .addFiles(
                       StoredFile.newBuilder().setName("000008.sst").setSize(12).setSha256("abc")))
           .build();
+
+  @Test
+  void settingsThatRelease2WroteAsFieldNumbersAreRead() throws IOException {
+    String text =
+        """
+        format: 1
+        cluster {
+          keyspaces {
+            name: "strong"
+            43: 1
+          }
+          12: 9
+          15: 5
+          16: {
+            1: 2
+            2: 3
+          }
+        }
+        """;
+    String file = text + "# sha256 " + Sha256.hex(text.getBytes(UTF_8));
+
+    var cluster = Manifests.parse(file.getBytes(UTF_8)).getCluster();
+
+    assertTrue(cluster.getKeyspaces(0).getPinned());
+    assertEquals(5, cluster.getReplication());
+    assertEquals(2, cluster.getShardPolicy().getActivationValue());
+    assertEquals(3, cluster.getShardPolicy().getEarlierClientsValue());
+  }
 
   @Test
   void aManifestIsReadAsItWasWritten() throws IOException {
