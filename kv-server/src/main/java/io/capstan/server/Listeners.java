@@ -10,7 +10,6 @@ import io.capstan.server.membership.Greeter;
 import io.capstan.server.membership.MetadataApplier;
 import io.capstan.server.metrics.Metric;
 import io.capstan.server.rebalance.LeaderBalance;
-import io.capstan.server.recovery.ClusterPauses;
 import io.capstan.server.replication.log.FreshnessHandler;
 import io.capstan.server.replication.log.TermCheckHandler;
 import io.capstan.server.security.UserAccounts;
@@ -110,6 +109,7 @@ final class Listeners {
             () -> MetadataApplier.replica(parts.rows.get()),
             parts.strong.check()::answer,
             request -> StaleDiskCheck.answer(request, parts.strong.raft(), parts.view.get()),
+            parts.checkpoints::answer,
             parts.runtime.clock(),
             parts.threads.workers());
     this.peerService = peerService;
@@ -129,11 +129,7 @@ final class Listeners {
             users,
             parts.threads.workers()),
         new BackupService(
-            parts.checkpoints,
-            new ClusterPauses(parts.view, parts.leaders, parts.runtime.ticker()),
-            users,
-            parts.access,
-            parts.threads.backup()),
+            parts.checkpoints, parts.pauses, users, parts.access, parts.threads.backup()),
         peerService);
   }
 

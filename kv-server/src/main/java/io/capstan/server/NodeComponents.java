@@ -29,6 +29,8 @@ import io.capstan.server.rebalance.PlacedGroups;
 import io.capstan.server.rebalance.PlacementKeeper;
 import io.capstan.server.rebalance.Replacements;
 import io.capstan.server.rebalance.SliceMoves;
+import io.capstan.server.recovery.ClusterPauses;
+import io.capstan.server.recovery.Release2Backups;
 import io.capstan.server.recovery.StoreCheckpoints;
 import io.capstan.server.replication.LogDisk;
 import io.capstan.server.replication.ReplicaRuntime;
@@ -120,7 +122,8 @@ final class NodeComponents {
   final ShardPolicyTask shardPolicy;
   final EarlierClientDetector earlierClients;
   final PlacementKeeper placement;
-  final StoreCheckpoints checkpoints;
+  final ClusterPauses pauses;
+  final Release2Backups checkpoints;
   final NodeStatus status;
   final LivenessCheck liveness;
   final Access access;
@@ -337,7 +340,7 @@ final class NodeComponents {
             shardChanges::changeAutomatically,
             threads.workers(),
             seams.ticker());
-    checkpoints =
+    var localCheckpoints =
         new StoreCheckpoints(
             directory.checkpoints(),
             rows,
@@ -345,6 +348,18 @@ final class NodeComponents {
             shards::log,
             view,
             disk::hasPlenty,
+            runtime.ticker(),
+            runtime.random());
+    pauses = new ClusterPauses(view, leaders, runtime.ticker());
+    checkpoints =
+        new Release2Backups(
+            id,
+            localCheckpoints,
+            view,
+            metadata,
+            peers,
+            pauses,
+            threads.backup(),
             runtime.ticker(),
             runtime.random());
     liveness = new LivenessCheck(seams.ticker());

@@ -6,14 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.capstan.client.NodeCheckpoint;
-import io.capstan.client.routing.ClusterView;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.Seams;
 import io.capstan.server.recovery.StoreCheckpoints;
 import io.capstan.v1.ShardMark;
-import io.capstan.v1.Store;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -128,12 +125,37 @@ class TransactionBackupTest {
   }
 
   @Test
-  void release2IsRefusedByEveryShardOfTheFirstWriteAcrossShards() {
-    assertEquals(List.of(0), checkpointAsRelease2(0).shards());
-    bank.transfer(payer, payee, 5);
+  void release2GetsAWholeTransactionThatWasDecidedButUnresolved() throws IOException {
+    transferWithLateResolve();
 
-    for (int shard : List.of(0, 1)) {
-      var refusal = assertThrows(CapstanException.class, () -> checkpointAsRelease2(shard));
+    backUpAsRelease2();
+
+    bank.restore("copy");
+    assertTransferred("copy", 5);
+  }
+
+  @Test
+  @Tag("slow")
+  void theNodeStartsOverIfItsPauseForRelease2Expires() throws IOException {
+    duringFirstPause = this::transferWithLateResolve;
+
+    backUpAsRelease2();
+
+    bank.restore("copy");
+    assertTransferred("copy", 5);
+  }
+
+  @Test
+  @Tag("slow")
+  void release2IsRefusedOnceAShardSplits() {
+    duringFirstPause =
+        () -> {
+          bank.split(0);
+          bank.awaitShards(3);
+        };
+
+    for (int run = 0; run < 2; run++) {
+      var refusal = assertThrows(CapstanException.class, this::backUpAsRelease2);
       assertEquals(Failure.VERSION_UNSUPPORTED, refusal.failure());
     }
   }
@@ -162,9 +184,10 @@ class TransactionBackupTest {
     return await(bank.admin().pauseTransactions(bank.cluster(), "n0", 1, duration));
   }
 
-  private NodeCheckpoint checkpointAsRelease2(int shard) {
-    var view = new ClusterView(bank.cluster().toProto().toBuilder().clearFormat().build());
-    return await(bank.admin().checkpoint(view, "n0", Store.STORE_STRONG, List.of(shard)));
+  private void backUpAsRelease2() throws IOException {
+    try (var tool = new Release2Tool(bank, root.resolve("copy"))) {
+      tool.copy("n0", List.of(0, 1));
+    }
   }
 
   private void assertTransferred(String keyspace, long amount) {

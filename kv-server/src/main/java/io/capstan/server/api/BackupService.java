@@ -26,7 +26,7 @@ import java.util.function.Supplier;
 public final class BackupService extends BackupGrpc.BackupImplBase {
   /** Checkpoints of this node's stores. Every method may block. */
   public interface Checkpoints {
-    BeginCheckpointResponse begin(BeginCheckpointRequest request);
+    CompletionStage<BeginCheckpointResponse> begin(BeginCheckpointRequest request);
 
     ReadCheckpointResponse read(ReadCheckpointRequest request);
 
@@ -64,7 +64,7 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
   @Override
   public void beginCheckpoint(
       BeginCheckpointRequest request, StreamObserver<BeginCheckpointResponse> answer) {
-    run(
+    runAsync(
         new Need(Role.ROLE_BACKUP, "", "back up", "store=" + request.getStore()),
         () -> checkpoints.begin(request),
         answer);

@@ -24,7 +24,9 @@ record ClusterDiscovery(
     EarlierClientDetector earlierClients) {
   CompletionStage<GetClusterResponse> answer(GetClusterRequest request) {
     CompletionStage<ClusterState> state =
-        request.getLatest() ? metadata.latest() : CompletableFuture.completedFuture(cluster.get());
+        request.getLatest()
+            ? earlierClients.inspectLatest(request, metadata::latest)
+            : CompletableFuture.completedFuture(cluster.get());
     earlierClients.inspect(request);
     return state.thenApply(this::response);
   }

@@ -29,6 +29,7 @@ import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaAnswers;
 import io.capstan.peer.v1.ReplicaFrame;
 import io.capstan.peer.v1.ReplicaRequest;
+import io.capstan.peer.v1.ShareCheckpointRequest;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
 import io.capstan.protocol.Feature;
@@ -37,6 +38,7 @@ import io.capstan.server.membership.MembershipView;
 import io.capstan.server.membership.MetadataFollower;
 import io.capstan.server.membership.MetadataGroup;
 import io.capstan.server.membership.RejoinTransition;
+import io.capstan.v1.BeginCheckpointResponse;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.InstantSource;
@@ -63,6 +65,8 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
   private final Supplier<ByteString> metadataReplica;
   private final Function<HashOfShardRequest, HashOfShardResponse> digests;
   private final Function<KnownEntriesRequest, KnownEntriesResponse> knownEntries;
+  private final Function<ShareCheckpointRequest, CompletionStage<BeginCheckpointResponse>>
+      checkpoints;
   private final InstantSource clock;
   private final Executor workers;
   private final Set<ReplicaAnswerStream> streams = ConcurrentHashMap.newKeySet();
@@ -78,6 +82,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
    * @param metadataReplica supplies a snapshot of the local metadata replica; may block
    * @param digests handles requests for a shard's digest; must not block
    * @param knownEntries handles requests from a starting node that checks whether its disk is stale
+   * @param checkpoints handles the steps of a backup that another node arranges; must not block
    */
   public PeerService(
       Greeter greeter,
@@ -90,6 +95,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
       Supplier<ByteString> metadataReplica,
       Function<HashOfShardRequest, HashOfShardResponse> digests,
       Function<KnownEntriesRequest, KnownEntriesResponse> knownEntries,
+      Function<ShareCheckpointRequest, CompletionStage<BeginCheckpointResponse>> checkpoints,
       InstantSource clock,
       Executor workers) {
     this.greeter = greeter;
@@ -102,6 +108,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     this.metadataReplica = metadataReplica;
     this.digests = digests;
     this.knownEntries = knownEntries;
+    this.checkpoints = checkpoints;
     this.clock = clock;
     this.workers = workers;
   }
@@ -185,6 +192,17 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
         () -> {
           checkCluster(request.getClusterId());
           return CompletableFuture.completedFuture(knownEntries.apply(request));
+        },
+        answer);
+  }
+
+  @Override
+  public void shareCheckpoint(
+      ShareCheckpointRequest request, StreamObserver<BeginCheckpointResponse> answer) {
+    Responses.send(
+        () -> {
+          checkCluster(request.getClusterId());
+          return checkpoints.apply(request);
         },
         answer);
   }

@@ -5,7 +5,6 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Poll;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.api.BackupService;
 import io.capstan.server.files.PrivateFiles;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.MembershipView;
@@ -48,7 +47,7 @@ import org.slf4j.LoggerFactory;
  * released when it has been idle for {@link #IDLE_MAX}, when disk space runs low, and when the node
  * stops. Thread-safe.
  */
-public final class StoreCheckpoints implements BackupService.Checkpoints, AutoCloseable {
+public final class StoreCheckpoints implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StoreCheckpoints.class);
   static final Duration IDLE_MAX = Duration.ofMinutes(1);
   private static final Duration FRESH_WITHIN = Duration.ofSeconds(10);
@@ -105,8 +104,7 @@ public final class StoreCheckpoints implements BackupService.Checkpoints, AutoCl
     StagedRows.delete(directory);
   }
 
-  @Override
-  public BeginCheckpointResponse begin(BeginCheckpointRequest request) {
+  BeginCheckpointResponse begin(BeginCheckpointRequest request) {
     if (request.getStore() != Store.STORE_STRONG && request.getStore() != Store.STORE_EVENTUAL) {
       throw CapstanException.of(
           Failure.INVALID_ARGUMENT, "a checkpoint must name one store: STRONG or EVENTUAL");
@@ -121,28 +119,12 @@ public final class StoreCheckpoints implements BackupService.Checkpoints, AutoCl
     }
     List<Integer> wanted = request.getShardsList();
     return request.getStore() == Store.STORE_STRONG
-        ? requireUnderstood(request, strongShards(wanted))
+        ? strongShards(wanted)
         : create(eventual.get()).addAllShards(unmoved(wanted, request.getEpoch())).build();
   }
 
-  /**
-   * Refuses release 2 if it could omit migrated rows or part of a transaction. The check follows
-   * the checkpoint, so that it covers all entries in the checkpoint.
-   */
-  private BeginCheckpointResponse requireUnderstood(
-      BeginCheckpointRequest request, BeginCheckpointResponse response) {
-    if (!request.getPauses()
-        && (view.get().layout().hasChanged()
-            || response.getShardsList().stream().anyMatch(this::dependsOnOtherShards))) {
-      end(response.getCheckpoint());
-      throw CapstanException.of(
-          Failure.VERSION_UNSUPPORTED,
-          "this kv cannot back up a cluster whose shards have been split or merged, or that has run a write across shards; use the kv of the nodes' release");
-    }
-    return response;
-  }
-
-  private boolean dependsOnOtherShards(int shard) {
+  /** Returns true if the local replica has applied a migration or a write across shards. */
+  boolean dependsOnOtherShards(int shard) {
     try (RowStore.View rows = strong.get().snapshot()) {
       return AppliedRecords.read(rows, new ShardKeys(shard))
           .filter(applied -> applied.hasOwnership() || applied.getLastIntent() != 0)
@@ -220,8 +202,7 @@ public final class StoreCheckpoints implements BackupService.Checkpoints, AutoCl
     }
   }
 
-  @Override
-  public ReadCheckpointResponse read(ReadCheckpointRequest request) {
+  ReadCheckpointResponse read(ReadCheckpointRequest request) {
     Open checkpoint = open.get(request.getCheckpoint());
     if (checkpoint == null) {
       throw CapstanException.of(
@@ -253,20 +234,28 @@ public final class StoreCheckpoints implements BackupService.Checkpoints, AutoCl
     return ReadCheckpointResponse.newBuilder().setData(ByteString.copyFrom(part.flip())).build();
   }
 
-  @Override
-  public void end(long checkpoint) {
+  void end(long checkpoint) {
     Open ended = open.remove(checkpoint);
     if (ended != null) {
       StagedRows.delete(ended.directory);
     }
   }
 
-  public boolean hasOpen() {
+  /** Counts a checkpoint as used now. Returns false if it has been released. */
+  boolean touch(long id) {
+    Open checkpoint = open.get(id);
+    if (checkpoint != null) {
+      checkpoint.usedNanos = ticker.nanos();
+    }
+    return checkpoint != null;
+  }
+
+  boolean hasOpen() {
     return !open.isEmpty();
   }
 
   /** Releases idle checkpoints, or all of them if disk space is low. Called periodically. */
-  public void endIdle() {
+  void endIdle() {
     boolean full = !diskHasRoom.getAsBoolean();
     long now = ticker.nanos();
     open.forEach(

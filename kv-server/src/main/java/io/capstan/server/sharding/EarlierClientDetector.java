@@ -42,11 +42,31 @@ public final class EarlierClientDetector {
 
   /** Starts recording the request's sender if it predates splits. Never blocks. */
   public void inspect(GetClusterRequest request) {
-    EarlierClients known = cluster.get().metadata().getShardPolicy().getEarlierClients();
-    if (!request.getKnowsSplits() && known == EarlierClients.EARLIER_CLIENTS_NONE) {
+    if (isFirstSighting(request, cluster.get())) {
       unrecorded = clock.instant();
       flush();
     }
+  }
+
+  /**
+   * Returns the latest state, once it records the request's sender. No automatic split can then
+   * follow a backup's start, and the record does not end the epoch that the backup has read.
+   */
+  public CompletionStage<ClusterState> inspectLatest(
+      GetClusterRequest request, Supplier<CompletionStage<ClusterState>> latest) {
+    return latest
+        .get()
+        .thenCompose(
+            state ->
+                isFirstSighting(request, state)
+                    ? store(clock.instant()).thenCompose(stored -> latest.get())
+                    : CompletableFuture.completedFuture(state));
+  }
+
+  private static boolean isFirstSighting(GetClusterRequest request, ClusterState state) {
+    return !request.getKnowsSplits()
+        && state.metadata().getShardPolicy().getEarlierClients()
+            == EarlierClients.EARLIER_CLIENTS_NONE;
   }
 
   /** Proposes the unrecorded sighting, if there is one. Called periodically to retry failures. */
@@ -55,12 +75,17 @@ public final class EarlierClientDetector {
     if (seen == null || !proposing.compareAndSet(false, true)) {
       return;
     }
-    var change = ShardChange.newBuilder().setEarlierClientMillis(seen.toEpochMilli());
     var unused =
-        CompletableFuture.completedFuture(
-                MetadataCommand.newBuilder().setChangeShards(change).build())
-            .thenCompose(command -> propose.apply(command).thenRun(this::recorded))
+        CompletableFuture.completedFuture(seen)
+            .thenCompose(this::store)
             .whenComplete((done, failure) -> proposing.set(false));
+  }
+
+  private CompletionStage<Void> store(Instant seen) {
+    var change = ShardChange.newBuilder().setEarlierClientMillis(seen.toEpochMilli());
+    return propose
+        .apply(MetadataCommand.newBuilder().setChangeShards(change).build())
+        .thenRun(this::recorded);
   }
 
   private void recorded() {

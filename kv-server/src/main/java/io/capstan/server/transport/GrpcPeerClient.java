@@ -20,12 +20,14 @@ import io.capstan.peer.v1.KnownEntriesResponse;
 import io.capstan.peer.v1.PeerGrpc;
 import io.capstan.peer.v1.ProposeRequest;
 import io.capstan.peer.v1.ProposeResponse;
+import io.capstan.peer.v1.ShareCheckpointRequest;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.config.Timeouts;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.v1.AdminGrpc;
+import io.capstan.v1.BeginCheckpointResponse;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.ReadMergesRequest;
@@ -51,6 +53,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GrpcPeerClient implements PeerClient {
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration CHECKPOINT_TIMEOUT = Duration.ofMinutes(1);
 
   private final ChannelFactory channels;
   private final Supplier<Map<String, String>> addresses;
@@ -126,6 +129,12 @@ public final class GrpcPeerClient implements PeerClient {
   public CompletionStage<CopyMetadataResponse> copyMetadata(
       String nodeId, CopyMetadataRequest request) {
     return member(nodeId, PeerGrpc.getCopyMetadataMethod(), request, timeouts.peerCall());
+  }
+
+  @Override
+  public CompletionStage<BeginCheckpointResponse> shareCheckpoint(
+      String nodeId, ShareCheckpointRequest request) {
+    return member(nodeId, PeerGrpc.getShareCheckpointMethod(), request, CHECKPOINT_TIMEOUT);
   }
 
   @Override

@@ -15,8 +15,10 @@ import io.capstan.peer.v1.KnownEntriesRequest;
 import io.capstan.peer.v1.KnownEntriesResponse;
 import io.capstan.peer.v1.ProposeRequest;
 import io.capstan.peer.v1.ProposeResponse;
+import io.capstan.peer.v1.ShareCheckpointRequest;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
+import io.capstan.v1.BeginCheckpointResponse;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.ReadMergesRequest;
@@ -66,6 +68,10 @@ public interface PeerClient extends AutoCloseable {
    * node.
    */
   CompletionStage<KnownEntriesResponse> knownEntries(String nodeId, KnownEntriesRequest request);
+
+  /** Sends a member one step in the creation of a backup's checkpoints (protocols.md R24). */
+  CompletionStage<BeginCheckpointResponse> shareCheckpoint(
+      String nodeId, ShareCheckpointRequest request);
 
   /** Proposes a metadata change to a member, which should be the metadata leader. */
   CompletionStage<ProposeResponse> propose(String nodeId, ProposeRequest request);

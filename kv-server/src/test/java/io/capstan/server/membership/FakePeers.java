@@ -17,9 +17,11 @@ import io.capstan.peer.v1.KnownEntriesRequest;
 import io.capstan.peer.v1.KnownEntriesResponse;
 import io.capstan.peer.v1.ProposeRequest;
 import io.capstan.peer.v1.ProposeResponse;
+import io.capstan.peer.v1.ShareCheckpointRequest;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
 import io.capstan.server.transport.PeerClient;
+import io.capstan.v1.BeginCheckpointResponse;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Node;
@@ -132,6 +134,12 @@ public final class FakePeers implements PeerClient {
   public CompletionStage<KnownEntriesResponse> knownEntries(
       String nodeId, KnownEntriesRequest request) {
     throw new AssertionError("the membership knows no logs");
+  }
+
+  @Override
+  public CompletionStage<BeginCheckpointResponse> shareCheckpoint(
+      String nodeId, ShareCheckpointRequest request) {
+    throw new AssertionError("the membership takes no checkpoints");
   }
 
   @Override

@@ -67,6 +67,14 @@ class ShardPolicyStateTest {
   }
 
   @Test
+  void anEarlierBackupToolReadsAnEpochThatAlreadySuspendsThePolicy() {
+    form(9, 1);
+    ClusterState read = Await.result(detector.inspectLatest(OF_RELEASE_2, group::latest));
+    assertHeld();
+    assertEquals(view.get().epoch(), read.epoch());
+  }
+
+  @Test
   void anInitialShardCountIsKept() {
     form(9, 4);
     assertHeld();

@@ -68,6 +68,10 @@ final class ShardPolicyCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    if (wanted == Switch.on || clients != null) {
+      terminal.warn(
+          "after the first automatic split, nodes permanently refuse release 2's kv backup create; upgrade the kv of all backup jobs");
+    }
     if (wanted != null || clients != null) {
       var unused = ShardChangeCommand.send(flags, terminal, request());
     }

@@ -136,8 +136,8 @@ final class ShardCommandTest {
     kv(0, "policy", "policy:           off", "assumed", "no change is due");
     kv(0, "policy --json", "{\"policy\":\"off\",\"earlier_clients\":\"assumed\"");
     kv(2, "policy maybe", "maybe");
-    kv(0, "policy on");
-    kv(0, "policy --earlier-clients ignored");
+    kv(0, "policy on", "refuse release 2's kv backup create");
+    kv(0, "policy --earlier-clients ignored", "refuse release 2's kv backup create");
     assertEquals(
         List.of(
             ShardPolicyState.newBuilder().setActivation(Activation.ACTIVATION_ON).build(),
