@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Non-blocking operations on one keyspace, with keys and values as bytes. Immutable.
@@ -273,7 +274,12 @@ public final class AsyncKeyspace {
    * requested.
    */
   public Scanner scan(ScanRange range) {
-    return new Scanner(reads(), range);
+    return scan(range, null);
+  }
+
+  /** Like {@link #scan(ScanRange)}, but returns only the rows that match the filter, if any. */
+  public Scanner scan(ScanRange range, @Nullable KeyFilter filter) {
+    return new Scanner(reads(), range, filter);
   }
 
   /**
@@ -283,7 +289,7 @@ public final class AsyncKeyspace {
    * @param key any key, which need not exist
    */
   public Scanner scanBeside(byte[] key, ScanRange range) {
-    return new Scanner(reads(), range, Target.slices(List.of(Token.sliceOf(key))));
+    return Scanner.of(reads(), range, Target.slices(List.of(Token.sliceOf(key))));
   }
 
   /** Returns the protocol operations on a CRDT. Requires a keyspace that keeps siblings. */
@@ -310,7 +316,14 @@ public final class AsyncKeyspace {
    * @param range a range with a prefix, start or end, and without a limit
    */
   public RangeDeletion deleteRange(ScanRange range) {
-    return new RangeDeletion(this, range);
+    return deleteRange(range, null);
+  }
+
+  /**
+   * Like {@link #deleteRange(ScanRange)}, but deletes only the rows that match the filter, if any.
+   */
+  public RangeDeletion deleteRange(ScanRange range, @Nullable KeyFilter filter) {
+    return new RangeDeletion(this, reads(), range, filter);
   }
 
   /** Returns the history of the shard that holds {@code key}. Requires a keyspace with history. */

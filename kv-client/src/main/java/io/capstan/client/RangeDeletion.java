@@ -24,24 +24,28 @@ import org.jspecify.annotations.Nullable;
  * A stepwise deletion of all rows in a range, one shard at a time.
  *
  * <p>Each step has its own request deadline and atomically deletes up to 1,000 rows of one shard.
- * In an EVENTUAL keyspace, a step deletes the rows of one scan page individually. Stopping between
- * steps leaves the range partly deleted, and the deletion can safely be started again.
+ * In an EVENTUAL keyspace or with a {@link KeyFilter}, a step deletes the rows of one scan page
+ * individually. Stopping between steps leaves the range partly deleted, and the deletion can safely
+ * be started again.
  *
  * <p>Thread safety: run one step at a time. Different threads may run successive steps.
  */
 public final class RangeDeletion {
   private final AsyncKeyspace rows;
   private final ScanRange range;
-  private final Scanner scanner;
+  private final ShardedReads reads;
+  private final @Nullable KeyFilter filter;
   private final Deque<Part> left = new ArrayDeque<>();
-  private boolean started;
+  private ShardedReads.@Nullable Plan plan;
+  private @Nullable Scanner scanner;
   private @Nullable ScanPage page;
   private int done;
 
   private long deleted;
   private long superseded;
 
-  RangeDeletion(AsyncKeyspace rows, ScanRange range) {
+  RangeDeletion(
+      AsyncKeyspace rows, ShardedReads reads, ScanRange range, @Nullable KeyFilter filter) {
     if (range.limit() != 0) {
       throw new IllegalArgumentException("a range deletion cannot have a limit");
     }
@@ -52,8 +56,8 @@ public final class RangeDeletion {
     }
     this.rows = rows;
     this.range = range;
-
-    this.scanner = rows.scan(range.keysOnly(true));
+    this.reads = reads;
+    this.filter = filter;
   }
 
   /** The rows of a target from {@code start} on, which remain to be deleted. */
@@ -93,18 +97,19 @@ public final class RangeDeletion {
   }
 
   private CompletionStage<Progress> nextStep(ClusterView view) {
-    if (!started) {
-      started = true;
-      view.targetsOf(rows.name()).forEach(target -> left.add(new Part(target, range.start())));
+    if (filter != null || view.isEventual(rows.name())) {
+      ScanPage unfinished = page;
+      return unfinished == null
+          ? nextKeys(view).thenCompose(this::deleteAll)
+          : deleteAll(unfinished);
+    }
+    if (plan == null) {
+      plan = reads.plan(view, range);
+      left.clear();
+      plan.targets().forEach(target -> left.add(new Part(target, range.start())));
     }
     if (left.isEmpty()) {
       return CompletableFuture.completedStage(new Progress(deleted, done, done, List.of()));
-    }
-    if (left.element().target().eventual()) {
-      ScanPage unfinished = page;
-      return unfinished == null
-          ? scanner.nextPage().thenCompose(this::deleteAll)
-          : deleteAll(unfinished);
     }
     Part next = left.pop();
     view.divide(rows.name(), next.target())
@@ -112,6 +117,16 @@ public final class RangeDeletion {
     return rows.deleteRange(left.element().target(), range, next.start())
         .thenApply(this::advance)
         .exceptionallyCompose(this::stepFailed);
+  }
+
+  /** Lists a STRONG keyspace at level STRONG, because a stale replica would miss rows. */
+  private CompletionStage<ScanPage> nextKeys(ClusterView view) {
+    if (scanner == null) {
+      AsyncKeyspace listed =
+          view.isEventual(rows.name()) ? rows : rows.with(rows.options().withLevel(Level.STRONG));
+      scanner = listed.scan(range.keysOnly(true), filter);
+    }
+    return scanner.nextPage();
   }
 
   private Progress advance(Answer<WriteResult.DeleteRange> answer) {
@@ -123,14 +138,25 @@ public final class RangeDeletion {
     } else {
       left.push(new Part(target, next));
     }
-    return new Progress(deleted, done + left.size(), done, answer.receipts());
+    if (plan != null && reads.isOutdated(plan)) {
+      plan = null;
+    }
+    int shardsLeft = plan == null ? 1 : left.size();
+    return new Progress(deleted, done + shardsLeft, done, answer.receipts());
   }
 
   private CompletionStage<Progress> stepFailed(Throwable failure) {
-    UnknownWrite.of(failure).ifPresent(UnknownWrite::forget); // a retry uses a new request id
+    forget(failure);
     return CapstanException.from(failure).failure() == Failure.EPOCH_STALE
         ? nextStep()
         : CompletableFuture.failedStage(failure);
+  }
+
+  /** Releases a write of unknown outcome, because a retry uses a new request id. */
+  private static void forget(@Nullable Throwable failure) {
+    if (failure != null) {
+      UnknownWrite.of(failure).ifPresent(UnknownWrite::forget);
+    }
   }
 
   /** Deletes the rows of a page, keeping the page for a retry until all deletes have succeeded. */
@@ -163,7 +189,7 @@ public final class RangeDeletion {
     for (Row row : found.rows()) {
       PartKey part = hasCrdts ? PartKey.parse(ByteString.copyFrom(row.key())).orElse(null) : null;
       if (part == null) {
-        deletes.add(rows.delete(row.key()));
+        deletes.add(rows.delete(row.key()).whenComplete((answer, failure) -> forget(failure)));
       } else {
         entries
             .computeIfAbsent(new CrdtKey(part.key(), part.kind()), unused -> new ArrayList<>())

@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
+import io.capstan.ring.KeyRanges;
+import io.capstan.v1.KeyRange;
 
 /**
  * The key range, order and paging of a scan. Keys are compared as unsigned bytes.
@@ -24,7 +26,7 @@ public record ScanRange(
     boolean keysOnly,
     int pageRows,
     boolean reverse) {
-  private static final int PAGE_ROWS = 256;
+  static final int PAGE_ROWS = 256;
 
   private static final ScanRange ALL =
       new ScanRange(ByteString.EMPTY, ByteString.EMPTY, ByteString.EMPTY, 0, false, PAGE_ROWS);
@@ -86,6 +88,10 @@ public record ScanRange(
     return reverse
         ? new ScanRange(prefix, start, key, limit, keysOnly, pageRows, true)
         : new ScanRange(prefix, key, end, limit, keysOnly, pageRows);
+  }
+
+  KeyRange keys() {
+    return KeyRanges.of(prefix, start, end);
   }
 
   public ScanRange pageRows(int pageRows) {

@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A paginated scan that merges the rows of all shards in key order.
@@ -26,22 +27,31 @@ import java.util.stream.Stream;
 public final class Scanner {
   private final ScanRange range;
   private final Comparator<ByteString> order;
+  private final @Nullable KeyFilter filter;
   private ShardedReads reads;
+  private ShardedReads.@Nullable Plan plan;
   private List<Cursor> cursors = List.of();
   private boolean started;
+
+  /** Whether the filter has dropped rows, so that small requests would make little progress. */
+  private volatile boolean sparse;
+
   private long emitted;
   private Optional<ScanPosition> position = Optional.empty();
 
-  Scanner(ShardedReads reads, ScanRange range) {
+  Scanner(ShardedReads reads, ScanRange range, @Nullable KeyFilter filter) {
+    this.filter = filter;
     this.reads = reads;
     this.range = range;
     Comparator<ByteString> forward = ByteString.unsignedLexicographicalComparator();
     this.order = range.reverse() ? forward.reversed() : forward;
   }
 
-  Scanner(ShardedReads reads, ScanRange range, Target target) {
-    this(reads, range);
-    begin(List.of(target));
+  /** Returns a scan of one target only. */
+  static Scanner of(ShardedReads reads, ScanRange range, Target target) {
+    Scanner scanner = new Scanner(reads, range, null);
+    scanner.begin(List.of(target));
+    return scanner;
   }
 
   /**
@@ -59,17 +69,19 @@ public final class Scanner {
     if (started) {
       return fill();
     }
-    return reads.targets().thenCompose(this::start);
+    return reads.plan(range).thenCompose(this::start);
   }
 
-  private CompletionStage<ScanPage> start(List<Target> targets) {
-    begin(targets);
+  private CompletionStage<ScanPage> start(ShardedReads.Plan current) {
+    plan = current;
+    begin(current.targets());
     return fill();
   }
 
   private void begin(List<Target> targets) {
     started = true;
-    ByteString first = range.reverse() ? range.end() : range.start();
+    ByteString first =
+        position.map(ScanPosition::key).orElse(range.reverse() ? range.end() : range.start());
     cursors = targets.stream().map(target -> new Cursor(target, first)).toList();
   }
 
@@ -96,15 +108,20 @@ public final class Scanner {
   }
 
   private Scan.Builder request(Cursor cursor) {
+    int wanted = (int) Math.min(remainingRows(), range.pageRows());
     return Scan.newBuilder()
         .setPrefix(range.prefix())
         .setStart(range.reverse() ? range.start() : cursor.next)
         .setEnd(range.reverse() ? cursor.next : range.end())
-        .setLimit((int) Math.min(remainingRows(), range.pageRows()))
+        .setLimit(sparse ? Math.max(wanted, ScanRange.PAGE_ROWS) : wanted)
         .setKeysOnly(range.keysOnly());
   }
 
   private CompletionStage<ScanPage> merge(List<Completion> fetched) {
+    if (plan != null && reads.isOutdated(plan)) {
+      started = false;
+      return nextPage();
+    }
     List<Row> rows = new ArrayList<>();
     while (rows.size() < range.pageRows() && remainingRows() > 0 && allShardsBuffered()) {
       Optional<Cursor> next = nextRow();
@@ -150,7 +167,7 @@ public final class Scanner {
   }
 
   /** The scan position and buffered rows of one shard. */
-  private static final class Cursor {
+  private final class Cursor {
     final Target target;
     final ArrayDeque<ScanResult.Row> rows = new ArrayDeque<>();
     ByteString next;
@@ -166,6 +183,12 @@ public final class Scanner {
       ScanResult page = outcome.hasReverseScan() ? outcome.getReverseScan() : outcome.getScan();
       rows.addAll(page.getRowsList());
       next = page.getNext();
+      if (filter != null) {
+        if (rows.removeIf(row -> !filter.matches(row.getKey()))) {
+          sparse = true;
+        }
+        next = next.isEmpty() ? next : filter.skip(next, range.reverse());
+      }
       exhausted = next.isEmpty();
       return completion;
     }

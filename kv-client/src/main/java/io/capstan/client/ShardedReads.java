@@ -179,11 +179,30 @@ final class ShardedReads {
     return new Answer<>(values, receipts(completions.stream().flatMap(List::stream).toList()));
   }
 
-  /** Returns the targets whose rows a scan must merge. */
-  CompletionStage<List<Target>> targets() {
+  /** The targets that hold a range in one incarnation of the keyspace. */
+  record Plan(int incarnation, List<Target> targets) {}
+
+  CompletionStage<Plan> plan(ScanRange range) {
     return requests
         .viewWith(header.getKeyspace(), deadlineNanos)
-        .thenApply(view -> view.targetsOf(header.getKeyspace()));
+        .thenApply(view -> plan(view, range));
+  }
+
+  Plan plan(ClusterView view, ScanRange range) {
+    return new Plan(incarnation(view), view.targetsOf(header.getKeyspace(), range.keys()));
+  }
+
+  /**
+   * Returns true if the keyspace has been recreated, possibly with another placement. A request
+   * refreshes the cached view before it succeeds in a new incarnation.
+   */
+  boolean isOutdated(Plan plan) {
+    ClusterView view = requests.cachedView();
+    return view != null && incarnation(view) != plan.incarnation();
+  }
+
+  private int incarnation(ClusterView view) {
+    return view.keyspace(header.getKeyspace()).map(keyspace -> keyspace.getIncarnation()).orElse(0);
   }
 
   /** Returns the targets that hold the rows of an earlier target, according to the cached view. */

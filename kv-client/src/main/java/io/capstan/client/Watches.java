@@ -1,10 +1,8 @@
 package io.capstan.client;
 
-import com.google.protobuf.ByteString;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.ring.KeyRanges;
 import io.capstan.v1.Change;
 import io.capstan.v1.KeyRange;
 import io.capstan.v1.Position;
@@ -160,17 +158,12 @@ public final class Watches {
    * because a partitioned replica would report no changes.
    */
   private List<ShardHistory> shards(ClusterView view, KeyRange keys) {
-    ByteString start = keys.getStart();
-    boolean oneTag =
-        keys.equals(KeyRanges.prefix(start))
-            && view.hashedPart(keyspace.name(), start).length < start.size();
+    int incarnation = keyspace.incarnation(view);
     IntStream shards =
-        KeyRanges.isOne(keys) || oneTag
-            ? IntStream.of(keyspace.history(view, start).shard())
-            : IntStream.range(0, view.layout().initialCount());
+        view.layout().initialShardsOf(view.keyspace(keyspace.name()).orElseThrow(), keys);
     boolean hasExplicitLevel = !keyspace.options().level().equals(Level.KEYSPACE_DEFAULT);
     return shards
-        .mapToObj(shard -> new ShardHistory(keyspace, keyspace.incarnation(view), shard))
+        .mapToObj(shard -> new ShardHistory(keyspace, incarnation, shard))
         .map(shard -> hasExplicitLevel ? shard : shard.at(Level.STRONG))
         .toList();
   }

@@ -1,5 +1,7 @@
 package io.capstan.ring;
 
+import com.google.protobuf.ByteString;
+import io.capstan.v1.KeyRange;
 import java.util.Arrays;
 
 /**
@@ -15,6 +17,17 @@ public final class HashTag {
     int open = indexOf(key, '{', 0);
     int close = open < 0 ? -1 : indexOf(key, '}', open + 1);
     return close > open + 1 ? Arrays.copyOfRange(key, open + 1, close) : key;
+  }
+
+  /** Returns true if every possible key of the range has the same tag. */
+  static boolean isSharedBy(KeyRange keys) {
+    byte[] start = keys.getStart().toByteArray();
+    byte[] tag = of(start);
+    if (tag.length == start.length || keys.getEnd().isEmpty()) {
+      return false;
+    }
+    ByteString throughTag = keys.getStart().substring(0, indexOf(start, '{', 0) + tag.length + 2);
+    return KeyRanges.ORDER.compare(keys.getEnd(), KeyRanges.prefixEnd(throughTag)) <= 0;
   }
 
   private static int indexOf(byte[] key, char wanted, int from) {

@@ -24,6 +24,17 @@ public final class KeyRanges {
     return KeyRange.newBuilder().setStart(prefix).setEnd(prefixEnd(prefix)).build();
   }
 
+  /** Returns the keys of a scan: those with the prefix, between bounds that may be empty. */
+  public static KeyRange of(ByteString prefix, ByteString start, ByteString end) {
+    ByteString afterPrefix = prefixEnd(prefix);
+    boolean endsEarlier =
+        afterPrefix.isEmpty() || (!end.isEmpty() && ORDER.compare(end, afterPrefix) < 0);
+    return KeyRange.newBuilder()
+        .setStart(ORDER.compare(start, prefix) > 0 ? start : prefix)
+        .setEnd(endsEarlier ? end : afterPrefix)
+        .build();
+  }
+
   /** Returns the smallest key that is greater than the given key. */
   public static ByteString successor(ByteString key) {
     return key.concat(ZERO);

@@ -2,12 +2,14 @@ package io.capstan.ring;
 
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.v1.GetClusterResponse;
+import io.capstan.v1.KeyRange;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Shard;
 import io.capstan.v1.SliceRange;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,6 +63,23 @@ public final class ShardLayout {
   /** Returns the slice of a key in a keyspace with or without hash tags. */
   public static int sliceOf(boolean hashTags, byte[] key) {
     return Token.sliceOf(hashTags ? HashTag.of(key) : key);
+  }
+
+  /** Returns the slices that can hold the keys: one for a single key or hash tag, or else all. */
+  public static SliceRange slicesOf(Keyspace keyspace, KeyRange keys) {
+    if (!KeyRanges.isOne(keys) && !(keyspace.getHashTags() && HashTag.isSharedBy(keys))) {
+      return SliceRanges.ALL;
+    }
+    int slice = sliceOf(keyspace.getHashTags(), keys.getStart().toByteArray());
+    return SliceRanges.between(slice, slice + 1);
+  }
+
+  /** Returns the ids of the initial shards whose initial slices can hold the keys. */
+  public IntStream initialShardsOf(Keyspace keyspace, KeyRange keys) {
+    SliceRange slices = slicesOf(keyspace, keys);
+    return IntStream.rangeClosed(
+        Shards.shardOfSlice(slices.getFirst(), initialCount),
+        Shards.shardOfSlice(SliceRanges.end(slices) - 1, initialCount));
   }
 
   /** Returns true if a split or merge has ever been planned. */

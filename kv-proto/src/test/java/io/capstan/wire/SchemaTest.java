@@ -81,12 +81,12 @@ final class SchemaTest {
 
   /** Also when the golden text was made anew. Numbers that were reserved may be used. */
   @Test
-  void whatTheFirstReleaseReadsIsStillThere() throws IOException {
+  void everyReleasedFieldIsStillThere() throws IOException {
     FILES.forEach(this::file);
     Set<String> gone = places(Files.readString(RELEASED));
     gone.removeAll(places(text.toString()));
     gone.removeIf(place -> place.contains(" reserved "));
-    assertEquals(Set.of(), gone, "the first release needs this, in a cluster with this one");
+    assertEquals(Set.of(), gone, "nodes and clients of earlier releases need these");
   }
 
   /** Each line behind those that it is part of. */

@@ -2,12 +2,14 @@ package io.capstan.client.routing;
 
 import com.google.protobuf.ByteString;
 import io.capstan.ring.HashTag;
+import io.capstan.ring.KeyRanges;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.SliceRanges;
 import io.capstan.ring.Token;
 import io.capstan.session.ClusterIncarnation;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.GetClusterResponse;
+import io.capstan.v1.KeyRange;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Node;
@@ -164,9 +166,16 @@ public final class ClusterView {
    * same replicas.
    */
   public List<Target> targetsOf(String keyspace) {
+    return targetsOf(keyspace, KeyRanges.ALL);
+  }
+
+  /** Like {@link #targetsOf(String)}, but omits the shards that cannot hold any of the keys. */
+  public List<Target> targetsOf(String keyspace, KeyRange keys) {
     if (!isEventual(keyspace)) {
       Keyspace placed = keyspaces.getOrDefault(keyspace, PLAIN);
-      return layout.parts(placed).stream().map(part -> targetOf(placed, part.shard())).toList();
+      return layout.parts(placed, ShardLayout.slicesOf(placed, keys)).stream()
+          .map(part -> targetOf(placed, part.shard()))
+          .toList();
     }
     Map<Integer, List<Integer>> byNodes = new LinkedHashMap<>();
     for (int slice = 0; slice < replicaSets.length; slice++) {

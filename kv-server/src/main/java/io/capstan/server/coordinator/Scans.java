@@ -1,8 +1,10 @@
 package io.capstan.server.coordinator;
 
 import com.google.protobuf.ByteString;
+import io.capstan.ring.KeyRanges;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.ScanOrder;
+import io.capstan.v1.KeyRange;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.Scan;
@@ -18,6 +20,10 @@ public final class Scans {
 
   public static Scan of(Operation operation) {
     return operation.hasReverseScan() ? operation.getReverseScan() : operation.getScan();
+  }
+
+  public static KeyRange keys(Scan scan) {
+    return KeyRanges.of(scan.getPrefix(), scan.getStart(), scan.getEnd());
   }
 
   static ScanOrder order(Operation operation) {

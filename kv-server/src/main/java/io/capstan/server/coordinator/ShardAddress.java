@@ -4,10 +4,13 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
+import io.capstan.ring.KeyRanges;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.ShardLayout.Part;
 import io.capstan.ring.SliceRanges;
 import io.capstan.server.membership.ClusterState;
+import io.capstan.v1.DeleteRange;
+import io.capstan.v1.KeyRange;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Operation;
@@ -35,8 +38,10 @@ public record ShardAddress(int named, List<Part> parts) {
     OperationHeader header = request.header();
     Operation operation = request.operation();
     return switch (operation.getKindCase()) {
-      case SCAN, REVERSE_SCAN -> ofRange(state, keyspace, header, Scans.of(operation).getShard());
-      case DELETE_RANGE -> ofRange(state, keyspace, header, operation.getDeleteRange().getShard());
+      case SCAN, REVERSE_SCAN ->
+          ofRange(state, keyspace, header, Scans.of(operation).getShard())
+              .holding(keyspace, Scans.keys(Scans.of(operation)));
+      case DELETE_RANGE -> ofDeletion(state, keyspace, header, operation.getDeleteRange());
       case FIND_OUTCOME -> ofLookup(state, header, operation.getFindOutcome().getShard());
       case OPEN_SESSION -> ofShard(state, operation.getOpenSession().getShard());
       case HISTORY_WRITE ->
@@ -129,6 +134,25 @@ public record ShardAddress(int named, List<Part> parts) {
     return slices.getCount() == 0
         ? ofShard(state, named)
         : new ShardAddress(named, state.layout().parts(keyspace, slices));
+  }
+
+  /** A retry must reach every part, because after a split any one of them may report its count. */
+  private static ShardAddress ofDeletion(
+      ClusterState state, Keyspace keyspace, OperationHeader header, DeleteRange range) {
+    ShardAddress all = ofRange(state, keyspace, header, range.getShard());
+    return header.hasRequestId()
+        ? all
+        : all.holding(keyspace, KeyRanges.of(range.getPrefix(), range.getStart(), range.getEnd()));
+  }
+
+  /** Keeps only the part that holds all the keys, if there is one. */
+  private ShardAddress holding(Keyspace keyspace, KeyRange keys) {
+    SliceRange slices = ShardLayout.slicesOf(keyspace, keys);
+    return parts.stream()
+        .filter(part -> SliceRanges.contains(part.slices(), slices))
+        .findAny()
+        .map(part -> new ShardAddress(named, List.of(part)))
+        .orElse(this);
   }
 
   /** A lookup names no keyspace. Empty slices stand for the pinned ones, and no slices for any. */

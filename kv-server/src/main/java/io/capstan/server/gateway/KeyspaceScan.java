@@ -5,6 +5,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.ring.Token;
+import io.capstan.server.coordinator.Scans;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
@@ -14,7 +15,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -55,7 +55,9 @@ final class KeyspaceScan implements SplitRead {
             ? SplitRead.groupByReplicas(state, Token.SLICES, slice -> slice).stream()
                 .map(slices -> scan.toBuilder().addAllSlices(slices))
             : // The relay divides each initial shard among the current ones.
-            IntStream.range(0, state.layout().initialCount())
+            state
+                .layout()
+                .initialShardsOf(state.keyspace(keyspace, 0), Scans.keys(scan))
                 .mapToObj(shard -> scan.toBuilder().setShard(shard));
     return new KeyspaceScan(parts.map(Scan.Builder::build).toList(), reverse);
   }

@@ -2,8 +2,6 @@ package io.capstan.server.rest;
 
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
-import io.capstan.ring.HashTag;
-import io.capstan.ring.KeyRanges;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.v1.Change;
 import io.capstan.v1.ChangesResult;
@@ -14,7 +12,6 @@ import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Position;
 import io.capstan.v1.ReadChanges;
-import io.capstan.v1.Shard;
 import io.capstan.v1.WatchPosition;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,14 +48,7 @@ final class HistoryFeed implements ChangeFeed {
   }
 
   private static List<Integer> shards(ClusterState state, Keyspace keyspace, KeyRange keys) {
-    byte[] start = keys.getStart().toByteArray();
-    boolean oneTag =
-        keyspace.getHashTags()
-            && keys.equals(KeyRanges.prefix(keys.getStart()))
-            && HashTag.of(start).length < start.length;
-    return KeyRanges.isOne(keys) || oneTag
-        ? List.of(state.shardOf(keyspace, start).getId())
-        : state.layout().initialShards().stream().map(Shard::getId).toList();
+    return state.layout().initialShardsOf(keyspace, keys).boxed().toList();
   }
 
   /** Starts at {@code resume}, or else at {@code revision}, or at the present if that is 0. */

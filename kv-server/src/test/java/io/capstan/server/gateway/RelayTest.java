@@ -12,7 +12,9 @@ import io.capstan.session.SessionToken;
 import io.capstan.v1.AdminGrpc;
 import io.capstan.v1.BatchGet;
 import io.capstan.v1.ChangeShardsRequest;
+import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.DeleteRange;
+import io.capstan.v1.DeleteRangeResult;
 import io.capstan.v1.FindOutcome;
 import io.capstan.v1.Get;
 import io.capstan.v1.GetClusterRequest;
@@ -21,6 +23,7 @@ import io.capstan.v1.GetResult;
 import io.capstan.v1.Increment;
 import io.capstan.v1.KeyValueGrpc;
 import io.capstan.v1.Level;
+import io.capstan.v1.Mode;
 import io.capstan.v1.OpenSession;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
@@ -42,6 +45,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -187,6 +191,42 @@ class RelayTest {
     assertEquals(prefix, send(id(session, 51), deletion).getOutcome().getDeleteRange().getNext());
     assertEquals(
         20 - half, send(id(session, 52), deletion).getOutcome().getDeleteRange().getDeleted());
+  }
+
+  @Test
+  @Tag("slow")
+  void aRangeWithinOneHashTagIsServedWhileAnotherShardIsDown() throws IOException {
+    admin.createKeyspace(
+        CreateKeyspaceRequest.newBuilder()
+            .setName("tagged")
+            .setMode(Mode.MODE_STRONG)
+            .setHashTags(true)
+            .build());
+    reshard(2);
+    ByteString tag =
+        keys("t").stream()
+            .filter(SliceRanges.keyFilter(UPPER, false).negate())
+            .map(key -> ByteString.copyFromUtf8("{" + key.toStringUtf8() + "}"))
+            .findAny()
+            .orElseThrow();
+    OperationHeader.Builder tagged = header().setKeyspace("tagged");
+    send(tagged, increment(tag));
+    int other = Integer.parseInt(cluster().getCurrentShards(1).getReplicas(0).substring(1));
+    int holder = Integer.parseInt(cluster().getShards(0).getReplicas(0).substring(1));
+    admin = nodes.node(holder).admin();
+    nodes.stop(other);
+    try {
+      var scan = Operation.newBuilder().setScan(Scan.newBuilder().setPrefix(tag));
+      var deletion = Operation.newBuilder().setDeleteRange(DeleteRange.newBuilder().setPrefix(tag));
+
+      assertEquals(1, send(tagged, scan).getOutcome().getScan().getRowsCount());
+      assertEquals(
+          DeleteRangeResult.newBuilder().setDeleted(1).build(),
+          send(tagged, deletion).getOutcome().getDeleteRange());
+    } finally {
+      nodes.start(other);
+      nodes.awaitReady(other);
+    }
   }
 
   private static List<ByteString> keys(String prefix) {
