@@ -284,7 +284,7 @@ public final class AsyncKeyspace<K, V> {
     return caller.write(
         "replaceValue",
         key,
-        sender -> updates(sender).compareAndSet(key, Expected.value(value(expected)), value, ttl));
+        sender -> updates(sender).replaceValue(key, condition(expected), value, ttl));
   }
 
   /**
@@ -354,9 +354,7 @@ public final class AsyncKeyspace<K, V> {
    */
   public CompletableFuture<Conditional<V>> deleteValue(K key, V expected) {
     return caller.write(
-        "deleteValue",
-        key,
-        sender -> updates(sender).compareAndDelete(key, Expected.value(value(expected))));
+        "deleteValue", key, sender -> updates(sender).deleteValue(key, condition(expected)));
   }
 
   /**
@@ -366,7 +364,7 @@ public final class AsyncKeyspace<K, V> {
    * @see Keyspace#deletePrefix
    */
   public CompletableFuture<Long> deletePrefix(K prefix) {
-    return deleteAll("deletePrefix", prefix, () -> ScanRange.prefix(key(prefix)));
+    return deleteAll("deletePrefix", prefix, () -> range(prefix));
   }
 
   /**
@@ -376,14 +374,14 @@ public final class AsyncKeyspace<K, V> {
    * @see Keyspace#deleteRange
    */
   public CompletableFuture<Long> deleteRange(K start, K end) {
-    return deleteAll("deleteRange", start, () -> ScanRange.all().from(key(start)).to(key(end)));
+    return deleteAll("deleteRange", start, () -> range(start, end));
   }
 
-  private CompletableFuture<Long> deleteAll(String verb, K first, Supplier<ScanRange> range) {
+  private CompletableFuture<Long> deleteAll(String verb, K first, Supplier<RowRange<K, V>> range) {
     return caller.read(
         verb,
         first,
-        sender -> ManyRows.delete(sender, sender.keyspace().deleteRange(range.get())),
+        sender -> ManyRows.delete(sender, range.get().deletion(sender)),
         RangeDeletion::deleted);
   }
 
@@ -507,7 +505,7 @@ public final class AsyncKeyspace<K, V> {
 
   /** Returns an empty batch of writes to be applied atomically. */
   public Batch<K, V> batch() {
-    return new Batch<>(caller, keys, values);
+    return new Batch<>(caller, keys, values, deadline);
   }
 
   /**
@@ -515,21 +513,21 @@ public final class AsyncKeyspace<K, V> {
    * #reversed}.
    */
   public Scan<K, V> scan() {
-    return scan(ScanRange.all());
+    return range().scan();
   }
 
   /** Returns a scan of the rows whose encoded keys start with the encoded {@code prefix}. */
   public Scan<K, V> scan(K prefix) {
-    return scan(ScanRange.prefix(key(prefix)));
+    return range(prefix).scan();
   }
 
-  /** Returns a scan of the rows from {@code start}, inclusive, to {@code end}, exclusive. */
+  /**
+   * Returns a scan of the rows from {@code start}, inclusive, to {@code end}, exclusive.
+   *
+   * @see Keyspace#scan(Object, Object)
+   */
   public Scan<K, V> scan(K start, K end) {
-    return scan(ScanRange.all().from(key(start)).to(key(end)));
-  }
-
-  private Scan<K, V> scan(ScanRange range) {
-    return new Scan<>(new PageReader<>(caller, range.reverse(reverse), this::decodedRow));
+    return range(start, end).scan();
   }
 
   /** Returns the range of all keys, for resumable and keys-only scans. */
@@ -544,11 +542,13 @@ public final class AsyncKeyspace<K, V> {
 
   /** Returns the range from {@code start}, inclusive, to {@code end}, exclusive. */
   public RowRange<K, V> range(K start, K end) {
-    return range(ScanRange.all().from(key(start)).to(key(end)));
+    return DecimalRange.of(keys, start, end)
+        .map(numbers -> new RowRange<>(this, numbers.span().reverse(reverse), numbers))
+        .orElseGet(() -> range(ScanRange.all().from(key(start)).to(key(end))));
   }
 
   private RowRange<K, V> range(ScanRange range) {
-    return new RowRange<>(this, range.reverse(reverse));
+    return new RowRange<>(this, range.reverse(reverse), null);
   }
 
   Entry<K, V> decodedRow(Row row) {
@@ -638,6 +638,10 @@ public final class AsyncKeyspace<K, V> {
 
   byte[] value(V value) {
     return values.encode(Objects.requireNonNull(value, "the value is null"));
+  }
+
+  private ValueCondition<V> condition(V expected) {
+    return new ValueCondition<>(values, value(expected));
   }
 
   Optional<V> value(K key, Optional<Value> row) {

@@ -6,9 +6,14 @@ import io.capstan.client.WriteOp;
 import io.capstan.client.WriteResult;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
 
 /**
  * A group of writes to a STRONG keyspace that are applied atomically. If the condition of any write
@@ -26,12 +31,17 @@ public final class Batch<K, V> {
   private final Caller caller;
   private final Codec<K> keys;
   private final Codec<V> values;
-  private final List<WriteOp> writes = new ArrayList<>();
+  private final Duration deadline;
+  private final List<Supplier<WriteOp>> writes = new ArrayList<>();
 
-  Batch(Caller caller, Codec<K> keys, Codec<V> values) {
+  /** The conditions on values, by the identity of their encoded keys. */
+  private final IdentityHashMap<byte[], ValueCondition<V>> conditions = new IdentityHashMap<>();
+
+  Batch(Caller caller, Codec<K> keys, Codec<V> values, Duration deadline) {
     this.caller = caller;
     this.keys = keys;
     this.values = values;
+    this.deadline = deadline;
   }
 
   /** Like {@link #put(Object, Object, Duration)}, but the row does not expire. */
@@ -91,7 +101,9 @@ public final class Batch<K, V> {
    * @return this batch
    */
   public Batch<K, V> replaceValue(K key, V expected, V value, Duration ttl) {
-    return compareAndSet(key, Expected.value(values.encode(expected)), value, ttl);
+    byte[] bytes = values.encode(value).clone();
+    return addIfValue(
+        key, expected, (row, stored) -> WriteOp.compareAndSet(row, stored, bytes, ttl));
   }
 
   /** Like {@link #replace(Object, Version, Object, Duration)}, but the row does not expire. */
@@ -137,7 +149,7 @@ public final class Batch<K, V> {
    * @return this batch
    */
   public Batch<K, V> deleteValue(K key, V expected) {
-    return add(WriteOp.compareAndDelete(keys.encode(key), Expected.value(values.encode(expected))));
+    return addIfValue(key, expected, WriteOp::compareAndDelete);
   }
 
   /**
@@ -159,7 +171,15 @@ public final class Batch<K, V> {
   }
 
   private Batch<K, V> add(WriteOp write) {
-    writes.add(write);
+    writes.add(() -> write);
+    return this;
+  }
+
+  private Batch<K, V> addIfValue(K key, V expected, BiFunction<byte[], Expected, WriteOp> write) {
+    byte[] row = keys.encode(key).clone();
+    ValueCondition<V> condition = new ValueCondition<>(values, values.encode(expected).clone());
+    conditions.put(row, condition);
+    writes.add(() -> write.apply(row, condition.expected()));
     return this;
   }
 
@@ -186,13 +206,29 @@ public final class Batch<K, V> {
         "batch",
         null,
         sender ->
-            sender
-                .keyspace()
-                .batchWrite(List.copyOf(writes))
-                .thenApply(caller::answered)
+            ValueCondition.write(
+                    sender,
+                    deadline,
+                    raw -> raw.batchWrite(writes.stream().map(Supplier::get).toList()),
+                    this::adoptEncodings)
                 .thenApply(
                     outcome ->
                         new Conditional<>(outcome.applied(), version(outcome), Optional.empty())));
+  }
+
+  /** Reads the compared rows of a failed batch, whose outcome does not include them. */
+  private CompletionStage<Boolean> adoptEncodings(Caller sender, BatchOutcome outcome) {
+    if (outcome.applied() || conditions.isEmpty() || values instanceof TextCodec) {
+      return CompletableFuture.completedStage(false);
+    }
+    Caller reader =
+        sender.with(sender.keyspace().options().withLevel(io.capstan.client.Level.STRONG));
+    return ManyRows.get(
+            reader,
+            conditions.keySet(),
+            Codec.bytes(),
+            (key, row) -> Objects.requireNonNull(conditions.get(key)).adopt(row))
+        .handle((adopted, failure) -> adopted != null && adopted.containsValue(true));
   }
 
   /** Returns the version shared by a batch's writes, which conditional deletes do not report. */

@@ -3,12 +3,17 @@ package io.capstan;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 
 /**
  * A codec that stores values as JSON, using Jackson.
@@ -63,6 +68,34 @@ public final class JsonCodec<T> implements Codec<T> {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /** Also returns true for equal values whose JSON differs only in order, as with sets and maps. */
+  @Override
+  public boolean isSameValue(T first, T second) {
+    return Codec.super.isSameValue(first, second)
+        || (Objects.deepEquals(first, second)
+            && unordered(tree(first)).equals(unordered(tree(second))));
+  }
+
+  private JsonNode tree(T value) {
+    try {
+      return reader.with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS).readTree(encode(value));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Converts objects to maps, and arrays to multisets. */
+  private static Object unordered(JsonNode node) {
+    if (node.isArray()) {
+      Map<Object, Integer> counts = new HashMap<>();
+      node.forEach(element -> counts.merge(unordered(element), 1, Integer::sum));
+      return List.of(counts);
+    }
+    Map<String, Object> fields = new HashMap<>();
+    node.fieldNames().forEachRemaining(name -> fields.put(name, unordered(node.get(name))));
+    return node.isObject() ? fields : node;
   }
 
   private static final class SharedMapper {

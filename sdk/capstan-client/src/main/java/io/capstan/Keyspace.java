@@ -358,8 +358,8 @@ public final class Keyspace<K, V> {
   }
 
   /**
-   * Atomically writes a value if the row has the {@code expected} value. Values are compared by
-   * their encoded bytes.
+   * Atomically writes a value if the row has the {@code expected} value. Values are compared with
+   * {@link Codec#isSameValue}.
    *
    * @param ttl the time to live, or zero for no expiration
    * @return the result; a failed condition is reported there and does not throw
@@ -454,8 +454,8 @@ public final class Keyspace<K, V> {
   }
 
   /**
-   * Atomically deletes a row if it has the {@code expected} value. Values are compared by their
-   * encoded bytes.
+   * Atomically deletes a row if it has the {@code expected} value. Values are compared with {@link
+   * Codec#isSameValue}.
    *
    * @return the result; a failed condition is reported there and does not throw
    * @throws RefusedException if the keyspace is EVENTUAL
@@ -492,7 +492,8 @@ public final class Keyspace<K, V> {
 
   /**
    * Deletes the rows from {@code start}, inclusive, to {@code end}, exclusive, with the same
-   * guarantees as {@link #deletePrefix}.
+   * guarantees as {@link #deletePrefix}. The bounds are those of {@link #scan(Object, Object)}, so
+   * an empty {@code end} deletes to the end of the keyspace.
    *
    * @return the number of rows deleted
    */
@@ -572,6 +573,10 @@ public final class Keyspace<K, V> {
   /**
    * Like {@link #scan()}, but returns only the rows from {@code start}, inclusive, to {@code end},
    * exclusive.
+   *
+   * <p>Bounds are compared as encoded bytes, and an empty bound is open. A range whose end precedes
+   * its start is empty. Integer keys in decimal text are compared as numbers instead; {@link
+   * Codec#number} states their order and cost.
    */
   public Stream<Entry<K, V>> scan(K start, K end) {
     return async.scan(start, end).stream();
@@ -587,7 +592,7 @@ public final class Keyspace<K, V> {
     return async.range(prefix);
   }
 
-  /** Returns the range from {@code start}, inclusive, to {@code end}, exclusive. */
+  /** Returns the range with the bounds of {@link #scan(Object, Object)}. */
   public RowRange<K, V> range(K start, K end) {
     return async.range(start, end);
   }

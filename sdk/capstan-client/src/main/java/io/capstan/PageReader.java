@@ -2,7 +2,6 @@ package io.capstan;
 
 import io.capstan.client.Row;
 import io.capstan.client.ScanPage;
-import io.capstan.client.ScanRange;
 import io.capstan.client.Scanner;
 import java.util.Collections;
 import java.util.Iterator;
@@ -28,9 +27,9 @@ final class PageReader<T> {
 
   private volatile boolean last;
 
-  PageReader(Caller caller, ScanRange range, Function<Row, T> decode) {
+  PageReader(Caller caller, Scanner scanner, Function<Row, T> decode) {
     this.caller = caller;
-    this.scanner = caller.keyspace().scan(range);
+    this.scanner = scanner;
     this.decode = decode;
   }
 

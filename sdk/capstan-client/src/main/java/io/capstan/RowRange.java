@@ -1,6 +1,8 @@
 package io.capstan;
 
 import com.google.protobuf.ByteString;
+import io.capstan.client.KeyFilter;
+import io.capstan.client.RangeDeletion;
 import io.capstan.client.Row;
 import io.capstan.client.ScanPosition;
 import io.capstan.client.ScanRange;
@@ -13,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A range of rows, for scans that resume from a position or read only keys. It has the order and
@@ -35,10 +38,12 @@ public final class RowRange<K, V> {
 
   private final AsyncKeyspace<K, V> rows;
   private final ScanRange range;
+  private final @Nullable KeyFilter filter;
 
-  RowRange(AsyncKeyspace<K, V> rows, ScanRange range) {
+  RowRange(AsyncKeyspace<K, V> rows, ScanRange range, @Nullable KeyFilter filter) {
     this.rows = rows;
     this.range = range;
+    this.filter = filter;
   }
 
   /**
@@ -55,7 +60,7 @@ public final class RowRange<K, V> {
             io.capstan.error.Failure.INVALID_ARGUMENT,
             "the position is outside the range; use the same bounds as the scan that returned it");
       }
-      return new RowRange<>(rows, rest);
+      return new RowRange<>(rows, rest, filter);
     } catch (io.capstan.error.CapstanException e) {
       throw Failures.here(Failures.of(e, "scan of " + rows.name()));
     }
@@ -70,12 +75,12 @@ public final class RowRange<K, V> {
 
   /** Returns all rows of this range, like {@link Keyspace#scan()}. */
   public Stream<Entry<K, V>> entries() {
-    return new PageReader<>(rows.caller(), range, rows::decodedRow).stream();
+    return scan().stream();
   }
 
   /** Like {@link #entries}, but returns only the keys. Values are not sent to the client. */
   public Stream<K> keys() {
-    return new PageReader<>(rows.caller(), range.keysOnly(true), this::key).stream();
+    return reader(range.keysOnly(true), this::key).stream();
   }
 
   /**
@@ -108,6 +113,18 @@ public final class RowRange<K, V> {
     return read(range.keysOnly(true), size, this::key);
   }
 
+  Scan<K, V> scan() {
+    return new Scan<>(reader(range, rows::decodedRow));
+  }
+
+  RangeDeletion deletion(Caller sender) {
+    return sender.keyspace().deleteRange(range.reverse(false), filter);
+  }
+
+  private <T> PageReader<T> reader(ScanRange wanted, Function<Row, T> decode) {
+    return new PageReader<>(rows.caller(), rows.caller().keyspace().scan(wanted, filter), decode);
+  }
+
   private K key(Row row) {
     return rows.decodedKey(row.key());
   }
@@ -121,7 +138,8 @@ public final class RowRange<K, V> {
         .read(
             "scan",
             null,
-            sender -> fill(sender, sender.keyspace().scan(limited), decode, new ArrayList<>()));
+            sender ->
+                fill(sender, sender.keyspace().scan(limited, filter), decode, new ArrayList<>()));
   }
 
   private static <T> CompletionStage<RowPage<T>> fill(

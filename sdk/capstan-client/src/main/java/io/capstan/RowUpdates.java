@@ -31,6 +31,33 @@ record RowUpdates<K, V>(AsyncKeyspace<K, V> rows, Caller caller) {
         .thenApply(outcome -> conditional(key, outcome));
   }
 
+  CompletionStage<Conditional<V>> replaceValue(
+      K key, ValueCondition<V> condition, V value, Duration ttl) {
+    byte[] row = rows.key(key);
+    byte[] bytes = rows.value(value);
+    return ifValue(
+        key, condition, raw -> raw.compareAndSetOrGet(row, condition.expected(), bytes, ttl));
+  }
+
+  CompletionStage<Conditional<V>> deleteValue(K key, ValueCondition<V> condition) {
+    byte[] row = rows.key(key);
+    return ifValue(key, condition, raw -> raw.compareAndDeleteOrGet(row, condition.expected()));
+  }
+
+  private CompletionStage<Conditional<V>> ifValue(
+      K key,
+      ValueCondition<V> condition,
+      Function<io.capstan.client.AsyncKeyspace, CompletionStage<Answer<CasOutcome>>> attempt) {
+    return ValueCondition.write(
+            caller,
+            rows.deadline(),
+            attempt,
+            (reader, outcome) ->
+                CompletableFuture.completedStage(
+                    !outcome.applied() && outcome.present().filter(condition::adopt).isPresent()))
+        .thenApply(outcome -> conditional(key, outcome));
+  }
+
   private Conditional<V> conditional(K key, CasOutcome outcome) {
     return new Conditional<>(
         outcome.applied(), outcome.version().map(Version::new), rows.value(key, outcome.present()));

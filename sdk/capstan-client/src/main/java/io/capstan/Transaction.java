@@ -85,7 +85,10 @@ public final class Transaction<K, V> {
     return when(key, Field.CREATED, Relation.EQUAL, 0);
   }
 
-  /** Adds the condition that the row exists with this value, comparing encoded bytes. */
+  /**
+   * Adds the condition that the row exists with this value, comparing encoded bytes. Use {@link
+   * #ifUnchanged} for a value with several encodings, such as JSON with a set.
+   */
   public Transaction<K, V> ifValue(K key, V value) {
     compare(key, Relation.EQUAL).setValue(ByteString.copyFrom(keyspace.value(value)));
     return this;

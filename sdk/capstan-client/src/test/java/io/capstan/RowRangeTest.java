@@ -4,15 +4,23 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.client.CapstanClient;
 import io.capstan.limits.Limits;
+import io.capstan.v1.KeyspaceOptions;
+import io.capstan.v1.Mode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -45,15 +53,82 @@ class RowRangeTest {
     node.close();
   }
 
-  private static List<String> keysInPagesOfTwo(RowRange<String, String> range) {
-    RowPage<String> page = range.keyPage(2);
-    List<String> keys = new ArrayList<>(page.items());
+  private static <K> List<K> keysInPagesOfTwo(RowRange<K, String> range) {
+    RowPage<K> page = range.keyPage(2);
+    List<K> keys = new ArrayList<>(page.items());
     while (page.next().isPresent()) {
       assertEquals(2, page.items().size());
       page = range.from(page.next().get()).keyPage(2);
       keys.addAll(page.items());
     }
     return keys;
+  }
+
+  @Test
+  void numberKeysAreScannedAndDeletedByTheirNumericBounds() {
+    for (String name : List.of("strong", "eventual")) {
+      Keyspace<Long, String> numbers = client.keyspace(name, Codec.number(), Codec.utf8());
+      List<Long> all = LongStream.range(-120, 320).boxed().toList();
+      numbers.putAll(all.stream().collect(Collectors.toMap(key -> key, key -> "row"))).orThrow();
+
+      assertEquals(inTextOrder(5, 20), numbers.scan(5L, 20L).map(Entry::key).toList());
+      assertEquals(inTextOrder(-12, 11), keysInPagesOfTwo(numbers.range(-12L, 11L)));
+      assertEquals(List.of(9L, 8L, 11L, 10L), keysInPagesOfTwo(numbers.reversed().range(8L, 12L)));
+      assertEquals(all.size(), numbers.scan(Long.MIN_VALUE, Long.MAX_VALUE).count());
+      assertEquals(0, numbers.deleteRange(20L, 5L));
+      assertEquals(2, numbers.deleteRange(1L, 3L));
+      assertEquals(
+          3, client.keyspace(name, Codec.json(Integer.class), Codec.utf8()).deleteRange(9, 12));
+
+      Set<Long> deleted = new HashSet<>(all);
+      deleted.removeAll(numbers.getAll(all).keySet());
+      assertEquals(Set.of(1L, 2L, 9L, 10L, 11L), deleted);
+      assertEquals(all.size() - 5, numbers.deleteRange(Long.MIN_VALUE, Long.MAX_VALUE));
+    }
+  }
+
+  private static List<Long> inTextOrder(long start, long end) {
+    return LongStream.range(start, end)
+        .boxed()
+        .sorted(Comparator.comparing(String::valueOf))
+        .toList();
+  }
+
+  @Test
+  void aRangeWithinOneHashTagNeedsOneShard() {
+    node.createTagged("tagged");
+    List<Receipt> receipts = new CopyOnWriteArrayList<>();
+    Keyspace<String, String> counted = client.keyspace("tagged").receipts(receipts::add);
+    for (String tag : List.of("{ann}", "{bob}", "x{cy}")) {
+      KEYS.forEach(key -> client.keyspace("tagged").put(tag + key, "order"));
+      receipts.clear();
+
+      assertEquals(5, counted.scan(tag).count());
+      assertEquals(2, counted.reversed().scan(tag + "a:2", tag + "a:4").count());
+      assertEquals(5, counted.deletePrefix(tag + "a"));
+      assertEquals(3, receipts.size());
+    }
+  }
+
+  @Test
+  void aRangeCoversAllShardsOfAKeyspaceThatWasRecreatedWithoutHashTags() {
+    node.createTagged("recreated");
+    try (Capstan scanning = Capstan.open(node.address);
+        Capstan deleting = Capstan.open(node.address);
+        CapstanClient operator = CapstanClient.builder().seeds(node.address).build()) {
+      assertEquals(0, scanning.keyspace("recreated").scan("{ann}").count());
+      assertEquals(0, deleting.keyspace("recreated").deletePrefix("{ann}"));
+      operator.admin().dropKeyspace("recreated").toCompletableFuture().join();
+      operator
+          .admin()
+          .createKeyspace("recreated", Mode.MODE_STRONG, KeyspaceOptions.getDefaultInstance())
+          .toCompletableFuture()
+          .join();
+      KEYS.forEach(key -> client.keyspace("recreated").put("{ann}" + key, "order"));
+
+      assertEquals(5, scanning.keyspace("recreated").scan("{ann}").count());
+      assertEquals(5, deleting.keyspace("recreated").deletePrefix("{ann}"));
+    }
   }
 
   @Test
