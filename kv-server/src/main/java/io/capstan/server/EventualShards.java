@@ -63,7 +63,9 @@ import java.util.function.Supplier;
 
 /** The wiring of the components with which a node serves EVENTUAL keyspaces. Thread-safe. */
 final class EventualShards implements AutoCloseable {
-  private static final long QUEUED_BYTES_MAX = 64L << 20;
+  /** The heap for the writer's queue, and as much again for the rows that reads hold. */
+  private static final long BUDGET_BYTES =
+      Math.max(32L << 20, Math.min(256L << 20, Runtime.getRuntime().maxMemory() / 8));
 
   private final String self;
   private final MembershipView view;
@@ -144,7 +146,8 @@ final class EventualShards implements AutoCloseable {
             incarnation -> view.get().conflictJournal(incarnation),
             runtime.replies(),
             threads.fetching(),
-            QUEUED_BYTES_MAX);
+            runtime.diskStalls(),
+            BUDGET_BYTES);
     this.rows = new SliceRows(rows);
     EventualSlices slices = new EventualSlices(self, view);
     fence = substitutes.fence(slices::check);

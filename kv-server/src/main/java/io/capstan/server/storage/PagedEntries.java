@@ -26,13 +26,6 @@ final class PagedEntries implements Iterator<Entry> {
     this.limit = limit;
   }
 
-  /** Creates an iterator whose first page has already been read with the same limit. */
-  PagedEntries(
-      RowStore.View view, KeyRange range, ScanOrder order, PageLimit limit, List<Entry> first) {
-    this(view, range, order, limit);
-    take(first);
-  }
-
   @Override
   public boolean hasNext() {
     if (next == page.size() && !last) {
@@ -44,7 +37,7 @@ final class PagedEntries implements Iterator<Entry> {
   private void take(List<Entry> entries) {
     page = entries;
     next = 0;
-    last = page.size() < limit.rows() && bytes(page) < limit.bytes();
+    last = !limit.isReachedBy(page);
     if (!last) {
       continueAfter(page.get(page.size() - 1).key());
     }
@@ -56,10 +49,6 @@ final class PagedEntries implements Iterator<Entry> {
     } else {
       to = key;
     }
-  }
-
-  private static long bytes(List<Entry> page) {
-    return page.stream().mapToLong(Entry::bytes).sum();
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.capstan.server.storage;
 import io.capstan.server.storage.RowStore.Entry;
 import io.capstan.server.storage.RowStore.KeyRange;
 import io.capstan.server.storage.RowStore.PageLimit;
+import io.capstan.server.storage.RowStore.Prefetch;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -28,6 +29,9 @@ final class RocksView implements RowStore.View {
    */
   private static final int DELETED_ROWS_MAX = 64;
 
+  private static final int ANY_SIZE = Integer.MAX_VALUE;
+  private static final byte[] NO_BYTES = {};
+
   private final RocksRowStore store;
   private final RocksDB db;
   private final Snapshot snapshot;
@@ -51,12 +55,13 @@ final class RocksView implements RowStore.View {
 
   @Override
   public List<Entry> scan(byte[] from, byte[] to, ScanOrder order, PageLimit limit) {
-    return store.whileOpen(open -> scanUnlessFreed(from, to, order, limit));
+    return store.whileOpen(open -> scanUnlessFreed(from, to, order, limit, ANY_SIZE).entries());
   }
 
   @Override
-  public List<List<Entry>> scanEach(List<KeyRange> ranges, ScanOrder order, PageLimit limit) {
-    return store.whileOpen(open -> scanEachUnlessFreed(ranges, order, limit));
+  public List<Prefetch> scanEach(
+      List<KeyRange> ranges, ScanOrder order, PageLimit limit, int valueBytesMax) {
+    return store.whileOpen(open -> scanEachUnlessFreed(ranges, order, limit, valueBytesMax));
   }
 
   @Override
@@ -77,8 +82,9 @@ final class RocksView implements RowStore.View {
   }
 
   /** Scans with a bounded iterator, which never steps over keys outside the range. */
-  private synchronized List<Entry> scanUnlessFreed(
-      byte[] from, byte[] to, ScanOrder order, PageLimit limit) throws RocksDBException {
+  private synchronized Prefetch scanUnlessFreed(
+      byte[] from, byte[] to, ScanOrder order, PageLimit limit, int valueBytesMax)
+      throws RocksDBException {
     requireUsable();
     try (Slice start = new Slice(from);
         Slice end = new Slice(to);
@@ -94,7 +100,7 @@ final class RocksView implements RowStore.View {
       } else {
         rows.seekToLast();
       }
-      return page(rows, new KeyRange(from, to), order, limit);
+      return page(rows, new KeyRange(from, to), order, limit, valueBytesMax);
     }
   }
 
@@ -103,10 +109,11 @@ final class RocksView implements RowStore.View {
    * rows. The iterator is unbounded, so it gives up after many tombstones, which may be outside the
    * range. That range is then rescanned with a bounded iterator.
    */
-  private synchronized List<List<Entry>> scanEachUnlessFreed(
-      List<KeyRange> ranges, ScanOrder order, PageLimit limit) throws RocksDBException {
+  private synchronized List<Prefetch> scanEachUnlessFreed(
+      List<KeyRange> ranges, ScanOrder order, PageLimit limit, int valueBytesMax)
+      throws RocksDBException {
     requireUsable();
-    List<List<Entry>> pages = new ArrayList<>(ranges.size());
+    List<Prefetch> pages = new ArrayList<>(ranges.size());
     try (ReadOptions options =
             new ReadOptions()
                 .setSnapshot(snapshot)
@@ -114,22 +121,22 @@ final class RocksView implements RowStore.View {
                 .setMaxSkippableInternalKeys(DELETED_ROWS_MAX);
         RocksIterator rows = db.newIterator(options)) {
       for (KeyRange range : ranges) {
-        Optional<List<Entry>> page = pageWithin(range, rows, order, limit);
+        Optional<Prefetch> page = pageWithin(range, rows, order, limit, valueBytesMax);
         pages.add(
             page.isPresent()
                 ? page.get()
-                : scanUnlessFreed(range.from(), range.to(), order, limit));
+                : scanUnlessFreed(range.from(), range.to(), order, limit, valueBytesMax));
       }
     }
     return pages;
   }
 
   /** Returns the first page of a range, or empty if the iterator skipped too many tombstones. */
-  private static Optional<List<Entry>> pageWithin(
-      KeyRange range, RocksIterator rows, ScanOrder order, PageLimit limit)
+  private static Optional<Prefetch> pageWithin(
+      KeyRange range, RocksIterator rows, ScanOrder order, PageLimit limit, int valueBytesMax)
       throws RocksDBException {
     if (Arrays.compareUnsigned(range.from(), range.to()) >= 0) {
-      return Optional.of(List.of());
+      return Optional.of(new Prefetch(List.of(), null));
     }
     if (order == ScanOrder.FORWARD) {
       rows.seek(range.from());
@@ -140,7 +147,7 @@ final class RocksView implements RowStore.View {
       }
     }
     try {
-      return Optional.of(page(rows, range, order, limit));
+      return Optional.of(page(rows, range, order, limit, valueBytesMax));
     } catch (RocksDBException e) {
       Status status = e.getStatus();
       if (status != null && status.getCode() == Status.Code.Incomplete) {
@@ -157,21 +164,25 @@ final class RocksView implements RowStore.View {
   }
 
   /** Reads one page of the range, starting at the iterator's current position. */
-  private static List<Entry> page(
-      RocksIterator rows, KeyRange range, ScanOrder order, PageLimit limit)
+  private static Prefetch page(
+      RocksIterator rows, KeyRange range, ScanOrder order, PageLimit limit, int valueBytesMax)
       throws RocksDBException {
     List<Entry> page = new ArrayList<>();
     long bytes = 0;
     while (rows.isValid()) {
       byte[] key = rows.key();
       if (!isWithin(range, key, order)) {
-        return page;
+        return new Prefetch(page, null);
+      }
+      // RocksDB returns the full length of a value, however little of it fits in the buffer.
+      if (valueBytesMax != ANY_SIZE && rows.value(NO_BYTES) > valueBytesMax) {
+        return new Prefetch(page, key);
       }
       Entry entry = new Entry(key, rows.value());
       page.add(entry);
       bytes += entry.bytes();
       if (page.size() == limit.rows() || bytes >= limit.bytes()) {
-        return page;
+        return new Prefetch(page, null);
       }
       if (order == ScanOrder.FORWARD) {
         rows.next();
@@ -181,7 +192,7 @@ final class RocksView implements RowStore.View {
     }
     // An unreadable block also invalidates the iterator, so check for an error.
     rows.status();
-    return page;
+    return new Prefetch(page, null);
   }
 
   /** Returns true if the key has not passed the end of the range in the scan direction. */

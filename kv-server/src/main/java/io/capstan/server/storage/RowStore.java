@@ -3,7 +3,6 @@ package io.capstan.server.storage;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -130,9 +129,15 @@ public interface RowStore extends AutoCloseable {
       return scan(from, to, ScanOrder.FORWARD, limit);
     }
 
-    /** Returns the first page of each range. The limit applies to each page. */
-    default List<List<Entry>> scanEach(List<KeyRange> ranges, ScanOrder order, PageLimit limit) {
-      return ranges.stream().map(range -> scan(range.from(), range.to(), order, limit)).toList();
+    /**
+     * Returns the first page of each range. The limit applies to each page. A value longer than
+     * {@code valueBytesMax} is not loaded, and ends its page.
+     */
+    default List<Prefetch> scanEach(
+        List<KeyRange> ranges, ScanOrder order, PageLimit limit, int valueBytesMax) {
+      return ranges.stream()
+          .map(range -> Prefetch.of(scan(range.from(), range.to(), order, limit), valueBytesMax))
+          .toList();
     }
 
     /** Returns all entries of the range [from, to), loading one page at a time. */
@@ -150,17 +155,6 @@ public interface RowStore extends AutoCloseable {
       return entries(prefix.toBytes(), prefix.toPrefixEndBytes(), page);
     }
 
-    /** Returns one iterator per range, each loading one page at a time. */
-    default List<Iterator<Entry>> entriesOfEach(
-        List<KeyRange> ranges, ScanOrder order, PageLimit page) {
-      List<List<Entry>> first = scanEach(ranges, order, page);
-      List<Iterator<Entry>> entries = new ArrayList<>(ranges.size());
-      for (int i = 0; i < ranges.size(); i++) {
-        entries.add(new PagedEntries(this, ranges.get(i), order, page, first.get(i)));
-      }
-      return entries;
-    }
-
     /** Releases the view. Idempotent. */
     @Override
     void close();
@@ -169,6 +163,20 @@ public interface RowStore extends AutoCloseable {
   /** The half-open range of keys [from, to). */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record KeyRange(byte[] from, byte[] to) {}
+
+  /**
+   * A page of entries that stops at the first large value.
+   *
+   * @param unloaded the key of that value, which follows the entries, or null if there is none
+   */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  record Prefetch(List<Entry> entries, byte @Nullable [] unloaded) {
+    static Prefetch of(List<Entry> page, int valueBytesMax) {
+      List<Entry> small =
+          page.stream().takeWhile(entry -> entry.value().length <= valueBytesMax).toList();
+      return new Prefetch(small, small.size() < page.size() ? page.get(small.size()).key() : null);
+    }
+  }
 
   /** A key and its value. The recipient owns both arrays. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -190,6 +198,11 @@ public interface RowStore extends AutoCloseable {
     }
 
     public static final PageLimit FIRST = new PageLimit(1, 1);
+
+    /** Returns true if the page is full, so that its range may have more entries. */
+    boolean isReachedBy(List<Entry> page) {
+      return page.size() >= rows || page.stream().mapToLong(Entry::bytes).sum() >= bytes;
+    }
   }
 
   /** An ordered list of changes that is applied atomically. The last change to a key wins. */

@@ -8,6 +8,8 @@ import io.capstan.peer.v1.ReplicaFrame;
 import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.runtime.Ticker;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -18,30 +20,50 @@ import org.jspecify.annotations.Nullable;
  * The stream of replica requests on one connection, reopened whenever it breaks. The owner must
  * call {@link #maintain} periodically. Thread-safe.
  *
- * <p>Health is judged by progress: if requests are in flight and the peer sends no response within
- * the timeout, the connection is dropped regardless of its TCP state.
+ * <p>A slow disk must not look like a lost connection, so the two are judged separately. A peer
+ * that is silent while requests are in flight gets a probe, and the connection is dropped if the
+ * silence continues. A peer that responds keeps its stream until a write is older than any caller's
+ * deadline.
  */
 final class ReplicaLink {
-  /** Maximum size of the requests in flight; about one second of writes. */
+  /** The maximum heap that the requests in flight occupy. */
   private static final long UNANSWERED_BYTES_MAX = 32L << 20;
+
+  /** A probe is sent after a silence of the timeout divided by this. */
+  private static final int PROBE_DIVISOR = 10;
+
+  private static final long MARK_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final PeerConnection connection;
   private final ReplicaFrame template;
   private final LongSupplier epoch;
   private final Duration helloTimeout;
   private final long timeoutNanos;
+  private final long requestAgeMaxNanos;
   private final Ticker ticker;
   private final AtomicBoolean opening = new AtomicBoolean();
   private volatile @Nullable ReplicaStream stream;
   // Guarded by this.
   private long progressSeen;
-  private long progressAtNanos;
+  private long silentSinceNanos;
+  private boolean probed;
+  private final Deque<Mark> marks = new ArrayDeque<>();
+
+  /** The latest request ID at some time. Marks date requests without a clock read for each. */
+  private record Mark(long id, long nanos) {}
+
+  private enum Health {
+    RESPONSIVE,
+    NEEDS_PROBE,
+    SILENT
+  }
 
   /**
    * Creates a link, which opens its stream on the first call to {@link #maintain}.
    *
    * @param template the frame template, without requests or epoch
-   * @param timeout how long the peer may send no response while requests are in flight
+   * @param timeout the timeout of calls between nodes, half of which a probe may take
+   * @param requestAgeMax the age at which no caller waits for a request any longer
    */
   ReplicaLink(
       PeerConnection connection,
@@ -49,12 +71,14 @@ final class ReplicaLink {
       LongSupplier epoch,
       Duration helloTimeout,
       Duration timeout,
+      Duration requestAgeMax,
       Ticker ticker) {
     this.connection = connection;
     this.template = template;
     this.epoch = epoch;
     this.helloTimeout = helloTimeout;
     this.timeoutNanos = timeout.toNanos();
+    this.requestAgeMaxNanos = Math.max(timeoutNanos, requestAgeMax.toNanos());
     this.ticker = ticker;
   }
 
@@ -66,6 +90,12 @@ final class ReplicaLink {
   boolean isIdle() {
     ReplicaStream now = stream;
     return now != null && !now.isBroken() && !now.isWaiting();
+  }
+
+  /** Returns true if the peer has sent nothing since the last probe. */
+  synchronized boolean awaitsProbe() {
+    ReplicaStream now = stream;
+    return probed && now != null && now.answers() == progressSeen;
   }
 
   boolean isUp() {
@@ -88,13 +118,24 @@ final class ReplicaLink {
     ReplicaStream now = stream;
     if (now == null || now.isBroken()) {
       open();
-    } else if (!isProgressing(now)) {
-      now.abort(
-          CapstanException.of(
-              Failure.UNAVAILABLE,
-              "the replica at " + connection.address() + " has stopped responding"));
-      connection.disconnect();
+      return;
     }
+    Health health = health(now);
+    if (health == Health.SILENT) {
+      now.abort(unavailable("has stopped responding"));
+      connection.disconnect();
+    } else if (health == Health.NEEDS_PROBE) {
+      now.probe();
+    }
+    long overdueId = overdueId(now);
+    if (overdueId > 0) {
+      now.expire(overdueId, () -> unavailable("left a request unanswered for timeout-request-max"));
+    }
+  }
+
+  private CapstanException unavailable(String problem) {
+    return CapstanException.of(
+        Failure.UNAVAILABLE, "the replica at " + connection.address() + " " + problem);
   }
 
   void close() {
@@ -104,14 +145,33 @@ final class ReplicaLink {
     }
   }
 
-  private synchronized boolean isProgressing(ReplicaStream now) {
+  private synchronized Health health(ReplicaStream now) {
     long answers = now.answers();
+    long nanos = ticker.nanos();
     if (!now.isWaiting() || answers != progressSeen) {
       progressSeen = answers;
-      progressAtNanos = ticker.nanos();
-      return true;
+      silentSinceNanos = nanos;
+      probed = false;
+    } else if (!probed && nanos - silentSinceNanos >= timeoutNanos / PROBE_DIVISOR) {
+      silentSinceNanos = nanos;
+      probed = true;
+      return Health.NEEDS_PROBE;
     }
-    return ticker.nanos() - progressAtNanos < timeoutNanos;
+    return nanos - silentSinceNanos < timeoutNanos / 2 ? Health.RESPONSIVE : Health.SILENT;
+  }
+
+  /** Returns the ID up to which requests have become overdue since the last call, or 0. */
+  private synchronized long overdueId(ReplicaStream now) {
+    long nanos = ticker.nanos();
+    if (now.isWaiting()
+        && (marks.isEmpty() || nanos - marks.getLast().nanos() >= MARK_INTERVAL_NANOS)) {
+      marks.add(new Mark(now.lastId(), nanos));
+    }
+    long id = 0;
+    while (!marks.isEmpty() && nanos - marks.getFirst().nanos() >= requestAgeMaxNanos) {
+      id = marks.removeFirst().id();
+    }
+    return id;
   }
 
   private void open() {
@@ -138,7 +198,9 @@ final class ReplicaLink {
         new ReplicaStream(
             template.toBuilder().setEpoch(epoch.getAsLong()).build(), UNANSWERED_BYTES_MAX);
     progressSeen = 0;
-    progressAtNanos = ticker.nanos();
+    silentSinceNanos = ticker.nanos();
+    probed = false;
+    marks.clear();
     connection.stream(PeerGrpc.getReplicateMethod(), opened);
     stream = opened;
   }

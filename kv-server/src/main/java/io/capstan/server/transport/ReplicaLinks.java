@@ -151,7 +151,13 @@ public final class ReplicaLinks implements ReplicaPeers {
             .setFrom(greeting.self().getId())
             .build();
     return new ReplicaLink(
-        connection, template, epoch, timeouts.peerHello(), timeouts.peerCall(), ticker);
+        connection,
+        template,
+        epoch,
+        timeouts.peerHello(),
+        timeouts.peerCall(),
+        timeouts.requestDeadlineMax(),
+        ticker);
   }
 
   private static void close(ReplicaLink link) {

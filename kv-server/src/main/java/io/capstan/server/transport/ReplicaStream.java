@@ -9,6 +9,7 @@ import io.capstan.peer.v1.ReplicaAnswers;
 import io.capstan.peer.v1.ReplicaFrame;
 import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.runtime.Flushes;
+import io.capstan.server.core.quorum.Footprints;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import java.util.List;
@@ -21,15 +22,16 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A single gRPC stream of replica requests to another node. Requests are batched into frames, and
  * responses are matched by ID. A broken stream stays broken, and all its requests in flight fail.
  *
- * <p>The bytes in flight are bounded, so a slow peer causes hinted handoff rather than memory
- * growth. Any thread may queue requests; one thread at a time packs them into frames while the
- * stream is ready.
+ * <p>The heap that requests in flight occupy is bounded, so a slow peer causes hinted handoff
+ * rather than memory growth. Any thread may queue requests; one thread at a time packs them into
+ * frames while the stream is ready.
  *
  * <p>Thread-safe; gRPC calls the observer's methods one at a time.
  */
@@ -51,6 +53,7 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
   private final Runnable flush = this::drain;
   private final AtomicLong answers = new AtomicLong();
   private final AtomicBoolean failed = new AtomicBoolean();
+  private final AtomicBoolean probeDue = new AtomicBoolean();
   private volatile @Nullable ClientCallStreamObserver<ReplicaFrame> requests;
   private volatile @Nullable CapstanException broken;
 
@@ -79,8 +82,9 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
   /** Queues a request for the next flush, or fails with UNAVAILABLE or OVERLOADED. */
   CompletionStage<ReplicaAnswer> send(ReplicaRequest.Builder builder) {
     ReplicaRequest request = builder.setId(lastId.incrementAndGet()).build();
-    Pending pending = new Pending(request, request.getSerializedSize(), new CompletableFuture<>());
-    if (inFlightBytes.addAndGet(pending.bytes()) > inFlightBytesMax) {
+    Pending pending = new Pending(request, footprint(request), new CompletableFuture<>());
+    if (!Footprints.fits(
+        pending.bytes(), inFlightBytes.getAndAdd(pending.bytes()), inFlightBytesMax)) {
       inFlightBytes.addAndGet(-pending.bytes());
       return CompletableFuture.failedFuture(
           CapstanException.of(
@@ -94,6 +98,37 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
       failAll();
     }
     return pending.promise();
+  }
+
+  private static int footprint(ReplicaRequest request) {
+    int rows = request.getMutations().getMutationsCount() + request.getReadKeys().getKeysCount();
+    return request.getSerializedSize() + Footprints.REQUEST_BYTES + rows * Footprints.ROW_BYTES;
+  }
+
+  /** Sends an empty request ahead of the queue. Every release responds without using its disk. */
+  void probe() {
+    probeDue.set(true);
+    drain();
+  }
+
+  /** Returns the ID of the latest request. IDs increase. */
+  long lastId() {
+    return lastId.get();
+  }
+
+  /** Fails the unanswered requests up to an ID, and aborts the stream if one of them is a write. */
+  void expire(long throughId, Supplier<CapstanException> cause) {
+    for (Pending pending : inFlight.values()) {
+      ReplicaRequest request = pending.request();
+      if (request.getId() > throughId) {
+        continue;
+      }
+      if (request.hasMutation() || request.hasMutations()) {
+        abort(cause.get());
+        return;
+      }
+      fail(request.getId(), cause.get());
+    }
   }
 
   boolean isBroken() {
@@ -159,12 +194,15 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
     if (cause == null) {
       return;
     }
-    for (Long id : List.copyOf(inFlight.keySet())) {
-      Pending pending = inFlight.remove(id);
-      if (pending != null) {
-        inFlightBytes.addAndGet(-pending.bytes());
-        pending.promise().completeExceptionally(cause);
-      }
+    List.copyOf(inFlight.keySet()).forEach(id -> fail(id, cause));
+    queue.clear();
+  }
+
+  private void fail(long id, CapstanException cause) {
+    Pending pending = inFlight.remove(id);
+    if (pending != null) {
+      inFlightBytes.addAndGet(-pending.bytes());
+      pending.promise().completeExceptionally(cause);
     }
   }
 
@@ -182,7 +220,7 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
       while (stream != null
           && broken == null
           && stream.isReady()
-          && !(queue.isEmpty() && unsent.isEmpty())) {
+          && (probeDue.get() || !queue.isEmpty() || !unsent.isEmpty())) {
         stream.onNext(nextFrame());
       }
       CapstanException cause = broken;
@@ -196,6 +234,9 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
 
   private ReplicaFrame nextFrame() {
     ReplicaFrame.Builder frame = template.toBuilder();
+    if (probeDue.compareAndSet(true, false)) {
+      return frame.addRequests(ReplicaRequest.getDefaultInstance()).build();
+    }
     int bytes = 0;
     while (unsent.isEmpty()
         && frame.getRequestsCount() < REQUESTS_PER_FRAME
@@ -204,11 +245,11 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
       if (pending == null) {
         break;
       }
-      if (pending.bytes() > FRAGMENT_BYTES) {
+      if (pending.request().getSerializedSize() > FRAGMENT_BYTES) {
         unsent = pending.request().toByteString();
       } else {
         frame.addRequests(pending.request());
-        bytes += pending.bytes();
+        bytes += pending.request().getSerializedSize();
       }
     }
     if (frame.getRequestsCount() == 0) {

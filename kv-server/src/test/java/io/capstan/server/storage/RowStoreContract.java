@@ -102,7 +102,10 @@ abstract class RowStoreContract {
               .map(each -> keys(view.scan(each.from(), each.to(), order, limit)))
               .toList();
       assertEquals(
-          alone, view.scanEach(ranges, order, limit).stream().map(RowStoreContract::keys).toList());
+          alone,
+          view.scanEach(ranges, order, limit, 100).stream()
+              .map(page -> keys(page.entries()))
+              .toList());
     }
   }
 

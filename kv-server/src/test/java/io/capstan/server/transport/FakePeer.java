@@ -15,12 +15,18 @@ import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
 import io.grpc.stub.StreamObserver;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** A node that greets as it is told to, echoes term checks and proposals, and counts hellos. */
 final class FakePeer extends PeerGrpc.PeerImplBase {
   final AtomicInteger hellos = new AtomicInteger();
+
+  /** The acknowledgments of replica writes, which are sent only when a test runs them. */
+  final Queue<Runnable> syncs = new ConcurrentLinkedQueue<>();
+
   private final Greeting greeting;
   private volatile boolean silent;
   private volatile @Nullable CapstanException refusal;
@@ -88,13 +94,19 @@ final class FakePeer extends PeerGrpc.PeerImplBase {
       public void onNext(ReplicaFrame frame) {
         var answers = ReplicaAnswers.newBuilder().setFormat(frame.getFormat());
         for (ReplicaRequest request : frame.getRequestsList()) {
+          if (request.hasMutation()) {
+            var stored = ReplicaAnswers.newBuilder();
+            stored.addAnswersBuilder().setId(request.getId());
+            syncs.add(() -> observer.onNext(stored.build()));
+            continue;
+          }
           answers
               .addAnswersBuilder()
               .setId(request.getId())
               .getRowBuilder()
               .setPayload(request.getRead());
         }
-        if (!silent) {
+        if (!silent && answers.getAnswersCount() > 0) {
           observer.onNext(answers.build());
         }
       }

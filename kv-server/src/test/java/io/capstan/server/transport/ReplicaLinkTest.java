@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.peer.v1.Mutation;
 import io.capstan.peer.v1.PeerGrpc;
 import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaFrame;
@@ -52,7 +53,7 @@ class ReplicaLinkTest {
             Ticker.system(),
             false,
             () -> {});
-    link = new ReplicaLink(connection, INTRODUCTION, () -> 1, LONG, TIMEOUT, nanos::get);
+    link = new ReplicaLink(connection, INTRODUCTION, () -> 1, LONG, TIMEOUT, LONG, nanos::get);
   }
 
   @AfterEach
@@ -121,7 +122,8 @@ class ReplicaLinkTest {
     peer.silent(true);
     letPass(Duration.ZERO);
     CompletionStage<ReplicaAnswer> asked = link.send(read("k"));
-    letPass(TIMEOUT.minusNanos(1));
+    letPass(TIMEOUT.dividedBy(10));
+    letPass(TIMEOUT.dividedBy(2).minusNanos(1));
     assertTrue(link.isUp());
     letPass(Duration.ofNanos(1));
     assertFalse(link.isUp());
@@ -157,7 +159,8 @@ class ReplicaLinkTest {
     peer.silent(true);
     letPass(Duration.ZERO);
     var unused = link.send(read("k"));
-    letPass(TIMEOUT);
+    letPass(TIMEOUT.dividedBy(10));
+    letPass(TIMEOUT.dividedBy(2));
     assertFalse(link.isUp());
     peer.silent(false);
     awaitUp();
@@ -176,7 +179,7 @@ class ReplicaLinkTest {
   @Test
   void whatIsUnansweredIsBoundedInBytes() {
     awaitUp();
-    ReplicaStream stream = new ReplicaStream(INTRODUCTION, 1000);
+    ReplicaStream stream = new ReplicaStream(INTRODUCTION, 5000);
     connection.stream(PeerGrpc.getReplicateMethod(), stream);
     peer.silent(true);
     String large = "k".repeat(400);
@@ -192,12 +195,44 @@ class ReplicaLinkTest {
   @Test
   void answersMakeRoomForMore() {
     awaitUp();
-    ReplicaStream stream = new ReplicaStream(INTRODUCTION, 1000);
+    ReplicaStream stream = new ReplicaStream(INTRODUCTION, 5000);
     connection.stream(PeerGrpc.getReplicateMethod(), stream);
     String large = "k".repeat(400);
     for (int i = 0; i < 10; i++) {
       assertEquals(large, answer(stream.send(read(large))));
     }
     assertFalse(stream.isWaiting());
+  }
+
+  @Test
+  void aSlowSyncIsAwaitedWhileThePeerAnswersProbes() {
+    awaitUp();
+    CompletionStage<ReplicaAnswer> write = link.send(write());
+    for (int second = 0; second < LONG.toSeconds(); second++) {
+      letPass(Duration.ofSeconds(1));
+      Await.until("the probe is answered", () -> !link.awaitsProbe());
+    }
+
+    assertTrue(link.isUp());
+    Await.until("the write has arrived", () -> !peer.syncs.isEmpty());
+    peer.syncs.remove().run();
+    assertFalse(Await.result(write).hasError());
+  }
+
+  @Test
+  void answersToReadsDoNotKeepAnOverdueWrite() {
+    awaitUp();
+    CompletionStage<ReplicaAnswer> write = link.send(write());
+    for (int second = 0; second <= LONG.toSeconds(); second++) {
+      assertEquals("k", answer(link.send(read("k"))));
+      letPass(Duration.ofSeconds(1));
+    }
+
+    assertFalse(link.isUp());
+    assertEquals(Failure.UNAVAILABLE, Await.code(write));
+  }
+
+  private static ReplicaRequest.Builder write() {
+    return ReplicaRequest.newBuilder().setMutation(Mutation.getDefaultInstance());
   }
 }

@@ -20,7 +20,8 @@ import org.junit.jupiter.api.Test;
 
 class ReplicaStreamTest {
   private final CapstanException gone = CapstanException.of(Failure.UNAVAILABLE, "gone");
-  private final ReplicaStream stream = new ReplicaStream(ReplicaFrame.getDefaultInstance(), 1_000);
+  private final ReplicaStream stream =
+      new ReplicaStream(ReplicaFrame.getDefaultInstance(), 1 << 20);
   private final Call call = new Call();
 
   @Test
@@ -64,6 +65,27 @@ class ReplicaStreamTest {
     ByteString joined =
         ByteString.copyFrom(call.frames.stream().map(ReplicaFrame::getFragment).toList());
     assertEquals(large.setId(2).build(), ReplicaRequest.parseFrom(joined));
+  }
+
+  @Test
+  void tinyRequestsAreChargedForTheOperationsThatWaitForThem() {
+    assertTrue(fill(ReplicaRequest.newBuilder()) <= 512);
+  }
+
+  @Test
+  void largeRequestsLeaveRoomForSmallOnes() {
+    assertTrue(
+        fill(ReplicaRequest.newBuilder().setRead(ByteString.copyFrom(new byte[40_000]))) > 0);
+    assertTrue(fill(ReplicaRequest.newBuilder()) > 50);
+  }
+
+  /** Sends a request until it is refused, and returns how often it was accepted. */
+  private int fill(ReplicaRequest.Builder request) {
+    int accepted = 0;
+    while (!stream.send(request).toCompletableFuture().isDone()) {
+      accepted++;
+    }
+    return accepted;
   }
 
   /** Refuses frames after it was cancelled, as gRPC's does. */

@@ -9,6 +9,7 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.Substitutes;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.SessionFloor;
+import io.capstan.server.replication.DiskStalls;
 import io.capstan.server.replication.quorum.PageRequest;
 import io.capstan.server.replication.quorum.PeerTimeout;
 import io.capstan.server.replication.quorum.QuorumOperations;
@@ -85,7 +86,8 @@ final class ThreeReplicas implements AutoCloseable {
             keyspace -> 0,
             Runnable::run,
             Runnable::run,
-            1 << 20);
+            new DiskStalls(),
+            32 << 20);
     private final Replica real =
         new LocalReplica(
             writer,

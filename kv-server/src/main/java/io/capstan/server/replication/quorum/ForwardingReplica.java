@@ -40,6 +40,11 @@ public abstract class ForwardingReplica implements Replica {
   }
 
   @Override
+  public CompletionStage<Optional<Row>> readUnsynced(ReplicaKey key) {
+    return delegate.readUnsynced(key);
+  }
+
+  @Override
   public CompletionStage<KeyRows> readAll(List<ReplicaKey> keys) {
     return delegate.readAll(keys);
   }

@@ -47,6 +47,11 @@ public interface Replica {
   /** Returns the row of a key, even if it is a tombstone or has expired. */
   CompletionStage<Optional<Row>> read(ReplicaKey key);
 
+  /** Reads like {@link #read}, but may return a row that is not yet durable instead of waiting. */
+  default CompletionStage<Optional<Row>> readUnsynced(ReplicaKey key) {
+    return read(key);
+  }
+
   /**
    * Returns the rows of keys of one keyspace, skipping those that cannot be returned at once and
    * those beyond {@link KeyRows#BYTES_MAX}.

@@ -57,7 +57,7 @@ public final class FakeReplica implements Replica, AutoCloseable {
           incarnation -> false,
           closed,
           Runnable::run,
-          1 << 20);
+          32 << 20);
   private final LocalReplica real =
       new LocalReplica(
           writer,

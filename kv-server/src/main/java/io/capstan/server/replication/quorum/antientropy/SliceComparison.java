@@ -42,7 +42,7 @@ public final class SliceComparison {
   /** The limit on concurrent row copies, each of which may carry a maximum-size value. */
   private static final int COPIES_AT_ONCE = 16;
 
-  /** The lower limit on concurrent row copies, for comparisons that run in parallel. */
+  /** The lower limit on concurrent row copies, for parallel comparisons and for CRDT states. */
   private static final int COPIES_AT_ONCE_PARALLEL = 4;
 
   /** The maximum size of the rows in flight during a bulk copy. */
@@ -325,7 +325,8 @@ public final class SliceComparison {
       if (order <= 0) {
         copies.add(copy(at, remote, local));
       }
-      if (copies.size() >= (purpose == Purpose.REPAIR ? COPIES_AT_ONCE : COPIES_AT_ONCE_PARALLEL)) {
+      boolean many = purpose == Purpose.REPAIR && CrdtKey.parse(key).isEmpty();
+      if (copies.size() >= (many ? COPIES_AT_ONCE : COPIES_AT_ONCE_PARALLEL)) {
         repaired += awaitAll(copies);
         throttle();
       }

@@ -37,6 +37,11 @@ public final class LargeStates extends ForwardingReplica {
   }
 
   @Override
+  public CompletionStage<Optional<Row>> readUnsynced(ReplicaKey key) {
+    return read(key);
+  }
+
+  @Override
   public CompletionStage<Optional<Row>> read(ReplicaKey key) {
     return remote
         .read(key)

@@ -127,7 +127,7 @@ public final class HintStore implements HintKeeper {
 
   /** Returns true if the writer is healthy, so that hints can be read and deleted. */
   boolean isHealthy() {
-    return writer.failure().isEmpty();
+    return writer.failure().isEmpty() && !writer.stalls().hasSteppedAside();
   }
 
   /** Deletes all hints for a node without reading them. */

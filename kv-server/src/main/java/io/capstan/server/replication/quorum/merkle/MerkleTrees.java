@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
@@ -45,8 +46,9 @@ public final class MerkleTrees {
   private final Set<ByteString> corruptKeys =
       new ConcurrentSkipListSet<>(ByteString.unsignedLexicographicalComparator());
 
+  // Modified under lock.
+  private final Map<KeyspaceSlice, Kept> trees = new ConcurrentHashMap<>();
   // Guarded by lock.
-  private final Map<KeyspaceSlice, Kept> trees = new HashMap<>();
   private @Nullable Growing growing;
 
   private record Kept(MerkleTree tree, long readNanos) {}
@@ -119,16 +121,11 @@ public final class MerkleTrees {
     }
   }
 
-  /** Returns the trees that have been built so far. */
+  /** Returns the trees that have been built so far. Does not wait for a write in progress. */
   public Map<KeyspaceSlice, MerkleTree> present() {
-    lock.lock();
-    try {
-      Map<KeyspaceSlice, MerkleTree> present = new HashMap<>();
-      trees.forEach((slice, kept) -> present.put(slice, kept.tree()));
-      return present;
-    } finally {
-      lock.unlock();
-    }
+    Map<KeyspaceSlice, MerkleTree> present = new HashMap<>();
+    trees.forEach((slice, kept) -> present.put(slice, kept.tree()));
+    return present;
   }
 
   /** Returns the tree of a slice, scanning the slice if necessary. */

@@ -76,6 +76,9 @@ public final class Purge {
 
   private static final int FOLDS_AT_ONCE = 32;
 
+  /** The size of states at which no further fold starts. A fold holds every replica's copy. */
+  private static final long FOLD_BYTES_MAX = 1 << 20;
+
   private final ClosedStamps closed;
   private final BooleanSupplier lacksRows;
   private final ReplicaWriter writer;
@@ -334,7 +337,7 @@ public final class Purge {
       from = page.next();
     }
     if (folder.folds(slice.slice())) {
-      fold(slice.keyspaceIncarnation(), foldable, purgedMillis);
+      fold(slice, foldable, purgedMillis);
     }
     return expiredRows > 0 && rows <= ROWS_PER_EXPIRED_MAX * expiredRows;
   }
@@ -361,20 +364,24 @@ public final class Purge {
   }
 
   /** Folds CRDTs a few at a time. One that fails is folded by a later pass. */
-  private void fold(int keyspaceIncarnation, Set<CrdtKey> crdts, long purgedMillis)
+  private void fold(KeyspaceSlice slice, Set<CrdtKey> crdts, long purgedMillis)
       throws ReplicaLostException, InterruptedException {
     List<CompletionStage<?>> folds = new ArrayList<>();
+    long bytes = 0;
     for (CrdtKey crdt : crdts) {
+      ReplicaKey key = new ReplicaKey(slice.keyspaceIncarnation(), slice.slice(), crdt.row());
+      bytes += timeout.answer(local.readUnsynced(key)).map(row -> row.payload().size()).orElse(0);
       folds.add(
           folder
-              .fold(keyspaceIncarnation, crdt, purgedMillis)
+              .fold(slice.keyspaceIncarnation(), crdt, purgedMillis)
               .exceptionally(
                   failure -> {
                     LOG.debug("Cannot fold a CRDT now; will retry", failure);
                     return null;
                   }));
-      if (folds.size() == FOLDS_AT_ONCE) {
+      if (folds.size() == FOLDS_AT_ONCE || bytes >= FOLD_BYTES_MAX) {
         awaitAll(folds);
+        bytes = 0;
       }
     }
     awaitAll(folds);

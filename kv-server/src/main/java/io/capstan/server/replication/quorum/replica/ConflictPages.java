@@ -105,7 +105,8 @@ public final class ConflictPages {
     return ConflictingWrite.newBuilder()
         .setVersion(bytes(row.version()))
         .setDeleted(row.isDeleted())
-        .setValue(fits ? value : value.substring(0, valueBytesMax))
+        // A substring would keep the whole value on the heap.
+        .setValue(fits ? value : ByteString.copyFrom(value.asReadOnlyByteBuffer(), valueBytesMax))
         .setValueBytes(value.size())
         .setExpiresAtMillis(row.expiryMillis())
         .build();

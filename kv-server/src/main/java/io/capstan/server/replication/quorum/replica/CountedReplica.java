@@ -57,6 +57,11 @@ public final class CountedReplica extends ForwardingReplica {
   }
 
   @Override
+  public CompletionStage<Optional<Row>> readUnsynced(ReplicaKey key) {
+    return readIfComplete(() -> super.readUnsynced(key));
+  }
+
+  @Override
   public CompletionStage<KeyRows> readAll(List<ReplicaKey> keys) {
     return readIfComplete(() -> super.readAll(keys));
   }

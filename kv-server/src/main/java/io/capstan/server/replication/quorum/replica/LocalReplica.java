@@ -5,6 +5,7 @@ import io.capstan.error.Failure;
 import io.capstan.ring.Token;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
+import io.capstan.server.replication.KeyspaceScheduler;
 import io.capstan.server.replication.quorum.KeyRows;
 import io.capstan.server.replication.quorum.PageRequest;
 import io.capstan.server.replication.quorum.Replica;
@@ -33,7 +34,11 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The {@link Replica} backed by this node's store. Thread-safe. */
+/**
+ * The {@link Replica} backed by this node's store. While the node has stepped aside because its
+ * disk is stalled, requests fail at once, so that neither callers nor threads wait for the disk.
+ * Thread-safe.
+ */
 public final class LocalReplica implements Replica {
   private static final Logger LOG = LoggerFactory.getLogger(LocalReplica.class);
 
@@ -43,7 +48,7 @@ public final class LocalReplica implements Replica {
   private final ReplicaWriter writer;
   private final SliceRows rows;
   private final IntFunction<Duration> syncWithin;
-  private final Executor readers;
+  private final KeyspaceScheduler readers;
   private final Executor scanners;
   private final Supplier<Optional<String>> full;
   private final Ticker ticker;
@@ -66,14 +71,22 @@ public final class LocalReplica implements Replica {
       Executor scanners,
       Supplier<Optional<String>> full,
       Ticker ticker) {
-    this(writer, rows, syncWithin, readers, scanners, full, ticker, Source.WRITE);
+    this(
+        writer,
+        rows,
+        syncWithin,
+        new KeyspaceScheduler(readers),
+        scanners,
+        full,
+        ticker,
+        Source.WRITE);
   }
 
   private LocalReplica(
       ReplicaWriter writer,
       SliceRows rows,
       IntFunction<Duration> syncWithin,
-      Executor readers,
+      KeyspaceScheduler readers,
       Executor scanners,
       Supplier<Optional<String>> full,
       Ticker ticker,
@@ -99,7 +112,7 @@ public final class LocalReplica implements Replica {
 
   @Override
   public boolean isReachable() {
-    return writer.failure().isEmpty();
+    return writer.failure().isEmpty() && !writer.stalls().hasSteppedAside();
   }
 
   /** Accepts removals even on a full disk, because they are small and free space later. */
@@ -115,9 +128,10 @@ public final class LocalReplica implements Replica {
           CapstanException.of(Failure.DISK_FULL, full.get().orElse("the disk was full")));
     }
     try {
+      requireResponsiveDisk();
       return writer.store(key.toBytes(), row, source, syncWithin.apply(key.keyspaceIncarnation()));
-    } catch (CapstanException gone) { // the keyspace was dropped concurrently
-      return CompletableFuture.failedFuture(gone);
+    } catch (CapstanException refusal) { // or the keyspace was dropped concurrently
+      return CompletableFuture.failedFuture(refusal);
     }
   }
 
@@ -160,9 +174,18 @@ public final class LocalReplica implements Replica {
     }
   }
 
+  @Override
+  public CompletionStage<Optional<Row>> readUnsynced(ReplicaKey key) {
+    return CompletableFuture.completedFuture(key)
+        .thenApply(wanted -> translatingFailures(() -> rows.get(wanted)));
+  }
+
   /** Reads on the calling thread, and leaves unsynced and unreadable rows to {@link #read}. */
   @Override
   public CompletionStage<KeyRows> readAll(List<ReplicaKey> keys) {
+    if (writer.stalls().hasSteppedAside()) {
+      return CompletableFuture.failedFuture(stalled());
+    }
     KeyRows found = new KeyRows();
     long bytes = 0;
     for (int i = 0; i < keys.size() && bytes < KeyRows.BYTES_MAX; i++) {
@@ -185,6 +208,9 @@ public final class LocalReplica implements Replica {
   /** Skips requests that time out while queued, so that no work is wasted under overload. */
   @Override
   public CompletionStage<RowPage> page(PageRequest request) {
+    if (writer.stalls().hasSteppedAside()) {
+      return CompletableFuture.failedFuture(stalled());
+    }
     long enqueuedNanos = ticker.nanos();
     return CompletableFuture.supplyAsync(
             () -> {
@@ -197,7 +223,7 @@ public final class LocalReplica implements Replica {
               }
               return translatingFailures(() -> rows.page(request));
             },
-            readers)
+            readers.of(request.keyspaceIncarnation()))
         .thenCompose(page -> writer.unsynced().once(page, page.bytes(), keys(request, page)));
   }
 
@@ -235,6 +261,7 @@ public final class LocalReplica implements Replica {
 
   /** Runs a read, translating storage failures into errors for the caller. */
   private <T> T translatingFailures(Supplier<T> read) {
+    requireResponsiveDisk();
     try {
       return read.get();
     } catch (CorruptRowException | StoreException e) {
@@ -246,5 +273,15 @@ public final class LocalReplica implements Replica {
       throw CapstanException.of(
           Failure.CORRUPT_ROW, e.getMessage() + "; another replica may have an intact copy");
     }
+  }
+
+  private void requireResponsiveDisk() {
+    if (writer.stalls().hasSteppedAside()) {
+      throw stalled();
+    }
+  }
+
+  private CapstanException stalled() {
+    return CapstanException.of(Failure.REPLICA_FAILED, writer.stalls().refusal());
   }
 }

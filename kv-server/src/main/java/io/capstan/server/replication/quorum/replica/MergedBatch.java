@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.Footprints;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.core.quorum.LastWriteWins.Merged;
 import io.capstan.server.replication.quorum.Stored;
@@ -42,6 +43,9 @@ final class MergedBatch {
   /** A placeholder result for a task whose stage has already failed. */
   private static final Stored FAILED = new Stored(LastWriteWins.Fate.SUPERSEDED, false);
 
+  /** The size of old and new rows at which a batch leaves further keys to the next batch. */
+  private static final long HELD_BYTES_MAX = 4 << 20;
+
   private final RowStore store;
   private final IntPredicate isDropped;
   private final ClosedStamps closed;
@@ -51,10 +55,10 @@ final class MergedBatch {
   private final ConflictJournal conflicts;
   private final RowStore.Batch changes = new RowStore.Batch();
   private final Map<ByteBuffer, Optional<EncodedRow>> changed = new HashMap<>();
-  private final List<Stored> done = new ArrayList<>();
+  private long heldBytes;
 
-  /** The merged updates of each CRDT, so that a batch rewrites a large state only once. */
-  private final Map<ByteBuffer, Task> updates = new LinkedHashMap<>();
+  /** The updates of each CRDT, so that a batch rewrites a large state only once. */
+  private final Map<ByteBuffer, List<Task>> updates = new LinkedHashMap<>();
 
   /**
    * A store, replace or remove operation on one key.
@@ -77,13 +81,9 @@ final class MergedBatch {
       return row == null && removes == null;
     }
 
-    /** Returns a task that stores the merge of both tasks' rows. */
-    Task plus(Task other) {
-      return new Task(key, LastWriteWins.later(row, other.row), null, source, syncWithin, promise);
-    }
-
+    /** Returns the heap that the task and its waiting caller occupy. */
     long bytes() {
-      return (long) key.length + (row == null ? 0 : row.payload().size());
+      return Footprints.REQUEST_BYTES + 2L * key.length + (row == null ? 0 : row.payload().size());
     }
   }
 
@@ -114,9 +114,11 @@ final class MergedBatch {
    * Writes a batch without syncing it. A task that is rejected has its stage failed here, without
    * affecting the other tasks.
    *
-   * @return the result of each task, in order
+   * @param done receives the result of each task, by position. Tasks that already have a result are
+   *     skipped
+   * @return false if tasks remain for another batch
    */
-  static List<Stored> write(
+  static boolean write(
       RowStore store,
       IntPredicate isDropped,
       ClosedStamps closed,
@@ -124,11 +126,16 @@ final class MergedBatch {
       ConflictJournal conflicts,
       MerkleTrees trees,
       MergeFeeds feeds,
-      List<Task> tasks) {
+      List<Task> tasks,
+      List<@Nullable Stored> done) {
     MergedBatch batch = new MergedBatch(store, isDropped, closed, hints, conflicts);
     boolean written = false;
     try {
-      tasks.forEach(batch::add);
+      for (int i = 0; i < tasks.size(); i++) {
+        if (done.get(i) == null && batch.hasRoomFor(tasks.get(i))) {
+          done.set(i, batch.add(tasks.get(i)));
+        }
+      }
       batch.updates.values().forEach(batch::applyUpdates);
       hints.addTo(batch.changes);
       conflicts.trim(batch.changes);
@@ -141,17 +148,22 @@ final class MergedBatch {
     } finally {
       hints.settle(written);
     }
-    return batch.done;
+    return !done.contains(null);
   }
 
-  private void add(Task task) {
+  /** Returns true if the task fits. Once a task does not, no later task of its key does. */
+  private boolean hasRoomFor(Task task) {
+    return heldBytes < HELD_BYTES_MAX || updates.containsKey(ByteBuffer.wrap(task.key()));
+  }
+
+  private Stored add(Task task) {
     try {
       RowKey key = RowKey.parse(task.key());
       fence(key);
-      done.add(task.removesAll() ? removeHints(key) : change(task, key, before(task)));
+      return task.removesAll() ? removeHints(key) : change(task, key, before(task));
     } catch (CapstanException e) {
       task.promise().completeExceptionally(e);
-      done.add(FAILED);
+      return FAILED;
     }
   }
 
@@ -172,6 +184,7 @@ final class MergedBatch {
     }
     try {
       byte[] value = store.get(task.key());
+      heldBytes += value == null ? 0 : value.length;
       return value == null ? null : EncodedRow.decode(task.key(), value);
     } catch (CorruptRowException | StoreUnreadableException e) {
       if (task.source() == Source.ALL_REPLICAS) {
@@ -199,11 +212,12 @@ final class MergedBatch {
     if (row == null || task.removes() != null) {
       return replace(task, key, stored);
     }
+    heldBytes += row.payload().size();
     // Use the write's own time, not the local clock, so that all replicas give the same answer.
     long writtenMillis = LastWriteWins.stamp(row).time().millis();
     if (row.isCrdt() && task.source() != Source.ALL_REPLICAS && !isClosed(key, row)) {
       changed.put(ByteBuffer.wrap(task.key()), Optional.ofNullable(stored));
-      updates.merge(ByteBuffer.wrap(task.key()), task, Task::plus);
+      updates.computeIfAbsent(ByteBuffer.wrap(task.key()), unused -> new ArrayList<>()).add(task);
       return new Stored(LastWriteWins.Fate.STORED, false);
     }
     Row before = EncodedRow.rowOf(stored);
@@ -220,10 +234,20 @@ final class MergedBatch {
     return new Stored(merged.fate(), hadValue);
   }
 
-  private void applyUpdates(Task task) {
+  /** Merges updates by halves, because merging them one by one takes quadratic time. */
+  private static @Nullable Row combined(List<Task> tasks) {
+    int half = tasks.size() / 2;
+    return half == 0
+        ? tasks.get(0).row()
+        : LastWriteWins.later(
+            combined(tasks.subList(0, half)), combined(tasks.subList(half, tasks.size())));
+  }
+
+  private void applyUpdates(List<Task> tasks) {
+    Task task = tasks.get(0);
     EncodedRow stored = before(task);
     Row before = EncodedRow.rowOf(stored);
-    Row after = requireNonNull(LastWriteWins.later(before, task.row()));
+    Row after = requireNonNull(LastWriteWins.later(before, combined(tasks)));
     if (!after.equals(before)) {
       set(task, RowKey.parse(task.key()), stored, after);
     }

@@ -1,10 +1,13 @@
 package io.capstan.server.replication.quorum.replica;
 
+import static java.util.Objects.requireNonNull;
+
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
+import io.capstan.server.replication.DiskStalls;
 import io.capstan.server.replication.quorum.Stored;
 import io.capstan.server.replication.quorum.feed.ConflictJournal;
 import io.capstan.server.replication.quorum.feed.MergeFeeds;
@@ -16,6 +19,8 @@ import io.capstan.server.storage.StoreCorruptException;
 import io.capstan.server.storage.StoreException;
 import io.capstan.version.Version;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -33,9 +38,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The single writer of this node's rows in EVENTUAL keyspaces. Each turn drains the queue, merges
- * each row with the stored one, writes one batch and syncs once (group commit). Turns run one at a
- * time, which makes read-merge-write atomic and prevents writes to a dropped keyspace after its
- * rows are deleted.
+ * each row with the stored one, writes batches of bounded size and syncs once (group commit). Turns
+ * run one at a time, which makes read-merge-write atomic and prevents writes to a dropped keyspace
+ * after its rows are deleted.
  *
  * <p>After a failed write or sync, all writes are rejected until the disk recovers. The writer
  * tries to reopen the store once a second, so that later writes build on the state that is actually
@@ -48,6 +53,8 @@ public final class ReplicaWriter implements AutoCloseable {
 
   private final RowStore store;
   private final Ticker ticker;
+  private final DiskStalls stalls;
+  private final DiskStalls.Writer disk;
   private final IntPredicate isDropped;
   private final Executor replies;
   private final ClosedStamps closedStamps;
@@ -76,7 +83,8 @@ public final class ReplicaWriter implements AutoCloseable {
    *     journal, negative if currently unknown
    * @param replies completes callers' futures
    * @param readers prefetches rows that are about to be replaced
-   * @param queuedBytesMax the maximum size of queued rows, beyond which writes are rejected
+   * @param stalls the monitor to which writes and syncs are reported
+   * @param queuedBytesMax the maximum heap of unfinished tasks, beyond which writes are rejected
    */
   public ReplicaWriter(
       ScheduledExecutorService turns,
@@ -87,9 +95,12 @@ public final class ReplicaWriter implements AutoCloseable {
       IntUnaryOperator conflictsMax,
       Executor replies,
       Executor readers,
+      DiskStalls stalls,
       long queuedBytesMax) {
     this.store = store;
     this.ticker = ticker;
+    this.stalls = stalls;
+    this.disk = stalls.writer();
     this.isDropped = isDropped;
     this.closedStamps = closedStamps;
     this.replies = replies;
@@ -200,6 +211,10 @@ public final class ReplicaWriter implements AutoCloseable {
         turns);
   }
 
+  public DiskStalls stalls() {
+    return stalls;
+  }
+
   UnsyncedRows unsynced() {
     return unsynced;
   }
@@ -277,19 +292,24 @@ public final class ReplicaWriter implements AutoCloseable {
       recoverIfDue();
       return;
     }
+    List<CompletableFuture<Void>> flushes = queue.takeFlushes();
     try {
+      disk.begin();
       deletes.runQueued();
-      runQueuedFlushes();
       readAhead.begin(batch);
       List<Stored> done = write(batch);
-      sync(batch);
+      sync(batch, !flushes.isEmpty());
+      disk.end();
       unsynced.synced();
+      flushes.forEach(flush -> replies.execute(() -> flush.complete(null)));
       replies.execute(() -> complete(batch, done));
       // LinkageError: a library was replaced while running
     } catch (RuntimeException | LinkageError e) {
+      disk.end();
       LOG.error("Rejecting writes to EVENTUAL keyspaces until the disk recovers", e);
       refuseUntilReopened(e);
       fail(batch, e);
+      failFlushes(flushes, e);
     }
   }
 
@@ -297,18 +317,26 @@ public final class ReplicaWriter implements AutoCloseable {
     failure = cause;
     deadline.setAfter(RETRY_NANOS);
     trees.forget(slice -> true);
-    failFlushes(cause);
+    failFlushes(queue.takeFlushes(), cause);
     unsynced.failed(refusal(cause));
   }
 
-  /** Writes a batch. A failed batch writes nothing, so reads of its keys are unblocked. */
+  /** Writes a turn's tasks. If a failure leaves nothing written, reads are unblocked. */
   private List<Stored> write(List<Task> batch) {
     boolean written = false;
     unsynced.begin(batch);
     try {
-      List<Stored> done =
-          MergedBatch.write(store, isDropped, closedStamps, hints, conflicts, trees, feeds, batch);
-      written = true;
+      List<@Nullable Stored> results = new ArrayList<>(Collections.nCopies(batch.size(), null));
+      boolean finished = false;
+      while (!finished) {
+        disk.begin();
+        finished =
+            MergedBatch.write(
+                store, isDropped, closedStamps, hints, conflicts, trees, feeds, batch, results);
+        written = true;
+      }
+      List<Stored> done = new ArrayList<>(results.size());
+      results.forEach(result -> done.add(requireNonNull(result)));
       stampConflicts.note(done);
       return done;
     } finally {
@@ -318,24 +346,8 @@ public final class ReplicaWriter implements AutoCloseable {
     }
   }
 
-  private void runQueuedFlushes() {
-    for (CompletableFuture<Void> each = queue.takeFlush(); each != null; each = queue.takeFlush()) {
-      CompletableFuture<Void> flushed = each;
-      try {
-        store.flush();
-      } catch (RuntimeException e) {
-        replies.execute(() -> flushed.completeExceptionally(e));
-        throw e;
-      }
-      replies.execute(() -> flushed.complete(null));
-    }
-  }
-
-  private void failFlushes(Throwable cause) {
-    for (CompletableFuture<Void> each = queue.takeFlush(); each != null; each = queue.takeFlush()) {
-      CompletableFuture<Void> failed = each;
-      replies.execute(() -> failed.completeExceptionally(cause));
-    }
+  private void failFlushes(List<CompletableFuture<Void>> flushes, Throwable cause) {
+    flushes.forEach(flush -> replies.execute(() -> flush.completeExceptionally(cause)));
   }
 
   private void recoverIfDue() {
@@ -370,12 +382,13 @@ public final class ReplicaWriter implements AutoCloseable {
   /**
    * Syncs once for the whole batch, if a task requires an immediate sync or a deferred sync is due.
    */
-  private void sync(List<Task> batch) {
+  private void sync(List<Task> batch, boolean forced) {
     long now = ticker.nanos();
     for (Task task : batch) {
       deadline.setAtMost(now + task.syncWithin().toNanos());
     }
-    if (deadline.hasPassed(now)) {
+    if (forced || deadline.hasPassed(now)) {
+      disk.begin();
       store.flush();
       deadline.clear();
     }

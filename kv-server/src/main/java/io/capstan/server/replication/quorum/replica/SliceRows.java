@@ -8,6 +8,7 @@ import io.capstan.server.replication.quorum.ReplicaKey;
 import io.capstan.server.replication.quorum.RowPage;
 import io.capstan.server.replication.quorum.merkle.SliceSum;
 import io.capstan.server.replication.rows.StoredKeyspaces;
+import io.capstan.server.storage.RangeCursor;
 import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
@@ -20,7 +21,6 @@ import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.PriorityQueue;
@@ -36,6 +36,9 @@ public final class SliceRows {
 
   /** A page that is restricted to some parts of a slice ends after skipping this many rows. */
   private static final int SKIPPED_MAX = 1 << 16;
+
+  /** A page without payloads ends after reading this much, so that other pages get a turn. */
+  private static final long READ_BYTES_MAX = 64L << 20;
 
   private final RowStore store;
 
@@ -66,7 +69,7 @@ public final class SliceRows {
       List<KeyRange> ranges =
           request.slices().stream().map(slice -> range(request, slice)).toList();
       int stepRows = Math.min(STEP_ROWS, request.rows() / Math.max(1, ranges.size()) + 2);
-      for (Iterator<Entry> rows : view.entriesOfEach(ranges, request.order(), limit(stepRows))) {
+      for (RangeCursor rows : RangeCursor.open(view, ranges, request.order(), limit(stepRows))) {
         Cursor cursor = new Cursor(rows);
         if (cursor.advance()) {
           cursors.add(cursor);
@@ -97,13 +100,21 @@ public final class SliceRows {
   private static RowPage merge(PriorityQueue<Cursor> cursors, PageRequest request) {
     List<RowPage.Entry> rows = new ArrayList<>();
     long bytes = 0;
+    long readBytes = 0;
     int skipped = 0;
     for (Cursor first = cursors.poll(); first != null; first = cursors.poll()) {
-      if (rows.size() == request.rows() || bytes >= request.bytes() || skipped == SKIPPED_MAX) {
+      if (rows.size() == request.rows()
+          || bytes >= request.bytes()
+          || readBytes >= READ_BYTES_MAX
+          || skipped == SKIPPED_MAX) {
         return new RowPage(rows, first.key());
       }
       if (request.parts().include(first.key())) {
-        RowPage.Entry row = first.row(request.versionsOnly());
+        Row stored = first.row();
+        readBytes += stored.payload().size();
+        RowPage.Entry row =
+            new RowPage.Entry(
+                first.key(), request.versionsOnly() ? withoutPayload(stored) : stored);
         rows.add(row);
         bytes += row.bytes();
       } else {
@@ -164,39 +175,32 @@ public final class SliceRows {
     return new PageLimit(rows, STEP_BYTES);
   }
 
-  /** A paged cursor over the rows of one slice. */
-  private static final class Cursor {
-    private final Iterator<Entry> rows;
-    private @Nullable Entry at;
+  private static Row withoutPayload(Row row) {
+    return new Row(row.flags(), row.expiryMillis(), row.version(), ByteString.EMPTY);
+  }
 
-    Cursor(Iterator<Entry> rows) {
+  /** A cursor over the rows of one slice. */
+  private static final class Cursor {
+    private final RangeCursor rows;
+    private ByteString key = ByteString.EMPTY;
+
+    Cursor(RangeCursor rows) {
       this.rows = rows;
     }
 
     /** Moves to the next row, and returns false if there is none. */
     boolean advance() {
-      at = rows.hasNext() ? rows.next() : null;
-      return at != null;
+      boolean found = rows.advance();
+      key = found ? RowKey.parse(rows.key()).rest() : ByteString.EMPTY;
+      return found;
     }
 
     ByteString key() {
-      return RowKey.parse(entry().key()).rest();
+      return key;
     }
 
-    RowPage.Entry row(boolean versionOnly) {
-      Row row = RowCodec.decode(entry().key(), entry().value());
-      return new RowPage.Entry(
-          key(),
-          versionOnly
-              ? new Row(row.flags(), row.expiryMillis(), row.version(), ByteString.EMPTY)
-              : row);
-    }
-
-    private Entry entry() {
-      if (at == null) {
-        throw new IllegalStateException("the cursor is not positioned at a row");
-      }
-      return at;
+    Row row() {
+      return RowCodec.decode(rows.key(), rows.value());
     }
   }
 }

@@ -2,6 +2,7 @@ package io.capstan.server.replication.quorum.replica;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.server.core.quorum.Footprints;
 import io.capstan.server.replication.quorum.replica.MergedBatch.Task;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
@@ -21,7 +22,7 @@ import java.util.stream.Stream;
  * query.
  */
 final class UnsyncedRows {
-  private static final long WAITING_BYTES_MAX = 64L << 20;
+  private static final long WAITING_BYTES_MAX = 32L << 20;
   private static final Batch NONE = new Batch(Set.of(), CompletableFuture.completedFuture(null));
 
   private final Executor replies;
@@ -73,14 +74,15 @@ final class UnsyncedRows {
         || responseKeys.noneMatch(key -> now.keys().contains(ByteBuffer.wrap(key)))) {
       return CompletableFuture.completedFuture(response);
     }
-    if (waitingBytes.addAndGet(bytes) > WAITING_BYTES_MAX) {
-      waitingBytes.addAndGet(-bytes);
+    long held = bytes + Footprints.REQUEST_BYTES;
+    if (waitingBytes.addAndGet(held) > WAITING_BYTES_MAX) {
+      waitingBytes.addAndGet(-held);
       return CompletableFuture.failedFuture(
           CapstanException.of(
               Failure.OVERLOADED, "too many responses are waiting for this node's disk to sync"));
     }
     return now.synced()
-        .whenComplete((done, failure) -> waitingBytes.addAndGet(-bytes))
+        .whenComplete((done, failure) -> waitingBytes.addAndGet(-held))
         .thenApply(done -> response);
   }
 

@@ -3,6 +3,7 @@ package io.capstan.server.replication.quorum.replica;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Flushes;
+import io.capstan.server.core.quorum.Footprints;
 import io.capstan.server.replication.quorum.replica.MergedBatch.Task;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -18,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * or running. Thread-safe; callers never block.
  */
 final class WriterQueue {
-  private static final int BATCH_ROWS_MAX = 1024;
+  /** The most rows that share a sync, which limits the throughput of a slow disk. */
+  private static final int BATCH_ROWS_MAX = 8192;
 
   private final Executor turns;
   private final Runnable turn;
@@ -31,6 +33,8 @@ final class WriterQueue {
   private final ArrayDeque<Leaving> leaving = new ArrayDeque<>();
   private final ArrayDeque<CompletableFuture<Void>> flushes = new ArrayDeque<>();
   private long bytes;
+  // The part of bytes that the current turn has taken, and holds until its sync ends.
+  private long takenBytes;
   private boolean closed;
   private boolean removalDue;
   // Whether a turn is scheduled or running.
@@ -58,7 +62,7 @@ final class WriterQueue {
       if (closed) {
         return stopped();
       }
-      if (bytes + task.bytes() > bytesMax) {
+      if (!Footprints.fits(task.bytes(), bytes, bytesMax)) {
         return CapstanException.of(
             Failure.OVERLOADED,
             "%d bytes of rows are waiting for this node's disk; the limit is %d"
@@ -153,6 +157,8 @@ final class WriterQueue {
     lock.lock();
     try {
       turnActive = false;
+      bytes -= takenBytes;
+      takenBytes = 0;
       boolean chores = removalDue || !leaving.isEmpty() || !flushes.isEmpty();
       if (!tasks.isEmpty() || (chores && isDiskHealthy)) {
         scheduleTurn();
@@ -171,7 +177,7 @@ final class WriterQueue {
       List<Task> batch = new ArrayList<>();
       while (!tasks.isEmpty() && batch.size() < BATCH_ROWS_MAX) {
         Task task = tasks.removeFirst();
-        bytes -= task.bytes();
+        takenBytes += task.bytes();
         batch.add(task);
         if (task.removesAll()) {
           break; // later tasks must see the deletion
@@ -196,17 +202,21 @@ final class WriterQueue {
   }
 
   @Nullable Leaving takeLeaving() {
-    return poll(leaving);
-  }
-
-  @Nullable CompletableFuture<Void> takeFlush() {
-    return poll(flushes);
-  }
-
-  private <T> @Nullable T poll(ArrayDeque<T> chores) {
     lock.lock();
     try {
-      return chores.pollFirst();
+      return leaving.pollFirst();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Removes and returns all requests for a sync. */
+  List<CompletableFuture<Void>> takeFlushes() {
+    lock.lock();
+    try {
+      List<CompletableFuture<Void>> taken = List.copyOf(flushes);
+      flushes.clear();
+      return taken;
     } finally {
       lock.unlock();
     }

@@ -8,6 +8,7 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.files.ManualScheduler;
 import io.capstan.server.replication.Await;
+import io.capstan.server.replication.DiskStalls;
 import io.capstan.server.replication.quorum.FakeReplica;
 import io.capstan.server.replication.quorum.Replica;
 import io.capstan.server.replication.quorum.ReplicaKey;
@@ -237,7 +238,8 @@ class HintStoreTest {
             incarnation -> 100,
             Runnable::run,
             Runnable::run,
-            1 << 20);
+            new DiskStalls(),
+            32 << 20);
     hints = hints();
     Stamp first = new Stamp(HybridTime.ofMillis(1), 0, 0, 0);
     List<Row> writes = List.of(row(1), row(2).withSeen(first), row(3));

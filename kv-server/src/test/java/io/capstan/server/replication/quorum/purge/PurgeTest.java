@@ -73,7 +73,13 @@ class PurgeTest {
     writerThread = ReplicaWriter.thread();
     writer =
         TestWriters.on(
-            writerThread, store, Ticker.system(), dropped -> false, closed, Runnable::run, 1 << 20);
+            writerThread,
+            store,
+            Ticker.system(),
+            dropped -> false,
+            closed,
+            Runnable::run,
+            32 << 20);
     replica =
         new LocalReplica(
             writer,

@@ -9,6 +9,7 @@ import io.capstan.ring.Token;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.replication.quorum.ReplicaKey;
+import io.capstan.server.replication.quorum.Stored;
 import io.capstan.server.replication.quorum.feed.ConflictJournal;
 import io.capstan.server.replication.quorum.feed.MergeFeeds;
 import io.capstan.server.replication.quorum.merkle.MerkleTrees;
@@ -81,7 +82,8 @@ class ConflictJournalTest {
             journal,
             new MerkleTrees(store, Ticker.system()),
             new MergeFeeds(() -> 0, Runnable::run),
-            Arrays.asList(tasks));
+            Arrays.asList(tasks),
+            Arrays.asList(new Stored[tasks.length]));
   }
 
   /** Each in a batch of its own. */

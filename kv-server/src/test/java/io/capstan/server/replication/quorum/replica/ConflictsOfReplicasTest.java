@@ -11,6 +11,7 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.replication.quorum.ReplicaKey;
+import io.capstan.server.replication.quorum.Stored;
 import io.capstan.server.replication.quorum.feed.ConflictJournal;
 import io.capstan.server.replication.quorum.feed.MergeFeeds;
 import io.capstan.server.replication.quorum.merkle.MerkleTrees;
@@ -23,6 +24,7 @@ import io.capstan.version.Stamp;
 import io.capstan.version.Version;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -84,7 +86,8 @@ class ConflictsOfReplicasTest {
               journal,
               new MerkleTrees(store, Ticker.system()),
               new MergeFeeds(() -> 0, Runnable::run),
-              writes.stream().map(Sent::task).toList());
+              writes.stream().map(Sent::task).toList(),
+              Arrays.asList(new Stored[writes.stream().map(Sent::task).toList().size()]));
     }
 
     void takeMissed(RandomGenerator random) {

@@ -2,6 +2,7 @@ package io.capstan.server.replication.quorum.replica;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
@@ -9,6 +10,7 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.replication.Await;
 import io.capstan.server.replication.quorum.PageRequest;
 import io.capstan.server.replication.quorum.RowPage;
+import io.capstan.server.replication.quorum.crdt.PartPages;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.ScanOrder;
 import java.time.Duration;
@@ -60,8 +62,23 @@ class LocalReplicaTest {
     CompletionStage<RowPage> patient = replica.page(REQUEST);
     assertFalse(late.toCompletableFuture().isDone());
     millis = 100;
-    waiting.forEach(Runnable::run);
+    while (!waiting.isEmpty()) {
+      waiting.remove().run();
+    }
     assertEquals(Failure.OVERLOADED, Await.code(late));
     assertEquals(List.of(), Await.result(patient).rows());
+  }
+
+  @Test
+  void aPageDoesNotWaitForTheBacklogOfAnotherKeyspace() {
+    for (int i = 0; i < 100; i++) {
+      var unused = replica.page(REQUEST);
+    }
+    var other = replica.page(PartPages.request(2, 7, ByteString.EMPTY, ByteString.EMPTY));
+
+    waiting.remove().run();
+    waiting.remove().run();
+
+    assertTrue(other.toCompletableFuture().isDone());
   }
 }

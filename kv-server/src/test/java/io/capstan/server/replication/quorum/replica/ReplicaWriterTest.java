@@ -19,9 +19,11 @@ import io.capstan.server.storage.RowStore;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
@@ -285,5 +287,63 @@ class ReplicaWriterTest {
     writer.close();
     assertTrue(afterCrash("k").isPresent());
     assertEquals(Failure.UNAVAILABLE, refused("after", AT_ONCE));
+  }
+
+  @Test
+  void tinyWritesBehindAHungDiskAreChargedForTheirCallers() throws Exception {
+    hang();
+    int queued = 0;
+    while (!replica.store(key("k"), row(1, "v")).toCompletableFuture().isDone()) {
+      queued++;
+    }
+    goOn.countDown();
+
+    assertTrue(queued <= 512, queued + " writes in 1 MiB");
+  }
+
+  @Test
+  void aHungWriteIsReportedAndANodeThatStepsAsideRefusesAtOnce() throws Exception {
+    hang();
+    for (int i = 0; i < 10; i++) {
+      writer.stalls().sample(Duration.ofMillis(500).toNanos());
+    }
+    boolean stalled = writer.stalls().isStalled();
+    writer.stalls().setSteppedAside(true);
+    var write = replica.store(key("k"), row(1, "v"));
+    goOn.countDown();
+
+    assertTrue(stalled);
+    assertFalse(replica.isReachable());
+    assertEquals(Failure.REPLICA_FAILED, Await.code(write));
+    assertEquals(Failure.REPLICA_FAILED, Await.code(replica.read(key("k"))));
+    writer.stalls().setSteppedAside(false);
+    assertFalse(Await.result(replica.store(key("k"), row(1, "v"))).hadValue());
+  }
+
+  @Test
+  void deletesOfLargeValuesLoadAFewAtATimeAndKeepTheirOrder() throws Exception {
+    for (int i = 0; i < 40; i++) {
+      store("k" + i, row(1, "v".repeat(400_000)), AT_ONCE);
+    }
+    hang();
+    List<CompletionStage<Stored>> deletes = new ArrayList<>();
+    for (int i = 0; i < 80; i++) {
+      deletes.add(replica.store(key("k" + i % 40), Row.tombstone(stampAt(2 + i))));
+    }
+    int before = store.written().size();
+    goOn.countDown();
+
+    for (int i = 0; i < 80; i++) {
+      assertEquals(i < 40, Await.result(deletes.get(i)).hadValue());
+    }
+    assertTrue(store.written().size() - before > 4, "16 MB of old values need four batches");
+    assertEquals(Optional.of(Row.tombstone(stampAt(81))), afterCrash("k39"));
+  }
+
+  /** Blocks the writer in the middle of a write until {@code goOn} is released. */
+  private void hang() throws InterruptedException {
+    var unused =
+        replica.store(new ReplicaKey(HOLDS_UP, 7, ByteString.copyFromUtf8("slow")), row(1, "v"));
+    heldUp.await();
   }
 }

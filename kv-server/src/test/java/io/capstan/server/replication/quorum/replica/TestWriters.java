@@ -1,6 +1,7 @@
 package io.capstan.server.replication.quorum.replica;
 
 import io.capstan.runtime.Ticker;
+import io.capstan.server.replication.DiskStalls;
 import io.capstan.server.storage.RowStore;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
@@ -45,6 +46,7 @@ public final class TestWriters {
         keyspace -> 0,
         replies,
         Runnable::run,
+        new DiskStalls(),
         queuedBytesMax);
   }
 }
