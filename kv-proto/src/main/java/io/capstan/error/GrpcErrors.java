@@ -23,14 +23,38 @@ public final class GrpcErrors {
   public static final Metadata.Key<byte[]> ERROR_KEY =
       Metadata.Key.of("capstan-error-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
+  /** The limit on a message, which the trailers contain twice. Clients accept 8 KiB of trailers. */
+  private static final int MESSAGE_BYTES_MAX = 3000;
+
+  /** The maximum size of a percent-encoded char. */
+  private static final int ENCODED_CHAR_BYTES = 9;
+
   private GrpcErrors() {}
 
   /** Returns the status that fails a call with the given error. */
   public static StatusRuntimeException toStatus(Error error) {
     Metadata trailers = new Metadata();
-    trailers.put(ERROR_KEY, error.toByteArray());
+    String message = shortened(error.getMessage());
+    trailers.put(ERROR_KEY, error.toBuilder().setMessage(message).build().toByteArray());
     Status status = Failure.of(error.getCode()).grpcCode().toStatus();
-    return status.withDescription(error.getMessage()).asRuntimeException(trailers);
+    return status.withDescription(message).asRuntimeException(trailers);
+  }
+
+  /** Returns a status whose description fits in the trailers, even if it quotes a huge input. */
+  public static Status shortened(Status status) {
+    String description = status.getDescription();
+    return description == null ? status : status.withDescription(shortened(description));
+  }
+
+  /** Removes the middle of a long message. Its start names the problem, and its end the remedy. */
+  private static String shortened(String message) {
+    if (message.length() <= MESSAGE_BYTES_MAX
+        && message.chars().map(c -> c < ' ' || c >= '~' || c == '%' ? ENCODED_CHAR_BYTES : 1).sum()
+            <= MESSAGE_BYTES_MAX) {
+      return message;
+    }
+    int kept = MESSAGE_BYTES_MAX / ENCODED_CHAR_BYTES / 2;
+    return message.substring(0, kept) + "..." + message.substring(message.length() - kept);
   }
 
   /**

@@ -16,6 +16,8 @@ public final class Spelling {
    */
   public static Optional<String> nearest(String word, Collection<String> known) {
     return known.stream()
+        // The difference in length is a lower bound of the distance, which takes quadratic time.
+        .filter(each -> Math.abs(word.length() - each.length()) <= tolerance(word, each))
         .filter(each -> distance(word, each) <= tolerance(word, each))
         .min(
             Comparator.comparingInt((String each) -> distance(word, each))

@@ -2,6 +2,7 @@ package io.capstan.server;
 
 import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Ticker;
+import io.capstan.server.budget.GrpcMemory;
 import io.capstan.server.config.SecurityConfig;
 import io.capstan.server.config.ServerConfig;
 import io.capstan.server.etcd.PortTls;
@@ -44,6 +45,7 @@ import javax.net.ssl.X509ExtendedKeyManager;
 final class Connections {
   private final SecurityConfig config;
   private final Optional<Tls> tls;
+  private final GrpcMemory memory = GrpcMemory.ofThisProcess();
 
   private record Tls(NodeCertificates certificates, OpenConnections open) {
     X509ExtendedKeyManager identity() {
@@ -115,20 +117,27 @@ final class Connections {
     var handshakes = new InboundHandshakes(tls.map(Tls::open), Ticker.system());
     if (tls.isEmpty()) {
       return new NettyServers(
-          InsecureServerCredentials.create(), threads, List.of(), List.of(tracer), handshakes);
+          InsecureServerCredentials.create(),
+          threads,
+          List.of(),
+          List.of(tracer),
+          handshakes,
+          memory);
     }
     return new NettyServers(
         tls.get().inbound(tls.get().hosts()),
         threads,
         List.of(new CallerInterceptor(new Authenticator(access, config))),
         List.of(tracer),
-        handshakes);
+        handshakes,
+        memory);
   }
 
   SharedPort etcdPort() {
     return new SharedPort(
         tls.map(own -> new PortTls(own.identity(), own.hosts())),
-        new InboundHandshakes(tls.map(Tls::open), Ticker.system()));
+        new InboundHandshakes(tls.map(Tls::open), Ticker.system()),
+        memory);
   }
 
   RaftTransport raft() {

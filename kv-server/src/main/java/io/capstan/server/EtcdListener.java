@@ -70,6 +70,7 @@ record EtcdListener(
               new HostPort(config.listen().host(), config.etcd().port()),
               services.all(),
               services.outcomes(),
+              services.policy(),
               http);
       parts.readiness.listen(server::setServing);
       return new EtcdListener(

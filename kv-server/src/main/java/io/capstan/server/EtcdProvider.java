@@ -1,6 +1,7 @@
 package io.capstan.server;
 
 import io.capstan.server.api.AdminService;
+import io.capstan.server.budget.PortPolicy;
 import io.capstan.server.coordinator.Response;
 import io.capstan.server.etcd.NodeHealth;
 import io.capstan.server.http.HttpServer;
@@ -47,6 +48,7 @@ public interface EtcdProvider {
   record Services(
       List<BindableService> all,
       CallOutcomes outcomes,
+      PortPolicy policy,
       HttpServer.Handler http,
       IntSupplier watchers,
       Runnable close) {}

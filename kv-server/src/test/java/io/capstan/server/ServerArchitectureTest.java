@@ -122,6 +122,7 @@ class ServerArchitectureTest {
   void theApiHandsOverAndDoesNotReachBehindTheCoordinatorAndTheMembership() {
     check(
         SERVER + ".api",
+        SERVER + ".budget",
         SERVER + ".config",
         SERVER + ".coordinator",
         SERVER + ".gateway",

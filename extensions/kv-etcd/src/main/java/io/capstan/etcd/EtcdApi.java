@@ -59,6 +59,7 @@ public final class EtcdApi implements EtcdProvider {
             .<BindableService>map(service -> () -> ServerInterceptors.intercept(service, outcomes))
             .toList(),
         outcomes.tracer(),
+        new EtcdPortPolicy(),
         new JsonGateway(
             tracked, callers, outcomes, new Probes(VERSION, port.health()), port.eventLoop()),
         watch::watchers,

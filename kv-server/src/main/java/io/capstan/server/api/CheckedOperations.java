@@ -41,6 +41,9 @@ public final class CheckedOperations implements LocalOperations {
 
   /** Authorizes the operation, or throws UNAUTHENTICATED, PERMISSION_DENIED or EPOCH_STALE. */
   void check(Caller caller, RequestContext context, OperationHeader header, Operation operation) {
+    Validation.checkName("cluster id", context.getClusterId());
+    Validation.checkName("user name", caller.name());
+    Validation.checkName("caller address", caller.address());
     try {
       if (operation.hasTransact()) {
         operation.getTransact().getStepsList().stream()

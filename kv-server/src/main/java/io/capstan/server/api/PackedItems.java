@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
 import io.capstan.server.coordinator.PackedPutsResponse.Answered;
 import io.capstan.server.coordinator.PackedResponse;
+import io.capstan.server.coordinator.Response;
 import io.capstan.v1.Error;
 import io.capstan.v1.Get;
 import io.capstan.v1.GetResult;
@@ -39,6 +40,14 @@ final class PackedItems {
             && puts.getValuesCount() == count
             && puts.getStampsCount() == count
             && !puts.getStampsList().contains(ByteString.EMPTY));
+  }
+
+  static int operations(RequestFrame frame) {
+    int operations = 0;
+    for (RequestFrame.Item item : frame.getItemsList()) {
+      operations += operations(item);
+    }
+    return operations;
   }
 
   static int operations(RequestFrame.Item item) {
@@ -84,6 +93,19 @@ final class PackedItems {
   /** Returns each operation as an item of its own. */
   static List<RequestFrame.Item> singles(RequestFrame.Item packed) {
     return IntStream.range(0, operations(packed)).mapToObj(i -> single(packed, i)).toList();
+  }
+
+  /** Returns the item that gives all operations of a packed or single item the same error. */
+  static ResponseFrame.Item refused(RequestFrame.Item item, Response refusal) {
+    var answer = ResponseFrame.Item.newBuilder().setOutcome(refusal.outcome());
+    if (item.hasGets()) {
+      answer.getGetsBuilder().addAllIds(item.getGets().getIdsList());
+    } else if (item.hasPuts()) {
+      answer.getPutsBuilder().addAllIds(item.getPuts().getIdsList());
+    } else {
+      answer.setId(item.getId());
+    }
+    return answer.build();
   }
 
   /** Returns the item that answers all puts. */

@@ -5,6 +5,7 @@ import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
 import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Ticker;
+import io.capstan.server.budget.StreamMemory;
 import io.capstan.server.config.Timeouts;
 import io.capstan.server.coordinator.Coordinator;
 import io.capstan.server.coordinator.InboundQueue;
@@ -20,7 +21,6 @@ import io.capstan.server.metrics.FrameOutcomes;
 import io.capstan.server.security.Caller;
 import io.capstan.server.security.ForwardedCallers;
 import io.capstan.v1.Error;
-import io.capstan.v1.Outcome;
 import io.capstan.v1.RequestContext;
 import io.capstan.v1.RequestFrame;
 import io.capstan.v1.ResponseFrame;
@@ -29,7 +29,6 @@ import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
@@ -41,7 +40,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Backpressure bounds memory when a client does not read its responses. The next frame is
  * requested only while fewer than {@code operationsMax} operations are in flight, and reads are
- * rejected with OVERLOADED while the {@link ResponseBacklog} is full.
+ * rejected with OVERLOADED while the {@link ResponseBacklog} is full. All operations of a frame are
+ * rejected if the node has no memory to retain it.
  *
  * <p>Thread safety: gRPC serializes its callbacks; operations may complete on any thread.
  */
@@ -57,21 +57,21 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
   private final InboundQueue inbound;
   private final Ticker ticker;
   private final long deadlineMaxNanos;
-  private final int operationsMax;
   private final ServerCallStreamObserver<ResponseFrame> answers;
   private final Consumer<PipelineStream> onClose;
 
   private final ResponseFramer<ResponseFrame.Item, ResponseFrame> frames;
-  private final AtomicInteger inFlight = new AtomicInteger();
-  private final ResponseBacklog backlog = new ResponseBacklog();
-  private final AtomicInteger framesToRequest = new AtomicInteger();
+  private final StreamMemory memory = StreamMemory.current();
+  private final ResponseBacklog backlog = new ResponseBacklog(memory);
+  private final PipelineIntake intake;
   private volatile @Nullable CapstanException refusal;
   private volatile boolean halfClosed;
   private volatile boolean ending;
   private volatile boolean closed;
 
   /** The state that the items of a frame share. An item is identified by its index in the frame. */
-  private record Received(RequestContext context, long arrivedNanos, FrameOutcomes outcomes) {}
+  private record Received(
+      RequestContext context, long arrivedNanos, FrameOutcomes outcomes, long operationBytes) {}
 
   /**
    * Takes ownership of the stream and requests its first frame.
@@ -104,7 +104,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     this.inbound = new InboundQueue(workers);
     this.ticker = ticker;
     this.deadlineMaxNanos = timeouts.requestDeadlineMax().toNanos();
-    this.operationsMax = operationsMax;
+    this.intake = new PipelineIntake(operationsMax, memory.requests());
     this.answers = answers;
     this.onClose = onClose;
     answers.disableAutoRequest();
@@ -146,20 +146,59 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     }
     if (isNew.test(frame.getNumber())) {
       serve(frame);
+    } else {
+      whenThereIsRoom(this::requestFrame);
     }
-    framesToRequest.incrementAndGet();
-    requestFrames();
   }
 
   private void serve(RequestFrame frame) {
-    int operations = 0;
-    for (RequestFrame.Item item : frame.getItemsList()) {
-      operations += PackedItems.operations(item);
+    long now = ticker.nanos();
+    int operations = PackedItems.operations(frame);
+    long operationBytes = memory.messageBytes() / Math.max(1, operations);
+    if (!memory.requests().tryAdd(operations * operationBytes)) {
+      refuse(receive(frame, now, 0), frame.getItemsList());
+    } else if (operations > FrameParts.OPERATIONS_MAX) {
+      intake.setDividing(true);
+      workers.execute(() -> startPart(new FrameParts(frame), now, operationBytes));
+      return;
+    } else if (operations > 0) {
+      Received received = receive(frame, now, operationBytes);
+      inbound.add(operations, () -> start(received, frame.getItemsList()));
     }
-    inFlight.addAndGet(operations);
+    whenThereIsRoom(this::requestFrame);
+  }
+
+  private Received receive(RequestFrame frame, long arrivedNanos, long operationBytes) {
+    intake.started(PackedItems.operations(frame));
     var outcomes = new FrameOutcomes(clients, frame, PackedItems::operations, ticker);
-    var received = new Received(frame.getContext(), ticker.nanos(), outcomes);
-    inbound.add(operations, () -> start(received, frame.getItemsList()));
+    return new Received(frame.getContext(), arrivedNanos, outcomes, operationBytes);
+  }
+
+  private void refuse(Received frame, List<RequestFrame.Item> items) {
+    Error error = memory.requests().shortage().error();
+    // With a message each, the refusals of a very large frame would be larger than the frame.
+    Response shortage =
+        Response.refused(
+            items.size() > FrameParts.OPERATIONS_MAX
+                ? error.toBuilder().clearMessage().build()
+                : error);
+    Flushes.after(
+        () -> {
+          for (int index = 0; index < items.size(); index++) {
+            answer(frame, index, PackedItems.refused(items.get(index), shortage));
+          }
+        });
+  }
+
+  private void startPart(FrameParts parts, long arrivedNanos, long operationBytes) {
+    RequestFrame part = parts.next();
+    Received received = receive(part, arrivedNanos, operationBytes);
+    intake.setDividing(parts.hasNext());
+    start(received, part.getItemsList());
+    whenThereIsRoom(
+        parts.hasNext()
+            ? () -> workers.execute(() -> startPart(parts, arrivedNanos, operationBytes))
+            : this::requestFrame);
   }
 
   @Override
@@ -196,6 +235,9 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
   private void check(Received frame, RequestFrame.Item item) {
     Validation.check(item.getHeader(), item.getOperation());
     authorizer.accept(frame.context(), item);
+    if (closed && !Coordinator.isWrite(item.getOperation())) {
+      throw CapstanException.of(Failure.DEADLINE_EXCEEDED, "the client has closed the pipeline");
+    }
     backlog.admit(item.getOperation());
   }
 
@@ -268,7 +310,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     try {
       check(frame, item);
     } catch (CapstanException refusal) {
-      answer(frame, index, refused(item.getId(), refusal.error()));
+      answer(frame, index, PackedItems.refused(item, Response.refused(refusal.error())));
       return;
     }
     Request request = request(frame, item);
@@ -293,13 +335,6 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
         frame.context(), item.getHeader(), item.getOperation(), user, frame.arrivedNanos() + left);
   }
 
-  private static ResponseFrame.Item refused(long id, Error error) {
-    return ResponseFrame.Item.newBuilder()
-        .setId(id)
-        .setOutcome(Outcome.newBuilder().setError(error))
-        .build();
-  }
-
   private static ResponseFrame.Item answered(long id, Response done) {
     return ResponseFrame.Item.newBuilder()
         .setId(id)
@@ -309,9 +344,13 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
   }
 
   private void answer(Received frame, int index, ResponseFrame.Item item) {
-    frame.outcomes().answered(index, item.getOutcome(), PackedItems.operations(item));
-    backlog.queued(item.getSerializedSize());
-    frames.add(item);
+    int operations = PackedItems.operations(item);
+    frame.outcomes().answered(index, item.getOutcome(), operations);
+    intake.finished(operations * frame.operationBytes());
+    if (!closed) {
+      backlog.queued(item);
+      frames.add(item);
+    }
   }
 
   private final class Outgoing implements ResponseFramer.Stream<ResponseFrame.Item, ResponseFrame> {
@@ -322,8 +361,9 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
 
     @Override
     public ResponseFrame frame(List<ResponseFrame.Item> items, int bytes) {
-      items.forEach(item -> inFlight.addAndGet(-PackedItems.operations(item)));
-      backlog.sent(bytes);
+      items.forEach(item -> intake.sent(PackedItems.operations(item)));
+      backlog.sent(items.size(), bytes);
+      intake.releaseMemory(); // before the client learns that it may send more
       return ResponseFrame.newBuilder()
           .setFormat(FORMAT)
           .setEpoch(coordinator.epoch())
@@ -335,8 +375,10 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
 
     @Override
     public void sent() {
+      intake.releaseMemory();
+      backlog.report();
       closeWhenDone();
-      requestFrames();
+      resumeIntake();
     }
   }
 
@@ -348,7 +390,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     if (refused != null) {
       markClosed();
       answers.onError(GrpcErrors.toStatus(refused.error()));
-    } else if (inFlight.get() == 0 && (halfClosed || ending)) {
+    } else if ((halfClosed || ending) && !intake.isDividing() && intake.isIdle()) {
       markClosed();
       if (halfClosed) {
         answers.onCompleted();
@@ -362,15 +404,20 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     }
   }
 
-  private void requestFrames() {
-    while (!closed && !ending && inFlight.get() < operationsMax) {
-      int waiting = framesToRequest.get();
-      if (waiting == 0) {
-        return;
-      }
-      if (framesToRequest.compareAndSet(waiting, waiting - 1)) {
-        answers.request(1);
-      }
+  private void whenThereIsRoom(Runnable step) {
+    intake.pause(step);
+    resumeIntake();
+  }
+
+  private void resumeIntake() {
+    if (!closed) {
+      intake.resume();
+    }
+  }
+
+  private void requestFrame() {
+    if (!ending) {
+      answers.request(1);
     }
   }
 }

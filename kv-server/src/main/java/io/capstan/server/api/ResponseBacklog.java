@@ -3,6 +3,7 @@ package io.capstan.server.api;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
+import io.capstan.server.budget.StreamMemory;
 import io.capstan.server.coordinator.Coordinator;
 import io.capstan.server.coordinator.Response;
 import io.capstan.server.coordinator.Scans;
@@ -21,23 +22,49 @@ final class ResponseBacklog {
   /** The size up to which a finished response is queued regardless of the backlog. */
   private static final int SMALL_ANSWER_BYTES = 4 << 10;
 
-  private final AtomicLong answerBytes = new AtomicLong();
+  /** The allowance for the objects of a queued response. */
+  private static final int ITEM_BYTES = 32;
 
-  void queued(int bytes) {
-    answerBytes.addAndGet(bytes);
+  /** The size of the backlog up to which reads start even if the node is short of memory. */
+  private static final int SMALL_BACKLOG_BYTES = 128 << 10;
+
+  private final AtomicLong answerBytes = new AtomicLong();
+  private final StreamMemory memory;
+
+  ResponseBacklog(StreamMemory memory) {
+    this.memory = memory;
   }
 
-  void sent(int bytes) {
-    answerBytes.addAndGet(-bytes);
+  void queued(ResponseFrame.Item item) {
+    answerBytes.addAndGet(item.getSerializedSize() + ITEM_BYTES);
+  }
+
+  void sent(int items, int bytes) {
+    answerBytes.addAndGet(-bytes - (long) items * ITEM_BYTES);
+  }
+
+  /** Charges the backlog to the node's budget. Calls must not overlap. */
+  void report() {
+    memory.setBacklog(answerBytes.get());
   }
 
   /** Replaces an unsendable response with an error. An oversized one would fail the stream. */
   ResponseFrame.Item sendable(Operation operation, ResponseFrame.Item item) {
     try {
-      if (operation.hasReadChanges() || overflows(item)) {
+      if (operation.hasReadChanges()) {
         admit(operation);
-        if (operation.getHistoryWrite().getLarge()
-            && item.getOutcome().getHistoryWrite().hasTransaction()) {
+      }
+      if (overflows(item)) {
+        if (isRead(operation) || item.getOutcome().getCompareAndSet().hasPresent()) {
+          // Only a compare-and-set that was not applied returns a row.
+          return item.toBuilder()
+              .clearHeader()
+              .setOutcome(Response.refused(refusal().error()).outcome())
+              .build();
+        }
+        if (item.getOutcome().getHistoryWrite().hasTransaction()
+            && (operation.getHistoryWrite().getLarge()
+                || !memory.canQueue(item.getSerializedSize()))) {
           Response applied = new Response(item.getHeader(), item.getOutcome());
           return item.toBuilder()
               .setOutcome(applied.withoutRows(refusal().error().getMessage()).outcome())
@@ -58,17 +85,26 @@ final class ResponseBacklog {
    * because one read point or one write can complete many admitted operations.
    */
   boolean overflows(ResponseFrame.Item item) {
-    return answerBytes.get() > ANSWER_BYTES_MAX && item.getSerializedSize() > SMALL_ANSWER_BYTES;
+    int size = item.getSerializedSize();
+    return size > SMALL_ANSWER_BYTES
+        && (answerBytes.get() > ANSWER_BYTES_MAX || !memory.canQueue(size));
   }
 
   /** Rejects a read while the backlog is full. */
   void admit(Operation operation) {
-    if (answerBytes.get() > ANSWER_BYTES_MAX && isRead(operation)) {
+    long queued = answerBytes.get();
+    boolean full =
+        queued > ANSWER_BYTES_MAX
+            || (queued > SMALL_BACKLOG_BYTES && !memory.canQueue(Limits.VALUE_BYTES_MAX));
+    if (full && isRead(operation)) {
       throw refusal();
     }
   }
 
   CapstanException refusal() {
+    if (answerBytes.get() <= ANSWER_BYTES_MAX) {
+      return memory.responseShortage();
+    }
     return CapstanException.of(
             Failure.OVERLOADED,
             "unread response bytes on this pipeline: %d, at most %d"

@@ -29,7 +29,26 @@ import java.util.Set;
 final class Validation {
   private static final int IDEMPOTENCY_KEY_BYTES_MAX = 255;
 
+  /** Far above the length of any cluster id, user name or address. */
+  private static final int NAME_MAX = 256;
+
   private Validation() {}
+
+  /** Validates the length of a name that errors and logs may quote. */
+  static void checkName(String what, String name) {
+    if (name.length() > NAME_MAX) {
+      throw CapstanException.of(
+          Failure.LIMIT_EXCEEDED,
+          "%s characters: %d, limit NAME_MAX = %d".formatted(what, name.length(), NAME_MAX));
+    }
+  }
+
+  /** Rejects an overlong name. Other invalid names are reported as unknown, with a suggestion. */
+  private static void keyspace(String name) {
+    if (name.length() > Limits.KEYSPACE_NAME_MAX) {
+      Limits.checkKeyspaceName(name);
+    }
+  }
 
   /** Validates an operation and its header, or throws INVALID_ARGUMENT or LIMIT_EXCEEDED. */
   static void check(OperationHeader header, Operation operation) {
@@ -74,6 +93,7 @@ final class Validation {
   }
 
   private static void checkHeader(OperationHeader header) {
+    keyspace(header.getKeyspace());
     if (header.getLevel() == Level.UNRECOGNIZED) {
       throw invalid(
           "unknown level %d; expected one of STRONG, SESSION, BOUNDED and EVENTUAL"
@@ -202,6 +222,7 @@ final class Validation {
   }
 
   private static void step(Transact.Step step) {
+    keyspace(step.getKeyspace());
     if (step.hasCheck()
         && step.getCheck().getExpectedCase() == Check.ExpectedCase.EXPECTED_NOT_SET) {
       throw invalid("a check needs a condition: a version, a value, present, or absent");

@@ -1,6 +1,9 @@
 package io.capstan.server.etcd;
 
 import io.capstan.runtime.Threads;
+import io.capstan.server.budget.BudgetedPort;
+import io.capstan.server.budget.GrpcMemory;
+import io.capstan.server.budget.PortPolicy;
 import io.capstan.server.config.HostPort;
 import io.capstan.server.config.Listener;
 import io.capstan.server.http.HttpService;
@@ -40,6 +43,7 @@ public final class SharedPort {
   private final Set<Channel> undecided = new LinkedHashSet<>();
   private final Optional<PortTls> tls;
   private final Consumer<Channel> accepted;
+  private final GrpcMemory memory;
   private final EventLoopGroup eventLoop =
       new MultiThreadIoEventLoopGroup(
           1, Threads.unblocked("capstan-etcd"), NioIoHandler.newFactory()) {
@@ -51,9 +55,10 @@ public final class SharedPort {
       };
 
   /** Creates an unbound port. {@code accepted} sees each connection before its first byte. */
-  public SharedPort(Optional<PortTls> tls, Consumer<Channel> accepted) {
+  public SharedPort(Optional<PortTls> tls, Consumer<Channel> accepted, GrpcMemory memory) {
     this.tls = tls;
     this.accepted = accepted;
+    this.memory = memory;
   }
 
   /** Runs a task on the event loop, or discards the task if the server is closed. */
@@ -74,13 +79,18 @@ public final class SharedPort {
       HostPort address,
       List<BindableService> services,
       ServerStreamTracer.Factory tracer,
+      PortPolicy policy,
       HttpService http) {
+    var budget = new BudgetedPort(memory, policy);
     NettyServerBuilder builder =
         NettyServers.builder(
                 address,
                 InsecureServerCredentials.create(),
                 eventLoop,
-                (listening, connection) -> accept(listening, connection, http))
+                (listening, connection) -> {
+                  budget.accepted(connection);
+                  accept(listening, connection, http);
+                })
             .addStreamTracerFactory(tracer)
             .addStreamTracerFactory(new CallAbort())
             // A fixed window saves the ping with which gRPC probes the bandwidth after a request.
@@ -91,7 +101,7 @@ public final class SharedPort {
                 .addTransportFilter(layer)
                 .addStreamTracerFactory(new AnonymousCalls(eventLoop)));
     return NettyServers.serve(
-        builder, services, eventLoop, e -> Listener.ETCD.cannotListen(address, e));
+        builder, budget, services, eventLoop, e -> Listener.ETCD.cannotListen(address, e));
   }
 
   private void accept(ChannelHandlerContext listening, Channel connection, HttpService http) {

@@ -2,6 +2,8 @@ package io.capstan.server.transport;
 
 import io.capstan.limits.Limits;
 import io.capstan.runtime.Threads;
+import io.capstan.server.budget.BudgetedPort;
+import io.capstan.server.budget.GrpcMemory;
 import io.capstan.server.config.HostPort;
 import io.capstan.server.config.Listener;
 import io.grpc.BindableService;
@@ -26,9 +28,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
- * A factory for Netty-based gRPC servers, each with its own event loops. Immutable.
+ * A factory for Netty-based gRPC servers, each with its own event loops. Thread-safe.
  *
  * <p>Services run on the event loops and must not block. Handing every call to another thread would
  * cost more than most calls do.
@@ -57,6 +60,7 @@ public final class NettyServers implements ServerFactory {
   private final List<ServerInterceptor> interceptors;
   private final List<ServerStreamTracer.Factory> tracers;
   private final Consumer<Channel> accepted;
+  private final BudgetedPort budget;
 
   /**
    * Creates a factory with {@code threads} event loops per server. The first interceptor is the
@@ -67,18 +71,25 @@ public final class NettyServers implements ServerFactory {
       int threads,
       List<ServerInterceptor> interceptors,
       List<ServerStreamTracer.Factory> tracers,
-      Consumer<Channel> accepted) {
+      Consumer<Channel> accepted,
+      GrpcMemory memory) {
     this.credentials = credentials;
     this.threads = threads;
     this.interceptors = List.copyOf(interceptors);
     this.tracers = List.copyOf(tracers);
     this.accepted = accepted;
+    this.budget = new BudgetedPort(memory, new DataPortPolicy());
   }
 
   /** Returns a factory for servers without TLS, for trusted networks only. */
   public static NettyServers plaintext(int threads, List<ServerInterceptor> interceptors) {
     return new NettyServers(
-        InsecureServerCredentials.create(), threads, interceptors, List.of(), connection -> {});
+        InsecureServerCredentials.create(),
+        threads,
+        interceptors,
+        List.of(),
+        connection -> {},
+        GrpcMemory.ofThisProcess());
   }
 
   @Override
@@ -95,11 +106,13 @@ public final class NettyServers implements ServerFactory {
     for (int i = interceptors.size() - 1; i >= 0; i--) {
       builder.intercept(interceptors.get(i));
     }
-    return serve(builder, services, eventLoops, e -> Listener.DATA.cannotListen(address, e));
+    return serve(
+        builder, budget, services, eventLoops, e -> Listener.DATA.cannotListen(address, e));
   }
 
   private void accept(ChannelHandlerContext listening, Channel connection) {
     accepted.accept(connection);
+    budget.accepted(connection);
     listening.fireChannelRead(connection);
   }
 
@@ -147,14 +160,16 @@ public final class NettyServers implements ServerFactory {
    */
   public static RunningServer serve(
       NettyServerBuilder builder,
+      BudgetedPort budget,
       List<BindableService> services,
       EventLoopGroup eventLoops,
       Function<IOException, RuntimeException> cannotListen) {
     HealthStatusManager health = new HealthStatusManager();
-    services.forEach(
-        service -> builder.addService(UnreadableRequests.refusedBy(service.bindService())));
-    builder.addService(health.getHealthService());
-    builder.addService(ProtoReflectionServiceV1.newInstance());
+    builder.addTransportFilter(budget);
+    Stream.concat(
+            services.stream(),
+            Stream.of(health.getHealthService(), ProtoReflectionServiceV1.newInstance()))
+        .forEach(service -> builder.addService(budget.wrap(service.bindService())));
     try {
       return new RunningServer(builder.build().start(), health, eventLoops);
     } catch (IOException e) {

@@ -7,12 +7,15 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
 import io.capstan.ring.Shards;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
+import io.capstan.server.budget.GrpcMemory;
+import io.capstan.server.config.HostPort;
 import io.capstan.server.config.ServerConfig;
 import io.capstan.server.coordinator.OneNode;
 import io.capstan.server.gateway.Gateways;
@@ -20,7 +23,9 @@ import io.capstan.server.membership.MembershipView;
 import io.capstan.server.metrics.Metrics;
 import io.capstan.server.replication.Await;
 import io.capstan.server.security.Access;
-import io.capstan.server.transport.UnreadableRequests;
+import io.capstan.server.transport.NettyServers;
+import io.capstan.server.transport.RunningServer;
+import io.capstan.transport.PlaintextChannels;
 import io.capstan.v1.Error;
 import io.capstan.v1.Get;
 import io.capstan.v1.GetRequest;
@@ -35,6 +40,7 @@ import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.InsecureServerCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -48,7 +54,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
@@ -57,6 +65,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Phaser;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -77,11 +86,10 @@ class DataServiceTest {
   private final String name = InProcessServerBuilder.generateName();
   private final KeyValueService service = service();
   private final Server server =
-      InProcessServerBuilder.forName(name)
-          .directExecutor()
-          .addService(UnreadableRequests.refusedBy(service.bindService()))
-          .build();
+      InProcessServerBuilder.forName(name).directExecutor().addService(service).build();
   private final ManagedChannel channel = InProcessChannelBuilder.forName(name).build();
+
+  private final List<Runnable> cleanups = new ArrayList<>();
 
   /** How long each request seems to have waited for a worker. */
   private volatile long waitedNanos;
@@ -116,6 +124,7 @@ class DataServiceTest {
   void stop() {
     channel.shutdownNow();
     server.shutdownNow();
+    cleanups.forEach(Runnable::run);
     workers.shutdownNow();
   }
 
@@ -418,7 +427,7 @@ class DataServiceTest {
                 new Raw(), KeyValueGrpc.getPipelineMethod().getResponseMarshaller())
             .build();
     Client client = new Client();
-    ClientCall<byte[], ResponseFrame> call = channel.newCall(raw, CallOptions.DEFAULT);
+    ClientCall<byte[], ResponseFrame> call = overNetty().newCall(raw, CallOptions.DEFAULT);
     call.start(client, new Metadata());
     call.request(1);
     call.sendMessage(new byte[] {(byte) 0xFF, (byte) 0xFF, 0x01, 0x02});
@@ -499,6 +508,99 @@ class DataServiceTest {
             .toList();
     assertTrue(failures.size() > UNANSWERED_MAX / 4, () -> failures.size() + " were refused");
     assertEquals(Set.of(Failure.OVERLOADED), Set.copyOf(failures));
+  }
+
+  @Test
+  void aVeryLargeFrameIsServedInParts() {
+    int operations = 3 * FrameParts.OPERATIONS_MAX;
+    var frame = RequestFrame.newBuilder().setFormat(1);
+    frame
+        .addItemsBuilder()
+        .setHeader(HEADER)
+        .getGetsBuilder()
+        .addAllIds(ids(operations))
+        .addAllKeys(Collections.nCopies(operations, ByteString.copyFromUtf8("k")));
+    Client client = new Client();
+    ClientCall<RequestFrame, ResponseFrame> call = open(client);
+    call.sendMessage(frame.build());
+    call.halfClose();
+    Await.until("the first part has started", () -> asked() >= FrameParts.OPERATIONS_MAX);
+    awaitQueuedWork();
+    assertEquals(FrameParts.OPERATIONS_MAX, asked());
+
+    call.request(operations);
+    assertEquals(Status.Code.OK, Await.result(client.closed).getCode());
+    assertEquals(ids(operations), client.answered());
+  }
+
+  @Test
+  void aPipelineWithoutMemoryRefusesOperationsAndStaysOpen() {
+    CompletableFuture<Void> gate = new CompletableFuture<>();
+    node.shard.readsWaitFor(gate);
+    Client client = new Client();
+    var call = overNetty().newCall(KeyValueGrpc.getPipelineMethod(), CallOptions.DEFAULT);
+    call.start(client, new Metadata());
+    call.request(UNANSWERED_MAX);
+    call.sendMessage(costlyFrame(0));
+    call.sendMessage(costlyFrame(FRAME_ITEMS));
+    Await.until("the second frame is refused", () -> client.answered().size() == FRAME_ITEMS);
+
+    gate.complete(null);
+    Await.until("the first frame is served", () -> client.answered().size() == 2 * FRAME_ITEMS);
+    call.sendMessage(costlyFrame(2 * FRAME_ITEMS));
+    call.halfClose();
+
+    assertEquals(Status.Code.OK, Await.result(client.closed).getCode());
+    assertEquals(ids(3 * FRAME_ITEMS), client.answered());
+    assertEquals(
+        Collections.nCopies(FRAME_ITEMS, Failure.OVERLOADED),
+        client.frames.stream()
+            .flatMap(frame -> frame.getItemsList().stream())
+            .filter(item -> item.getOutcome().hasError())
+            .map(item -> Failure.of(item.getOutcome().getError().getCode()))
+            .toList());
+  }
+
+  /** Returns a small frame whose unknown fields are charged half of the memory for requests. */
+  private RequestFrame costlyFrame(int firstId) {
+    var field = UnknownFieldSet.Field.newBuilder();
+    IntStream.range(0, 30_000).forEach(field::addVarint);
+    return frame(firstId)
+        .setUnknownFields(UnknownFieldSet.newBuilder().addField(99, field.build()).build())
+        .build();
+  }
+
+  @Test
+  void anOverlongKeyspaceNameIsRefusedWithoutBeingQuoted() {
+    var frame = frame(0);
+    frame.getItemsBuilder(0).getHeaderBuilder().setKeyspace("k".repeat(100_000));
+    Client client = new Client();
+    ClientCall<RequestFrame, ResponseFrame> call = open(client);
+    call.request(FRAME_ITEMS);
+    call.sendMessage(frame.build());
+    call.halfClose();
+
+    assertEquals(Status.Code.OK, Await.result(client.closed).getCode());
+    assertEquals(
+        "keyspace name characters: 100000, limit KEYSPACE_NAME_MAX = 64",
+        client.frames.element().getItems(0).getOutcome().getError().getMessage());
+  }
+
+  /** Returns a channel to the service on a real port, with the smallest memory budget. */
+  private ManagedChannel overNetty() {
+    var memory = new GrpcMemory(0, 0, () -> 0);
+    RunningServer port =
+        new NettyServers(
+                InsecureServerCredentials.create(),
+                1,
+                List.of(),
+                List.of(),
+                connection -> {},
+                memory)
+            .start(new HostPort("127.0.0.1", 0), List.of(service));
+    var channels = new PlaintextChannels(1);
+    cleanups.addAll(List.of(channels::close, port::close));
+    return channels.open("127.0.0.1:" + port.port());
   }
 
   /** Sends bytes as they are. */

@@ -11,7 +11,7 @@ final class Routes {
   /** The current prefix, and those of etcd 3.3 and 3.2, which some clients still use by default. */
   private static final List<String> PREFIXES = List.of("/v3/", "/v3beta/", "/v3alpha/");
 
-  private static final Map<String, String> METHODS =
+  static final Map<String, String> METHODS =
       Map.ofEntries(
           entry("kv/range", "Range"),
           entry("kv/put", "Put"),
