@@ -129,6 +129,14 @@ final class LateResponsesTest {
   }
 
   @Test
+  void openingASessionHasTheDeadlineOfTheWriteThatWaitsForIt() throws Exception {
+    cluster.node(1).scriptSessions();
+    var options = RequestOptions.DEFAULT.withDeadline(Duration.ofSeconds(8));
+    var unused = client.keyspaceAsync("k").with(options).put(bytes("a"), bytes("1"));
+    assertEquals(7_950, cluster.node(1).received().getHeader().getDeadlineMillis());
+  }
+
+  @Test
   void aGetThatIsSlowEverywhereIsSentToEachNodeOnce() throws Exception {
     cluster.node(2).always(Behaviour.silent());
     cluster.node(3).always(Behaviour.silent());

@@ -335,6 +335,11 @@ final class Call implements Exchange.Listener, IdWaiter {
   }
 
   @Override
+  public long leftNanos() {
+    return deadline.leftNanos();
+  }
+
+  @Override
   public void refused(CapstanException cause) {
     if (ownership.resume()) {
       identityFailed(cause);

@@ -28,8 +28,8 @@ public final class Requests implements AutoCloseable {
   /** How long opening a session is retried before the waiting writes learn why it fails. */
   private static final long OPEN_SESSION_RETRY_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  /** How long a slow node may take to open a session, which writes with any deadline share. */
-  private static final long OPEN_SESSION_NANOS = TimeUnit.SECONDS.toNanos(30);
+  /** The longest wait for a slow node to open a session, during which no other is opened. */
+  private static final long OPEN_SESSION_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
 
   private final CallContext context;
 
@@ -170,6 +170,11 @@ public final class Requests implements AutoCloseable {
           }
 
           @Override
+          public long leftNanos() {
+            return leftUntil(endNanos);
+          }
+
+          @Override
           public void refused(CapstanException cause) {
             opened.completeExceptionally(cause);
           }
@@ -198,7 +203,7 @@ public final class Requests implements AutoCloseable {
   }
 
   /** Opens a session in a shard, on behalf of the writes waiting for one. */
-  private CompletableFuture<OpenSessionResult> openSession(int shard) {
+  private CompletableFuture<OpenSessionResult> openSession(int shard, long waitNanos) {
     context.ids.retain(viewNow().layout());
     Operation open =
         Operation.newBuilder().setOpenSession(OpenSession.newBuilder().setShard(shard)).build();
@@ -207,7 +212,7 @@ public final class Requests implements AutoCloseable {
             open,
             OperationHeader.getDefaultInstance(),
             view -> sessionTarget(view, shard),
-            OPEN_SESSION_NANOS);
+            Math.max(OPEN_SESSION_RETRY_NANOS, Math.min(waitNanos, OPEN_SESSION_NANOS_MAX)));
     return Call.prerequisite(context, request, OPEN_SESSION_RETRY_NANOS)
         .start()
         .thenApply(completion -> completion.outcome().getOpenSession());

@@ -9,4 +9,7 @@ public interface IdWaiter {
 
   /** Called if no session could be opened. */
   void refused(CapstanException cause);
+
+  /** Returns the time until the write's deadline. Unlike the callbacks, it may run under a lock. */
+  long leftNanos();
 }

@@ -11,7 +11,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. Waiters are called without the lock.
  */
 final class ShardIds {
-  private final Supplier<CompletableFuture<OpenSessionResult>> opener;
+  private final LongFunction<CompletableFuture<OpenSessionResult>> opener;
 
   @GuardedBy("this")
   private @Nullable ShardSession current;
@@ -38,7 +38,7 @@ final class ShardIds {
   @GuardedBy("this")
   private final Set<IdWaiter> waiters = new LinkedHashSet<>();
 
-  ShardIds(Supplier<CompletableFuture<OpenSessionResult>> opener) {
+  ShardIds(LongFunction<CompletableFuture<OpenSessionResult>> opener) {
     this.opener = opener;
   }
 
@@ -125,7 +125,12 @@ final class ShardIds {
   }
 
   private void open() {
-    CompletableFuture<OpenSessionResult> unused = opener.get().whenComplete(this::opened);
+    CompletableFuture<OpenSessionResult> unused =
+        opener.apply(longestWaitNanos()).whenComplete(this::opened);
+  }
+
+  private synchronized long longestWaitNanos() {
+    return waiters.stream().mapToLong(IdWaiter::leftNanos).max().orElse(0);
   }
 
   private void opened(@Nullable OpenSessionResult result, @Nullable Throwable failure) {

@@ -5,15 +5,19 @@ import io.capstan.v1.OpenSessionResult;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.IntFunction;
 
 /** Allocates the request ids for all writes of one client, per shard. Thread-safe. */
 public final class WriteIds {
-  private final IntFunction<CompletableFuture<OpenSessionResult>> opener;
+  private final Opener opener;
   private final Map<Integer, ShardIds> byShard = new ConcurrentHashMap<>();
 
-  /** Creates an allocator. {@code opener} must open a shard's session or fail in bounded time. */
-  public WriteIds(IntFunction<CompletableFuture<OpenSessionResult>> opener) {
+  /** The source of sessions. */
+  public interface Opener {
+    /** Opens a session for writes that wait at most {@code waitNanos}, or fails in bounded time. */
+    CompletableFuture<OpenSessionResult> open(int shard, long waitNanos);
+  }
+
+  public WriteIds(Opener opener) {
     this.opener = opener;
   }
 
@@ -32,6 +36,6 @@ public final class WriteIds {
   }
 
   private ShardIds of(int shard) {
-    return byShard.computeIfAbsent(shard, s -> new ShardIds(() -> opener.apply(s)));
+    return byShard.computeIfAbsent(shard, s -> new ShardIds(nanos -> opener.open(s, nanos)));
   }
 }

@@ -33,7 +33,7 @@ final class WriteStateTest {
 
   private final WriteIds ids =
       new WriteIds(
-          shard ->
+          (shard, nanos) ->
               CompletableFuture.completedFuture(
                   OpenSessionResult.newBuilder().setSession(7).build()));
   private final WriteState fate = new WriteState(PUT);
@@ -54,6 +54,11 @@ final class WriteStateTest {
           @Override
           public boolean granted(WriteId id) {
             return granted.add(id);
+          }
+
+          @Override
+          public long leftNanos() {
+            return 0;
           }
 
           @Override

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /** Writes that wait for a session of their shard. */
 final class ShardIdsTest {
   private final CompletableFuture<OpenSessionResult> opened = new CompletableFuture<>();
-  private final ShardIds ids = new ShardIds(() -> opened);
+  private final ShardIds ids = new ShardIds(nanos -> opened);
   private final List<Integer> granted = new ArrayList<>();
   private final AtomicInteger comparisons = new AtomicInteger();
 
@@ -61,6 +61,11 @@ final class ShardIdsTest {
     @Override
     public boolean granted(WriteId id) {
       return granted.add(number);
+    }
+
+    @Override
+    public long leftNanos() {
+      return 0;
     }
 
     @Override

@@ -34,10 +34,13 @@ import java.util.random.RandomGenerator;
  * CapstanException}, and their dependents must not block. Immutable.
  */
 public final class GatewayHistory implements HistoryOperations {
-  /** The timeout of a read or renewal in a call without a deadline. */
+  /** The timeout of a read in a call without a deadline. */
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-  /** The timeout of other writes in a call without a deadline. It allows for a large delete. */
+  /**
+   * The timeout of a write in a call without a deadline. It allows for a large delete or slow
+   * disks.
+   */
   private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(30);
 
   private static final int OVERLOAD_ATTEMPTS = 40;
@@ -205,9 +208,7 @@ public final class GatewayHistory implements HistoryOperations {
       if (store.deadline != null) {
         return Duration.ofNanos(Math.max(1, store.deadline.timeRemaining(TimeUnit.NANOSECONDS)));
       }
-      return operation.hasHistoryWrite() && !operation.getHistoryWrite().hasKeepAlive()
-          ? WRITE_TIMEOUT
-          : TIMEOUT;
+      return operation.hasHistoryWrite() ? WRITE_TIMEOUT : TIMEOUT;
     }
 
     private void answered(Response response) {

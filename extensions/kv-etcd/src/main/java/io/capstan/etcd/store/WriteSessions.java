@@ -29,7 +29,7 @@ import java.util.function.Supplier;
  * Unlike an idempotency key, an id costs no record of its own. Thread-safe.
  */
 final class WriteSessions {
-  private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration OPEN_TIMEOUT_MIN = Duration.ofSeconds(5);
   private static final int WAITING_BYTES_MAX = 4 << 20;
   private static final int WRITE_BYTES_MIN = 1 << 10;
 
@@ -45,7 +45,8 @@ final class WriteSessions {
   CompletionStage<Response> execute(
       Caller caller, OperationHeader header, Operation write, Supplier<Duration> timeLeft) {
     int shard = write.getHistoryWrite().getShard();
-    var opened = byUser.computeIfAbsent(caller.name(), user -> open(caller, header, shard));
+    var opened =
+        byUser.computeIfAbsent(caller.name(), user -> open(caller, header, shard, timeLeft.get()));
     if (!opened.isDone() && !mayWait(write, opened)) {
       return gateway.execute(caller, header, write, timeLeft.get());
     }
@@ -96,10 +97,12 @@ final class WriteSessions {
         .whenComplete((response, failure) -> session.release(id));
   }
 
-  private CompletableFuture<Session> open(Caller caller, OperationHeader header, int shard) {
+  private CompletableFuture<Session> open(
+      Caller caller, OperationHeader header, int shard, Duration timeLeft) {
+    Duration timeout = timeLeft.compareTo(OPEN_TIMEOUT_MIN) > 0 ? timeLeft : OPEN_TIMEOUT_MIN;
     var open = Operation.newBuilder().setOpenSession(OpenSession.newBuilder().setShard(shard));
     return gateway
-        .execute(caller, pinnedTo(shard, header).build(), open.build(), OPEN_TIMEOUT)
+        .execute(caller, pinnedTo(shard, header).build(), open.build(), timeout)
         .thenApply(response -> new Session(response.outcome()))
         .toCompletableFuture();
   }

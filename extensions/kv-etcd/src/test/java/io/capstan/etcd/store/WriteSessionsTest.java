@@ -28,10 +28,14 @@ class WriteSessionsTest {
 
   private final WriteSessions sessions =
       new WriteSessions(
-          (caller, header, operation, timeout) -> serve(header.getRequestId(), operation));
+          (caller, header, operation, timeout) ->
+              timeout.compareTo(this.latency) < 0
+                  ? completedFuture(refusal(Failure.OUTCOME_UNKNOWN))
+                  : serve(header.getRequestId(), operation));
   private final List<String> ids = new ArrayList<>();
   private final List<CompletableFuture<Response>> writes = new ArrayList<>();
   private Duration timeLeft = Duration.ofSeconds(1);
+  private Duration latency = Duration.ZERO;
   private int opened;
   private boolean leaderless;
 
@@ -40,6 +44,14 @@ class WriteSessionsTest {
     timeLeft = Duration.ofNanos(1);
     assertEquals(Failure.DEADLINE_EXCEEDED.proto(), write("ann").outcome().getError().getCode());
     assertEquals(List.of(), ids);
+  }
+
+  @Test
+  void aSessionMayTakeAsLongToOpenAsItsFirstWriteAllows() {
+    latency = Duration.ofSeconds(7);
+    timeLeft = Duration.ofSeconds(20);
+    write("ann");
+    assertEquals(List.of("1:1 from 1"), ids);
   }
 
   @Test
