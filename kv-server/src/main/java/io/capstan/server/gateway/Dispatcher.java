@@ -92,6 +92,12 @@ public final class Dispatcher {
     return known.isEmpty() ? leaderHints.getOrDefault(shard.getId(), "") : known;
   }
 
+  /** Returns true if the local replica names the node as the leader of the destination's shard. */
+  boolean isKnownLeader(String node, Destination destination) {
+    Shard shard = destination.shard();
+    return shard != null && leaders.apply(shard.getId()).equals(node);
+  }
+
   /** Records a shard's leader, for use while this node has no replica that knows it. */
   void noteLeader(Shard shard, String node) {
     leaderHints.put(shard.getId(), node);

@@ -57,7 +57,8 @@ public final class Gateway {
       Ticker ticker,
       ScheduledExecutorService timers) {
     this.environment =
-        new RoutedCall.Environment(cluster, nodes, timeouts.peerCall().toNanos(), ticker, timers);
+        new RoutedCall.Environment(
+            cluster, nodes, timeouts.peerCall().toNanos(), ticker, timers, new HedgeTimer(timers));
     this.timeoutMax = timeouts.requestDeadlineMax();
     this.pending = new PendingBytes(pendingBytesMax);
     this.relay = new Relay(environment, shards, pending);

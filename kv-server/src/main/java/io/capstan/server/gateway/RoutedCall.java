@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -32,11 +32,18 @@ import org.jspecify.annotations.Nullable;
  * definitely had no effect, or if it has an idempotency key or a request id. After an attempt with
  * an unknown outcome, only a recorded error is reported as definite (protocols.md R7).
  *
- * <p>Thread safety: each attempt starts after the previous one has completed.
+ * <p>A repeatable request that needs the leader is hedged if its node is slow and may no longer
+ * lead. The overdue attempt stays open: its success counts, and a write is not refused before it
+ * ends.
+ *
+ * <p>Thread safety: one thread at a time runs the call. The next one is the thread that clears
+ * {@code current}, which is either the response's or the sweep's.
  */
 final class RoutedCall {
   private static final long FIRST_PAUSE_MILLIS = 10;
   private static final long PAUSE_MILLIS_MAX = 100;
+  private static final long HEDGE_PAUSE_MILLIS = 250;
+  private static final long HEDGE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** The refusals that another node, or the same node after an election, may not repeat. */
   private static final Set<Failure> TRY_ELSEWHERE =
@@ -59,14 +66,22 @@ final class RoutedCall {
       Dispatcher nodes,
       long retryNanos,
       Ticker ticker,
-      ScheduledExecutorService timers) {}
+      ScheduledExecutorService timers,
+      HedgeTimer hedges) {}
+
+  /** An attempt, whose response never fails and arrives by the deadline. */
+  private record Attempt(
+      String node, Destination destination, long sentNanos, CompletableFuture<Response> response) {}
 
   private final Environment environment;
   private final Caller caller;
-  private final long retryUntilNanos;
+  private final long retryLimitNanos;
   private final CompletableFuture<Response> result = new CompletableFuture<>();
   private final List<String> tried = new ArrayList<>(1);
-  private Request request;
+  private final List<Attempt> overdue = new ArrayList<>(0);
+  private final AtomicReference<@Nullable Attempt> current = new AtomicReference<>();
+  private volatile Request request;
+  private long retriesSinceNanos;
   private long pauseMillis = FIRST_PAUSE_MILLIS;
   private boolean mayHaveHappened;
   private boolean awaitedKeyspace;
@@ -78,8 +93,8 @@ final class RoutedCall {
     this.request = request;
     long now = environment.ticker().nanos();
     // A refusal must reach the caller before its deadline, or the caller could not rely on it.
-    this.retryUntilNanos =
-        now + Math.min(environment.retryNanos(), (request.deadlineNanos() - now) / 4 * 3);
+    this.retryLimitNanos = now + (request.deadlineNanos() - now) / 4 * 3;
+    this.retriesSinceNanos = now;
   }
 
   /** Executes a checked request. The stage never fails. */
@@ -92,11 +107,16 @@ final class RoutedCall {
   /** Tries the node that the last refusal suggested, or else the best remaining one. */
   private void attempt(String suggested) {
     try {
+      if (!overdue.isEmpty() && resumeOverdue()) {
+        return;
+      }
       Dispatcher nodes = environment.nodes();
       ClusterState state = environment.cluster().get();
       Destination destination = locate(state);
       if (destination == null || !mayForward(state)) {
-        send(nodes.self(), destination, this::finishLocal);
+        var unused =
+            send(nodes.self(), destination, environment.ticker().nanos())
+                .thenAccept(this::finishLocal);
         return;
       }
       boolean follow = !suggested.isEmpty() && nodes.isUsable(suggested, tried);
@@ -105,10 +125,71 @@ final class RoutedCall {
         endRound(destination);
       } else {
         tried.add(node);
-        send(node, destination, response -> answered(node, destination, response));
+        long now = environment.ticker().nanos();
+        await(new Attempt(node, destination, now, send(node, destination, now)));
       }
     } catch (RuntimeException failure) {
       finish(Gateway.refused(failure));
+    }
+  }
+
+  /** Handles an overdue attempt that has ended, or else skips their nodes and returns false. */
+  private boolean resumeOverdue() {
+    retriesSinceNanos = environment.ticker().nanos();
+    for (Attempt attempt : List.copyOf(overdue)) {
+      if (attempt.response().isDone()) {
+        overdue.remove(attempt);
+        answered(attempt, attempt.response().join());
+        return true;
+      }
+      tried.add(attempt.node());
+    }
+    return false;
+  }
+
+  private void await(Attempt attempt) {
+    if (mayHedge(attempt)) {
+      environment.hedges().add(this);
+    }
+    current.set(attempt);
+    var unused =
+        attempt
+            .response()
+            .thenAccept(
+                response -> {
+                  if (takeOver(attempt) || !response.outcome().hasError()) {
+                    answered(attempt, response);
+                  }
+                });
+  }
+
+  private boolean mayHedge(Attempt attempt) {
+    return attempt.destination().needsLeader() && isRepeatable();
+  }
+
+  /** Returns true for the one thread that continues the call after the attempt. */
+  private boolean takeOver(Attempt attempt) {
+    boolean won = current.compareAndSet(attempt, null);
+    if (won && mayHedge(attempt)) {
+      environment.hedges().remove(this);
+    }
+    return won;
+  }
+
+  /** Continues without the current attempt if it is slow, and its node is not known to lead. */
+  void hedgeIfDue() {
+    Attempt slow = current.get();
+    long now = environment.ticker().nanos();
+    long pollNanos =
+        TimeUnit.MILLISECONDS.toNanos(request.operation().getReadChanges().getWaitMillis());
+    if (slow != null
+        && now - slow.sentNanos() >= HEDGE_NANOS + pollNanos
+        && retryLimitNanos - now > 0
+        && !environment.nodes().isKnownLeader(slow.node(), slow.destination())
+        && takeOver(slow)) {
+      overdue.add(slow);
+      pinKeyspace(slow.destination());
+      attempt("");
     }
   }
 
@@ -140,8 +221,9 @@ final class RoutedCall {
   }
 
   /** Returns true if a second attempt is harmless. A session that is opened twice just expires. */
-  private boolean isDeduplicated() {
-    return hasKey()
+  private boolean isRepeatable() {
+    return !Coordinator.isWrite(request.operation())
+        || hasKey()
         || request.header().getRequestId().getSession() != 0
         || request.operation().hasOpenSession();
   }
@@ -150,18 +232,17 @@ final class RoutedCall {
     return !request.header().getIdempotencyKey().isEmpty();
   }
 
-  private void send(String node, @Nullable Destination destination, Consumer<Response> then) {
+  private CompletableFuture<Response> send(
+      String node, @Nullable Destination destination, long nowNanos) {
     Request sent =
         destination == null
             ? request
             : Gateway.derive(request, destination.header(), request.operation());
-    var unused =
-        environment
-            .nodes()
-            .send(node, caller, sent, environment.ticker().nanos())
-            .whenComplete(
-                (response, failure) ->
-                    then.accept(failure == null ? response : Gateway.refused(failure)));
+    return environment
+        .nodes()
+        .send(node, caller, sent, nowNanos)
+        .exceptionally(Gateway::refused)
+        .toCompletableFuture();
   }
 
   /** Restores the requested level in the receipt of a read that was relayed as STRONG. */
@@ -199,24 +280,37 @@ final class RoutedCall {
     return Response.refused(error.toBuilder().setMessage(error.getMessage() + advice).build());
   }
 
-  private void answered(String node, Destination destination, Response response) {
+  /** Handles a response. Any thread may report a success. */
+  private void answered(Attempt attempt, Response response) {
+    Destination destination = attempt.destination();
     if (!response.outcome().hasError()) {
       Shard shard = destination.shard();
       if (shard != null && destination.needsLeader()) {
-        environment.nodes().noteLeader(shard, node);
+        environment.nodes().noteLeader(shard, attempt.node());
       }
       result.complete(withLevelAsked(destination, response));
-      return;
+    } else if (!result.isDone()) {
+      long now = environment.ticker().nanos();
+      if (lastError == null || now - attempt.sentNanos() > environment.retryNanos() / 2) {
+        retriesSinceNanos = now; // an election may only start now
+      }
+      failed(destination, response);
     }
+  }
+
+  private void failed(Destination destination, Response response) {
     Error error = response.outcome().getError();
     Failure failure = Failure.of(error.getCode());
     boolean isWrite = Coordinator.isWrite(request.operation());
-    boolean repeatable = failure == Failure.OUTCOME_UNKNOWN && (!isWrite || isDeduplicated());
+    boolean repeatable =
+        (failure == Failure.OUTCOME_UNKNOWN && isRepeatable())
+            || (failure == Failure.OVERLOADED && !overdue.isEmpty());
     if (isWrite && !failure.definite()) {
       mayHaveHappened = true;
       pinKeyspace(destination);
-    } else if (failure.recorded()) {
+    } else if (failure.recorded() || (!isWrite && !failure.mayPass())) {
       mayHaveHappened = false;
+      overdue.clear(); // they cannot change the outcome
     }
     lastError = error;
     if (!repeatable && !TRY_ELSEWHERE.contains(failure)) {
@@ -240,7 +334,7 @@ final class RoutedCall {
     // EVENTUAL keyspaces have no election to wait for, but at most a reconnect.
     boolean mayImprove =
         destination.shard() != null || (tried.isEmpty() && pauseMillis < PAUSE_MILLIS_MAX);
-    long millis = pauseMillis;
+    long millis = overdue.isEmpty() ? pauseMillis : HEDGE_PAUSE_MILLIS;
     pauseMillis = Math.min(2 * millis, PAUSE_MILLIS_MAX);
     if (mayImprove && hasTime(millis)) {
       nextRoundAfter(millis);
@@ -250,7 +344,8 @@ final class RoutedCall {
   }
 
   private boolean hasTime(long millis) {
-    return retryUntilNanos - environment.ticker().nanos() > TimeUnit.MILLISECONDS.toNanos(millis);
+    long then = environment.ticker().nanos() + TimeUnit.MILLISECONDS.toNanos(millis);
+    return retryLimitNanos - then > 0 && then - retriesSinceNanos < environment.retryNanos();
   }
 
   private void nextRoundAfter(long millis) {
@@ -279,6 +374,11 @@ final class RoutedCall {
   }
 
   private void finish(Response response) {
-    result.complete(mayHaveHappened ? response.afterEarlierAttempt() : response);
+    if (overdue.isEmpty() || !response.outcome().hasError()) {
+      result.complete(mayHaveHappened ? response.afterEarlierAttempt() : response);
+    } else {
+      var responses = overdue.stream().map(Attempt::response).toArray(CompletableFuture<?>[]::new);
+      var unused = CompletableFuture.anyOf(responses).thenRun(() -> attempt(""));
+    }
   }
 }

@@ -28,6 +28,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -71,6 +72,7 @@ final class ForwardingStream implements ClientResponseObserver<RequestFrame, Res
   private final PeerConnection connection;
   private final Environment environment;
   private final Runnable wakeWriter = this::scheduleFlush;
+  private final AtomicLong framesReceived = new AtomicLong();
   private volatile boolean open;
   private volatile @Nullable String brokenBy;
 
@@ -188,6 +190,7 @@ final class ForwardingStream implements ClientResponseObserver<RequestFrame, Res
 
   @Override
   public void onNext(ResponseFrame frame) {
+    framesReceived.incrementAndGet();
     Flushes.after(() -> frame.getItemsList().forEach(this::complete));
   }
 
@@ -247,7 +250,9 @@ final class ForwardingStream implements ClientResponseObserver<RequestFrame, Res
     }
   }
 
+  /** Aborts the stream unless the node responds in time, to the probe or to any operation. */
   private void probe() {
+    long framesBefore = framesReceived.get();
     var request =
         ClockRequest.newBuilder().setClusterId(environment.context().get().getClusterId());
     Deadline deadline = Deadline.after(environment.timeout().toNanos(), TimeUnit.NANOSECONDS);
@@ -256,7 +261,9 @@ final class ForwardingStream implements ClientResponseObserver<RequestFrame, Res
             .send(PeerGrpc.getClockMethod(), request.build(), deadline)
             .whenComplete(
                 (clock, failure) -> {
-                  if (failure != null && deadline.isExpired()) {
+                  if (failure != null
+                      && deadline.isExpired()
+                      && framesReceived.get() == framesBefore) {
                     abort("it has stopped responding");
                   }
                 });

@@ -33,6 +33,7 @@ import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -53,6 +54,7 @@ class GatewayTest {
   private final OperationHeader.Builder header = OperationHeader.newBuilder().setKeyspace("strong");
   private final ScriptedNodes nodes = new ScriptedNodes();
   private final AtomicLong nanos = new AtomicLong();
+  private volatile String leader = "n2";
   private volatile ClusterState state = Gateways.cluster(9);
 
   @Test
@@ -176,8 +178,73 @@ class GatewayTest {
     }
   }
 
+  @Test
+  void onlyRepeatableRequestsFollowANewLeaderWhileTheOldOneIsSilent() {
+    Gateway gateway = gateway(Runnable::run);
+    var late = new CompletableFuture<ResponseFrame.Item>();
+    var plain = held(gateway, INCREMENT, late);
+    header.setLevel(Level.LEVEL_STRONG);
+    var read = held(gateway, GET, late);
+    header.setIdempotencyKey("a");
+    var keyed = held(gateway, INCREMENT, late);
+    changeLeaderAfter(6);
+    assertNull(failureIn(read));
+    assertNull(failureIn(keyed));
+    late.completeExceptionally(CapstanException.of(OUTCOME_UNKNOWN, "scripted"));
+    assertEquals(OUTCOME_UNKNOWN, failureIn(plain));
+    assertEquals(List.of("n2", "n2", "n2", "n1", "n1"), nodes.visited);
+  }
+
+  @Test
+  void aLateSuccessCountsAfterTheHedgeWasRefused() {
+    var late = new CompletableFuture<ResponseFrame.Item>();
+    var write = writeWithRefusedHedge(late);
+    late.complete(ResponseFrame.Item.getDefaultInstance());
+    assertNull(failureIn(write));
+  }
+
+  @Test
+  void aRefusedHedgeLeavesAnUnansweredWriteUnknown() {
+    var late = new CompletableFuture<ResponseFrame.Item>();
+    var write = writeWithRefusedHedge(late);
+    changeLeaderAfter(20);
+    late.completeExceptionally(CapstanException.of(OUTCOME_UNKNOWN, "scripted"));
+    assertEquals(OUTCOME_UNKNOWN, failureIn(write));
+  }
+
+  @Test
+  void aSlowRefusalDoesNotUseUpTheTimeForRetries() {
+    var late = new CompletableFuture<ResponseFrame.Item>();
+    var write = held(gateway(Runnable::run), INCREMENT, late);
+    changeLeaderAfter(6);
+    late.completeExceptionally(CapstanException.of(NOT_LEADER, "scripted"));
+    assertNull(failureIn(write));
+  }
+
+  private CompletionStage<Response> writeWithRefusedHedge(
+      CompletableFuture<ResponseFrame.Item> late) {
+    header.setIdempotencyKey("a");
+    nodes.failures.add(Failure.DISK_FULL);
+    var write = held(gateway(Runnable::run), INCREMENT, late);
+    changeLeaderAfter(2);
+    Await.until("the hedge is refused", nodes.failures::isEmpty);
+    assertEquals(List.of(1), nodes.incarnations);
+    return write;
+  }
+
+  private CompletionStage<Response> held(
+      Gateway gateway, Operation operation, CompletableFuture<ResponseFrame.Item> response) {
+    nodes.held.add(response);
+    return gateway.execute(Caller.current(), header.build(), operation, Duration.ofSeconds(20));
+  }
+
+  private void changeLeaderAfter(int seconds) {
+    nanos.addAndGet(Duration.ofSeconds(seconds).toNanos());
+    leader = "n1";
+  }
+
   private Gateway gateway(Executor workers) {
-    Dispatcher dispatcher = new Dispatcher("n1", nodes, workers, nodes, shard -> "n2");
+    Dispatcher dispatcher = new Dispatcher("n1", nodes, workers, nodes, shard -> leader);
     return new Gateway(
         () -> state,
         dispatcher,
@@ -205,6 +272,10 @@ class GatewayTest {
   /** Nodes that fail as scripted and then succeed. Each attempt takes half a second. */
   private final class ScriptedNodes implements LocalOperations, Forwarder {
     Outcome success = Outcome.getDefaultInstance();
+
+    /** The responses to the next forwarded requests, which the test completes. */
+    final Queue<CompletableFuture<ResponseFrame.Item>> held = new ConcurrentLinkedQueue<>();
+
     final Queue<Failure> failures = new ConcurrentLinkedQueue<>();
     final List<Integer> incarnations = new CopyOnWriteArrayList<>();
     final List<String> visited = new CopyOnWriteArrayList<>();
@@ -221,6 +292,11 @@ class GatewayTest {
     @Override
     public CompletionStage<ResponseFrame.Item> forward(
         String nodeId, RequestFrame.Item.Builder item, long deadlineNanos) {
+      var response = held.poll();
+      if (response != null) {
+        visited.add(nodeId);
+        return response;
+      }
       return completedFuture(
           ResponseFrame.Item.newBuilder().setOutcome(visit(nodeId, item.getHeader())).build());
     }
