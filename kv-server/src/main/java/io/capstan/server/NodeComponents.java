@@ -59,6 +59,7 @@ import io.capstan.server.tracing.Tracing;
 import io.capstan.server.transaction.Leaders;
 import io.capstan.server.transaction.Participant;
 import io.capstan.server.transaction.Resolver;
+import io.capstan.server.transaction.RunningAttempts;
 import io.capstan.server.transaction.TransactionCoordinator;
 import io.capstan.server.transport.FormatRanges;
 import io.capstan.server.transport.Greeting;
@@ -226,14 +227,17 @@ final class NodeComponents {
             runtime.timers());
     view.listen(state -> links.refresh());
     Leaders known = new Leaders(id, shards::leader);
+    RunningAttempts running = new RunningAttempts();
     Participant participant =
-        new Participant(shards::replica, known, lockWaits, disk, shardTime, threads.workers());
+        new Participant(
+            shards::replica, known, running, lockWaits, disk, shardTime, threads.workers());
     leaders = new LeaderCalls(id, view, shards::leader, participant, links, runtime);
     resolver = new Resolver(view, shards::replica, known, leaders, seams.ticker());
     transactions =
         new TransactionCoordinator(
             known,
             substitutes.transactionCalls(leaders),
+            running,
             resolver,
             lockWaits,
             seams.ticker(),

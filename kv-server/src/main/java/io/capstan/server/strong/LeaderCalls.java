@@ -6,23 +6,29 @@ import com.google.protobuf.Parser;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
+import io.capstan.log.v1.TransactionCommand;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.peer.v1.ShardCommand;
 import io.capstan.protocol.Feature;
 import io.capstan.server.membership.ClusterState;
+import io.capstan.server.replication.Alarms.Alarm;
 import io.capstan.server.replication.ReplicaRuntime;
 import io.capstan.server.transport.ReplicaPeers;
 import io.capstan.v1.Shard;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The client that finds a shard's leader on any node for an internal command, and its server.
@@ -34,12 +40,23 @@ public final class LeaderCalls implements ShardCalls {
 
   private static final long RETRY_MILLIS = 20;
 
+  /** The time after which other replicas are asked too, and the pause between such hedges. */
+  private static final long HEDGE_MILLIS = 500;
+
+  private static final long PREPARE_SEARCH_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long TRANSACTION_SEARCH_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  /** Enough to pass a node that is down and follow a hint, however slow the network is. */
+  private static final int SEARCH_ATTEMPTS_MIN = 3;
+
   private final String self;
   private final Supplier<ClusterState> cluster;
   private final IntFunction<String> knownLeaders;
   private final ShardCalls local;
   private final ReplicaPeers peers;
   private final ReplicaRuntime runtime;
+
+  /** The node to ask first for each shard, unless the local replica knows the leader. */
   private final Map<Integer, String> lastTried = new ConcurrentHashMap<>();
 
   /**
@@ -112,13 +129,31 @@ public final class LeaderCalls implements ShardCalls {
     }
   }
 
-  /** The attempts of one command, each of which starts after the previous one has ended. */
+  /**
+   * Returns how long a command looks for a leader while no node holds it. A prepare does not wait
+   * for an election, because its transaction holds locks in other shards.
+   */
+  private static long searchNanos(Command command) {
+    TransactionCommand message = command.getTransaction();
+    if (!command.hasTransaction() || message.hasPause()) {
+      return Long.MAX_VALUE;
+    }
+    return message.hasPrepare() ? PREPARE_SEARCH_NANOS : TRANSACTION_SEARCH_NANOS;
+  }
+
+  /**
+   * The attempts of one command. Each starts when the previous one has failed or is overdue.
+   * Overdue attempts stay open, and the first outcome wins.
+   */
   private final class Call {
     private final CompletableFuture<WriteOutcome> result = new CompletableFuture<>();
+    private final Set<String> holders = ConcurrentHashMap.newKeySet();
+    private final long startNanos = runtime.ticker().nanos();
     private final int shard;
     private final Command command;
     private final long deadlineNanos;
     private int guesses;
+    private int attempts;
 
     Call(int shard, Command command, long deadlineNanos) {
       this.shard = shard;
@@ -127,29 +162,103 @@ public final class LeaderCalls implements ShardCalls {
     }
 
     void attempt(String suggested) {
-      var unused =
-          CompletableFuture.completedFuture(suggested)
-              .thenCompose(node -> send(node.isEmpty() ? guess() : node))
-              .whenComplete(
-                  (outcome, failure) -> {
-                    if (failure == null) {
-                      result.complete(outcome);
-                    } else {
-                      retry(CapstanException.from(failure));
-                    }
-                  });
+      if (result.isDone()) {
+        return;
+      }
+      attempts++;
+      String node;
+      try {
+        node = suggested.isEmpty() || holders.contains(suggested) ? guess() : suggested;
+      } catch (CapstanException noReplica) {
+        retry(noReplica, pauseMillis());
+        return;
+      }
+      new Attempt(node).start();
     }
 
+    /** Returns the next replica in turn that does not hold the command. */
     private String guess() {
       Shard placed = cluster.get().layout().find(shard);
       if (placed == null) {
         throw CapstanException.of(Failure.UNAVAILABLE, "the shard is new or has been removed");
       }
-      return placed.getReplicas(guesses++ % placed.getReplicasCount());
+      List<String> free =
+          placed.getReplicasList().stream().filter(node -> !holders.contains(node)).toList();
+      if (free.isEmpty()) {
+        throw CapstanException.of(Failure.UNAVAILABLE, "no replica has responded");
+      }
+      return free.get(guesses++ % free.size());
+    }
+
+    /** One attempt. Its failure or its alarm continues the call, whichever comes first. */
+    private final class Attempt {
+      private final AtomicBoolean continued = new AtomicBoolean();
+      private final Alarm alarm =
+          runtime.scheduler().alarms().create(() -> runtime.replies().execute(this::overdue));
+      private final String node;
+
+      Attempt(String node) {
+        this.node = node;
+      }
+
+      void start() {
+        holders.add(node);
+        lastTried.put(shard, node);
+        setAlarm();
+        var unused =
+            CompletableFuture.completedFuture(node)
+                .thenCompose(Call.this::send)
+                .whenComplete(this::ended);
+      }
+
+      private void setAlarm() {
+        long now = runtime.ticker().nanos();
+        alarm.setNoLaterThan(
+            now + Math.min(TimeUnit.MILLISECONDS.toNanos(HEDGE_MILLIS), deadlineNanos - now));
+      }
+
+      private void overdue() {
+        String leader = knownLeaders.apply(shard);
+        if (leader.equals(node) && millisLeft() > 0 && !continued.get()) {
+          setAlarm();
+        } else if (continued.compareAndSet(false, true)) {
+          askOthersFirst();
+          retry(
+              CapstanException.of(Failure.UNAVAILABLE, "node " + node + " did not respond")
+                  .withTryNode(leader),
+              0);
+        }
+      }
+
+      private void askOthersFirst() {
+        Shard placed = cluster.get().layout().find(shard);
+        if (placed != null) {
+          int next = placed.getReplicasList().indexOf(node) + 1;
+          lastTried.replace(shard, node, placed.getReplicas(next % placed.getReplicasCount()));
+        }
+      }
+
+      private void ended(@Nullable WriteOutcome outcome, @Nullable Throwable failure) {
+        boolean isCurrent = continued.compareAndSet(false, true);
+        alarm.cancel();
+        if (failure == null) {
+          lastTried.put(shard, node);
+          result.complete(outcome);
+          return;
+        }
+        CapstanException cause = CapstanException.from(failure);
+        holders.remove(node);
+        askOthersFirst();
+        if (!cause.failure().retryable() && cause.failure().definite()) {
+          result.completeExceptionally(cause);
+        } else if (isCurrent) {
+          String hint = cause.error().getTryNode();
+          retry(cause, hint.isEmpty() || holders.contains(hint) ? pauseMillis() : RETRY_MILLIS);
+        }
+      }
     }
 
     private CompletionStage<WriteOutcome> send(String node) {
-      lastTried.put(shard, node);
       if (node.equals(self)) {
         return local.call(shard, command, deadlineNanos);
       }
@@ -159,39 +268,36 @@ public final class LeaderCalls implements ShardCalls {
               .setShard(shard)
               .setCommand(command.toByteString())
               .setTimeoutMillis((int) millisLeft());
-      CompletableFuture<WriteOutcome> reply =
-          peers
-              .replicate(node, ReplicaRequest.newBuilder().setShardCommand(request))
-              .thenApply(answer -> parse(answer.getShardOutcome(), WriteOutcome.parser()))
-              .toCompletableFuture();
-      var timeout =
-          runtime
-              .scheduler()
-              .alarms()
-              .create(
-                  () ->
-                      reply.completeExceptionally(
-                          CapstanException.of(
-                              Failure.OUTCOME_UNKNOWN, "node " + node + " did not respond")));
-      timeout.setNoLaterThan(deadlineNanos);
-      return reply.whenComplete((outcome, failure) -> timeout.cancel());
+      return peers
+          .replicate(node, ReplicaRequest.newBuilder().setShardCommand(request))
+          .thenApply(answer -> parse(answer.getShardOutcome(), WriteOutcome.parser()));
     }
 
     private long millisLeft() {
       return Math.max(0, TimeUnit.NANOSECONDS.toMillis(deadlineNanos - runtime.ticker().nanos()));
     }
 
-    private void retry(CapstanException cause) {
-      lastTried.remove(shard);
-      if (!cause.failure().retryable() && cause.failure().definite()) {
-        result.completeExceptionally(cause);
-      } else if (millisLeft() > RETRY_MILLIS && !cluster.get().isRetired(shard)) {
+    private long pauseMillis() {
+      return holders.isEmpty() ? RETRY_MILLIS : Math.min(HEDGE_MILLIS, millisLeft());
+    }
+
+    private boolean hasTime() {
+      if (!holders.isEmpty()) {
+        return millisLeft() > 0;
+      }
+      return millisLeft() > RETRY_MILLIS
+          && (attempts < SEARCH_ATTEMPTS_MIN
+              || runtime.ticker().nanos() - startNanos < searchNanos(command));
+    }
+
+    private void retry(CapstanException cause, long pauseMillis) {
+      if (hasTime() && !cluster.get().isRetired(shard)) {
         Runnable again = () -> attempt(cause.error().getTryNode());
         var unused =
             runtime
                 .timers()
                 .schedule(
-                    () -> runtime.replies().execute(again), RETRY_MILLIS, TimeUnit.MILLISECONDS);
+                    () -> runtime.replies().execute(again), pauseMillis, TimeUnit.MILLISECONDS);
       } else {
         result.completeExceptionally(
             CapstanException.of(

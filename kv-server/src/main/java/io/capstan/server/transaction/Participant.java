@@ -38,6 +38,7 @@ public final class Participant implements ShardCalls {
 
   private final IntFunction<@Nullable ShardReplica> replicas;
   private final Leaders leaders;
+  private final RunningAttempts running;
   private final LockWaits waits;
   private final DiskGuard disk;
   private final InstantSource clock;
@@ -55,12 +56,14 @@ public final class Participant implements ShardCalls {
   public Participant(
       IntFunction<@Nullable ShardReplica> replicas,
       Leaders leaders,
+      RunningAttempts running,
       LockWaits waits,
       DiskGuard disk,
       InstantSource clock,
       Executor workers) {
     this.replicas = replicas;
     this.leaders = leaders;
+    this.running = running;
     this.waits = waits;
     this.disk = disk;
     this.clock = clock;
@@ -79,6 +82,10 @@ public final class Participant implements ShardCalls {
       throw CapstanException.of(Failure.DISK_FULL, disk.refusal());
     }
     TransactionCommand message = command.getTransaction();
+    if (message.hasInquire() && running.contains(message.getAttempt())) {
+      return CompletableFuture.completedFuture(
+          Steps.CONFLICT); // not applied, so a later sweep asks again
+    }
     return switch (message.getKindCase()) {
       case PREPARE -> prepare(replica, command, deadlineNanos);
       case RESOLVE -> resolve(replica, command, deadlineNanos);

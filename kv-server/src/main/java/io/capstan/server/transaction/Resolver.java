@@ -39,8 +39,11 @@ public final class Resolver {
   /** The time after which a recovery has evidently failed. */
   private static final long OVERDUE_NANOS = TimeUnit.MILLISECONDS.toNanos(2500);
 
-  /** The timeout of one stage. A later sweep repeats a stage that fails. */
-  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
+  /**
+   * The timeout of one stage, which allows for slow disks. A later sweep repeats a stage that
+   * fails.
+   */
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private static final int FORGOTTEN_PER_COMMAND_MAX = 4096;
 

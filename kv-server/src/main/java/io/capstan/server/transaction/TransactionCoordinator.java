@@ -17,7 +17,6 @@ import io.capstan.server.replication.log.Written;
 import io.capstan.server.strong.ShardCalls;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
@@ -26,11 +25,10 @@ import java.util.concurrent.atomic.LongAdder;
  * Thread-safe; never blocks.
  */
 public final class TransactionCoordinator implements TransactionRunner {
-  /** The longest wait for another shard. Recovery would abort a slower attempt anyway. */
-  private static final long CALL_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
-
   private final Leaders leaders;
   private final ShardCalls shards;
+  private final UnreachableShards unreachable;
+  private final RunningAttempts running;
   private final Resolver resolver;
   private final LockWaits waits;
   private final Ticker ticker;
@@ -43,12 +41,15 @@ public final class TransactionCoordinator implements TransactionRunner {
   public TransactionCoordinator(
       Leaders leaders,
       ShardCalls shards,
+      RunningAttempts running,
       Resolver resolver,
       LockWaits waits,
       Ticker ticker,
       long firstNonce) {
     this.leaders = leaders;
     this.shards = shards;
+    this.unreachable = new UnreachableShards(shards);
+    this.running = running;
     this.resolver = resolver;
     this.waits = waits;
     this.ticker = ticker;
@@ -127,6 +128,12 @@ public final class TransactionCoordinator implements TransactionRunner {
     }
 
     CompletionStage<WriteOutcome> attempt(boolean contended) {
+      return unreachable
+          .awaitReachable(plan, callDeadline())
+          .thenCompose(reached -> begin(contended));
+    }
+
+    private CompletionStage<WriteOutcome> begin(boolean contended) {
       AttemptId id =
           AttemptId.newBuilder()
               .setPrimary(plan.primary())
@@ -135,7 +142,15 @@ public final class TransactionCoordinator implements TransactionRunner {
               .build();
       CommitRun run = CommitRun.start(id, plan, contended);
       hasWaited = run.ordered();
-      return drive(run);
+      running.add(id);
+      return CompletableFuture.completedFuture(run)
+          .thenCompose(this::drive)
+          .whenComplete(
+              (outcome, failure) -> {
+                if (failure != null) {
+                  running.remove(id);
+                }
+              });
     }
 
     CompletionStage<WriteOutcome> retryIfContended(WriteOutcome outcome) {
@@ -153,14 +168,19 @@ public final class TransactionCoordinator implements TransactionRunner {
       if (run.outcome().getErrorValue() != 0 && run.stage() == CommitRun.Stage.RESOLVE) {
         aborts.increment();
       }
-      var unused = resolver.finish(run);
+      if (run.stage() == CommitRun.Stage.INQUIRE
+          || run.outcome().getCommit().getIntentsCount() > 0) {
+        running.remove(run.attempt()); // an inquiry is now needed, or finds the commit record
+      }
+      var unused =
+          resolver.finish(run).whenComplete((done, failure) -> running.remove(run.attempt()));
       return CompletableFuture.completedFuture(run.outcome());
     }
 
     private CompletionStage<WriteOutcome> send(int shard, Command command) {
       return command.getTransaction().hasDecide()
           ? decide(command)
-          : participants.call(shard, command, callDeadline());
+          : unreachable.observe(shard, participants.call(shard, command, callDeadline()));
     }
 
     /** Writes to the local log only, because a decision must not be repeated. */
@@ -182,7 +202,7 @@ public final class TransactionCoordinator implements TransactionRunner {
     /** Leaves time to tell the client that nothing was written. */
     long callDeadline() {
       long now = ticker.nanos();
-      return now + Math.min(CALL_NANOS_MAX, (deadlineNanos - now) / 4 * 3);
+      return now + (deadlineNanos - now) / 4 * 3;
     }
   }
 }

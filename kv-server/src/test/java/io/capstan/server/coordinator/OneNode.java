@@ -34,6 +34,7 @@ import io.capstan.server.tracing.Tracing;
 import io.capstan.server.transaction.Leaders;
 import io.capstan.server.transaction.Participant;
 import io.capstan.server.transaction.Resolver;
+import io.capstan.server.transaction.RunningAttempts;
 import io.capstan.server.transaction.TransactionCoordinator;
 import io.capstan.v1.Node;
 import io.capstan.v1.Operation;
@@ -147,14 +148,16 @@ public final class OneNode {
     Ticker ticker = Ticker.system();
     LockWaits waits = new LockWaits(ticker, Runnable::run);
     Leaders leaders = new Leaders("n1", id -> "n1");
-    Participant local = new Participant(replicas::get, leaders, waits, guard, clock, Runnable::run);
+    RunningAttempts running = new RunningAttempts();
+    Participant local =
+        new Participant(replicas::get, leaders, running, waits, guard, clock, Runnable::run);
     Resolver resolver = new Resolver(this::state, replicas::get, leaders, local, ticker);
     return new StrongOperations(
         "n1",
         replicas::get,
         new StrongReads("n1", Runnable::run, clock, waits),
         waits,
-        new TransactionCoordinator(leaders, local, resolver, waits, ticker, 0),
+        new TransactionCoordinator(leaders, local, running, resolver, waits, ticker, 0),
         ticker);
   }
 

@@ -14,6 +14,8 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.TransactionCommand;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.replication.Await;
 import io.capstan.v1.BatchGet;
 import io.capstan.v1.BatchGetRequest;
 import io.capstan.v1.BatchWriteRequest;
@@ -34,17 +36,21 @@ import io.grpc.CallOptions;
 import io.grpc.stub.ClientCalls;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
@@ -138,6 +144,64 @@ class AbandonedIntentsTest {
 
     assertFalse(recovered.get());
     assertEquals("", node.read(a));
+  }
+
+  @Test
+  void attemptsThatNeedAnUnreachableShardLockNothingUntilItReturns() {
+    AtomicInteger prepares = new AtomicInteger();
+    node.calls =
+        own ->
+            (shard, command, deadline) -> {
+              if (shard == 2) {
+                return CompletableFuture.failedFuture(
+                    CapstanException.of(Failure.UNAVAILABLE, "no leader"));
+              }
+              prepares.addAndGet(command.getTransaction().hasPrepare() ? 1 : 0);
+              return own.call(shard, command, deadline);
+            };
+    Step[] steps = {put(a, "new"), put(b, "new"), put(c, "new")};
+    for (int attempt = 0; attempt < 3; attempt++) {
+      assertRefused(
+          Failure.UNAVAILABLE,
+          "no leader",
+          () -> node.transact(once(Level.LEVEL_UNSPECIFIED), steps));
+      node.awaitFinished();
+    }
+    assertEquals(1, prepares.get());
+    assertTrue(node.transact(put(a, "old"), put(b, "old")).getApplied());
+
+    heal();
+    assertTrue(node.transact(steps).getApplied());
+    node.awaitFinished();
+  }
+
+  @Test
+  @Tag("slow")
+  void recoveryDoesNotAbortAnAttemptThatIsMerelySlow() {
+    CompletableFuture<Boolean> voted = new CompletableFuture<>();
+    AtomicLong allowedNanos = new AtomicLong();
+    node.calls =
+        own ->
+            (shard, command, deadline) -> {
+              allowedNanos.set(deadline - Ticker.system().nanos());
+              var reply = own.call(shard, command, deadline);
+              return command.getTransaction().hasPrepare()
+                  ? reply.thenCombine(voted, (vote, passed) -> vote)
+                  : reply;
+            };
+    double before = node.metric("recoveries_total");
+    var commit =
+        CompletableFuture.supplyAsync(
+            () -> node.transact(once(Level.LEVEL_UNSPECIFIED), put(b, "new"), put(a, "new")));
+    Await.until("a recovery has started", () -> node.metric("recoveries_total") > before);
+    Await.until(
+        "it has ended",
+        () -> node.metric("recoveries_total") > before + 1 || node.metric("pending_intents") == 0);
+    voted.complete(true);
+
+    assertTrue(Await.result(commit).getResult().getApplied());
+    assertTrue(allowedNanos.get() > Duration.ofSeconds(2).toNanos());
+    node.awaitFinished();
   }
 
   @Test
