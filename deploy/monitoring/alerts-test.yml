@@ -190,29 +190,74 @@ tests:
           - { labels: '{alertname="CapstanClockSkew", instance="behind"}', value: 1 }
           - { labels: '{alertname="CapstanClockSkew", instance="ahead"}', value: 1 }
 
-  # 100 requests per second: 1% fail in one keyspace, 10% in each of two others. A single failed
-  # request must not fire the alert.
+  # Redirects, a few rejections, a 1% failure rate and one burst of failures must not fire the alert.
   - name: CapstanRequestsFail
     interval: 1m
     input_series:
-      - { series: 'capstan_request_duration_seconds_count{keyspace="well"}', values: "0+6000x20" }
-      - { series: 'capstan_request_refused_total{keyspace="well"}', values: "0+60x20" }
-      - { series: 'capstan_request_unknown_total{keyspace="well"}', values: "0x20" }
-      - { series: 'capstan_request_duration_seconds_count{keyspace="refused"}', values: "0+6000x20" }
-      - { series: 'capstan_request_refused_total{keyspace="refused"}', values: "0+600x20" }
-      - { series: 'capstan_request_unknown_total{keyspace="refused"}', values: "0x20" }
-      - { series: 'capstan_request_duration_seconds_count{keyspace="unknown"}', values: "0+6000x20" }
-      - { series: 'capstan_request_refused_total{keyspace="unknown"}', values: "0x20" }
-      - { series: 'capstan_request_unknown_total{keyspace="unknown"}', values: "0+600x20" }
-      - { series: 'capstan_request_duration_seconds_count{keyspace="single"}', values: "0x10 1x10" }
-      - { series: 'capstan_request_refused_total{keyspace="single"}', values: "0x10 1x10" }
-      - { series: 'capstan_request_unknown_total{keyspace="single"}', values: "0x20" }
+      - { series: 'capstan_client_requests_total{keyspace="well", api="http", outcome="ok"}', values: "0+6000x20" }
+      - { series: 'capstan_client_requests_total{keyspace="well", api="http", outcome="failed"}', values: "0+60x20" }
+      - { series: 'capstan_client_requests_total{keyspace="well", api="http", outcome="redirected"}', values: "0+12000x20" }
+      - { series: 'capstan_client_requests_total{keyspace="well", api="http", outcome="rejected"}', values: "0+600x20" }
+      - { series: 'capstan_client_requests_total{keyspace="tenth", api="http", outcome="ok"}', values: "0+5400x20" }
+      - { series: 'capstan_client_requests_total{keyspace="tenth", api="http", outcome="failed"}', values: "0+600x20" }
+      - { series: 'capstan_client_requests_total{keyspace="uploads", api="pipeline", outcome="ok"}', values: "0+60000x20" }
+      - { series: 'capstan_client_requests_total{keyspace="uploads", api="http", outcome="failed"}', values: "0+60x20" }
+      - { series: 'capstan_client_requests_total{keyspace="burst", api="http", outcome="failed"}', values: "0x10 900x10" }
     promql_expr_test:
       - expr: sum by (alertname, keyspace) (ALERTS{alertstate="firing"})
         eval_time: 15m
         exp_samples:
-          - { labels: '{alertname="CapstanRequestsFail", keyspace="refused"}', value: 1 }
-          - { labels: '{alertname="CapstanRequestsFail", keyspace="unknown"}', value: 1 }
+          - { labels: '{alertname="CapstanRequestsFail", keyspace="tenth"}', value: 1 }
+          - { labels: '{alertname="CapstanRequestsFail", keyspace="uploads"}', value: 1 }
+
+  - name: CapstanRequestsOnlyRedirected
+    interval: 1m
+    input_series:
+      - { series: 'capstan_client_requests_total{keyspace="well", api="http", outcome="ok"}', values: "0+600x20" }
+      - { series: 'capstan_client_requests_total{keyspace="well", api="http", outcome="redirected"}', values: "0+1200x20" }
+      - { series: 'capstan_client_requests_total{keyspace="ill", api="http", outcome="redirected"}', values: "0+1200x20" }
+    promql_expr_test:
+      - expr: sum by (alertname, keyspace) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - { labels: '{alertname="CapstanRequestsOnlyRedirected", keyspace="ill"}', value: 1 }
+
+  - name: CapstanRequestsRejected
+    interval: 1m
+    input_series:
+      - { series: 'capstan_client_requests_total{keyspace="well", api="http", outcome="ok"}', values: "0+5400x20" }
+      - { series: 'capstan_client_requests_total{keyspace="well", api="http", outcome="rejected"}', values: "0+600x20" }
+      - { series: 'capstan_client_requests_total{keyspace="ill", api="http", outcome="rejected"}', values: "0+600x20" }
+    promql_expr_test:
+      - expr: sum by (alertname, keyspace) (ALERTS{alertstate="firing"})
+        eval_time: 19m
+        exp_samples:
+          - { labels: '{alertname="CapstanRequestsRejected", keyspace="ill"}', value: 1 }
+
+  - name: CapstanReplicaUnreadable
+    interval: 1m
+    input_series:
+      - { series: 'capstan_raft_damaged_boolean{instance="well"}', values: "0x20" }
+      - { series: 'capstan_raft_unreadable_replicas_total{instance="well"}', values: "0x20" }
+      - { series: 'capstan_raft_damaged_boolean{instance="corrupt"}', values: "1x20" }
+      - { series: 'capstan_raft_unreadable_replicas_total{instance="repaired"}', values: "0x5 1x15" }
+    promql_expr_test:
+      - expr: sum by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - { labels: '{alertname="CapstanReplicaUnreadable", instance="corrupt"}', value: 1 }
+          - { labels: '{alertname="CapstanReplicaUnreadable", instance="repaired"}', value: 1 }
+
+  - name: CapstanDiskStalled
+    interval: 1m
+    input_series:
+      - { series: 'capstan_disk_stalled_boolean{instance="well"}', values: "0 0 0 1 0" }
+      - { series: 'capstan_disk_stalled_boolean{instance="ill"}', values: "0 0 1 1 1" }
+    promql_expr_test:
+      - expr: sum by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - { labels: '{alertname="CapstanDiskStalled", instance="ill"}', value: 1 }
 
   - name: CapstanTransactionsStuck
     interval: 1m

@@ -37,6 +37,14 @@ groups:
           summary: "The disk of {{ $labels.instance }} is full"
           description: "The node refuses writes with DISK_FULL until disk space is freed."
 
+      - alert: CapstanDiskStalled
+        expr: capstan_disk_stalled_boolean == 1
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has stalled"
+          description: "Writes to the disk hang or take seconds. The node returns to service when the disk recovers."
+
       # The second part of the sum is the minimum reserve of a node with default settings.
       - alert: CapstanDiskNearlyFull
         expr: |
@@ -62,6 +70,15 @@ groups:
         annotations:
           summary: "A replica on {{ $labels.instance }} differed from the others"
           description: "This should never happen. If a majority agrees, the replica is restored from a snapshot; otherwise see the node's log. Check for a failing disk."
+
+      - alert: CapstanReplicaUnreadable
+        expr: |
+          capstan_raft_damaged_boolean == 1
+            or increase(capstan_raft_unreadable_replicas_total[1d]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} could not read a file of STRONG rows"
+          description: "Check the disk. If capstan_raft_damaged_boolean stays 1, rejoin the node with an empty directory."
 
       - alert: CapstanRowsLost
         expr: capstan_eventual_incomplete_boolean == 1
@@ -130,20 +147,37 @@ groups:
           summary: "The clock of {{ $labels.instance }} is off by {{ $value }} ms"
           description: "Beyond eventual-clock-skew-max, 5 s by default, the node refuses writes. Check NTP."
 
+      # Each API is judged separately, so that a busy one cannot hide the failures of another.
       - alert: CapstanRequestsFail
         expr: |
-          sum by (cluster, keyspace) (
-            rate(capstan_request_refused_total[5m]) + rate(capstan_request_unknown_total[5m])
-          ) > 0.05
-          and
-          sum by (cluster, keyspace) (
-            rate(capstan_request_refused_total[5m]) + rate(capstan_request_unknown_total[5m])
-          ) > 0.05 * sum by (cluster, keyspace) (rate(capstan_request_duration_seconds_count[5m]))
+          sum by (cluster, keyspace, api) (rate(capstan_client_requests_total{outcome="failed"}[2m])) > 0.05
+            > 0.05 * sum by (cluster, keyspace, api) (rate(capstan_client_requests_total{outcome!="redirected"}[2m]))
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $value | humanize }} requests per second are failing in keyspace {{ $labels.keyspace }}"
-          description: "More than 5% of requests are failing. The dashboard shows which operations, and whether they were refused."
+          summary: "{{ $value | humanize }} {{ $labels.api }} requests per second are failing in keyspace {{ $labels.keyspace }}"
+          description: "More than 5% of requests are failing or timing out. The dashboard shows the error codes."
+
+      # A client that every node redirects fails at its deadline, which no node sees.
+      - alert: CapstanRequestsOnlyRedirected
+        expr: |
+          sum by (cluster, keyspace) (rate(capstan_client_requests_total{outcome="redirected"}[2m])) > 1
+            > 0.9 * sum by (cluster, keyspace) (rate(capstan_client_requests_total[2m]))
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "Clients of keyspace {{ $labels.keyspace }} find no node that serves them"
+          description: "More than 90% of responses are redirects. Check that clients can reach the leaders."
+
+      - alert: CapstanRequestsRejected
+        expr: |
+          sum by (cluster, keyspace, api) (rate(capstan_client_requests_total{outcome="rejected"}[2m])) > 1
+            > 0.25 * sum by (cluster, keyspace, api) (rate(capstan_client_requests_total{outcome!="redirected"}[2m]))
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value | humanize }} {{ $labels.api }} requests per second are rejected in keyspace {{ $labels.keyspace }}"
+          description: "An application sends invalid or unauthorized requests. The dashboard shows the error codes."
 
       # A busy node always has intents, but only a stuck one makes its leader repeat the recovery.
       - alert: CapstanTransactionsStuck

@@ -21,6 +21,8 @@ import java.util.stream.Stream;
 
 /** A single node in this process, with a channel to its etcd port. */
 final class EtcdNode implements AutoCloseable {
+  final int port = UnusedPorts.one();
+  final int etcdPort = UnusedPorts.one();
   final int adminPort = UnusedPorts.one();
   final Node node;
   final ManagedChannel channel;
@@ -28,8 +30,7 @@ final class EtcdNode implements AutoCloseable {
   final Backend backend;
 
   EtcdNode(Path directory, String... moreFlags) throws IOException {
-    int port = UnusedPorts.one();
-    int etcdPort = UnusedPorts.one();
+
     List<String> flags =
         List.of(
             "--node-id=n1",

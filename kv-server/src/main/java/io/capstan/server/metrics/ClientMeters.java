@@ -24,6 +24,8 @@ public final class ClientMeters {
   private final RequestMeters operations;
   private final Predicate<String> keyspaceExists;
   private final Map<Series, Counter> counters = new ConcurrentHashMap<>();
+  // A shortcut by keyspace label for the most frequent series, which avoids allocating its key.
+  private final Map<String, Counter> pipelineSuccesses = new ConcurrentHashMap<>();
   private final Set<FrameOutcomes> openFrames = ConcurrentHashMap.newKeySet();
 
   ClientMeters(
@@ -65,13 +67,25 @@ public final class ClientMeters {
     // Unknown keyspace names would exhaust the labels.
     String keyspace = keyspaceExists.test(header.getKeyspace()) ? header.getKeyspace() : "";
     ClientOutcome outcome = ClientOutcome.of(frontEnd, header, failure);
-    var series =
-        new Series(frontEnd, labels.of(keyspace), outcome, failure == null ? "OK" : failure.name());
-    Counter counter = counters.get(series);
-    (counter == null ? counters.computeIfAbsent(series, this::register) : counter).increment(count);
+    counter(frontEnd, labels.of(keyspace), outcome, failure).increment(count);
     if (failure != null && outcome != ClientOutcome.REDIRECTED) {
       operations.of(operation, header.getLevel(), keyspace).failed(failure, count);
     }
+  }
+
+  private Counter counter(
+      FrontEnd frontEnd, String keyspace, ClientOutcome outcome, @Nullable Failure failure) {
+    boolean hasShortcut = frontEnd == FrontEnd.PIPELINE && failure == null;
+    Counter counter = hasShortcut ? pipelineSuccesses.get(keyspace) : null;
+    if (counter == null) {
+      String code = failure == null ? "OK" : failure.name();
+      counter =
+          counters.computeIfAbsent(new Series(frontEnd, keyspace, outcome, code), this::register);
+      if (hasShortcut) {
+        pipelineSuccesses.put(keyspace, counter);
+      }
+    }
+    return counter;
   }
 
   private Counter register(Series series) {

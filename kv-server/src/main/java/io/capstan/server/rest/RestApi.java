@@ -139,10 +139,16 @@ public final class RestApi implements AutoCloseable {
                   + " lists all paths"));
     }
     return routes.stream()
-        .filter(route -> route.method.equals(head.method()))
+        .filter(route -> serves(route, head.method()))
         .findFirst()
         .map(route -> accept(head, route, target))
         .orElseGet(() -> wrongMethod(routes));
+  }
+
+  /** Returns true if the route serves the method. A watch has no HEAD, because it never ends. */
+  private static boolean serves(Route route, String method) {
+    boolean isListing = route == Route.OPENAPI || route == Route.KEYSPACES || route == Route.SCAN;
+    return route.method.equals(method) || (isListing && method.equals("HEAD"));
   }
 
   private static Admission wrongMethod(List<Route> routes) {

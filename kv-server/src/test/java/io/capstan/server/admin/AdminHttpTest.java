@@ -103,7 +103,7 @@ class AdminHttpTest {
   }
 
   @Test
-  void onlyGetIsAllowed() throws Exception {
+  void onlyGetAndHeadAreAllowed() throws Exception {
     HttpRequest post = request("/metrics").POST(BodyPublishers.ofString("x")).build();
     HttpResponse<String> response = client.send(post, BodyHandlers.ofString());
     assertEquals(405, response.statusCode());
@@ -271,5 +271,24 @@ class AdminHttpTest {
 
   private HttpRequest.Builder request(String path) {
     return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + admin.port() + path));
+  }
+
+  @Test
+  void headAnswersLikeGetWithoutABody() throws Exception {
+    try (RawClients clients = new RawClients()) {
+      for (String path : List.of("/", "/health", "/ready", "/metrics", "/console", "/absent")) {
+        HttpResponse<String> get = get(path);
+        String head =
+            RawClients.rest(
+                clients.send(
+                    get.uri().getPort(), Optional.empty(), "HEAD " + path + " HTTP/1.0\r\n\r\n"));
+        assertTrue(head.startsWith("HTTP/1.1 " + get.statusCode()), head);
+        assertTrue(
+            head.contains(
+                "Content-Length: " + get.headers().firstValue("Content-Length").orElseThrow()),
+            head);
+        assertTrue(head.endsWith("\r\n\r\n"), head);
+      }
+    }
   }
 }

@@ -115,6 +115,18 @@ class ErrorStatusTest implements LocalOperations {
   }
 
   @Test
+  void listingsAnswerHead() {
+    ApiClient api = start("--http-api=true");
+    for (String path : List.of("/v1/openapi.json", "/v1/keyspaces", "strong/keys?level=eventual")) {
+      HttpRequest head = api.request("HEAD " + path, HttpRequest.BodyPublishers.noBody()).build();
+      assertEquals(
+          200,
+          api.http().sendAsync(head, HttpResponse.BodyHandlers.discarding()).join().statusCode(),
+          path);
+    }
+  }
+
+  @Test
   void aDrainingNodeRefusesNewRequestsAndAnswersEarlierOnes() {
     ApiClient api = start("--http-api=true");
     var inFlight = CompletableFuture.supplyAsync(() -> api.put("strong/keys/k", ""));
