@@ -37,7 +37,12 @@ public final class ReplicaUsage {
 
   /** Returns a replica's size on disk, including deleted rows that await compaction. */
   long diskBytes(int shard) {
-    return ShardContents.diskBytes(rows.get(), new ShardKeys(shard));
+    List<Integer> keyspaces =
+        cluster.get().metadata().getKeyspacesList().stream()
+            .filter(keyspace -> keyspace.getMode() == Mode.MODE_STRONG)
+            .map(Keyspace::getIncarnation)
+            .toList();
+    return ShardContents.diskBytes(rows.get(), new ShardKeys(shard), keyspaces);
   }
 
   /** Returns a replica's usage, which is zero if its shard has just been removed. */

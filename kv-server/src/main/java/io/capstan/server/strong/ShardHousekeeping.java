@@ -92,13 +92,26 @@ public final class ShardHousekeeping {
           if (local.applier().expiryDue(now)
               && local.log().group().leads()
               && local.ticking().compareAndSet(false, true)) {
-            var unused =
-                local
-                    .log()
-                    .tick(deadline())
-                    .whenComplete((position, failure) -> local.ticking().set(false));
+            tickUntilCaughtUp(local);
           }
         });
+  }
+
+  /** Writes consecutive ticks, because each entry deletes only a limited number of expired rows. */
+  private void tickUntilCaughtUp(LocalShard local) {
+    var unused =
+        local
+            .log()
+            .tick(deadline())
+            .whenCompleteAsync(
+                (position, failure) -> {
+                  if (failure == null && local.applier().hasExpiryBacklog()) {
+                    tickUntilCaughtUp(local);
+                  } else {
+                    local.ticking().set(false);
+                  }
+                },
+                runtime.replies());
   }
 
   private long deadline() {

@@ -1,5 +1,6 @@
 package io.capstan.server.strong;
 
+import static io.capstan.server.core.Commands.batchIn;
 import static io.capstan.server.core.Commands.in;
 import static io.capstan.server.core.Commands.put;
 import static io.capstan.server.core.Commands.text;
@@ -356,5 +357,20 @@ class LocalShardsTest {
     var digest = shardCommands.digest(nonce).get(0);
     assertEquals(List.of(0), Await.result(shardCommands.mark(nonce)));
     return Await.result(digest).getRows();
+  }
+
+  @Test
+  void oneTickIsFollowedByOthersUntilAllExpiredRowsAreDeleted() {
+    Write[] writes =
+        IntStream.range(0, 1000)
+            .mapToObj(i -> withTtl(put("k" + i, "v"), HOUR))
+            .toArray(Write[]::new);
+    long deadline = runtime.ticker().nanos() + Duration.ofSeconds(30).toNanos();
+    Await.result(shards.logs().iterator().next().write(batchIn(KEYSPACE, writes), deadline));
+    clockAheadMillis.set(HOUR);
+    housekeeping.tick();
+    Await.until(
+        "nothing is due", () -> !states.parts(0).applier().expiryDue(runtime.clock().millis()));
+    assertEquals(0, rowCount());
   }
 }

@@ -1,13 +1,16 @@
 package io.capstan.server.replication.rows;
 
+import com.google.protobuf.ByteString;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.RowStore.Entry;
 import io.capstan.server.storage.RowStore.PageLimit;
 import io.capstan.server.storage.ShardKeys;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 
 /**
@@ -28,6 +31,11 @@ final class ExpiryIndex {
   private final ShardKeys keys;
   private final TreeMap<Integer, Long> earliest = new TreeMap<>(Integer::compareUnsigned);
 
+  /** A lower bound on each keyspace's entries, which lets a lookup skip RocksDB's tombstones. */
+  private final Map<Integer, Start> starts = new HashMap<>();
+
+  private record Start(long millis, RowKey key) {}
+
   private ExpiryIndex(ShardKeys keys) {
     this.keys = keys;
   }
@@ -39,8 +47,10 @@ final class ExpiryIndex {
   static ExpiryIndex of(RowStore.View view, ShardKeys keys) {
     ExpiryIndex index = new ExpiryIndex(keys);
     for (int keyspace : StoredKeyspaces.of(view, RowKey.Kind.EXPIRY)) {
-      List<RowKey> first = index.page(view, keyspace, PageLimit.FIRST);
-      first.forEach(entry -> index.add(keyspace, ShardKeys.expiryMillisOf(entry)));
+      RowKey prefix = keys.expiries(keyspace);
+      for (Entry first : view.scan(prefix.toBytes(), prefix.toPrefixEndBytes(), PageLimit.FIRST)) {
+        index.add(keyspace, ShardKeys.expiryMillisOf(RowKey.parse(first.key())));
+      }
     }
     return index;
   }
@@ -58,11 +68,19 @@ final class ExpiryIndex {
   /** Records that an index entry is being added to the store. */
   void add(int keyspaceIncarnation, long expiryMillis) {
     earliest.merge(keyspaceIncarnation, expiryMillis, Math::min);
+    Start start = starts.get(keyspaceIncarnation);
+    if (start == null || expiryMillis <= start.millis()) {
+      starts.put(
+          keyspaceIncarnation,
+          new Start(
+              expiryMillis, keys.expiry(keyspaceIncarnation, expiryMillis, ByteString.EMPTY)));
+    }
   }
 
   /** Records that all index entries of the keyspace are being deleted from the store. */
   void drop(int keyspaceIncarnation) {
     earliest.remove(keyspaceIncarnation);
+    starts.remove(keyspaceIncarnation);
   }
 
   /**
@@ -85,15 +103,19 @@ final class ExpiryIndex {
   }
 
   private List<RowKey> takeDue(RowStore.View view, int keyspace, long shardTimeMillis, int max) {
-    List<RowKey> page = page(view, keyspace, new PageLimit(max + 1, DUE_BYTES_MAX));
+    List<RowKey> page =
+        page(view, keyspace, shardTimeMillis, new PageLimit(max + 1, DUE_BYTES_MAX));
     int taken = 0;
     while (taken < Math.min(max, page.size())
         && ShardKeys.expiryMillisOf(page.get(taken)) <= shardTimeMillis) {
       taken++;
     }
     if (page.isEmpty()) {
-      earliest.remove(keyspace);
+      drop(keyspace);
     } else {
+      // A taken entry remains if the same log entry stores its row again with the same expiry.
+      starts.put(keyspace, new Start(ShardKeys.expiryMillisOf(page.get(0)), page.get(0)));
+
       // If the whole page was due, the next call checks for more.
       RowKey next = page.get(Math.min(taken, page.size() - 1));
       earliest.put(keyspace, ShardKeys.expiryMillisOf(next));
@@ -101,9 +123,16 @@ final class ExpiryIndex {
     return page.subList(0, taken);
   }
 
-  private List<RowKey> page(RowStore.View view, int keyspace, PageLimit limit) {
-    RowKey prefix = keys.expiries(keyspace);
-    List<Entry> page = view.scan(prefix.toBytes(), prefix.toPrefixEndBytes(), limit);
+  /** Returns the first entries within the limit, up to and including the first that is not due. */
+  private List<RowKey> page(
+      RowStore.View view, int keyspace, long shardTimeMillis, PageLimit limit) {
+    byte[] start = Objects.requireNonNull(starts.get(keyspace)).key().toBytes();
+    byte[] notDue = keys.expiry(keyspace, shardTimeMillis + 1, ByteString.EMPTY).toBytes();
+    List<Entry> page = new ArrayList<>(view.scan(start, notDue, limit));
+    long bytes = page.stream().mapToLong(entry -> entry.key().length).sum(); // Values are empty.
+    if (page.size() < limit.rows() && bytes < limit.bytes()) {
+      page.addAll(view.scan(notDue, keys.expiries(keyspace).toPrefixEndBytes(), PageLimit.FIRST));
+    }
     return page.stream().map(entry -> RowKey.parse(entry.key())).toList();
   }
 }

@@ -64,6 +64,7 @@ public final class ShardApplier implements LogApplier {
   private volatile @Nullable OwnershipRecord ownership;
   private volatile @Nullable Consumer<RowKey> changeListener;
   private volatile boolean complete;
+  private volatile boolean expiryBacklog;
   // Forces a flush before the first entry: the on-disk complete flag may still be set if clearing
   // it was never flushed.
   private boolean flushedSinceRestore;
@@ -135,7 +136,7 @@ public final class ShardApplier implements LogApplier {
       // publish first, so that readers see the drop rather than missing rows
       dropped = state.droppedKeyspaces();
     }
-    write(rows, at);
+    RowStore.Batch written = write(rows, at);
     // Published after the write, because a target may serve only complete rows. A source deletes
     // rows only in later entries.
     ownership = state.ownership();
@@ -148,6 +149,9 @@ public final class ShardApplier implements LogApplier {
     position = at;
     sessions = state.sessionCount();
     publishTimes();
+    expiryBacklog =
+        expiryMillis <= timeMillis
+            && written.changes().stream().anyMatch(RowStore.Change.Delete.class::isInstance);
     entries.increment();
     passMarks(commands, at);
     state.added().values().forEach(added -> expiredLeases.add(added.expiredLeases()));
@@ -222,6 +226,11 @@ public final class ShardApplier implements LogApplier {
    */
   public boolean expiryDue(long clockMillis) {
     return expiryMillis <= Math.max(clockMillis, timeMillis);
+  }
+
+  /** Returns true if the last entry deleted data and left expired data for the next one. */
+  public boolean hasExpiryBacklog() {
+    return expiryBacklog;
   }
 
   /** Returns how far shard time is ahead of a clock, or 0. */
@@ -299,7 +308,7 @@ public final class ShardApplier implements LogApplier {
     }
   }
 
-  private void write(PendingRows rows, LogPosition at) {
+  private RowStore.Batch write(PendingRows rows, LogPosition at) {
     RowStore.Batch batch = batch(rows, at);
     TransactionTable.Changes changes = state.transactions().takeChanges();
     TransactionRecords.addTo(batch, keys, changes);
@@ -307,6 +316,7 @@ public final class ShardApplier implements LogApplier {
       transactions.removing(at.index());
     }
     transactions.publish(changes, state.transactions().lastIntent(), () -> store.write(batch));
+    return batch;
   }
 
   private RowStore.Batch batch(PendingRows rows, LogPosition at) {

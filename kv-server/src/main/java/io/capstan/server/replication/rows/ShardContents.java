@@ -7,6 +7,7 @@ import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ShardKeys;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 
 /** Operations on all key ranges that belong to one shard. */
 public final class ShardContents {
@@ -17,29 +18,35 @@ public final class ShardContents {
    * record, the expiry index, histories, idempotency keys and transactions.
    */
   public static List<RowKey> prefixes(RowStore.View view, ShardKeys keys) {
+    return prefixes(kind -> StoredKeyspaces.of(view, kind), keys);
+  }
+
+  private static List<RowKey> prefixes(Function<Kind, List<Integer>> keyspaces, ShardKeys keys) {
     List<RowKey> prefixes = new ArrayList<>();
-    for (int keyspace : StoredKeyspaces.of(view, Kind.ROW)) {
+    for (int keyspace : keyspaces.apply(Kind.ROW)) {
       prefixes.add(keys.row(keyspace, ByteString.EMPTY));
     }
     prefixes.add(keys.sessions());
     prefixes.add(keys.applied());
-    for (int keyspace : StoredKeyspaces.of(view, Kind.EXPIRY)) {
+    for (int keyspace : keyspaces.apply(Kind.EXPIRY)) {
       prefixes.add(keys.expiries(keyspace));
     }
-    for (int keyspace : StoredKeyspaces.of(view, Kind.HISTORY)) {
+    for (int keyspace : keyspaces.apply(Kind.HISTORY)) {
       prefixes.add(keys.history(keyspace, ByteString.EMPTY));
     }
-    for (int keyspace : StoredKeyspaces.of(view, Kind.IDEMPOTENCY)) {
+    for (int keyspace : keyspaces.apply(Kind.IDEMPOTENCY)) {
       prefixes.add(keys.idempotency(keyspace));
     }
     prefixes.add(keys.transaction(ByteString.EMPTY));
     return prefixes;
   }
 
-  public static long diskBytes(RowStore store, ShardKeys keys) {
-    try (RowStore.View view = store.snapshot()) {
-      return store.diskBytes(prefixes(view, keys));
-    }
+  /**
+   * Estimates the shard's size in the given keyspaces. Finding the keyspaces in the store would
+   * step over the tombstones of all expired rows.
+   */
+  public static long diskBytes(RowStore store, ShardKeys keys, List<Integer> keyspaces) {
+    return store.diskBytes(prefixes(kind -> keyspaces, keys));
   }
 
   /** Deletes all of a shard's data and flushes the store. */
