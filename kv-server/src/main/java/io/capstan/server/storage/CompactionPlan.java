@@ -26,7 +26,7 @@ final class CompactionPlan {
   private CompactionPlan() {}
 
   /** An SST file, with inclusive bounds and the uncompressed size of its entries. */
-  record Table(ByteString first, ByteString last, long bytes, long rawBytes) {}
+  record Table(int level, ByteString first, ByteString last, long bytes, long rawBytes) {}
 
   /** The key range [from, to). */
   record Span(ByteString from, ByteString to) {
@@ -102,6 +102,35 @@ final class CompactionPlan {
     }
     steps.add(new Span(from, span.to()));
     return steps;
+  }
+
+  /**
+   * Returns the inputs with which a compaction of the span leaves level 0. RocksDB does not limit
+   * their size: it takes all files that overlap transitively, and the base level's files under
+   * them.
+   */
+  static List<Table> levelZeroInputs(Span span, List<Table> tables, int baseLevel) {
+    List<Table> levelZero = tables.stream().filter(table -> table.level() == 0).toList();
+    List<Table> inputs = span.overlapping(levelZero);
+    if (inputs.isEmpty()) {
+      return inputs;
+    }
+    int before;
+    do {
+      before = inputs.size();
+      inputs = extent(inputs).overlapping(levelZero);
+    } while (inputs.size() > before);
+    return extent(inputs).overlapping(tables).stream()
+        .filter(table -> table.level() <= baseLevel)
+        .toList();
+  }
+
+  /** Returns the smallest span that contains the files, of which there must be at least one. */
+  static Span extent(List<Table> tables) {
+    ByteString last = tables.stream().map(Table::last).max(KEY_ORDER).orElseThrow();
+    return new Span(
+        tables.stream().map(Table::first).min(KEY_ORDER).orElseThrow(),
+        ByteString.copyFrom(RowKey.successor(last.toByteArray())));
   }
 
   static long bytes(List<Table> tables) {

@@ -11,6 +11,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,8 +49,12 @@ final class GarbageLedger {
 
   /** Returns the garbage that results from deleting or shrinking one row. */
   static Garbage ofRow(byte[] key, long bytes) {
-    ByteString shard = ByteString.copyFrom(key, 0, Math.min(key.length, RowKey.PREFIX_BYTES));
-    return new Garbage(shard, ByteString.copyFrom(RowKey.successor(key)), bytes, 0, true);
+    return new Garbage(shardOf(key), ByteString.copyFrom(RowKey.successor(key)), bytes, 0, true);
+  }
+
+  /** Returns the prefix at which the entry for a row's garbage starts. */
+  static ByteString shardOf(byte[] key) {
+    return ByteString.copyFrom(key, 0, Math.min(key.length, RowKey.PREFIX_BYTES));
   }
 
   synchronized void add(Garbage garbage) {
@@ -83,10 +88,15 @@ final class GarbageLedger {
     }
   }
 
-  /** Saves the ledger if it has changed. A failure, such as a full disk, is ignored. */
-  void save() {
+  /**
+   * Saves the ledger if it has changed. A failure, such as a full disk, is ignored.
+   *
+   * @param pinned further garbage, which open views keep and a restart makes reclaimable
+   */
+  void save(List<Garbage> pinned) {
     synchronized (saving) {
-      List<Garbage> now = all().stream().map(Garbage::settled).toList();
+      List<Garbage> now =
+          Stream.concat(all().stream(), pinned.stream()).map(Garbage::settled).toList();
       if (now.equals(saved)) {
         return;
       }

@@ -5,7 +5,6 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,8 +16,6 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Checkpoint;
-import org.rocksdb.CompactRangeOptions;
-import org.rocksdb.IngestExternalFileOptions;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SizeApproximationFlag;
 import org.rocksdb.WriteBatch;
@@ -190,35 +187,12 @@ public final class RocksRowStore implements RowStore {
     write(removal);
     runWhileOpen(
         open -> {
-          // Clear the ranges first: overlapping files would be ingested into level 0, and too many
-          // there stall writes. Fully covered files are deleted unread, because one may be corrupt.
           open.makeDurable();
-          List<byte[]> ends = new ArrayList<>();
-          for (RowKey prefix : prefixes) {
-            ends.add(prefix.toBytes());
-            ends.add(prefix.toPrefixEndBytes());
-          }
-          open.db().deleteFilesInRanges(open.db().getDefaultColumnFamily(), ends, false);
-          try (CompactRangeOptions clearing =
-              new CompactRangeOptions().setExclusiveManualCompaction(false)) {
-            for (RowKey prefix : prefixes) {
-              open.db()
-                  .compactRange(
-                      open.db().getDefaultColumnFamily(),
-                      prefix.toBytes(),
-                      prefix.toPrefixEndBytes(),
-                      clearing);
-            }
-          }
-          space.forget(prefixes);
           // Ingest hard links: RocksDB consumes the files, and a retry needs the originals.
-          List<String> links = StagedRows.links(staged);
-          if (!links.isEmpty()) {
-            try (IngestExternalFileOptions ingestion =
-                new IngestExternalFileOptions().setMoveFiles(true)) {
-              open.db().ingestExternalFile(links, ingestion);
-            }
-          }
+          Optional<String> unreadable =
+              new RocksIngestion(open.db(), prefixes).run(StagedRows.links(staged));
+          corruption = unreadable.or(() -> damage().filter(open::mentionsLiveFile)).orElse(null);
+          space.forget(prefixes);
           open.makeDurable();
         });
   }

@@ -91,6 +91,10 @@ final class RocksSettings implements AutoCloseable {
     }
   }
 
+  Options options() {
+    return options;
+  }
+
   /** Returns the options, with the recovery mode set for the next open. */
   Options options(WALRecoveryMode mode) {
     return options.setWalRecoveryMode(mode);

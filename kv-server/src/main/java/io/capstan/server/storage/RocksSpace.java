@@ -84,7 +84,7 @@ final class RocksSpace implements DiskSpace {
   }
 
   void save() {
-    ledger.save();
+    ledger.save(pinned.stream().flatMap(each -> each.garbage().stream()).toList());
   }
 
   @Override
@@ -124,7 +124,7 @@ final class RocksSpace implements DiskSpace {
     if (state.equals(idle) || !store.isCompactable()) {
       return true;
     }
-    ledger.save();
+    save();
     List<Span> spans = CompactionPlan.select(state.garbage(), tables(), isDiskFull);
     if (spans.isEmpty()) {
       idle = state;
@@ -147,7 +147,7 @@ final class RocksSpace implements DiskSpace {
     for (Span span : spans) {
       isComplete &= compactInSteps(span, freeBytes, progress);
     }
-    ledger.save();
+    save();
     return isComplete;
   }
 
@@ -170,7 +170,8 @@ final class RocksSpace implements DiskSpace {
     // A step's input files are deleted only after its output is complete.
     long outputBytes = Math.min(stepBytes, rewritten - reclaimable);
     for (Span step : CompactionPlan.steps(span, tables, stepBytes)) {
-      if (freeBytes.getAsLong() < outputBytes) {
+      long levelZeroBytes = store.whileOpen(open -> levelZeroOutputBytes(open, step));
+      if (freeBytes.getAsLong() < Math.max(outputBytes, levelZeroBytes)) {
         return false;
       }
       long bytes = store.whileOpen(open -> bytes(open, step));
@@ -183,6 +184,23 @@ final class RocksSpace implements DiskSpace {
       pinned.add(new Pinned(garbage, sequence));
     }
     return true;
+  }
+
+  /**
+   * Estimates the output of a step's compaction of level 0, which can reach far beyond the step.
+   */
+  private long levelZeroOutputBytes(OpenRocks open, Span step) throws RocksDBException {
+    int baseLevel = (int) open.db().getLongProperty("rocksdb.base-level");
+    List<Table> inputs = CompactionPlan.levelZeroInputs(step, open.tables(), baseLevel);
+    if (inputs.isEmpty()) {
+      return 0;
+    }
+    Span extent = CompactionPlan.extent(inputs);
+    SpaceUsage usage =
+        usage(open, new Span(GarbageLedger.shardOf(extent.from().toByteArray()), extent.to()));
+    double liveShare =
+        (double) usage.liveBytes() / Math.max(1, usage.liveBytes() + usage.reclaimableBytes());
+    return Math.round(CompactionPlan.bytes(inputs) * liveShare);
   }
 
   /**

@@ -32,6 +32,7 @@ final class RocksTables {
       TableProperties table = properties.get(file.path() + file.fileName());
       tables.add(
           new Table(
+              file.level(),
               ByteString.copyFrom(file.smallestKey()),
               ByteString.copyFrom(file.largestKey()),
               file.size(),

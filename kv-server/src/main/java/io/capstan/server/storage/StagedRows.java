@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.EnvOptions;
-import org.rocksdb.Options;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileWriter;
 
@@ -22,7 +21,7 @@ public final class StagedRows implements AutoCloseable {
 
   private final Path directory;
   private final EnvOptions environment = new EnvOptions();
-  private final Options options = new Options();
+  private final RocksSettings settings = new RocksSettings(RocksOptions.CHECKPOINT, false);
   private @Nullable SstFileWriter file;
   private int files;
   private long fileBytes;
@@ -51,7 +50,7 @@ public final class StagedRows implements AutoCloseable {
   }
 
   private SstFileWriter open() throws RocksDBException {
-    SstFileWriter opened = new SstFileWriter(environment, options);
+    SstFileWriter opened = new SstFileWriter(environment, settings.options());
     file = opened;
     fileBytes = 0;
     files++;
@@ -77,7 +76,7 @@ public final class StagedRows implements AutoCloseable {
     if (file != null) {
       file.close();
     }
-    options.close();
+    settings.close();
     environment.close();
   }
 

@@ -7,12 +7,14 @@ import io.capstan.server.files.FileOps;
 import io.capstan.server.replication.LogPosition;
 import io.capstan.server.replication.rows.ShardContents;
 import io.capstan.server.storage.RecordCodec;
+import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ShardKeys;
 import io.capstan.server.storage.StagedRows;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -112,9 +114,12 @@ public final class StagedSnapshots {
 
   /** Replaces the shard's contents in the store with the complete snapshot. */
   void install(int shard, RowStore store) {
+    List<RowKey> prefixes;
     try (RowStore.View before = store.snapshot()) {
-      store.replace(ShardContents.prefixes(before, new ShardKeys(shard)), of(shard));
+      prefixes = ShardContents.prefixes(before, new ShardKeys(shard));
     }
+    // An open view would keep the old rows, and force the new files into level 0.
+    store.replace(prefixes, of(shard));
   }
 
   /** Removes the shard's snapshot, complete or not. Does nothing if there is none. */

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -48,6 +49,16 @@ public final class CrashedRocks {
         flipAt(file, 20);
       }
     }
+  }
+
+  /** Flips a bit in the middle of the largest SST file. */
+  public static void damageLargestTable(Path directory) throws IOException {
+    Path largest =
+        files(directory).stream()
+            .filter(file -> file.toString().endsWith(".sst"))
+            .max(Comparator.comparingLong(file -> file.toFile().length()))
+            .orElseThrow();
+    flipAt(largest, Files.size(largest) / 2);
   }
 
   static void flipAt(Path file, long at) throws IOException {

@@ -241,4 +241,26 @@ class DiskSpaceTest {
     assertEquals(
         live / 2.0, (double) store.space().usage(List.of(KEYSPACE)).reclaimableBytes(), live / 5.0);
   }
+
+  @Test
+  void garbageThatAViewPinnedIsReclaimedAfterARestart() {
+    loadIntoFiles();
+    try (RowStore.View view = store.snapshot()) {
+      store.write(new Batch().deleteRange(KEYSPACE.from(), KEYSPACE.to()));
+      assertTrue(store.space().reclaim(false, () -> Long.MAX_VALUE));
+      assertNotNull(view.get(key(1, 7)));
+      open();
+    }
+    assertReclaimsAlmostAll();
+  }
+
+  @Test
+  void aSmallRangeWaitsForTheSpaceThatMergingLevelZeroNeeds() {
+    open(RocksOptions.STRONG);
+    loadIntoFiles();
+    store.write(new Batch().put(key(1, 7), new byte[1]).put(key(5, 7), new byte[1]));
+    List<KeyRange> small = List.of(new KeyRange(key(5, 0), key(6, 0)));
+    assertFalse(store.space().compact(small, () -> LOADED / 2, bytes -> {}));
+    assertTrue(store.space().compact(small, () -> LOADED * 2, bytes -> {}));
+  }
 }
