@@ -252,7 +252,9 @@ final class EventualShards implements AutoCloseable {
                 new GuardedStamps(skew, new Stamper(runtime.random())), runtime.clock()),
             checks,
             runtime.ticker(),
-            runtime.replies());
+            runtime.replies(),
+            runtime.timers(),
+            BUDGET_BYTES);
     status =
         new EventualStatus(
             self,

@@ -30,6 +30,31 @@ final class CrdtLimits {
       CrdtState stored,
       CrdtState update,
       Supplier<CompletionStage<T>> write) {
+    if (isNearLimit(kind, stored, update)) {
+      checkMerged(kind, stored, update);
+    }
+
+    long own = update.getSerializedSize();
+    try {
+      if (inFlightBytes.merge(key, own, Long::sum) - own > Limits.CRDT_BYTES_MAX / 2) {
+        throw CapstanException.of(
+            Failure.OVERLOADED, "too many large updates of this key are in flight");
+      }
+      return write.get().whenComplete((done, failure) -> release(key, own));
+    } catch (RuntimeException e) {
+      release(key, own);
+      throw e;
+    }
+  }
+
+  /** Returns false if the update fits without a trial merge, whose cost grows with the state. */
+  private static boolean isNearLimit(PartKey.Kind kind, CrdtState stored, CrdtState update) {
+    int entriesMax = kind == PartKey.Kind.VALUE ? Limits.SIBLINGS_MAX : Limits.ELEMENTS_MAX;
+    return stored.getEntriesCount() + update.getEntriesCount() > entriesMax
+        || stored.getSerializedSize() + update.getSerializedSize() > Limits.CRDT_BYTES_MAX / 8 * 7;
+  }
+
+  private static void checkMerged(PartKey.Kind kind, CrdtState stored, CrdtState update) {
     CrdtState before =
         CrdtRows.merge(stored, Entries.expiration(stored, update.getUpdatedMillis()));
     CrdtState after = CrdtRows.merge(before, update);
@@ -46,17 +71,6 @@ final class CrdtLimits {
           Failure.LIMIT_EXCEEDED,
           "bytes of the %s: %d, limit CRDT_BYTES_MAX = %d; remove some, or spread them over several keys"
               .formatted(what(kind), bytes, Limits.CRDT_BYTES_MAX));
-    }
-    long own = update.getSerializedSize();
-    try {
-      if (inFlightBytes.merge(key, own, Long::sum) - own > Limits.CRDT_BYTES_MAX / 2) {
-        throw CapstanException.of(
-            Failure.OVERLOADED, "too many large updates of this key are in flight");
-      }
-      return write.get().whenComplete((done, failure) -> release(key, own));
-    } catch (RuntimeException e) {
-      release(key, own);
-      throw e;
     }
   }
 

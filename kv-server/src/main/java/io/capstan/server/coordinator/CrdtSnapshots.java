@@ -9,6 +9,7 @@ import io.capstan.server.core.crdt.PartView;
 import io.capstan.server.core.quorum.PageQuorum.Need;
 import io.capstan.server.core.quorum.Quorums;
 import io.capstan.server.core.quorum.SessionFloor;
+import io.capstan.server.replication.KeyspaceScheduler;
 import io.capstan.server.replication.quorum.PageRequest;
 import io.capstan.server.replication.quorum.ReadResult;
 import io.capstan.server.replication.quorum.ReplicaKey;
@@ -25,15 +26,38 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 
 /**
  * Quorum reads of a CRDT's state row and part rows. A read from a majority writes back what fewer
- * than a majority had, so that later majority reads include it (protocols.md Q7, Q10). Thread-safe.
+ * than a majority had, so that later majority reads include it (protocols.md Q7, Q10). Requests for
+ * one CRDT share the reads of its state, which can be large. Thread-safe.
  */
 final class CrdtSnapshots {
+  private static final CompletionStage<Boolean> NOW = CompletableFuture.completedFuture(true);
+
   private final SliceQuorums quorum;
-  private final Executor workers;
+  private final KeyspaceScheduler workers;
+  private final SharedReads<StateRead, State> states;
+
+  private enum Guarantee {
+    /** The state may not be durable yet. */
+    NONE,
+    /** The replicas that returned the state have synced it. */
+    DURABLE,
+    /** A majority read also writes the state back. */
+    SETTLED
+  }
+
+  /** Everything that determines a read of a state row. Equal reads are shared. */
+  private record StateRead(
+      int keyspace,
+      CrdtKey crdt,
+      long epoch,
+      List<String> nodes,
+      int needed,
+      Guarantee guarantee) {}
+
+  private record State(PartView view, Set<String> answered, boolean settled) {}
 
   /**
    * The result of a read.
@@ -54,68 +78,106 @@ final class CrdtSnapshots {
     boolean settled = true;
   }
 
-  CrdtSnapshots(SliceQuorums quorum, Executor workers) {
+  CrdtSnapshots(SliceQuorums quorum, ReadResources resources) {
     this.quorum = quorum;
-    this.workers = workers;
+    this.workers = resources.workers();
+    this.states = new SharedReads<>(this::state, resources);
   }
 
   /** Reads the state and the parts with a prefix, from {@code needed} replicas. */
   CompletionStage<Snapshot> read(
       EventualContext context, CrdtKey crdt, ByteString prefix, int needed) {
     ReplicaKey key = context.key(crdt.row());
-    CompletionStage<ReadResult> early = state(context, key, needed);
+    StateRead read =
+        stateRead(context, crdt, context.replicas(key.slice()), needed, Guarantee.SETTLED);
     Found found = new Found();
     ByteString afterState = ByteString.copyFrom(RowKey.successor(key.key().toByteArray()));
     PageRequest first =
         PartPages.request(key.keyspaceIncarnation(), key.slice(), prefix, afterState);
-    return parts(context, crdt, first, needed, found)
+    CompletionStage<Void> parts = parts(context, crdt, first, needed, found);
+    CompletionStage<State> early = states.read(read, context, parts);
+    return parts
         // A fold updates the state before it deletes parts, so the state must be read after them.
-        .thenComposeAsync(done -> found.isEmpty ? early : state(context, key, needed), workers)
-        .thenApplyAsync(
+        .thenCompose(done -> found.isEmpty ? early : states.read(read, context, NOW))
+        .thenApply(
             state ->
                 new Snapshot(
-                    new PartView(crdt, state.row().orElse(null)),
+                    state.view(),
                     found.parts,
                     found.isWhole,
                     state.answered(),
-                    state.settled() && found.settled),
-            workers);
+                    state.settled() && found.settled));
+  }
+
+  /** Reads the state from {@code needed} replicas, with read repair but without waiting for it. */
+  CompletionStage<PartView> view(EventualContext context, CrdtKey crdt, int needed) {
+    List<String> nodes = context.replicas(context.key(crdt.row()).slice());
+    return states
+        .read(stateRead(context, crdt, nodes, needed, Guarantee.DURABLE), context, NOW)
+        .thenApply(State::view);
+  }
+
+  /** Reads the state from the first node that responds. Clients must not see the result. */
+  CompletionStage<PartView> peek(EventualContext context, CrdtKey crdt, List<String> nodes) {
+    return states
+        .read(stateRead(context, crdt, nodes, 1, Guarantee.NONE), context, NOW)
+        .thenApply(State::view);
   }
 
   /** Reads one row from {@code needed} replicas, with read repair but without waiting for it. */
-  CompletionStage<Optional<Row>> row(EventualContext context, ByteString key, int needed) {
-    return row(context, context.key(key), needed).thenApply(ReadResult::row);
-  }
-
-  private CompletionStage<ReadResult> row(EventualContext context, ReplicaKey key, int needed) {
-    return quorum
-        .under(context.request().span())
+  CompletionStage<Optional<Row>> row(EventualContext context, ByteString userKey, int needed) {
+    ReplicaKey key = context.key(userKey);
+    return context
+        .reading(quorum)
         .read(
             key,
             context.replicas(key.slice()),
             needed,
             SessionFloor.NONE,
-            context.request().deadlineNanos());
+            context.request().deadlineNanos())
+        .thenApply(ReadResult::row);
   }
 
-  private CompletionStage<ReadResult> state(EventualContext context, ReplicaKey key, int needed) {
-    return row(context, key, needed)
+  private static StateRead stateRead(
+      EventualContext context, CrdtKey crdt, List<String> nodes, int needed, Guarantee guarantee) {
+    return new StateRead(
+        context.incarnation(), crdt, context.state().epoch(), nodes, needed, guarantee);
+  }
+
+  private CompletionStage<State> state(StateRead read, EventualContext context) {
+    ReplicaKey key = context.key(read.crdt().row());
+    return context
+        .reading(read.guarantee() == Guarantee.NONE ? quorum.unsynced() : quorum)
+        .read(
+            key, read.nodes(), read.needed(), SessionFloor.NONE, context.request().deadlineNanos())
         .thenCompose(
-            read ->
-                read.row().isEmpty()
-                        || (read.settled() && context.replicaSets(key.slice()).size() == 1)
-                    ? CompletableFuture.completedFuture(read)
-                    : settle(context, key, read.row().get(), needed)
-                        .thenApply(
-                            settled -> new ReadResult(read.row(), read.answered(), settled)));
+            result ->
+                read.guarantee() == Guarantee.SETTLED
+                    ? settled(context, key, result, read.needed())
+                    : CompletableFuture.completedFuture(result))
+        .thenApplyAsync(
+            result ->
+                new State(
+                    new PartView(read.crdt(), result.row().orElse(null)),
+                    result.answered(),
+                    result.settled()),
+            workers.of(read.keyspace()));
+  }
+
+  private CompletionStage<ReadResult> settled(
+      EventualContext context, ReplicaKey key, ReadResult read, int needed) {
+    return read.row().isEmpty() || (read.settled() && context.replicaSets(key.slice()).size() == 1)
+        ? CompletableFuture.completedFuture(read)
+        : settle(context, key, read.row().get(), needed)
+            .thenApply(settled -> new ReadResult(read.row(), read.answered(), settled));
   }
 
   private CompletionStage<Void> parts(
       EventualContext context, CrdtKey crdt, PageRequest request, int needed, Found found) {
     int slice = request.slices().get(0);
     List<String> replicas = context.replicas(slice);
-    return quorum
-        .under(context.request().span())
+    return context
+        .reading(quorum)
         .pages(request, List.of(new Need(replicas, needed)), context.request().deadlineNanos())
         .thenComposeAsync(
             pages -> {
@@ -144,7 +206,7 @@ final class CrdtSnapshots {
                                 found);
                       });
             },
-            workers);
+            workers.of(context.incarnation()));
   }
 
   /** Settles the rows of a page that fewer than a majority of the replicas returned. */

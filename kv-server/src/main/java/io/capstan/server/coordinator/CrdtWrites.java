@@ -10,9 +10,7 @@ import io.capstan.ring.PartKey;
 import io.capstan.server.coordinator.EventualWrites.Written;
 import io.capstan.server.core.crdt.CrdtRows;
 import io.capstan.server.core.crdt.Part;
-import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.replication.quorum.ReplicaKey;
-import io.capstan.server.replication.quorum.SliceQuorums;
 import io.capstan.server.replication.quorum.WriteResult;
 import io.capstan.v1.CrdtUpdate;
 import io.capstan.v1.Operation;
@@ -22,7 +20,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 
 /**
  * Updates of siblings, sets, maps and counters (protocols.md Q10). An update is one small state row
@@ -30,20 +27,18 @@ import java.util.concurrent.Executor;
  */
 final class CrdtWrites {
   private final EventualWrites writes;
-  private final SliceQuorums quorum;
+  private final CrdtSnapshots states;
   private final RequestAdditions requests;
-  private final Executor workers;
+
   private final CrdtLimits limits = new CrdtLimits();
 
   /** Whether this node missed the last update, as on a full disk, and so cannot judge limits. */
   private volatile boolean isOwnStateStale;
 
-  CrdtWrites(
-      EventualWrites writes, SliceQuorums quorum, RequestAdditions requests, Executor workers) {
+  CrdtWrites(EventualWrites writes, CrdtSnapshots states, RequestAdditions requests) {
     this.writes = writes;
-    this.quorum = quorum;
+    this.states = states;
     this.requests = requests;
-    this.workers = workers;
   }
 
   CompletionStage<Response> write(EventualContext context, CrdtKey crdt) {
@@ -82,18 +77,12 @@ final class CrdtWrites {
     if (isOwnStateStale && nodes.remove(context.self())) {
       nodes.add(context.self());
     }
-    return quorum
-        .under(context.request().span())
-        .read(key, nodes, 1, SessionFloor.NONE, context.request().deadlineNanos())
-        .thenComposeAsync(
-            read ->
+    return states
+        .peek(context, crdt, nodes)
+        .thenCompose(
+            view ->
                 limits.admit(
-                    key,
-                    crdt.kind(),
-                    CrdtRows.decode(read.row().orElse(null)),
-                    update,
-                    () -> merge(context, key, update)),
-            workers);
+                    key, crdt.kind(), view.state(), update, () -> merge(context, key, update)));
   }
 
   /** Sends an update to the replicas, regardless of limits. */

@@ -8,6 +8,7 @@ import io.capstan.ring.Token;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.SliceHolders;
 import io.capstan.server.replication.quorum.ReplicaKey;
+import io.capstan.server.replication.quorum.SliceQuorums;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Node;
@@ -21,9 +22,28 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.function.LongPredicate;
 
-/** An operation in an EVENTUAL keyspace, with the cluster state of coordinator {@code self}. */
-record EventualContext(ClusterState state, String self, Keyspace keyspace, Request request) {
+/**
+ * An operation in an EVENTUAL keyspace, with the cluster state of coordinator {@code self}.
+ *
+ * @param memory is charged for the rows that the operation reads; see {@link RowBudget}
+ */
+record EventualContext(
+    ClusterState state, String self, Keyspace keyspace, Request request, LongPredicate memory) {
+  EventualContext(ClusterState state, String self, Keyspace keyspace, Request request) {
+    this(state, self, keyspace, request, bytes -> true);
+  }
+
+  EventualContext charging(LongPredicate other) {
+    return new EventualContext(state, self, keyspace, request, other);
+  }
+
+  /** Returns the view of the quorums that traces this operation's reads and charges their rows. */
+  SliceQuorums reading(SliceQuorums quorum) {
+    return quorum.under(request.span()).charging(memory);
+  }
+
   OperationHeader header() {
     return request.header();
   }

@@ -3,8 +3,12 @@ package io.capstan.server.coordinator;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.limits.Limits;
 import io.capstan.runtime.Ticker;
+import io.capstan.server.core.quorum.Footprints;
 import io.capstan.server.membership.ClusterState;
+import io.capstan.server.replication.KeyspaceScheduler;
+import io.capstan.server.replication.quorum.InFlightRuns;
 import io.capstan.server.replication.quorum.SliceQuorums;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Operation;
@@ -12,10 +16,20 @@ import io.capstan.v1.PackedPuts;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Function;
 
 /** The coordinator of EVENTUAL operations on slices that this node replicates. Thread-safe. */
 public final class EventualOperations {
+  /** The largest write budget, of which one keyspace's share fits in a link to a replica. */
+  private static final long WRITE_BYTES_MAX = 72L << 20;
+
+  /** The reservation of a scan: a full page from two replicas. */
+  private static final long SCAN_BYTES = 2L * Limits.SCAN_BYTES_MAX;
+
   private final String self;
+  private final RowBudget readBudget;
+  private final RowBudget writeBudget;
   private final WriteStamps stamps;
   private final PlacementRetries retries;
   private final EventualReads reads;
@@ -25,7 +39,12 @@ public final class EventualOperations {
   private final EventualScans scans;
   private final SiblingsOperations siblings;
 
-  /** Creates the coordinator. {@code workers} merges scan pages and continues batch reads. */
+  /**
+   * Creates the coordinator.
+   *
+   * @param workers merges scan pages, decodes CRDTs and continues requests that had to wait
+   * @param budgetBytes the memory for the rows of reads in flight, and for those of writes
+   */
   public EventualOperations(
       String self,
       Placements placements,
@@ -34,16 +53,24 @@ public final class EventualOperations {
       WriteStamps stamps,
       StalenessChecks checks,
       Ticker ticker,
-      Executor workers) {
+      Executor workers,
+      ScheduledExecutorService timers,
+      long budgetBytes) {
+    KeyspaceScheduler turns = new KeyspaceScheduler(workers);
+    InFlightRuns deadlines = new InFlightRuns(ticker, timers);
+    this.readBudget = new RowBudget(budgetBytes, turns, deadlines);
+    this.writeBudget = new RowBudget(Math.min(budgetBytes, WRITE_BYTES_MAX), turns, deadlines);
+    CrdtSnapshots crdts =
+        new CrdtSnapshots(quorum, new ReadResources(readBudget, turns, deadlines, ticker));
     this.self = self;
     this.stamps = stamps;
     this.retries = new PlacementRetries(placements, ticker, workers);
-    this.reads = new EventualReads(quorum, skew, checks, workers);
+    this.reads = new EventualReads(quorum, skew, checks, turns);
     this.packedGets = new PackedEventualGets(quorum, placements, skew, checks);
     this.packedPuts = new PackedEventualPuts(quorum, placements, stamps, ticker);
     this.writes = new EventualWrites(quorum, stamps);
-    this.siblings = new SiblingsOperations(quorum, skew, reads, writes, workers);
-    this.scans = new EventualScans(quorum, skew, ticker, workers);
+    this.siblings = new SiblingsOperations(crdts, skew, reads, writes, workers);
+    this.scans = new EventualScans(quorum, crdts, skew, ticker, turns);
   }
 
   /** Executes one operation. The stage fails if it is rejected or its outcome is unknown. */
@@ -57,13 +84,26 @@ public final class EventualOperations {
   /** Executes packed gets. See {@link Coordinator#getAll}. */
   public CompletionStage<PackedResponse> getAll(
       ClusterState state, Keyspace keyspace, Request first, List<ByteString> keys) {
-    return packedGets.getAll(new EventualContext(state, self, keyspace, first), keys);
+    return read(
+        new EventualContext(state, self, keyspace, first),
+        0,
+        context -> packedGets.getAll(context, keys));
   }
 
   /** Executes packed puts. See {@link Coordinator#putAll}. */
   public CompletionStage<PackedPutsResponse> putAll(
       ClusterState state, Keyspace keyspace, Request first, PackedPuts puts) {
-    return packedPuts.putAll(new EventualContext(state, self, keyspace, first), puts);
+    long bytes = puts.getSerializedSize() + (long) puts.getKeysCount() * Footprints.REQUEST_BYTES;
+    return write(
+            new EventualContext(state, self, keyspace, first),
+            bytes,
+            context -> packedPuts.putAll(context, puts))
+        // Puts that were rejected after a wait get their own errors from the single path.
+        .exceptionally(
+            failure ->
+                CapstanException.from(failure).failure().definite()
+                    ? PackedPutsResponse.Deferred.UNSENT
+                    : PackedPutsResponse.Deferred.SENT);
   }
 
   private CompletionStage<Response> run(ClusterState state, Keyspace keyspace, Request stamped) {
@@ -71,7 +111,48 @@ public final class EventualOperations {
         state,
         keyspace,
         stamped,
-        (placed, found) -> once(new EventualContext(placed, self, found, stamped)));
+        (placed, found) -> admitted(new EventualContext(placed, self, found, stamped)));
+  }
+
+  private CompletionStage<Response> admitted(EventualContext context) {
+    Operation operation = context.request().operation();
+    return switch (operation.getKindCase()) {
+      // Gets of a CRDT wait for memory together, in SharedReads.
+      case GET ->
+          context.keyspace().getSiblings()
+              ? readBudget.run(context.incarnation(), memory -> once(context.charging(memory)))
+              : read(context, 0, this::once);
+      case BATCH_GET ->
+          read(
+              context,
+              (long) operation.getBatchGet().getKeysCount() * Footprints.REQUEST_BYTES,
+              this::once);
+      case SCAN, REVERSE_SCAN -> read(context, SCAN_BYTES, this::once);
+      default -> write(context, operation.getSerializedSize(), this::once);
+    };
+  }
+
+  private <T> CompletionStage<T> read(
+      EventualContext context,
+      long reservedBytes,
+      Function<EventualContext, CompletionStage<T>> read) {
+    return readBudget.admit(
+        context.incarnation(),
+        reservedBytes,
+        context.request().deadlineNanos(),
+        memory -> read.apply(context.charging(memory)));
+  }
+
+  /** Makes large writes wait here, because overflowing a replica's queue has an unknown outcome. */
+  private <T> CompletionStage<T> write(
+      EventualContext context, long bytes, Function<EventualContext, CompletionStage<T>> write) {
+    return bytes < Footprints.LARGE_BYTES
+        ? write.apply(context)
+        : writeBudget.admit(
+            context.incarnation(),
+            bytes,
+            context.request().deadlineNanos(),
+            memory -> write.apply(context));
   }
 
   private CompletionStage<Response> once(EventualContext context) {

@@ -9,6 +9,7 @@ import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.core.quorum.Quorums;
 import io.capstan.server.core.quorum.SessionFloor;
+import io.capstan.server.replication.KeyspaceScheduler;
 import io.capstan.server.replication.quorum.ReadResult;
 import io.capstan.server.replication.quorum.ReplicaKey;
 import io.capstan.server.replication.quorum.SliceQuorums;
@@ -43,13 +44,14 @@ final class EventualReads {
   private final ClockSkew skew;
   private final Registers registers;
   private final StalenessChecks checks;
-  private final Executor workers;
+  private final KeyspaceScheduler workers;
 
   /**
    * Creates the read path. Batch reads continue on {@code workers}, because the threads that
    * receive replica responses must not read from disk.
    */
-  EventualReads(SliceQuorums quorum, ClockSkew skew, StalenessChecks checks, Executor workers) {
+  EventualReads(
+      SliceQuorums quorum, ClockSkew skew, StalenessChecks checks, KeyspaceScheduler workers) {
     this.quorum = quorum;
     this.skew = skew;
     this.registers = new Registers(quorum, skew);
@@ -110,7 +112,11 @@ final class EventualReads {
     RequestSpans.noteLevel(context.request().span(), level);
     SessionToken session = context.session();
     List<ByteString> keys = context.request().operation().getBatchGet().getKeysList();
-    return readFrom(keys, new ArrayList<>(), key -> read(context, level, session, key))
+    return readFrom(
+            keys,
+            new ArrayList<>(),
+            key -> read(context, level, session, key),
+            workers.of(context.incarnation()))
         .thenApply(
             rows -> {
               var results = BatchGetResult.newBuilder();
@@ -126,7 +132,10 @@ final class EventualReads {
    * which bounds the memory of a batch.
    */
   private CompletionStage<List<Seen>> readFrom(
-      List<ByteString> keys, List<Seen> before, Function<ByteString, CompletionStage<Seen>> read) {
+      List<ByteString> keys,
+      List<Seen> before,
+      Function<ByteString, CompletionStage<Seen>> read,
+      Executor turns) {
     Limits.checkAnswer(before.stream().mapToLong(Seen::bytes).sum());
     if (before.size() == keys.size()) {
       return CompletableFuture.completedFuture(before);
@@ -142,7 +151,7 @@ final class EventualReads {
                 return rows;
               });
     }
-    return all.thenComposeAsync(rows -> readFrom(keys, rows, read), workers);
+    return all.thenComposeAsync(rows -> readFrom(keys, rows, read, turns), turns);
   }
 
   private CompletionStage<Seen> read(
@@ -154,8 +163,8 @@ final class EventualReads {
     if (context.request().operation().hasGet()) {
       RequestSpans.noteQuorum(context, key.slice(), needed);
     }
-    return quorum
-        .under(context.request().span())
+    return context
+        .reading(quorum)
         .read(key, nodes, needed, floor, context.request().deadlineNanos())
         .thenCompose(result -> settledEverywhere(context, key, result))
         .thenCompose(

@@ -8,6 +8,7 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.core.quorum.PageQuorum.Need;
 import io.capstan.server.core.quorum.Quorums;
+import io.capstan.server.replication.KeyspaceScheduler;
 import io.capstan.server.replication.quorum.PageRequest;
 import io.capstan.server.replication.quorum.RowPage;
 import io.capstan.server.replication.quorum.SliceQuorums;
@@ -24,7 +25,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
@@ -47,16 +47,21 @@ final class EventualScans {
   private final SliceQuorums quorum;
   private final ClockSkew skew;
   private final Ticker ticker;
-  private final Executor workers;
+  private final KeyspaceScheduler workers;
   private final PartScans parts;
 
   /** Merges pages on {@code workers}, as merging is too slow for the threads that receive them. */
-  EventualScans(SliceQuorums quorum, ClockSkew skew, Ticker ticker, Executor workers) {
+  EventualScans(
+      SliceQuorums quorum,
+      CrdtSnapshots crdts,
+      ClockSkew skew,
+      Ticker ticker,
+      KeyspaceScheduler workers) {
     this.quorum = quorum;
     this.skew = skew;
     this.ticker = ticker;
     this.workers = workers;
-    this.parts = new PartScans(quorum, workers);
+    this.parts = new PartScans(crdts, workers);
   }
 
   CompletionStage<Response> scan(EventualContext context) {
@@ -83,7 +88,7 @@ final class EventualScans {
     long deadlineNanos = context.request().deadlineNanos();
     long nowNanos = ticker.nanos();
     long stopNanos = nowNanos + (deadlineNanos - nowNanos) / FILL_TIME_DIVISOR;
-    SliceQuorums traced = quorum.under(context.request().span());
+    SliceQuorums traced = context.reading(quorum);
     Function<PageRequest, CompletionStage<Map<String, RowPage>>> stored =
         request -> traced.pages(request, needs, deadlineNanos);
     return read(
@@ -108,7 +113,7 @@ final class EventualScans {
                   .map(next -> read(next, replicas, fill, stopNanos))
                   .orElseGet(() -> CompletableFuture.completedFuture(fill.page()));
             },
-            workers);
+            workers.of(request.keyspaceIncarnation()));
   }
 
   /**

@@ -57,6 +57,7 @@ final class PackedEventualGets {
       return completedFuture(PackedResponse.ALL_DEFERRED);
     }
     return quorum
+        .charging(context.memory())
         .readAgreed(keys, read.nodes, read.needed, context.request().deadlineNanos())
         .thenApply(read::response);
   }

@@ -3,26 +3,25 @@ package io.capstan.server.coordinator;
 import com.google.protobuf.ByteString;
 import io.capstan.ring.CrdtKey;
 import io.capstan.server.core.quorum.PageQuorum.Need;
+import io.capstan.server.replication.KeyspaceScheduler;
 import io.capstan.server.replication.quorum.PageRequest;
 import io.capstan.server.replication.quorum.RowPage;
-import io.capstan.server.replication.quorum.SliceQuorums;
 import io.capstan.server.replication.quorum.crdt.PartPages;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** The pages of a keyspace with siblings, in which CRDTs appear as part rows. Thread-safe. */
 final class PartScans {
   private final CrdtSnapshots rows;
-  private final Executor workers;
+  private final KeyspaceScheduler workers;
 
-  PartScans(SliceQuorums quorum, Executor workers) {
-    this.rows = new CrdtSnapshots(quorum, workers);
+  PartScans(CrdtSnapshots rows, KeyspaceScheduler workers) {
+    this.rows = rows;
     this.workers = workers;
   }
 
@@ -50,7 +49,7 @@ final class PartScans {
                             page ->
                                 pages.keySet().stream()
                                     .collect(Collectors.toMap(node -> node, node -> page))),
-                workers);
+                workers.of(context.incarnation()));
   }
 
   private CompletionStage<RowPage> shown(
@@ -63,6 +62,6 @@ final class PartScans {
     return rows.row(context, key, need.count())
         .thenApplyAsync(
             state -> PartPages.expand(request, page, state.map(row -> new RowPage.Entry(key, row))),
-            workers);
+            workers.of(context.incarnation()));
   }
 }

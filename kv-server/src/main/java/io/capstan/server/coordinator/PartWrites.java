@@ -26,7 +26,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
@@ -39,21 +38,13 @@ final class PartWrites {
   private final CrdtWrites updates;
   private final RequestAdditions requests;
   private final CrdtSnapshots rows;
-  private final RemovedEntries removed;
-  private final Executor workers;
 
   PartWrites(
-      EventualWrites writes,
-      CrdtWrites updates,
-      RequestAdditions requests,
-      CrdtSnapshots rows,
-      Executor workers) {
+      EventualWrites writes, CrdtWrites updates, RequestAdditions requests, CrdtSnapshots rows) {
     this.writes = writes;
     this.updates = updates;
     this.requests = requests;
     this.rows = rows;
-    this.removed = new RemovedEntries(rows, workers);
-    this.workers = workers;
   }
 
   CompletionStage<Response> write(EventualContext context, PartKey part) {
@@ -103,7 +94,11 @@ final class PartWrites {
     return writes
         .write(context)
         .thenCombine(
-            removed.contains(context, crdt, part.id(), needed(context, crdt)),
+            // The lookup must not fail the write.
+            view(context, crdt)
+                .handle(
+                    (view, failure) ->
+                        failure == null && Entries.isRemoved(view.state(), part.id())),
             (response, isRemoved) -> isRemoved ? asSuperseded(response) : response);
   }
 
@@ -136,10 +131,10 @@ final class PartWrites {
     Stamp stamp = writes.stamp(context, context.key(part.row()));
     CrdtState removal = Entries.removal(List.of(part.id()), stamp.time().millis());
     return view(context, crdt)
+        .thenApply(view -> !view.parts(List.of(), part::equals).isEmpty())
         .thenCombine(
             rows.row(context, part.row(), needed(context, crdt)),
-            (view, stored) -> {
-              boolean inState = !view.parts(List.of(), part::equals).isEmpty();
+            (inState, stored) -> {
               if (stored.isPresent() && !inState) {
                 return writes.write(context);
               }
@@ -264,8 +259,7 @@ final class PartWrites {
   }
 
   private CompletionStage<PartView> view(EventualContext context, CrdtKey crdt) {
-    return rows.row(context, crdt.row(), needed(context, crdt))
-        .thenApplyAsync(state -> new PartView(crdt, state.orElse(null)), workers);
+    return rows.view(context, crdt, needed(context, crdt));
   }
 
   /** Returns the write quorum, so that reading first does not make a write less available. */

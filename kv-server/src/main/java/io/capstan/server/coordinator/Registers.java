@@ -63,8 +63,8 @@ final class Registers {
   CompletionStage<Response> latestStamp(EventualContext context) {
     ReplicaKey key = context.key(context.request().operation().getGet().getKey());
     List<String> nodes = context.replicas(key.slice());
-    return quorum
-        .under(context.request().span())
+    return context
+        .reading(quorum)
         .read(
             key,
             nodes,

@@ -5,7 +5,6 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.ring.CrdtKey;
 import io.capstan.ring.PartKey;
-import io.capstan.server.replication.quorum.SliceQuorums;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Operation;
 import java.util.Optional;
@@ -21,17 +20,17 @@ final class SiblingsOperations {
   private final PartWrites parts;
 
   SiblingsOperations(
-      SliceQuorums quorum,
+      CrdtSnapshots snapshots,
       ClockSkew skew,
       EventualReads plainReads,
       EventualWrites plainWrites,
       Executor workers) {
     this.plainReads = plainReads;
-    CrdtSnapshots snapshots = new CrdtSnapshots(quorum, workers);
+
     RequestAdditions requests = new RequestAdditions(plainWrites, snapshots, workers);
     this.reads = new CrdtReads(snapshots, skew);
-    this.updates = new CrdtWrites(plainWrites, quorum, requests, workers);
-    this.parts = new PartWrites(plainWrites, updates, requests, snapshots, workers);
+    this.updates = new CrdtWrites(plainWrites, snapshots, requests);
+    this.parts = new PartWrites(plainWrites, updates, requests, snapshots);
   }
 
   CompletionStage<Response> get(EventualContext context) {

@@ -2,6 +2,8 @@ package io.capstan.server.coordinator;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
 import io.capstan.history.RecentChanges;
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.OwnershipRecord;
@@ -13,6 +15,7 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.membership.ClusterState;
+import io.capstan.server.replication.KeyspaceScheduler;
 import io.capstan.server.replication.log.LockWaits;
 import io.capstan.server.replication.log.ReadPoint;
 import io.capstan.server.replication.rows.LockQueue;
@@ -55,6 +58,7 @@ import org.jspecify.annotations.Nullable;
 public final class StrongReads {
   private final String self;
   private final Executor readers;
+  private final KeyspaceScheduler turns;
   private final InstantSource clock;
   private final LockWaits waits;
   private final RecentChanges<HistoryReads.Watched> recent = new RecentChanges<>();
@@ -65,6 +69,7 @@ public final class StrongReads {
     this.waits = waits;
     this.self = self;
     this.readers = readers;
+    this.turns = new KeyspaceScheduler(readers);
     this.clock = clock;
   }
 
@@ -76,6 +81,12 @@ public final class StrongReads {
       Request request,
       Ticker ticker) {
     Answer answer = new Answer(state, replica, part, keyspace, request);
+    if (isBulk(request.operation())) {
+      return answer
+          .begin()
+          .thenComposeAsync(
+              at -> answer.unlessLate(at, ticker), turns.of(keyspace.getIncarnation()));
+    }
     return answer.afterReadPoint(
         request.operation().hasReadChanges() ? at -> answer.changes(at, ticker) : answer::at);
   }
@@ -111,6 +122,13 @@ public final class StrongReads {
   /** Returns the number of gets that reused another get's lookup. */
   public long coalesced() {
     return gets.coalesced();
+  }
+
+  /** Returns true if a read can copy megabytes, and so takes turns with other keyspaces. */
+  private static boolean isBulk(Operation read) {
+    return Scans.isScan(read)
+        || read.hasBatchGet()
+        || (read.getHistoryRead().hasRange() && !isSingleRow(read));
   }
 
   private static boolean isSingleRow(Operation read) {
@@ -215,13 +233,26 @@ public final class StrongReads {
 
     /** Obtains the read point and then reads, on the calling thread if there was no wait. */
     <T> CompletionStage<T> afterReadPoint(Function<ReadPoint, CompletionStage<T>> read) {
-      RequestSpans.noteLevel(request.span(), given);
-      boolean reportsBound = request.header().getWantReceipt() && given != Level.LEVEL_STRONG;
-      CompletionStage<ReadPoint> point = reportsBound ? readPointWithBound() : readPoint();
+      CompletionStage<ReadPoint> point = begin();
       return point.toCompletableFuture().isDone()
           ? point.thenCompose(read)
           : point.thenComposeAsync(
               read, isSingleRow(request.operation()) ? Flushes.hereOr(readers) : readers);
+    }
+
+    CompletionStage<ReadPoint> begin() {
+      RequestSpans.noteLevel(request.span(), given);
+      boolean reportsBound = request.header().getWantReceipt() && given != Level.LEVEL_STRONG;
+      return reportsBound ? readPointWithBound() : readPoint();
+    }
+
+    CompletionStage<Response> unlessLate(ReadPoint point, Ticker ticker) {
+      if (request.deadlineNanos() - ticker.nanos() <= 0) {
+        throw CapstanException.of(
+            Failure.OVERLOADED,
+            "the read waited until its deadline behind others of its keyspace; send fewer large reads at once");
+      }
+      return at(point);
     }
 
     private CompletionStage<ReadPoint> readPoint() {

@@ -53,6 +53,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -98,6 +99,9 @@ public final class OneNode {
 
   /** The nodes that this one compares its clock with. */
   final Set<String> compared = new HashSet<>();
+
+  /** The executor of STRONG reads. */
+  Executor readers = Runnable::run;
 
   /** What the workers were given so far. */
   final AtomicInteger workersTasks = new AtomicInteger();
@@ -155,7 +159,7 @@ public final class OneNode {
     return new StrongOperations(
         "n1",
         replicas::get,
-        new StrongReads("n1", Runnable::run, clock, waits),
+        new StrongReads("n1", task -> readers.execute(task), clock, waits),
         waits,
         new TransactionCoordinator(leaders, local, running, resolver, waits, ticker, 0),
         ticker);
@@ -193,7 +197,9 @@ public final class OneNode {
         stamps,
         new StalenessChecks(placements, quorum, skew, Ticker.system(), this::work, 0),
         Ticker.system(),
-        this::work);
+        this::work,
+        timers,
+        32 << 20);
   }
 
   private void work(Runnable task) {

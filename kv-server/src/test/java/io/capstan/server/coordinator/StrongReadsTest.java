@@ -11,6 +11,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.ring.Shards;
+import io.capstan.server.replication.Await;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.ErrorCode;
@@ -22,8 +23,11 @@ import io.capstan.v1.Outcome;
 import io.capstan.v1.Receipt;
 import io.capstan.v1.RequestContext;
 import io.capstan.v1.Scan;
+import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Which level a read gets, and what it answers. */
@@ -44,6 +48,20 @@ class StrongReadsTest {
   private final long lineage =
       node.metadata.getShards(Shards.shardOf(text("k").toByteArray(), 2)).getLineage();
   private final SessionToken empty = SessionToken.empty(SessionToken.fingerprint(OneNode.CLUSTER));
+
+  @Test
+  void aBurstOfScansTakesOnePlaceInTheWorkersQueue() {
+    Queue<Runnable> tasks = new ArrayDeque<>();
+    node.readers = tasks::add;
+    Request scan = new Request(NO_CONTEXT, STRONG, READS.get(2), "", Long.MAX_VALUE);
+    var burst = Stream.generate(() -> node.coordinator.execute(scan)).limit(100).toList();
+
+    for (var each : burst) {
+      assertEquals(1, tasks.size());
+      tasks.remove().run();
+      assertTrue(Await.result(each).outcome().hasScan());
+    }
+  }
 
   @Test
   void aReadWithoutALevelIsASessionRead() {

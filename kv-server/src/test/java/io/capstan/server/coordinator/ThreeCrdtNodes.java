@@ -25,6 +25,7 @@ import io.capstan.server.replication.quorum.ReplicaKey;
 import io.capstan.server.replication.quorum.RowPage;
 import io.capstan.server.replication.quorum.crdt.CrdtFolder;
 import io.capstan.server.replication.quorum.crdt.PartPages;
+import io.capstan.session.SessionToken;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.Delete;
 import io.capstan.v1.Get;
@@ -43,6 +44,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 
 /** A coordinator and three replicas of the keyspace {@code carts}, which keeps siblings. */
 final class ThreeCrdtNodes implements AutoCloseable {
@@ -56,6 +58,8 @@ final class ThreeCrdtNodes implements AutoCloseable {
   final Stamper stamper = new Stamper(Randoms.seeded(1));
   long nowMillis = 1_000_000_000_000L;
 
+  volatile Executor workers = Runnable::run;
+  private volatile long nanos;
   private final ManualScheduler timers = new ManualScheduler();
   private final ClusterState state;
   private final EventualOperations operations;
@@ -79,7 +83,7 @@ final class ThreeCrdtNodes implements AutoCloseable {
         new QuorumOperations(
             node -> Optional.of(replicas.get(NODES.indexOf(node))),
             (node, key, row) -> {},
-            () -> 0,
+            () -> nanos,
             timers,
             Duration.ofHours(1),
             incarnation -> false);
@@ -102,8 +106,10 @@ final class ThreeCrdtNodes implements AutoCloseable {
             skew,
             new GuardedStamps(skew, stamper),
             new StalenessChecks(placements, quorum, skew, () -> 0, Runnable::run, 0),
-            () -> 0,
-            Runnable::run);
+            () -> nanos,
+            task -> workers.execute(task),
+            timers,
+            32 << 20);
   }
 
   private static ClusterMetadata formed(KeyspaceOptions options) {
@@ -152,21 +158,36 @@ final class ThreeCrdtNodes implements AutoCloseable {
 
   /** Runs an operation, and throws its failure. */
   Response run(OperationHeader.Builder header, Operation.Builder operation) {
+    try {
+      return start(header, operation, Duration.ofHours(1)).join();
+    } catch (CompletionException e) {
+      throw CapstanException.from(e);
+    }
+  }
+
+  /** Starts an operation in the keyspace that its header names. */
+  CompletableFuture<Response> start(
+      OperationHeader.Builder header, Operation.Builder operation, Duration timeout) {
     Request request =
         new Request(
             RequestContext.getDefaultInstance(),
             header.build(),
             operation.build(),
             "",
-            Duration.ofHours(1).toNanos());
-    try {
-      return operations
-          .execute(state, state.keyspace(KEYSPACE, 0), request)
-          .toCompletableFuture()
-          .join();
-    } catch (CompletionException e) {
-      throw CapstanException.from(e);
-    }
+            nanos + timeout.toNanos());
+    return operations
+        .execute(state, state.keyspace(header.getKeyspace(), 0), request)
+        .toCompletableFuture();
+  }
+
+  void letPass(Duration time) {
+    long later = nanos + time.toNanos();
+    nanos = later;
+    timers.tick();
+  }
+
+  SessionToken session(ByteString token) {
+    return state.session(token);
   }
 
   /** Makes only the given replicas reachable. */

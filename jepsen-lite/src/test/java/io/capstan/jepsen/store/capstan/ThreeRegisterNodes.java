@@ -141,7 +141,9 @@ final class ThreeRegisterNodes implements AutoCloseable {
         mode.writeStamps(new GuardedStamps(skew, new Stamper(random)), clock),
         new StalenessChecks(placements, quorum, skew, () -> 0, Runnable::run, 0),
         () -> 0,
-        Runnable::run);
+        Runnable::run,
+        timers,
+        32 << 20);
   }
 
   /** A replica whose questions and answers are on their way until their turn comes. */

@@ -130,15 +130,19 @@ public final class QuorumRead {
     return unqueried.isEmpty() && isEnough() ? answer() : ask(Math.max(1, needed - answers.size()));
   }
 
-  /** Handles the expiry of the request's deadline. */
+  /** Handles the expiry of the request's deadline, and releases the rows. */
   public List<ReadEffect> expired() {
     failedNodes.addAll(pending);
     pending.clear();
     unqueried.clear();
-    if (completed) {
-      return List.of();
+    List<ReadEffect> effects = List.of();
+    if (!completed) {
+      effects = isEnough() ? answer() : decide();
     }
-    return isEnough() ? answer() : decide();
+    answers.clear();
+    repairs.clear();
+    merged = null;
+    return effects;
   }
 
   /** Returns true if the read has completed and no responses are pending. */

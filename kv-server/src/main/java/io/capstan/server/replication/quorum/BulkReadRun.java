@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class BulkReadRun<T> extends QuorumRun<PageEffect> {
   private final Function<Replica, CompletionStage<T>> request;
-  private final CompletableFuture<Map<String, T>> result = new CompletableFuture<>();
+  private final ToLongFunction<T> footprint;
+  private final ReadOutcome<Map<String, T>> result = new ReadOutcome<>();
   // Guarded by this.
   private final PageQuorum quorum;
   private final Map<String, T> pages = new TreeMap<>();
@@ -28,15 +29,17 @@ final class BulkReadRun<T> extends QuorumRun<PageEffect> {
   BulkReadRun(
       QuorumOperations owner,
       Function<Replica, CompletionStage<T>> request,
+      ToLongFunction<T> footprint,
       PageQuorum quorum,
       long deadlineNanos) {
     super(owner, deadlineNanos);
     this.request = request;
+    this.footprint = footprint;
     this.quorum = quorum;
   }
 
   CompletionStage<Map<String, T>> result() {
-    return result;
+    return result.stage();
   }
 
   void begin() {
@@ -72,10 +75,12 @@ final class BulkReadRun<T> extends QuorumRun<PageEffect> {
   private synchronized Map<String, T> pages(PageEffect.Answer answer) {
     Map<String, T> answered = new TreeMap<>(pages);
     answered.keySet().retainAll(answer.nodes());
+    pages.clear();
     return answered;
   }
 
   private synchronized CapstanException refusal(PageEffect.Refused refused) {
+    pages.clear();
     if (permanentFailure != null) {
       return permanentFailure;
     }
@@ -98,14 +103,19 @@ final class BulkReadRun<T> extends QuorumRun<PageEffect> {
                 (page, failure) -> {
                   if (failure != null) {
                     step(() -> lost(node, CapstanException.from(failure)));
-                  } else {
+                  } else if (result.isDone() || owner.charge(footprint.applyAsLong(page))) {
                     step(() -> answered(node, page));
+                  } else {
+                    result.completeExceptionally(QuorumOperations.outOfMemory());
+                    step(this::expired);
                   }
                 });
   }
 
   private List<PageEffect> answered(String node, T page) {
-    pages.put(node, page);
+    if (!quorum.isOver()) {
+      pages.put(node, page);
+    }
     return quorum.answered(node);
   }
 

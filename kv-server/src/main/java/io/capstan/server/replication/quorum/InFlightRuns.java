@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * hedging. No timer runs while there are none. Thread-safe. Each sweep happens-after the previous
  * one.
  */
-final class InFlightRuns implements AutoCloseable {
+public final class InFlightRuns implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(InFlightRuns.class);
   private static final long SWEEP_MILLIS = 10;
 
@@ -26,7 +26,7 @@ final class InFlightRuns implements AutoCloseable {
   private final Sweeper sweeper;
   private volatile boolean closed;
 
-  interface Run {
+  public interface Run {
     /** Returns true if the operation needs no more sweeps. */
     boolean hasEnded();
 
@@ -34,12 +34,12 @@ final class InFlightRuns implements AutoCloseable {
     void sweep(long nowNanos);
   }
 
-  InFlightRuns(Ticker ticker, ScheduledExecutorService timers) {
+  public InFlightRuns(Ticker ticker, ScheduledExecutorService timers) {
     this.ticker = ticker;
     this.sweeper = new Sweeper(timers, SWEEP_MILLIS, () -> !closed && !runs.isEmpty(), this::sweep);
   }
 
-  void add(Run run) {
+  public void add(Run run) {
     runs.add(run);
     sweeper.soon();
   }

@@ -1,6 +1,7 @@
 package io.capstan.server.replication.quorum;
 
 import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.Footprints;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -55,5 +56,13 @@ public final class KeyRows {
       }
     }
     return agreed;
+  }
+
+  long footprint() {
+    long bytes = 0;
+    for (Row row : rows) {
+      bytes += Footprints.of(row);
+    }
+    return bytes;
   }
 }

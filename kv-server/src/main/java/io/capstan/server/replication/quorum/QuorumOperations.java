@@ -22,6 +22,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
+import java.util.function.LongPredicate;
+import java.util.function.ToLongFunction;
 
 /**
  * The coordinator of quorum operations on EVENTUAL slices. It drives the {@link QuorumWrite},
@@ -36,6 +38,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
   private final HedgeDelay hedgeDelay;
   private final IntPredicate hasRegisters;
   private final InFlightRuns runs;
+  private final LongPredicate memory;
 
   /**
    * Creates a node's coordinator.
@@ -60,11 +63,21 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
     this.times = new ReplicaTimes(ticker);
     this.hedgeDelay = new HedgeDelay(hedgeAfter, ticker.nanos());
     this.runs = new InFlightRuns(ticker, timers);
+    this.memory = bytes -> true;
   }
 
   /** Creates a per-request view of a coordinator that wraps each node's replica. */
   private QuorumOperations(QuorumOperations all, BiFunction<String, Replica, Replica> wrapper) {
-    this.replicas = node -> all.replicas.apply(node).map(replica -> wrapper.apply(node, replica));
+    this(
+        all,
+        node -> all.replicas.apply(node).map(replica -> wrapper.apply(node, replica)),
+        all.memory);
+  }
+
+  private QuorumOperations(
+      QuorumOperations all, Function<String, Optional<Replica>> replicas, LongPredicate memory) {
+    this.replicas = replicas;
+    this.memory = memory;
     this.hints = all.hints;
     this.ticker = all.ticker;
     this.times = all.times;
@@ -86,6 +99,35 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
     return new QuorumOperations(
         this,
         (node, replica) -> once.computeIfAbsent(node, unused -> new StoreOnceReplica(replica)));
+  }
+
+  @Override
+  public SliceQuorums charging(LongPredicate memory) {
+    return new QuorumOperations(this, replicas, memory);
+  }
+
+  @Override
+  public SliceQuorums unsynced() {
+    return new QuorumOperations(
+        this,
+        (node, replica) ->
+            new ForwardingReplica(replica) {
+              @Override
+              public CompletionStage<Optional<Row>> read(ReplicaKey key) {
+                return readUnsynced(key);
+              }
+            });
+  }
+
+  /** Charges the request for received rows, and returns false if they must be dropped. */
+  boolean charge(long bytes) {
+    return memory.test(bytes);
+  }
+
+  static CapstanException outOfMemory() {
+    return CapstanException.of(
+        Failure.OVERLOADED,
+        "the rows of the reads in flight fill this node's budget for them; send fewer large reads at once, or give the node a larger heap");
   }
 
   /**
@@ -119,9 +161,10 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
       ReplicaKey key, List<String> nodes, int needed, SessionFloor floor, long deadlineNanos) {
     QuorumRead read = new QuorumRead(nodes, needed, floor);
     ReadRun run = new ReadRun(this, key, read, deadlineNanos);
+    var result = run.result();
     runs.add(run);
     run.begin();
-    return run.result();
+    return result;
   }
 
   @Override
@@ -129,7 +172,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
       PageRequest request, Collection<PageQuorum.Need> needs, long deadlineNanos) {
     long millis = Math.max(1, Duration.ofNanos(deadlineNanos - ticker.nanos()).toMillis());
     PageRequest limited = request.within(millis);
-    return readInBulk(replica -> replica.page(limited), needs, deadlineNanos);
+    return readInBulk(replica -> replica.page(limited), RowPage::footprint, needs, deadlineNanos);
   }
 
   @Override
@@ -141,19 +184,26 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
     CompletionStage<AgreedRows> agreed =
         needed == 1
             ? ask(nearest, request).thenApply(rows -> new AgreedRows(rows, Set.of(nearest)))
-            : readInBulk(request, List.of(new PageQuorum.Need(nodes, needed)), deadlineNanos)
+            : readInBulk(
+                    request,
+                    KeyRows::footprint,
+                    List.of(new PageQuorum.Need(nodes, needed)),
+                    deadlineNanos)
                 .thenApply(AgreedRows::of);
     return agreed.exceptionally(noQuorum -> AgreedRows.none());
   }
 
   private <T> CompletionStage<Map<String, T>> readInBulk(
       Function<Replica, CompletionStage<T>> request,
+      ToLongFunction<T> footprint,
       Collection<PageQuorum.Need> needs,
       long deadlineNanos) {
-    BulkReadRun<T> run = new BulkReadRun<>(this, request, new PageQuorum(needs), deadlineNanos);
+    BulkReadRun<T> run =
+        new BulkReadRun<>(this, request, footprint, new PageQuorum(needs), deadlineNanos);
+    var result = run.result();
     runs.add(run);
     run.begin();
-    return run.result();
+    return result;
   }
 
   public boolean isReachable(String node) {

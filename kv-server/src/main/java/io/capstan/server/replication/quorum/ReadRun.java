@@ -3,24 +3,29 @@ package io.capstan.server.replication.quorum;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.Footprints;
 import io.capstan.server.core.quorum.QuorumRead;
 import io.capstan.server.core.quorum.ReadEffect;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An in-flight quorum read. After responding, it stays active until all contacted replicas have
- * responded or its deadline passes, so that late responders also get read repair. Thread-safe.
+ * responded or its deadline passes, so that late responders also get read repair. A read of a large
+ * row waits for them for only one hedge interval. Thread-safe.
  */
 final class ReadRun extends QuorumRun<ReadEffect> {
+  private static final int LARGE_ROW_BYTES = 4 << 10;
+
   private final ReplicaKey key;
-  private final CompletableFuture<ReadResult> result = new CompletableFuture<>();
+  private final ReadOutcome<ReadResult> result = new ReadOutcome<>();
   // Guarded by this.
   private final QuorumRead read;
+  private long chargedBytes;
 
   ReadRun(QuorumOperations owner, ReplicaKey key, QuorumRead read, long deadlineNanos) {
     super(owner, deadlineNanos);
@@ -29,7 +34,7 @@ final class ReadRun extends QuorumRun<ReadEffect> {
   }
 
   CompletionStage<ReadResult> result() {
-    return result;
+    return result.stage();
   }
 
   void begin() {
@@ -48,7 +53,7 @@ final class ReadRun extends QuorumRun<ReadEffect> {
 
   @Override
   List<ReadEffect> hedge() {
-    return read.hedge();
+    return result.isDone() && chargedBytes > LARGE_ROW_BYTES ? read.expired() : read.hedge();
   }
 
   @Override
@@ -91,10 +96,23 @@ final class ReadRun extends QuorumRun<ReadEffect> {
                 (row, failure) -> {
                   if (failure != null) {
                     step(() -> read.lost(node));
-                  } else {
+                  } else if (charge(row.orElse(null))) {
                     step(() -> read.answered(node, row.orElse(null)));
+                  } else {
+                    result.completeExceptionally(QuorumOperations.outOfMemory());
+                    step(this::expired);
                   }
                 });
+  }
+
+  /** Charges for the largest response only, because equal rows share one copy. */
+  private synchronized boolean charge(@Nullable Row row) {
+    long more = Footprints.of(row) - chargedBytes;
+    if (more <= 0) {
+      return true;
+    }
+    chargedBytes += more;
+    return owner.charge(more);
   }
 
   /** Performs read repair on one replica. A failure is left to the next read or to anti-entropy. */

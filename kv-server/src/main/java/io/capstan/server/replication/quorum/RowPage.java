@@ -2,6 +2,7 @@ package io.capstan.server.replication.quorum;
 
 import com.google.protobuf.ByteString;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.Footprints;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.storage.ScanOrder;
 import java.util.ArrayList;
@@ -33,6 +34,10 @@ public record RowPage(List<Entry> rows, @Nullable ByteString next) {
   /** Returns the approximate in-memory size of the rows. */
   public long bytes() {
     return rows.stream().mapToLong(Entry::bytes).sum();
+  }
+
+  long footprint() {
+    return rows.stream().mapToLong(entry -> entry.key().size() + Footprints.of(entry.row())).sum();
   }
 
   /**

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.LongPredicate;
 
 /** Quorum reads and writes on the replicas of EVENTUAL slices. Thread-safe; never blocks. */
 public interface SliceQuorums {
@@ -85,6 +86,19 @@ public interface SliceQuorums {
    * replica only once. All of these writes must be started by the same thread.
    */
   default SliceQuorums storingOnce() {
+    return this;
+  }
+
+  /**
+   * Returns a view whose reads report the memory of the rows that they receive. A read fails with
+   * OVERLOADED if {@code memory} rejects a number of bytes.
+   */
+  default SliceQuorums charging(LongPredicate memory) {
+    return this;
+  }
+
+  /** Returns a view whose reads of single rows do not wait for this node's disk to sync them. */
+  default SliceQuorums unsynced() {
     return this;
   }
 }

@@ -43,6 +43,9 @@ public final class ShardRows implements RowReader, HistoryReader {
   private static final int SCAN_STEP_ROWS_MAX = 1000;
   private static final int SCAN_SKIPPED_MAX = 10_000;
 
+  /** A page ends after reading this much, including values that it does not return. */
+  private static final long SCAN_READ_BYTES_MAX = 16L << 20;
+
   private final RowStore store;
   private final ShardKeys keys;
   private final IntPredicate dropped;
@@ -223,12 +226,17 @@ public final class ShardRows implements RowReader, HistoryReader {
   private Page scan(RowStore.View view, ScanRange range, ScanLimit limit, ShardTime time) {
     List<KeyedRow> rows = new ArrayList<>();
     long bytes = 0;
+    long readBytes = 0;
     int skipped = 0;
     for (Entry entry :
         view.entries(firstKey(keys, range), endKey(keys, range), range.order(), stepLimit(limit))) {
-      if (rows.size() == limit.rows() || bytes >= limit.bytes() || skipped == SCAN_SKIPPED_MAX) {
+      if (rows.size() == limit.rows()
+          || bytes >= limit.bytes()
+          || readBytes >= SCAN_READ_BYTES_MAX
+          || skipped == SCAN_SKIPPED_MAX) {
         return new Page(rows, userKey(entry));
       }
+      readBytes += entry.value().length;
       KeyedRow row = row(entry, limit.keysOnly());
       if (row.row().isLiveAt(time.millis()) && range.filter().test(row.key())) {
         rows.add(new KeyedRow(row.key(), time.withWallExpiry(row.row())));

@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -67,9 +68,10 @@ public final class FakeReplica implements Replica, AutoCloseable {
           Runnable::run,
           () -> Optional.ofNullable(full),
           Ticker.system());
-  private final List<CompletableFuture<?>> held = new ArrayList<>();
+  private final List<Runnable> held = new ArrayList<>();
   private volatile boolean reachable = true;
   private volatile boolean mute;
+  private final AtomicInteger reads = new AtomicInteger();
   private volatile @Nullable Failure failing;
 
   /** Seen from outside as one that cannot be reached; what it has it keeps. */
@@ -82,6 +84,22 @@ public final class FakeReplica implements Replica, AutoCloseable {
   public FakeReplica mute(boolean silent) {
     mute = silent;
     return this;
+  }
+
+  /** Ends muteness, and sends the responses that were held back. */
+  public void answerLate() {
+    mute = false;
+    List<Runnable> responses;
+    synchronized (held) {
+      responses = List.copyOf(held);
+      held.clear();
+    }
+    responses.forEach(Runnable::run);
+  }
+
+  /** Returns the number of single rows that were requested. */
+  public int reads() {
+    return reads.get();
   }
 
   public boolean isMute() {
@@ -164,6 +182,7 @@ public final class FakeReplica implements Replica, AutoCloseable {
 
   @Override
   public CompletionStage<Optional<Row>> read(ReplicaKey key) {
+    reads.incrementAndGet();
     return answer(() -> real.read(key));
   }
 
@@ -219,11 +238,11 @@ public final class FakeReplica implements Replica, AutoCloseable {
     if (!mute) {
       return done;
     }
-    CompletableFuture<T> never = new CompletableFuture<>();
+    CompletableFuture<T> late = new CompletableFuture<>();
     synchronized (held) {
-      held.add(never);
+      held.add(() -> late.complete(done.toCompletableFuture().join()));
     }
-    return never;
+    return late;
   }
 
   @Override

@@ -234,6 +234,15 @@ class ShardRowsTest {
   }
 
   @Test
+  void aKeysOnlyPageReadsABoundedAmountOfValues() {
+    for (int i = 10; i < 30; i++) {
+      replica.apply(in(KEYSPACE, put("k" + i, "v".repeat(1 << 20))));
+    }
+
+    assertEquals(text("k26"), scan("", "", "", new ScanLimit(1000, 1 << 20, true)).next());
+  }
+
+  @Test
   void pagesTogetherHaveEveryRowOnce() {
     String[] keys = new String[2_500];
     for (int i = 0; i < keys.length; i++) {

@@ -1,0 +1,9 @@
+package io.capstan.server.coordinator;
+
+import io.capstan.runtime.Ticker;
+import io.capstan.server.replication.KeyspaceScheduler;
+import io.capstan.server.replication.quorum.InFlightRuns;
+
+/** The memory, threads and timers that a coordinator's EVENTUAL reads share. */
+record ReadResources(
+    RowBudget budget, KeyspaceScheduler workers, InFlightRuns timers, Ticker ticker) {}
