@@ -80,6 +80,7 @@ final class Manifests {
   private static String withFieldNames(String text) {
     String named =
         text.replace("\n    43: 1\n", "\n    pinned: true\n")
+            .replace("\n  12: ", "\n  format: ")
             .replace("\n  15: ", "\n  replication: ");
     return NUMBERED_POLICY
         .matcher(named)
@@ -89,7 +90,8 @@ final class Manifests {
                     + policy
                         .group(1)
                         .replace(" 1: ", " activation: ")
-                        .replace(" 2: ", " earlier_clients: "));
+                        .replace(" 2: ", " earlier_clients: ")
+                        .replace(" 3: ", " seen_millis: "));
   }
 
   /** Rejects file names that could escape the backup directory, whose content is untrusted. */
