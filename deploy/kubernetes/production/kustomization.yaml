@@ -5,7 +5,7 @@ kind: Kustomization
 # Set the namespace here, not in an enclosing overlay: the nodes' certificate contains it.
 namespace: capstan
 resources:
-  - ../tls
+  - ../tls # or ../http-tls, for the HTTP API
   - ../backup-tls
   - issuer.yaml
   - certificates.yaml
@@ -23,5 +23,5 @@ replacements:
         fieldPaths: [spec.dnsNames.0]
         options: { delimiter: ".", index: 2 }
       - select: { kind: Certificate, name: capstan-node }
-        fieldPaths: [spec.dnsNames.1, spec.dnsNames.2, spec.dnsNames.3]
+        fieldPaths: [spec.dnsNames.1, spec.dnsNames.2, spec.dnsNames.3, spec.dnsNames.4, spec.dnsNames.5, spec.dnsNames.6]
         options: { delimiter: ".", index: 1 }
