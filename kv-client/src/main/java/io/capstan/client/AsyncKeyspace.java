@@ -16,6 +16,8 @@ import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Outcome;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -38,6 +40,7 @@ import org.jspecify.annotations.Nullable;
 public final class AsyncKeyspace {
   private final Requests requests;
   private final WatchCalls watchCalls;
+  private final ExpiryCalls expiries;
   private final CrdtWriter crdts;
   private final String name;
   private final RequestOptions options;
@@ -48,6 +51,7 @@ public final class AsyncKeyspace {
   AsyncKeyspace(
       Requests requests,
       WatchCalls watchCalls,
+      ExpiryCalls expiries,
       CrdtWriter crdts,
       String name,
       RequestOptions options,
@@ -55,6 +59,7 @@ public final class AsyncKeyspace {
       Optional<HeldToken> session) {
     this.requests = requests;
     this.watchCalls = watchCalls;
+    this.expiries = expiries;
     this.crdts = crdts;
     this.session = session;
     this.name = name;
@@ -74,7 +79,14 @@ public final class AsyncKeyspace {
   /** Returns a view of this keyspace with the given request options. */
   public AsyncKeyspace with(RequestOptions options) {
     return new AsyncKeyspace(
-        requests, watchCalls, crdts, name, options, Duration.ofNanos(deadlineNanos), session);
+        requests,
+        watchCalls,
+        expiries,
+        crdts,
+        name,
+        options,
+        Duration.ofNanos(deadlineNanos),
+        session);
   }
 
   /** Returns a view whose requests belong to {@code session} instead of the default session. */
@@ -82,6 +94,7 @@ public final class AsyncKeyspace {
     return new AsyncKeyspace(
         requests,
         watchCalls,
+        expiries,
         crdts,
         name,
         options,
@@ -114,6 +127,34 @@ public final class AsyncKeyspace {
         key,
         k -> Operations.put(k, ByteString.copyFrom(value), ttl),
         outcome -> Results.put(outcome.getPut()));
+  }
+
+  /**
+   * Writes a value in a STRONG keyspace. An existing row keeps its expiry or lease. Fails with
+   * VERSION_UNSUPPORTED until an upgrade from release 3 or earlier is finished.
+   *
+   * @param ttl the time to live if this call creates the row, or zero for no expiration
+   */
+  public CompletionStage<Answer<WriteResult.Put>> putKeepingExpiry(
+      byte[] key, byte[] value, Duration ttl) {
+    return expiries.putKeeping(this, key.clone(), ByteString.copyFrom(value), ttl);
+  }
+
+  /**
+   * Writes a row that expires at a time on the {@link #clusterClock}, plus at most the latency of
+   * the write. If that time has passed, the row expires immediately.
+   */
+  public CompletionStage<Answer<WriteResult.Put>> putUntil(
+      byte[] key, byte[] value, Instant expiry) {
+    return expiries.putUntil(this, key.clone(), value.clone(), expiry);
+  }
+
+  /**
+   * Returns an estimate of the cluster's wall clock, with which to compare expiry times. It is the
+   * client's own clock if no node reports its time, as in a secured cluster of release 2 or 3.
+   */
+  public CompletionStage<InstantSource> clusterClock() {
+    return expiries.clusterClock(this);
   }
 
   /** Deletes a row. The result says whether it existed and whether the delete was superseded. */
@@ -166,6 +207,23 @@ public final class AsyncKeyspace {
             Operations.compareAndSetOrGet(
                 k, expected, Optional.of(ByteString.copyFrom(value)), ttl),
         outcome -> Results.cas(outcome.getCompareAndSet()));
+  }
+
+  /** Like {@link #compareAndSetOrGet}, but treats the expiry as {@link #putKeepingExpiry} does. */
+  public CompletionStage<Answer<CasOutcome>> compareAndSetKeepingExpiry(
+      byte[] key, Expected expected, byte[] value, Duration ttl) {
+    return expiries.compareAndSetKeeping(
+        this, key.clone(), expected, ByteString.copyFrom(value), ttl);
+  }
+
+  /**
+   * Like {@link #compareAndSetKeepingExpiry} for the version of {@code current}, but works with
+   * every release. A cluster that cannot keep the expiry gets the remaining TTL by the {@link
+   * #clusterClock}.
+   */
+  public CompletionStage<Answer<CasOutcome>> replaceKeepingExpiry(
+      byte[] key, Value current, byte[] value) {
+    return expiries.replace(this, key.clone(), current, ByteString.copyFrom(value));
   }
 
   /** Deletes a row only if it matches {@code expected}. */

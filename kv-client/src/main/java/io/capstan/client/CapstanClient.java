@@ -49,6 +49,7 @@ public final class CapstanClient implements AutoCloseable {
   private final FreshViews fresh;
   private final Admin admin;
   private final WatchCalls watchCalls;
+  private final ExpiryCalls expiries;
 
   private CapstanClient(Wiring wiring, Duration deadline) {
     this.wiring = wiring;
@@ -56,6 +57,8 @@ public final class CapstanClient implements AutoCloseable {
     this.session = new Session(wiring.token());
     this.fresh = new FreshViews(wiring.views(), wiring.later(), wiring.ticker());
     this.watchCalls = new WatchCalls(wiring.adminCalls(), fresh);
+    this.expiries =
+        new ExpiryCalls(fresh, wiring.newClusterTime(), wiring.clock(), wiring.ticker());
     this.admin =
         new Admin(
             wiring.adminCalls(),
@@ -79,6 +82,7 @@ public final class CapstanClient implements AutoCloseable {
     return new AsyncKeyspace(
         requests(),
         watchCalls,
+        expiries,
         wiring.crdts(),
         name,
         RequestOptions.DEFAULT,

@@ -65,6 +65,17 @@ public final class Keyspace {
     return Waiting.onWrite(() -> async.put(key, value, ttl));
   }
 
+  /** Blocks for {@link AsyncKeyspace#putKeepingExpiry}. */
+  public Answer<WriteResult.Put> putKeepingExpiry(byte[] key, byte[] value, Duration ttl) {
+    return Waiting.onWrite(() -> async.putKeepingExpiry(key, value, ttl));
+  }
+
+  /** Blocks for {@link AsyncKeyspace#compareAndSetKeepingExpiry}. */
+  public Answer<CasOutcome> compareAndSetKeepingExpiry(
+      byte[] key, Expected expected, byte[] value, Duration ttl) {
+    return Waiting.onWrite(() -> async.compareAndSetKeepingExpiry(key, expected, value, ttl));
+  }
+
   /** Deletes a row. The result says whether it existed and whether the delete was superseded. */
   public Answer<WriteResult.Delete> delete(byte[] key) {
     return Waiting.onWrite(() -> async.delete(key));

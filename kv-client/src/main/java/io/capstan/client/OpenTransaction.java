@@ -31,6 +31,11 @@ public final class OpenTransaction implements TransactionContext, AutoCloseable 
   }
 
   @Override
+  public void putKeepingExpiry(String keyspace, byte[] key, byte[] value, Duration ttl) {
+    attempt.putKeepingExpiry(keyspace, key, value, ttl);
+  }
+
+  @Override
   public void delete(String keyspace, byte[] key) {
     attempt.delete(keyspace, key);
   }

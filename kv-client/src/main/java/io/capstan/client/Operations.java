@@ -61,6 +61,18 @@ final class Operations {
     return Operation.newBuilder().setCompareAndSet(cas).build();
   }
 
+  static Operation compareAndSetKeepingExpiry(
+      ByteString key, Expected expected, ByteString value, Duration ttl) {
+    var cas = casOf(key, expected, Optional.of(value), ttl).toBuilder();
+    return Operation.newBuilder()
+        .setCompareAndSet(cas.setWantPresent(true).setKeepExpiry(true))
+        .build();
+  }
+
+  static Put putKeepingExpiry(ByteString key, ByteString value, Duration ttl) {
+    return putOf(key, value, ttl).toBuilder().setKeepExpiry(true).build();
+  }
+
   static Operation increment(ByteString key, long delta, Duration ttl) {
     return Operation.newBuilder().setIncrement(incrementOf(key, delta, ttl)).build();
   }

@@ -3,6 +3,8 @@ package io.capstan.client;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.Feature;
+import io.capstan.v1.Put;
 import io.capstan.v1.Transact;
 import java.time.Duration;
 import java.util.HashMap;
@@ -49,6 +51,18 @@ final class TransactionAttempt implements TransactionContext {
         key,
         row ->
             row.newStep().setPut(Operations.putOf(row.bytes(), ByteString.copyFrom(value), ttl)));
+  }
+
+  @Override
+  public void putKeepingExpiry(String keyspace, byte[] key, byte[] value, Duration ttl) {
+    write(
+        keyspace,
+        key,
+        row -> {
+          calls.require(Feature.KEEP_EXPIRY);
+          Put put = Operations.putKeepingExpiry(row.bytes(), ByteString.copyFrom(value), ttl);
+          return row.newStep().setPut(buffer.afterOwnWrite(row, put));
+        });
   }
 
   @Override

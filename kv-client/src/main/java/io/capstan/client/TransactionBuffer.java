@@ -7,6 +7,7 @@ import io.capstan.limits.Limits;
 import io.capstan.v1.Check;
 import io.capstan.v1.CompareAndSet;
 import io.capstan.v1.GetResult;
+import io.capstan.v1.Put;
 import io.capstan.v1.Transact;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -76,6 +77,17 @@ final class TransactionBuffer {
     used.add(key);
   }
 
+  /** Returns the combined effect of the key's buffered write and a put that keeps the expiry. */
+  Put afterOwnWrite(TransactionKey key, Put keeping) {
+    Transact.Step earlier = writes.get(key);
+    if (earlier == null) {
+      return keeping;
+    }
+    return earlier.hasPut()
+        ? earlier.getPut().toBuilder().setValue(keeping.getValue()).build()
+        : keeping.toBuilder().clearKeepExpiry().build();
+  }
+
   List<TransactionKey> readSet() {
     return List.copyOf(reads.keySet());
   }
@@ -120,7 +132,9 @@ final class TransactionBuffer {
       cas.setAbsent(true);
     }
     if (write.hasPut()) {
-      cas.setValue(write.getPut().getValue()).setTtlMillis(write.getPut().getTtlMillis());
+      cas.setValue(write.getPut().getValue())
+          .setTtlMillis(write.getPut().getTtlMillis())
+          .setKeepExpiry(write.getPut().getKeepExpiry());
     } else {
       cas.setDelete(true);
     }

@@ -7,6 +7,7 @@ import io.capstan.client.routing.ClusterView;
 import io.capstan.client.session.HeldToken;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.Feature;
 import io.capstan.v1.Get;
 import io.capstan.v1.GetResult;
 import io.capstan.v1.Keyspace;
@@ -94,12 +95,23 @@ final class TransactionCalls {
   }
 
   private Keyspace describe(String name) {
-    return Waiting.onRead(() -> fresh.within(Duration.ofNanos(requestNanos())))
+    return freshView()
         .keyspace(name)
         .orElseThrow(
             () ->
                 CapstanException.of(
                     Failure.KEYSPACE_UNKNOWN, "there is no keyspace '" + name + "'"));
+  }
+
+  /** Throws VERSION_UNSUPPORTED unless the cluster has enabled the feature. */
+  void require(Feature feature) {
+    if (!feature.isIn(view().toProto()) && !feature.isIn(freshView().toProto())) {
+      throw feature.refusal();
+    }
+  }
+
+  private ClusterView freshView() {
+    return Waiting.onRead(() -> fresh.within(Duration.ofNanos(requestNanos())));
   }
 
   private ClusterView view() {

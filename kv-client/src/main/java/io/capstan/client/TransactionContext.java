@@ -34,6 +34,19 @@ public interface TransactionContext {
   /** Writes a row that expires after {@code ttl}, or never if {@code ttl} is zero. */
   void put(String keyspace, byte[] key, byte[] value, Duration ttl);
 
+  /**
+   * Writes a value. An existing row keeps its expiry, including one that this transaction has set.
+   *
+   * @param ttl the time to live if this call creates the row, or zero for no expiration
+   * @throws CapstanException VERSION_UNSUPPORTED until an upgrade from release 3 is finished
+   * @throws UnsupportedOperationException in an application's own implementation that does not
+   *     override this method
+   */
+  default void putKeepingExpiry(String keyspace, byte[] key, byte[] value, Duration ttl) {
+    throw new UnsupportedOperationException(
+        getClass().getName() + " does not implement putKeepingExpiry");
+  }
+
   /** Deletes a row if it exists. */
   void delete(String keyspace, byte[] key);
 }

@@ -14,6 +14,7 @@ import io.capstan.client.transport.AdminCalls;
 import io.capstan.client.transport.BackupCalls;
 import io.capstan.client.transport.Nodes;
 import io.capstan.client.transport.StreamEvents;
+import io.capstan.client.transport.TimeCalls;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
@@ -31,6 +32,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -161,6 +163,22 @@ final class Wiring implements AutoCloseable {
 
   AdminCalls adminCalls() {
     return adminCalls;
+  }
+
+  /** Creates an estimate of the cluster's time, which may be used once there is a view. */
+  ClusterTime newClusterTime() {
+    TimeCalls calls = new TimeCalls(nodes);
+    return new ClusterTime(
+        () -> {
+          ClusterView view = Objects.requireNonNull(views.current());
+          return view.nodes().stream()
+              .<ClockSurvey.NodeClock>map(
+                  node -> () -> calls.millis(view.clusterId(), node.getAddress()))
+              .toList();
+        },
+        clock,
+        ticker,
+        later());
   }
 
   BackupCalls backupCalls() {

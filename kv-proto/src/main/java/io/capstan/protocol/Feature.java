@@ -93,7 +93,14 @@ public enum Feature {
       "discarding expired values early",
       "Expired values in EVENTUAL keyspaces use disk space until tombstone GC removes their rows."),
 
-  KEEP_EXPIRY(10, "a write that keeps the expiry");
+  KEEP_EXPIRY(
+      10,
+      "a write that keeps the expiry",
+      "Writes that [keep the expiry](../expiry.md) are refused. `Keyspace.update` sends the remaining TTL instead, so each update can delay the expiry by its own latency, and detaches the row's lease."),
+  IDEMPOTENCY_COPIES(
+      10,
+      "copying a transaction's idempotency key",
+      "A transaction's idempotency key is forgotten when the keyspace of its first step is dropped or replaced, even if it wrote to other keyspaces.");
 
   /** The latest metadata format, in which new clusters start. */
   public static final byte LATEST_FORMAT = 10;

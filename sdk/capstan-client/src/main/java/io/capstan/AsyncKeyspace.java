@@ -438,14 +438,24 @@ public final class AsyncKeyspace<K, V> {
     return touch(key, Duration.ZERO);
   }
 
-  /** Like {@link Keyspace#update}, but runs {@code change} on the callback executor. */
+  /**
+   * Like {@link Keyspace#update(Object, Function)}, but runs {@code change} on the callback
+   * executor.
+   */
   public CompletableFuture<Optional<V>> update(K key, Function<Optional<V>, Optional<V>> change) {
-    return updateCall(key, change, caller.callbacks());
+    return update(key, change, Duration.ZERO);
+  }
+
+  /** Like {@link #update(Object, Function)}, but a row that this call creates gets the TTL. */
+  public CompletableFuture<Optional<V>> update(
+      K key, Function<Optional<V>, Optional<V>> change, Duration ttl) {
+    return updateCall(key, change, ttl, caller.callbacks());
   }
 
   Call<Optional<V>> updateCall(
-      K key, Function<Optional<V>, Optional<V>> change, Executor functions) {
-    return caller.write("update", key, sender -> updates(sender).update(key, change, functions));
+      K key, Function<Optional<V>, Optional<V>> change, Duration ttl, Executor functions) {
+    return caller.write(
+        "update", key, sender -> updates(sender).update(key, change, ttl, functions));
   }
 
   /**

@@ -1,6 +1,5 @@
 package io.capstan;
 
-import io.capstan.runtime.Clocks;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
@@ -188,7 +187,8 @@ public final class Keyspace<K, V> {
    *     permits} is less than 1, or {@code period} is longer than a year
    */
   public RateLimiter rateLimiter(String name, int permits, Duration period) {
-    return new RateLimiter(async, name, permits, period, Clocks.system());
+    return new RateLimiter(
+        async, name, permits, period, () -> async.caller().keyspace().clusterClock());
   }
 
   /**
@@ -391,7 +391,9 @@ public final class Keyspace<K, V> {
 
   /**
    * Atomically replaces the value with the result of {@code change}, or deletes the row if the
-   * result is empty. The row keeps its TTL.
+   * result is empty. The row keeps its expiry or lease, and a new row does not expire. Until an
+   * upgrade from release 3 or earlier is finished, each update can delay the expiry by its own
+   * latency, and detaches a lease.
    *
    * @param change computes the new value from the current one. It runs on the calling thread, and
    *     runs again after each conflict with a concurrent write.
@@ -402,8 +404,17 @@ public final class Keyspace<K, V> {
    * @throws OutcomeUnknownException if the write may or may not have been applied
    */
   public Optional<V> update(K key, Function<Optional<V>, Optional<V>> change) {
+    return update(key, change, Duration.ZERO);
+  }
+
+  /**
+   * Like {@link #update(Object, Function)}, but for a row that expires.
+   *
+   * @param ttl the time to live if this call creates the row, or zero for no expiration
+   */
+  public Optional<V> update(K key, Function<Optional<V>, Optional<V>> change, Duration ttl) {
     WaitingThread waiter = new WaitingThread();
-    return waiter.await(blocking().updateCall(key, change, waiter));
+    return waiter.await(blocking().updateCall(key, change, ttl, waiter));
   }
 
   /** Like {@link #getAndSet(Object, Object, Duration)}, but the row does not expire. */

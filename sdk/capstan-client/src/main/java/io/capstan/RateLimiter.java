@@ -1,25 +1,27 @@
 package io.capstan;
 
 import io.capstan.client.Value;
+import io.capstan.runtime.Ticker;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * A rate limiter shared by all processes. It is a token bucket stored as a single number, the time
  * at which the bucket is full again (the generic cell rate algorithm, ITU-T I.371). Requires a
  * STRONG keyspace, with or without history. Immutable.
  *
- * <p>It uses the callers' clocks. Clock skew grants extra permits once, as many as accrue during
- * the skew, and callers whose clocks are behind get fewer permits.
+ * <p>It uses the cluster's clock, which each client measures, so the callers' clocks may differ.
  */
 public final class RateLimiter {
   private final AsyncKeyspace<?, ?> keyspace;
   private final Recipe recipe;
-  private final InstantSource clock;
+  private final Supplier<CompletionStage<InstantSource>> clock;
   private final int permitsMax;
   private final long permitNanos;
 
@@ -28,7 +30,7 @@ public final class RateLimiter {
       String name,
       int permits,
       Duration period,
-      InstantSource clock) {
+      Supplier<CompletionStage<InstantSource>> clock) {
     if (permits < 1 || period.toDays() > 366 || period.toNanos() < permits) {
       throw new IllegalArgumentException(
           "invalid rate of %d permits per %s: permits must be at least 1, and the period at most a year and at least 1 ns per permit"
@@ -59,14 +61,8 @@ public final class RateLimiter {
           permits + " permits requested; the number must be from 1 to " + permitsMax);
     }
     Call.checkMayBlock();
+    long endNanos = Ticker.system().nanos() + keyspace.deadline().toNanos();
     AtomicBoolean acquired = new AtomicBoolean();
-    Function<Optional<Value>, Optional<ReadModifyWrite.Change>> take =
-        row -> {
-          Optional<ReadModifyWrite.Change> change = taking(permits, row);
-          acquired.set(change.isPresent());
-          return change;
-        };
-    byte[] key = recipe.key().toByteArray();
     Call.await(
         recipe
             .caller()
@@ -74,14 +70,28 @@ public final class RateLimiter {
                 "tryAcquire",
                 recipe.name(),
                 sender ->
-                    Lease.forgetting(
-                        new ReadModifyWrite(sender, key, take, Runnable::run, keyspace.deadline())
-                            .run())));
+                    clock
+                        .get()
+                        .thenCompose(time -> take(sender, permits, time, endNanos, acquired))));
     return acquired.get();
   }
 
-  private Optional<ReadModifyWrite.Change> taking(int permits, Optional<Value> row) {
-    long now = TimeUnit.MILLISECONDS.toNanos(clock.millis());
+  private CompletionStage<Optional<Value>> take(
+      Caller sender, int permits, InstantSource time, long endNanos, AtomicBoolean acquired) {
+    Function<Optional<Value>, Optional<ReadModifyWrite.Change>> take =
+        row -> {
+          Optional<ReadModifyWrite.Change> change = taking(permits, row, time.millis());
+          acquired.set(change.isPresent());
+          return change;
+        };
+    Duration left = Duration.ofNanos(endNanos - Ticker.system().nanos());
+    byte[] key = recipe.key().toByteArray();
+    return Lease.forgetting(new ReadModifyWrite(sender, key, take, Runnable::run, left).run());
+  }
+
+  private Optional<ReadModifyWrite.Change> taking(
+      int permits, Optional<Value> row, long nowMillis) {
+    long now = TimeUnit.MILLISECONDS.toNanos(nowMillis);
     long fullAt =
         row.map(found -> keyspace.decoded(Codec.number(), found.bytes(), "a rate limiter"))
             .orElse(now);

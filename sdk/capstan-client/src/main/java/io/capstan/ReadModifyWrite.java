@@ -5,7 +5,6 @@ import io.capstan.client.Expected;
 import io.capstan.client.Level;
 import io.capstan.client.Value;
 import io.capstan.error.CapstanException;
-import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Ticker;
 import java.time.Duration;
 import java.util.Optional;
@@ -32,17 +31,12 @@ final class ReadModifyWrite {
    *
    * @param value the new value, or empty to delete the row
    * @param ttl the time to live, or zero for no expiration
+   * @param keepsExpiry whether an existing row keeps its expiry, so that only a new row gets the
+   *     TTL
    */
-  record Change(Optional<byte[]> value, Duration ttl) {
-    /** Returns a change that preserves the row's remaining TTL. A new row does not expire. */
-    static Change keepingTtl(byte[] value, Optional<Value> before) {
-      Duration ttl =
-          before
-              .flatMap(Value::expiresAt)
-              .map(expiry -> Duration.between(Clocks.system().instant(), expiry))
-              .map(left -> left.compareTo(Duration.ofMillis(1)) < 0 ? Duration.ofMillis(1) : left)
-              .orElse(Duration.ZERO);
-      return new Change(Optional.of(value), ttl);
+  record Change(Optional<byte[]> value, Duration ttl, boolean keepsExpiry) {
+    Change(Optional<byte[]> value, Duration ttl) {
+      this(value, ttl, false);
     }
   }
 
@@ -105,6 +99,11 @@ final class ReadModifyWrite {
   }
 
   private CompletionStage<CasOutcome> write(Optional<Value> before, Change wanted) {
+    if (wanted.keepsExpiry() && before.isPresent()) {
+      return keyspace()
+          .replaceKeepingExpiry(key, before.get(), wanted.value().orElseThrow())
+          .thenApply(caller::answered);
+    }
     Expected expected =
         before.map(value -> Expected.version(value.version())).orElseGet(Expected::absent);
     CompletionStage<io.capstan.client.Answer<CasOutcome>> written =

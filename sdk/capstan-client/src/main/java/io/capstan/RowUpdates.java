@@ -95,23 +95,26 @@ record RowUpdates<K, V>(AsyncKeyspace<K, V> rows, Caller caller) {
   }
 
   CompletionStage<Optional<V>> update(
-      K key, Function<Optional<V>, Optional<V>> change, Executor functions) {
+      K key, Function<Optional<V>, Optional<V>> change, Duration ttl, Executor functions) {
     AtomicReference<Optional<V>> latest = new AtomicReference<>(Optional.empty());
     return exchange(
             key,
             before -> {
               Optional<V> next = change.apply(rows.value(key, before));
               latest.set(next);
-              return changed(before, next);
+              return changed(before, next, ttl);
             },
             functions)
         .run()
         .thenApply(before -> latest.get());
   }
 
-  private Optional<ReadModifyWrite.Change> changed(Optional<Value> before, Optional<V> next) {
+  private Optional<ReadModifyWrite.Change> changed(
+      Optional<Value> before, Optional<V> next, Duration ttl) {
     if (next.isPresent()) {
-      return Optional.of(ReadModifyWrite.Change.keepingTtl(rows.value(next.get()), before));
+      return Optional.of(
+          new ReadModifyWrite.Change(
+              Optional.of(rows.value(next.get())), ttl, /* keepsExpiry= */ true));
     }
     return before.map(row -> new ReadModifyWrite.Change(Optional.empty(), Duration.ZERO));
   }

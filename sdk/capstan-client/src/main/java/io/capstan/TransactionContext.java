@@ -58,7 +58,7 @@ public final class TransactionContext {
     return found;
   }
 
-  /** Writes a row that does not expire. */
+  /** Writes a row that does not expire, even if it did before. See {@link #putKeepingExpiry}. */
   public <K, V> void put(Keyspace<K, V> keyspace, K key, V value) {
     put(keyspace, key, value, Duration.ZERO);
   }
@@ -66,6 +66,22 @@ public final class TransactionContext {
   /** Writes a row that expires after {@code ttl}, or never if {@code ttl} is zero. */
   public <K, V> void put(Keyspace<K, V> keyspace, K key, V value, Duration ttl) {
     write(keyspace, rows -> raw.put(rows.name(), rows.key(key), rows.value(value), ttl));
+  }
+
+  /**
+   * Writes a value. An existing row keeps its expiry, including one that this transaction has set.
+   * A new row does not expire.
+   *
+   * @throws RefusedException until an upgrade from release 3 is finished
+   */
+  public <K, V> void putKeepingExpiry(Keyspace<K, V> keyspace, K key, V value) {
+    putKeepingExpiry(keyspace, key, value, Duration.ZERO);
+  }
+
+  /** Like {@link #putKeepingExpiry(Keyspace, Object, Object)}, but a new row gets the TTL. */
+  public <K, V> void putKeepingExpiry(Keyspace<K, V> keyspace, K key, V value, Duration ttl) {
+    write(
+        keyspace, rows -> raw.putKeepingExpiry(rows.name(), rows.key(key), rows.value(value), ttl));
   }
 
   /** Deletes a row if it exists. */

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
@@ -285,7 +286,13 @@ class CoordinationTest {
   void aRateLimiterGivesItsBurstAndThenPermitsAsTimePasses() {
     AtomicLong millis = new AtomicLong(1_000_000);
     InstantSource clock = () -> Instant.ofEpochMilli(millis.get());
-    RateLimiter limiter = new RateLimiter(rows.async(), "api", 10, Duration.ofSeconds(1), clock);
+    RateLimiter limiter =
+        new RateLimiter(
+            rows.async(),
+            "api",
+            10,
+            Duration.ofSeconds(1),
+            () -> CompletableFuture.completedFuture(clock));
 
     assertEquals(
         List.of(true, false, true, false), Stream.of(8, 3, 2, 1).map(limiter::tryAcquire).toList());

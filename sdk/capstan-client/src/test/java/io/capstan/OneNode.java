@@ -24,6 +24,10 @@ final class OneNode implements AutoCloseable {
 
   /** Starts it, and waits until it serves. */
   static OneNode start(Path directory) throws IOException {
+    return start(directory, Seams.system());
+  }
+
+  static OneNode start(Path directory, Seams seams) throws IOException {
     int port = UnusedPorts.one();
     String address = "127.0.0.1:" + port;
     List<String> flags =
@@ -39,7 +43,7 @@ final class OneNode implements AutoCloseable {
             "--eventual-clock-skew-max=1h",
             "--raft-first-election-timeout-min=50ms",
             "--raft-first-election-timeout-max=100ms");
-    Node node = new Node(ServerConfig.ofFlags(flags), Seams.system());
+    Node node = new Node(ServerConfig.ofFlags(flags), seams);
     node.start();
     try (Capstan client = Capstan.open(address)) {
       client.connect(Duration.ofSeconds(30));

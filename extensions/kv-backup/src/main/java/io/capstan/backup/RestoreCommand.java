@@ -411,7 +411,11 @@ final class RestoreCommand implements Callable<Integer> {
       CapstanClient client, OpenBackup open, Keyspace keyspace, String name, String retry)
       throws IOException, InterruptedException {
     int format = client.cluster().toCompletableFuture().join().toProto().getFormat();
-    KeyspaceRows rows = open.rows(keyspace, Clocks.system(), Feature.CRDT_STATES.isIn(format));
+    KeyspaceRows rows =
+        open.rows(
+            keyspace,
+            client.keyspaceAsync(name).clusterClock().toCompletableFuture().join(),
+            Feature.CRDT_STATES.isIn(format));
     Loaded loaded = new RowLoad(terminal, timeout, retry).run(client.keyspaceAsync(name), rows);
     if (!loaded.complete()) {
       return Optional.empty();

@@ -154,6 +154,7 @@ public final class Exchange {
     Put put = operation.getPut();
     return operation.hasPut()
         && !put.hasCrdt()
+        && !put.getKeepExpiry()
         && put.getValue().size() <= PACKED_VALUE_BYTES_MAX
         && !header.getStamp().isEmpty()
         && !header.getStampIsLater()

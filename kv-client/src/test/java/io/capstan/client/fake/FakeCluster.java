@@ -20,6 +20,7 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +37,7 @@ public final class FakeCluster implements AutoCloseable {
   static final String ID = "fake";
   static final long LINEAGE = 77;
 
+  private final FakePeerClock clock = new FakePeerClock();
   private final Map<String, String> zones = new ConcurrentHashMap<>();
   private final int shards;
   private final FakeStore store;
@@ -65,7 +67,11 @@ public final class FakeCluster implements AutoCloseable {
       nodes.add(node);
       String name = id + "-" + run + ":1";
       Server server =
-          builder(name, tcp).addService(node.keyValue()).addService(node.admin()).build();
+          builder(name, tcp)
+              .addService(node.keyValue())
+              .addService(node.admin())
+              .addService(clock)
+              .build();
       servers.add(server.start());
       addresses.add(tcp ? "127.0.0.1:" + server.getPort() : name);
     }
@@ -106,6 +112,10 @@ public final class FakeCluster implements AutoCloseable {
   /** A node is in a zone. */
   public void zoneIs(String nodeId, String zone) {
     zones.put(nodeId, zone);
+  }
+
+  public void timeIs(Instant now) {
+    clock.source = () -> now;
   }
 
   public void leaderIs(String nodeId) {

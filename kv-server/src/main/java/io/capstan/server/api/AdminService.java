@@ -39,6 +39,8 @@ import io.capstan.v1.GetClusterRequest;
 import io.capstan.v1.GetClusterResponse;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.GetTimeRequest;
+import io.capstan.v1.GetTimeResponse;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
 import io.capstan.v1.ListConflictsRequest;
@@ -85,6 +87,9 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     String leader(int shard);
 
     GetNodeStatusResponse status(GetNodeStatusRequest request);
+
+    /** Returns the wall-clock time that this node would give a log entry. */
+    long clockMillis();
 
     /** Returns a stage that completes when the node is ready, or after a short timeout. */
     CompletionStage<Void> awaitReady();
@@ -169,6 +174,16 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void getCluster(GetClusterRequest request, StreamObserver<GetClusterResponse> answer) {
     onWorker(Need.KNOWN, () -> discovery.answer(request), answer);
+  }
+
+  @Override
+  public void getTime(GetTimeRequest request, StreamObserver<GetTimeResponse> answer) {
+    onWorker(
+        Need.KNOWN,
+        () ->
+            CompletableFuture.completedFuture(
+                GetTimeResponse.newBuilder().setMillis(local.clockMillis()).build()),
+        answer);
   }
 
   @Override

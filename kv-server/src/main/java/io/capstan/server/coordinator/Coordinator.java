@@ -304,6 +304,7 @@ public final class Coordinator {
     SiblingsOperations.checkCrdtKey(keyspace, operation);
     if (isWrite) {
       Routing.checkMode(header, keyspace);
+      KeptExpiries.check(state, keyspace, operation);
       checkWrite(keyspace, operation);
     }
     if (keyspace.getMode() == Mode.MODE_EVENTUAL) {

@@ -6,16 +6,20 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Idempotency;
+import io.capstan.log.v1.TransactionStep;
 import io.capstan.ring.ShardLayout;
 import io.capstan.server.core.IdempotencyTable;
+import io.capstan.server.core.transaction.Steps;
 import io.capstan.util.Sha256;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Operation;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Conversions of a caller's idempotency key to the identity of a write: a deduplication id in a
@@ -52,6 +56,28 @@ final class IdempotencyKeys {
         .map(key -> ShardLayout.sliceOf(keyspace.getHashTags(), key))
         .ifPresent(identity::setSlice);
     return identity.build();
+  }
+
+  /**
+   * Returns a transaction's identity with a copy in each other keyspace that it writes. The copies
+   * are scoped by the name of the first keyspace, which survives a restore.
+   */
+  static Idempotency withCopies(
+      Idempotency identity, Keyspace first, Stream<TransactionStep> steps) {
+    List<Integer> others =
+        steps
+            .filter(Steps::writes)
+            .map(TransactionStep::getKeyspaceIncarnation)
+            .filter(keyspace -> keyspace != first.getIncarnation())
+            .distinct()
+            .sorted()
+            .toList();
+    return others.isEmpty()
+        ? identity
+        : identity.toBuilder()
+            .addAllCopyKeyspaces(others)
+            .setCopyId(digest(identity.getId().concat(first.getNameBytes()).toByteArray()))
+            .build();
   }
 
   private static Optional<ByteString> firstKey(Operation write) {

@@ -94,6 +94,7 @@ final class StrongWrites {
         .setKey(put.getKey())
         .setPut(put.getValue())
         .setTtlMillis(put.getTtlMillis())
+        .setKeepExpiry(put.getKeepExpiry())
         .build();
   }
 
@@ -143,6 +144,7 @@ final class StrongWrites {
     return Write.newBuilder()
         .setKey(request.getKey())
         .setCompareAndSet(condition)
+        .setKeepExpiry(request.getKeepExpiry())
         .setTtlMillis(request.getTtlMillis())
         .build();
   }

@@ -7,6 +7,7 @@ import io.capstan.log.v1.Command;
 import io.capstan.log.v1.TransactionStep;
 import io.capstan.log.v1.Write;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.protocol.Feature;
 import io.capstan.protocol.TransactSteps;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.ShardLayout.Part;
@@ -118,11 +119,16 @@ public final class TransactionRequests {
               state.layout().shardOf(keyspace, slice).getId(), shard -> new ArrayList<>())
           .add(step.build());
     }
-    Command identity =
+    Command.Builder identity =
         StrongWrites.isWrite(operation)
-            ? StrongWrites.command(first, primary, request).toBuilder().clearKind().build()
-            : Command.newBuilder().setKeyspaceIncarnation(first.getIncarnation()).build();
-    return new Plan(primary.shard().getId(), identity, parts);
+            ? StrongWrites.command(first, primary, request).toBuilder().clearKind()
+            : Command.newBuilder().setKeyspaceIncarnation(first.getIncarnation());
+    if (identity.hasIdempotency() && state.supports(Feature.IDEMPOTENCY_COPIES)) {
+      identity.setIdempotency(
+          IdempotencyKeys.withCopies(
+              identity.getIdempotency(), first, parts.values().stream().flatMap(List::stream)));
+    }
+    return new Plan(primary.shard().getId(), identity.build(), parts);
   }
 
   private static List<Write> logSteps(Operation operation) {

@@ -2,7 +2,10 @@ package io.capstan.server.core;
 
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.capstan.log.v1.Batch;
+import io.capstan.log.v1.Command;
 import io.capstan.log.v1.ShardEntry;
+import io.capstan.log.v1.Write;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
@@ -15,19 +18,51 @@ public final class EntryCodec {
    * The format that adds the leader's age and evicts sessions per user. It stops release 2, which
    * would misapply the entry.
    */
-  public static final int FORMAT_MAX = 2;
+  private static final int FORMAT_2 = 2;
+
+  /** The format that adds kept expiries and copies of idempotency records. It stops release 3. */
+  public static final int FORMAT_MAX = 3;
 
   private EntryCodec() {}
 
-  /** Returns true if the entry has format 2, which no release 2 replica applies. */
+  /** Returns true if the entry has the semantics of format 2, which release 2 lacks. */
   static boolean isFormat2(ShardEntry entry) {
     return entry.hasLeaderAgeMillis();
+  }
+
+  private static int formatOf(ShardEntry entry) {
+    for (int i = 0; i < entry.getCommandsCount(); i++) {
+      if (needsFormat3(entry.getCommands(i))) {
+        return FORMAT_MAX;
+      }
+    }
+    return isFormat2(entry) ? FORMAT_2 : FORMAT;
+  }
+
+  private static boolean needsFormat3(Command command) {
+    return switch (command.getKindCase()) {
+      case WRITE -> command.getWrite().getKeepExpiry();
+      case BATCH -> keepsExpiry(command.getBatch());
+      case HISTORY ->
+          command.getHistory().hasBatch()
+              ? keepsExpiry(command.getHistory().getBatch())
+              : command.getHistory().getWrite().getKeepExpiry();
+      case TRANSACTION ->
+          command.getIdempotency().getCopyKeyspacesCount() > 0
+              || command.getTransaction().getStepsList().stream()
+                  .anyMatch(step -> step.getWrite().getKeepExpiry());
+      default -> false;
+    };
+  }
+
+  private static boolean keepsExpiry(Batch batch) {
+    return batch.getWritesList().stream().anyMatch(Write::getKeepExpiry);
   }
 
   /** Encodes an entry in the lowest format that can represent it. */
   public static byte[] encode(ShardEntry entry) {
     byte[] bytes = new byte[1 + entry.getSerializedSize()];
-    bytes[0] = (byte) (isFormat2(entry) ? FORMAT_MAX : FORMAT);
+    bytes[0] = (byte) formatOf(entry);
     try {
       entry.writeTo(CodedOutputStream.newInstance(bytes, 1, bytes.length - 1));
     } catch (IOException e) {

@@ -149,19 +149,19 @@ final class Histories {
     }
   }
 
-  /** Converts effects to history writes. Only an increment keeps the row's lease. */
+  /** Converts effects to history writes. A write that keeps the expiry keeps the lease. */
   private static List<History.Write> writes(
       List<Write> requested, Map<ByteString, Effect> effects) {
-    Set<ByteString> incremented =
+    Set<ByteString> keepingLease =
         requested.stream()
-            .filter(Write::hasIncrement)
+            .filter(write -> write.hasIncrement() || write.getKeepExpiry())
             .map(Write::getKey)
             .collect(Collectors.toSet());
     List<History.Write> writes = new ArrayList<>(effects.size());
     effects.forEach(
         (key, effect) -> {
           if (effect instanceof Effect.Store store) {
-            writes.add(new History.Write(key, store.row().payload(), incremented.contains(key)));
+            writes.add(new History.Write(key, store.row().payload(), keepingLease.contains(key)));
           } else if (effect instanceof Effect.Remove) {
             writes.add(new History.Write(key, null, false));
           }

@@ -10,9 +10,11 @@ import io.capstan.log.v1.WriteOutcome;
 import io.capstan.server.core.history.Records;
 import io.capstan.server.core.history.Records.Keyed;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
@@ -64,25 +66,51 @@ public final class IdempotencyTable {
     return due;
   }
 
-  /** Returns the outcome recorded for the command's key, or applies the write and records it. */
-  WriteOutcome once(Command command, long nowMillis, Rows rows, Supplier<WriteOutcome> write) {
+  /**
+   * Returns the outcome recorded for the command's key, or applies the write and records it. Every
+   * keyspace that a transaction writes gets a record, so that one remains as long as any of the
+   * writes does.
+   */
+  WriteOutcome once(
+      Command command,
+      long nowMillis,
+      Rows rows,
+      Set<Integer> dropped,
+      Supplier<WriteOutcome> write) {
     Idempotency key = command.getIdempotency();
-    Records.Writable records = rows.idempotency(command.getKeyspaceIncarnation());
-    ByteString recordKey = OUTCOMES.concat(key.getId());
-    IdempotencyRecord first = records.get(recordKey, IdempotencyRecord.parser());
-    if (first != null) {
-      return first.getFingerprint().equals(key.getFingerprint()) ? first.getOutcome() : REUSED;
+    List<Location> locations = locations(command, dropped);
+    for (Location at : locations) {
+      IdempotencyRecord first =
+          rows.idempotency(at.keyspace).get(OUTCOMES.concat(at.id), IdempotencyRecord.parser());
+      if (first != null) {
+        return first.getFingerprint().equals(key.getFingerprint()) ? first.getOutcome() : REUSED;
+      }
     }
     WriteOutcome outcome = write.get();
     if (Outcomes.isFinal(outcome)) {
-      store(
-          command.getKeyspaceIncarnation(),
-          key.getId(),
-          toRecord(key, outcome),
-          nowMillis + key.getRetentionMillis(),
-          records);
+      long expiry = nowMillis + key.getRetentionMillis();
+      for (Location at : locations) {
+        store(
+            at.keyspace,
+            at.id,
+            toRecord(key, outcome, at.copy),
+            expiry,
+            rows.idempotency(at.keyspace));
+      }
     }
     return outcome;
+  }
+
+  private record Location(int keyspace, ByteString id, boolean copy) {}
+
+  private static List<Location> locations(Command command, Set<Integer> dropped) {
+    Idempotency key = command.getIdempotency();
+    List<Location> locations = new ArrayList<>(1 + key.getCopyKeyspacesCount());
+    locations.add(new Location(command.getKeyspaceIncarnation(), key.getId(), false));
+    key.getCopyKeyspacesList()
+        .forEach(keyspace -> locations.add(new Location(keyspace, key.getCopyId(), true)));
+    locations.removeIf(at -> dropped.contains(at.keyspace));
+    return locations;
   }
 
   /** Adds a record from another shard, unless its id is in use here. */
@@ -111,12 +139,12 @@ public final class IdempotencyTable {
     earliestExpiries.merge(keyspace, expiry, Math::min);
   }
 
-  private static IdempotencyRecord toRecord(Idempotency key, WriteOutcome outcome) {
+  private static IdempotencyRecord toRecord(Idempotency key, WriteOutcome outcome, boolean copy) {
     var record = IdempotencyRecord.newBuilder().setFingerprint(key.getFingerprint());
     if (key.hasSlice()) {
       record.setSlice(key.getSlice());
     }
-    return record.setOutcome(outcome).build();
+    return record.setOutcome(outcome).setCopy(copy).build();
   }
 
   /** Deletes up to {@code max} expired records, ordered by keyspace and then by expiry. */

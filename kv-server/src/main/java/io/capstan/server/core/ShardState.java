@@ -322,7 +322,8 @@ public final class ShardState {
     }
     // Unlike sessions, idempotency keys are deleted with their keyspace.
     return command.hasIdempotency() && !droppedKeyspaces.contains(command.getKeyspaceIncarnation())
-        ? idempotency.once(command, time.millis(), rows, () -> write(command, at, rows))
+        ? idempotency.once(
+            command, time.millis(), rows, droppedKeyspaces, () -> write(command, at, rows))
         : write(command, at, rows);
   }
 

@@ -27,7 +27,7 @@ public final class Transition {
 
   /** Returns true if the write depends on the current row, which the caller must then read. */
   public static boolean readsCurrent(Write write) {
-    return write.getKindCase() != Write.KindCase.PUT;
+    return write.getKindCase() != Write.KindCase.PUT || write.getKeepExpiry();
   }
 
   /**
@@ -41,7 +41,10 @@ public final class Transition {
   public static Applied apply(
       Write write, @Nullable Row current, LogVersion version, long shardTimeMillis) {
     Row live = current != null && current.isLiveAt(shardTimeMillis) ? current : null;
-    long expiryMillis = expiry(shardTimeMillis, write.getTtlMillis());
+    long expiryMillis =
+        write.getKeepExpiry() && live != null
+            ? live.expiryMillis()
+            : expiry(shardTimeMillis, write.getTtlMillis());
     return switch (write.getKindCase()) {
       case PUT -> stored(write.getPut(), expiryMillis, version);
       case DELETE -> delete(live, version);

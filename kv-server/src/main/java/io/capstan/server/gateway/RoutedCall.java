@@ -6,6 +6,7 @@ import io.capstan.protocol.Feature;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.coordinator.Coordinator;
 import io.capstan.server.coordinator.Destination;
+import io.capstan.server.coordinator.KeptExpiries;
 import io.capstan.server.coordinator.Request;
 import io.capstan.server.coordinator.Response;
 import io.capstan.server.membership.ClusterState;
@@ -204,6 +205,7 @@ final class RoutedCall {
 
   private boolean mayForward(ClusterState state) {
     return !request.header().getNoForwarding()
+        && !KeptExpiries.awaitsUpgrade(state, request.operation())
         && (state.supports(Feature.FORWARDING) || suitsOlderNodes());
   }
 

@@ -37,12 +37,11 @@ record MigratedItems(
 
   /** Returns the item for a row or an idempotency record, or empty if it does not migrate. */
   Optional<Item> of(RowKey key, Function<byte[], byte @Nullable []> values) {
-    Keyspace keyspace = keyspaces.apply(key.keyspaceIncarnation()).orElse(null);
-    if (keyspace == null) {
-      return Optional.empty();
-    }
+    Optional<Keyspace> migrating = keyspaces.apply(key.keyspaceIncarnation());
     Optional<Item.Builder> item =
-        key.kind() == RowKey.Kind.ROW ? row(keyspace, key, values) : idempotency(key, values);
+        key.kind() == RowKey.Kind.ROW
+            ? migrating.flatMap(keyspace -> row(keyspace, key, values))
+            : idempotency(key, migrating.isPresent(), values);
     return item.map(found -> found.setKeyspaceIncarnation(key.keyspaceIncarnation()).build());
   }
 
@@ -68,13 +67,14 @@ record MigratedItems(
 
   /** A record without a slice belongs to a range deletion, and both shards need it. */
   private Optional<Item.Builder> idempotency(
-      RowKey key, Function<byte[], byte @Nullable []> values) {
+      RowKey key, boolean keyspaceMigrates, Function<byte[], byte @Nullable []> values) {
     byte[] diskKey = key.toBytes();
     return IdempotencyTable.idOf(key.rest())
         .flatMap(
             id ->
                 Optional.ofNullable(values.apply(diskKey))
                     .map(value -> RecordCodec.decode(diskKey, value, IdempotencyRecord.parser()))
+                    .filter(found -> keyspaceMigrates || found.getCopy())
                     .filter(
                         found ->
                             !found.hasSlice()

@@ -58,9 +58,10 @@ final class SliceExport implements AutoCloseable {
     try (RowStore.View view = source.snapshot()) {
       this.items = new MigratedItems(migration, keyspaces, ShardTime.of(applied(view)));
       for (RowKey prefix : ShardContents.prefixes(view, keys)) {
-        boolean migrates =
-            prefix.kind() == RowKey.Kind.ROW || prefix.kind() == RowKey.Kind.IDEMPOTENCY;
-        if (migrates && keyspaces.apply(prefix.keyspaceIncarnation()).isPresent()) {
+        // Even a pinned keyspace can have copies of idempotency records that migrate.
+        if (prefix.kind() == RowKey.Kind.IDEMPOTENCY
+            || (prefix.kind() == RowKey.Kind.ROW
+                && keyspaces.apply(prefix.keyspaceIncarnation()).isPresent())) {
           unscanned.put(prefix, prefix.toBytes());
         }
       }

@@ -32,6 +32,7 @@ final class BatchItem {
           "value",
           "value_base64",
           "ttl",
+          "keep_expiry",
           "by",
           "if_version",
           "if_exists",
@@ -56,7 +57,8 @@ final class BatchItem {
   private static void checkType(String name, JsonToken token) {
     boolean isString = token == JsonToken.VALUE_STRING;
     switch (name) {
-      case "if_exists" -> Errors.require(token.isBoolean(), "if_exists must be true or false");
+      case "if_exists", "keep_expiry" ->
+          Errors.require(token.isBoolean(), name + " must be true or false");
       case "by" -> Errors.require(isString || token.isNumeric(), "by must be an integer");
       default -> Errors.require(isString, name + " must be a string");
     }
@@ -123,11 +125,21 @@ final class BatchItem {
   }
 
   private BatchWrite.Write.Builder put(ByteString key, ByteString value, long ttl) {
+    boolean keep = take("keep_expiry").filter("true"::equals).isPresent();
     BatchWrite.Write.Builder write = BatchWrite.Write.newBuilder();
     return condition()
-        .map(when -> write.setCompareAndSet(when.setKey(key).setValue(value).setTtlMillis(ttl)))
+        .map(
+            when ->
+                write.setCompareAndSet(
+                    when.setKey(key).setValue(value).setTtlMillis(ttl).setKeepExpiry(keep)))
         .orElseGet(
-            () -> write.setPut(Put.newBuilder().setKey(key).setValue(value).setTtlMillis(ttl)));
+            () ->
+                write.setPut(
+                    Put.newBuilder()
+                        .setKey(key)
+                        .setValue(value)
+                        .setTtlMillis(ttl)
+                        .setKeepExpiry(keep)));
   }
 
   private BatchWrite.Write.Builder delete(ByteString key) {

@@ -49,12 +49,20 @@ final class KeyRoutes {
 
   static CompletionStage<Response> put(Call call) {
     ByteString value = call.request.body();
+    boolean keep = call.query.flag("keep_expiry");
     Preconditions conditions = Preconditions.of(call.request);
     if (!conditions.isEmpty()) {
       return compareAndSet(
-          call, conditions, CompareAndSet.newBuilder().setValue(value).setTtlMillis(ttl(call)));
+          call,
+          conditions,
+          CompareAndSet.newBuilder().setValue(value).setTtlMillis(ttl(call)).setKeepExpiry(keep));
     }
-    Put.Builder put = Put.newBuilder().setKey(call.key()).setValue(value).setTtlMillis(ttl(call));
+    Put.Builder put =
+        Put.newBuilder()
+            .setKey(call.key())
+            .setValue(value)
+            .setTtlMillis(ttl(call))
+            .setKeepExpiry(keep);
     return call.write(Operation.newBuilder().setPut(put).build())
         .thenApply(Outcome::getPut)
         .thenApply(result -> written(Written.of(result), result.getVersion()));

@@ -34,7 +34,7 @@ enum Route {
       case OPENAPI, KEYSPACES -> List.of();
       case SCAN -> ofRead("prefix", "start", "end", "limit", "reverse", "keys_only", "cursor");
       case GET, HEAD -> ofRead("key");
-      case PUT -> List.of("key", "ttl", "quorum", "timeout");
+      case PUT -> List.of("key", "ttl", "keep_expiry", "quorum", "timeout");
       case DELETE -> List.of("key", "quorum", "timeout");
       case INCREMENT -> List.of("key", "by", "ttl", "timeout");
       case BATCH -> ofRead();

@@ -320,6 +320,11 @@ public final class NodeStatus implements AdminService.LocalNode {
   }
 
   @Override
+  public long clockMillis() {
+    return shards.clockMillis();
+  }
+
+  @Override
   public boolean isAheadOfClock(long version) {
     return VersionFloor.isAheadOfClock(version, shards.clockMillis());
   }

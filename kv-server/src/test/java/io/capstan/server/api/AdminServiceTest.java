@@ -95,6 +95,11 @@ class AdminServiceTest {
 
   private final class TwoShards implements AdminService.LocalNode {
     @Override
+    public long clockMillis() {
+      return 0;
+    }
+
+    @Override
     public boolean isAheadOfClock(long version) {
       return version >= CLOCK_MICROS;
     }

@@ -74,6 +74,31 @@ class IdempotencyKeysTest {
     assertEquals(identity("", "key", PUT), node.shard.written.get(1).getIdempotency());
   }
 
+  @Test
+  void format3ReachesTheLogOnlyAfterTheUpgradeAndKeepsTheIdentity() {
+    OneNode node = new OneNode();
+    var create = CreateKeyspaceRequest.newBuilder().setName("other").setMode(Mode.MODE_STRONG);
+    node.change(MetadataCommand.newBuilder().setCreateKeyspace(create).build());
+    node.change(MetadataCommand.newBuilder().setRaiseFormat(9).build());
+    var header = OneNode.header().setIdempotencyKey("key");
+    var keeping = PUT.toBuilder().setPut(PUT.getPut().toBuilder().setKeepExpiry(true));
+    var both = Operation.newBuilder();
+    both.getTransactBuilder().addStepsBuilder().setPut(PUT.getPut());
+    both.getTransactBuilder().addStepsBuilder().setKeyspace("other").setPut(PUT.getPut());
+
+    assertEquals(
+        Failure.VERSION_UNSUPPORTED.proto(),
+        node.execute(header, keeping.build()).outcome().getError().getCode());
+    node.execute(header, both.build());
+    node.change(MetadataCommand.newBuilder().setRaiseFormat(10).build());
+    node.execute(header, both.build());
+
+    var retry = node.shard.written.get(1).toBuilder();
+    assertEquals(List.of(3), retry.getIdempotency().getCopyKeyspacesList());
+    retry.getIdempotencyBuilder().clearCopyKeyspaces().clearCopyId();
+    assertEquals(node.shard.written.get(0), retry.build());
+  }
+
   private static Idempotency identity(String user, String key, Operation write) {
     OperationHeader header = OneNode.header().setIdempotencyKey(key).build();
     return IdempotencyKeys.identity(

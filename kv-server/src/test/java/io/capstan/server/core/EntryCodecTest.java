@@ -9,9 +9,14 @@ import static io.capstan.server.core.Commands.put;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.capstan.log.v1.Command;
+import io.capstan.log.v1.Idempotency;
 import io.capstan.log.v1.ShardEntry;
+import io.capstan.log.v1.Write;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
+import java.util.List;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -35,6 +40,30 @@ class EntryCodecTest {
   }
 
   @Test
+  void onlyEntriesThatRelease3WouldMisapplyHaveFormat3() {
+    Write keeping = put("k", "v").toBuilder().setKeepExpiry(true).build();
+    List<Consumer<Command.Builder>> kinds =
+        List.of(
+            command -> command.setWrite(keeping),
+            command -> command.getBatchBuilder().addWrites(keeping),
+            command -> command.getHistoryBuilder().setWrite(keeping),
+            command -> command.getHistoryBuilder().getBatchBuilder().addWrites(keeping),
+            command -> command.getTransactionBuilder().addStepsBuilder().setWrite(keeping),
+            command ->
+                command
+                    .setIdempotency(Idempotency.newBuilder().addCopyKeyspaces(2))
+                    .getTransactionBuilder());
+    for (Consumer<Command.Builder> kind : kinds) {
+      ShardEntry.Builder entry = ENTRY.toBuilder().setLeaderAgeMillis(1);
+      assertEquals(2, EntryCodec.encode(entry.build())[0]);
+      kind.accept(entry.addCommandsBuilder());
+      byte[] bytes = EntryCodec.encode(entry.build());
+      assertEquals(3, bytes[0]);
+      assertEquals(entry.build(), EntryCodec.decode(ByteBuffer.wrap(bytes)));
+    }
+  }
+
+  @Test
   void anEntryComesBackFromAnyKindOfBuffer() {
     byte[] bytes = HexFormat.of().parseHex(BYTES);
     ByteBuffer direct = ByteBuffer.allocateDirect(bytes.length).put(bytes).flip();
@@ -55,7 +84,7 @@ class EntryCodecTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "00", "03", "01ff", "0112ff"})
+  @ValueSource(strings = {"", "00", "04", "01ff", "0112ff"})
   void bytesThatAreNoEntryAreNotRead(String hex) {
     ByteBuffer bytes = ByteBuffer.wrap(HexFormat.of().parseHex(hex));
 

@@ -65,6 +65,16 @@ class GatewayTest {
   }
 
   @Test
+  void aWriteThatKeepsTheExpiryIsNotForwardedToANodeThatMayIgnoreIt() {
+    var put = Operation.newBuilder();
+    put.getPutBuilder().setKey(KEY).setKeepExpiry(true);
+    assertNull(failureOf(put.build()));
+    state = Gateways.cluster(10);
+    assertNull(failureOf(put.build()));
+    assertEquals(List.of("n1", "n2"), nodes.visited);
+  }
+
+  @Test
   void aWriteGoesStraightToTheLeaderAndASessionReadStaysLocal() {
     assertNull(failureOf(INCREMENT));
     assertNull(failureOf(GET));

@@ -99,6 +99,28 @@ class TransactRouteTest {
   }
 
   @Test
+  void everyKindOfPutCanKeepTheExpiry() {
+    api.put("strong/keys/login?keep_expiry&ttl=1h", "0").expect(200);
+    String expiry = api.get("strong/keys/login?level=strong").header("Capstan-Expires-At");
+    assertNotEquals("", expiry);
+
+    api.put("strong/keys/login?keep_expiry=true&ttl=9d", "1").expect(200);
+    api.put("strong/keys/login?keep_expiry", "2", "If-Match", "*").expect(200);
+    api.batch("strong", "{'writes':[{'op':'put','key':'login','value':'3','keep_expiry':true}]}")
+        .expect(200);
+    api.transact(
+            "strong",
+            steps(8, "{'op':'delete','key':'none#'}")
+                + ",{'op':'put','key':'login','value':'4','if_value':'3','keep_expiry':true}")
+        .expect(200);
+
+    assertEquals(
+        expiry,
+        api.get("strong/keys/login?level=strong").expect(200, "4").header("Capstan-Expires-At"));
+    api.put("eventual/keys/login?keep_expiry", "0").expect(422, "needs a STRONG keyspace");
+  }
+
+  @Test
   void aRetryWithAnIdempotencyKeyIsAppliedOnce() {
     String steps = steps(12, "{'op':'increment','key':'c#'}");
     Reply first = api.transact("strong", steps, "Idempotency-Key", "once").expect(200);

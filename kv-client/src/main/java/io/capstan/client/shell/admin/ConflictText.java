@@ -6,13 +6,13 @@ import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Bytes;
 import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
-import io.capstan.runtime.Clocks;
 import io.capstan.v1.Conflict;
 import io.capstan.v1.ConflictingWrite;
 import io.capstan.version.Stamp;
 import io.capstan.version.Version;
 import java.io.IOException;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 
 /** Text and JSON formatting of writes lost to last-write-wins conflicts. */
@@ -27,9 +27,10 @@ final class ConflictText {
   private static final int UTF8_CHAR_BYTES_MAX = 4;
 
   private final Terminal terminal;
-  private final long nowMillis = Clocks.system().millis();
+  private final InstantSource clusterClock;
 
-  ConflictText(Terminal terminal) {
+  ConflictText(Terminal terminal, InstantSource clusterClock) {
+    this.clusterClock = clusterClock;
     this.terminal = terminal;
   }
 
@@ -86,7 +87,8 @@ final class ConflictText {
     if (write.getDeleted()) {
       return "(deleted)";
     }
-    boolean expired = write.getExpiresAtMillis() != 0 && write.getExpiresAtMillis() <= nowMillis;
+    boolean expired =
+        write.getExpiresAtMillis() != 0 && write.getExpiresAtMillis() <= clusterClock.millis();
     return expired ? text + " (expired)" : text;
   }
 

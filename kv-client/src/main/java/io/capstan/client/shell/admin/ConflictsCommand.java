@@ -13,11 +13,14 @@ import io.capstan.client.shell.data.KeyForm;
 import io.capstan.client.shell.output.Bytes;
 import io.capstan.client.shell.output.Json;
 import io.capstan.v1.Conflict;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -55,9 +58,19 @@ public final class ConflictsCommand extends CommandGroup {
     String keyspace = "";
 
     final Terminal terminal;
+    private @Nullable InstantSource clusterClock;
 
     Subcommand(Terminal terminal) {
       this.terminal = terminal;
+    }
+
+    Instant clusterTime() {
+      if (clusterClock == null) {
+        clusterClock =
+            flags.ask(
+                terminal, (CapstanClient client) -> client.keyspaceAsync(keyspace).clusterClock());
+      }
+      return clusterClock.instant();
     }
 
     /** Queries the nodes' conflict journals, and warns about nodes that did not respond. */
@@ -110,7 +123,7 @@ public final class ConflictsCommand extends CommandGroup {
       byte[] begin = form.bytes(prefix);
       int valueBytesMax = flags.json() ? 0 : ConflictText.VALUE_BYTES_MAX;
       Conflicts.Found found = find(conflicts -> conflicts.list(begin, limit, valueBytesMax));
-      ConflictText text = new ConflictText(terminal);
+      ConflictText text = new ConflictText(terminal, this::clusterTime);
       if (flags.json()) {
         found.conflicts().forEach(text::printJson);
       } else if (found.conflicts().isEmpty()) {
@@ -141,7 +154,7 @@ public final class ConflictsCommand extends CommandGroup {
     public Integer call() {
       byte[] bytes = form.bytes(key);
       List<Conflict> lost = find(conflicts -> conflicts.of(bytes)).conflicts();
-      ConflictText text = new ConflictText(terminal);
+      ConflictText text = new ConflictText(terminal, this::clusterTime);
       if (flags.json()) {
         lost.forEach(text::printJson);
       } else if (lost.isEmpty()) {
@@ -204,7 +217,7 @@ public final class ConflictsCommand extends CommandGroup {
     }
 
     private boolean isConfirmed(Conflict lost) {
-      ConflictText text = new ConflictText(terminal);
+      ConflictText text = new ConflictText(terminal, this::clusterTime);
       return Confirmation.given(
           terminal,
           "%s would replace %s"

@@ -16,7 +16,6 @@ import io.capstan.client.shell.data.KeyspaceFlag;
 import io.capstan.client.shell.data.LevelFlag;
 import io.capstan.client.shell.data.QuorumFlag;
 import io.capstan.client.shell.output.Durations;
-import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.Mode;
 import java.io.IOException;
@@ -24,6 +23,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -127,7 +127,7 @@ public final class ExportCommand implements Callable<Integer> {
 
   private Exit export(Format format) throws IOException, InterruptedException {
     RowWriter writer = writer(format);
-    return read((pages, meter) -> new ExportJob(terminal, pages, meter, writer).to(file));
+    return read((rows, pages, meter) -> new ExportJob(terminal, pages, meter, writer).to(file));
   }
 
   private RowWriter writer(Format format) {
@@ -148,14 +148,18 @@ public final class ExportCommand implements Callable<Integer> {
     }
     var plan = LoadPlan.ofExport(format, formats.dialect(format));
     try (NormalizedInput export = NormalizedInput.open(file, Encoding.BYTES)) {
-      var comparison = ExportVerifier.with(export, plan, Clocks.system(), terminal);
       return read(
-          (pages, meter) -> new ExportJob(terminal, pages, meter, comparison).compare(comparison));
+          (rows, pages, meter) -> {
+            InstantSource clock = rows.clusterClock().toCompletableFuture().join();
+            var comparison = ExportVerifier.with(export, plan, clock, terminal);
+            return new ExportJob(terminal, pages, meter, comparison).compare(comparison);
+          });
     }
   }
 
   private interface Job {
-    Exit run(Pages pages, ProgressMeter meter) throws IOException, InterruptedException;
+    Exit run(AsyncKeyspace rows, Pages pages, ProgressMeter meter)
+        throws IOException, InterruptedException;
   }
 
   private Exit read(Job job) throws IOException, InterruptedException {
@@ -187,7 +191,7 @@ public final class ExportCommand implements Callable<Integer> {
                           + retryTimeout.toSeconds()
                           + " s: "
                           + why.getMessage()));
-      return job.run(pages, meter);
+      return job.run(rows, pages, meter);
     }
   }
 

@@ -1,7 +1,6 @@
 package io.capstan.client.shell.bulk;
 
 import io.capstan.limits.Limits;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -17,13 +16,6 @@ sealed interface LoadedLine {
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record RowToPut(long line, Position next, byte[] key, byte[] value, Optional<Instant> expiresAt)
       implements LoadedLine {
-    /** Returns the remaining TTL, or zero for no expiry. An already expired row gets 1 ms. */
-    Duration ttlAt(Instant now) {
-      return expiresAt
-          .map(expiry -> Duration.between(now, expiry))
-          .map(ttl -> ttl.compareTo(Duration.ofMillis(1)) < 0 ? Duration.ofMillis(1) : ttl)
-          .orElse(Duration.ZERO);
-    }
 
     int bytes() {
       return key.length + value.length;

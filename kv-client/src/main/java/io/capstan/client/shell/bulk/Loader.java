@@ -13,7 +13,6 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
 import io.capstan.limits.Limits;
-import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.Transaction;
 import java.io.IOException;
@@ -196,8 +195,9 @@ final class Loader {
   }
 
   private CompletionStage<WriteResult> put(RowToPut row) {
-    return keyspace
-        .put(row.key(), row.value(), row.ttlAt(Clocks.system().instant()))
+    return row.expiresAt()
+        .map(expiry -> keyspace.putUntil(row.key(), row.value(), expiry))
+        .orElseGet(() -> keyspace.put(row.key(), row.value()))
         .thenApply(put -> put.value());
   }
 

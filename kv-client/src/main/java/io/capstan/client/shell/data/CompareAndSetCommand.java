@@ -40,6 +40,7 @@ public final class CompareAndSetCommand implements Callable<Integer>, WritingCom
   @Mixin private KeyForm form = new KeyForm();
   @Mixin private ValueInput input = new ValueInput();
   @Mixin private TtlFlag ttl = new TtlFlag();
+  @Mixin private KeepExpiryFlag keepExpiry = new KeepExpiryFlag();
 
   @ArgGroup(multiplicity = "1")
   private Expectation expectation = new Expectation();
@@ -114,6 +115,9 @@ public final class CompareAndSetCommand implements Callable<Integer>, WritingCom
     if (delete && ttl.given()) {
       throw CommandFailed.usage("--delete takes no --ttl", "leave one of them out");
     }
+    if (delete && keepExpiry.given()) {
+      throw CommandFailed.usage("--delete takes no --keep-expiry", "leave one of them out");
+    }
     byte @Nullable [] content = delete ? null : input.read(value, terminal);
     return request.run(terminal, rows -> compareAndSet(rows, bytes, expected, content));
   }
@@ -123,7 +127,7 @@ public final class CompareAndSetCommand implements Callable<Integer>, WritingCom
     Answer<CasOutcome> answer =
         content == null
             ? rows.compareAndDelete(bytes, expected)
-            : rows.compareAndSet(bytes, expected, content, ttl.ttl());
+            : set(rows, bytes, expected, content);
     CasOutcome outcome = answer.value();
     Optional<String> version = outcome.version().map(Bytes::hex);
     var answers = new Answers(terminal, request.json());
@@ -138,6 +142,12 @@ public final class CompareAndSetCommand implements Callable<Integer>, WritingCom
         },
         () -> answers.line(describe(outcome.applied(), version)));
     return (outcome.applied() ? Exit.OK : Exit.REFUSED).code();
+  }
+
+  private Answer<CasOutcome> set(Keyspace rows, byte[] bytes, Expected expected, byte[] content) {
+    return keepExpiry.given()
+        ? rows.compareAndSetKeepingExpiry(bytes, expected, content, ttl.ttl())
+        : rows.compareAndSet(bytes, expected, content, ttl.ttl());
   }
 
   private static String describe(boolean applied, Optional<String> version) {

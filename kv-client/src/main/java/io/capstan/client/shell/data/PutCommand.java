@@ -27,6 +27,7 @@ import picocli.CommandLine.Parameters;
       "  kv put photo --file photo.jpg",
       "  date | kv put now",
       "  kv put otp 481516 --ttl 30s",
+      "  kv put otp 234200 --keep-expiry",
       "  kv put limit -- -5             a value that begins with - goes after --",
       "  kv put cart 'milk, eggs' -k carts --seen AbCd    replaces what kv get has shown with AbCd",
       "%nIn an EVENTUAL keyspace the write with the latest stamp wins, which may be an earlier"
@@ -41,6 +42,7 @@ public final class PutCommand implements Callable<Integer>, TransactionStep, Wri
   @Mixin private KeyForm form = new KeyForm();
   @Mixin private ValueInput input = new ValueInput();
   @Mixin private TtlFlag ttl = new TtlFlag();
+  @Mixin private KeepExpiryFlag keepExpiry = new KeepExpiryFlag();
 
   @Parameters(index = "0", paramLabel = "KEY", description = "The key.")
   private String key = "";
@@ -74,6 +76,10 @@ public final class PutCommand implements Callable<Integer>, TransactionStep, Wri
         terminal,
         rows -> {
           if (SiblingValues.areIn(rows)) {
+            if (keepExpiry.given()) {
+              throw CommandFailed.usage(
+                  "--keep-expiry needs a STRONG keyspace", "use --ttl instead");
+            }
             return new SiblingValues(terminal, request.json(), rows)
                 .put(bytes, content, ttl.ttl(), seen);
           }
@@ -89,13 +95,21 @@ public final class PutCommand implements Callable<Integer>, TransactionStep, Wri
   @Override
   public int runIn(TransactionContext transaction) {
     byte[] bytes = form.bytes(key);
-    transaction.put(request.keyspace(), bytes, input.read(value, terminal), ttl.ttl());
+    byte[] content = input.read(value, terminal);
+    if (keepExpiry.given()) {
+      transaction.putKeepingExpiry(request.keyspace(), bytes, content, ttl.ttl());
+    } else {
+      transaction.put(request.keyspace(), bytes, content, ttl.ttl());
+    }
     new Answers(terminal, request.json()).queued(bytes);
     return Exit.OK.code();
   }
 
   private int put(Keyspace rows, byte[] bytes, byte[] content) {
-    Answer<WriteResult.Put> answer = rows.put(bytes, content, ttl.ttl());
+    Answer<WriteResult.Put> answer =
+        keepExpiry.given()
+            ? rows.putKeepingExpiry(bytes, content, ttl.ttl())
+            : rows.put(bytes, content, ttl.ttl());
     String version = Bytes.hex(answer.value().version());
     boolean superseded = answer.value().superseded();
     var answers = new Answers(terminal, request.json());

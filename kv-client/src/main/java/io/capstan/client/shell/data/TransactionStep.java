@@ -14,7 +14,8 @@ public interface TransactionStep {
           "--key-base64",
           "--file",
           "--value-required",
-          "--ttl");
+          "--ttl",
+          "--keep-expiry");
 
   /** Runs the command in the transaction, and returns its exit code. */
   int runIn(TransactionContext transaction);

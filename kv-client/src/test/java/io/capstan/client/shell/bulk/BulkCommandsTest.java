@@ -1,6 +1,7 @@
 package io.capstan.client.shell.bulk;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -19,12 +20,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -304,6 +307,30 @@ final class BulkCommandsTest {
     assertTrue(exported.contains("\"capstan_expires_at\":\"19"), "also of whole lines " + exported);
     kv(0, "export --format csv");
     assertTrue(terminal.err().contains("1 rows have an expiry time"), terminal.err());
+  }
+
+  @Test
+  void theClusterClockDecidesWhenExportedRowsExpire() throws IOException {
+    cluster.timeIs(Instant.EPOCH);
+    Path file =
+        file(
+            "rows.jsonl",
+            "{\"key\":\"a\",\"value\":\"1\",\"capstan_expires_at\":\"1970-01-01T02:30:00Z\"}\n");
+    AtomicLong ttl = new AtomicLong();
+
+    assertAll(
+        () -> kv(3, "export --verify " + file),
+        () -> {
+          cluster
+              .node(1)
+              .next(
+                  (item, link) -> {
+                    ttl.set(item.getOperation().getPut().getTtlMillis());
+                    Behaviour.honest().handle(item, link);
+                  });
+          kv(0, "load " + file + " --key key --value value");
+          assertEquals(2, Duration.ofMillis(ttl.get()).toHours());
+        });
   }
 
   @Test

@@ -23,6 +23,7 @@ import io.capstan.log.v1.Command;
 import io.capstan.log.v1.DeleteRange;
 import io.capstan.log.v1.ShardEntry;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.server.core.Commands;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
@@ -65,6 +66,33 @@ class IdempotencyTableTest {
       assertEquals(first, replica.one(keyed), write::toString);
       assertEquals("7", replica.get("k"), write::toString);
     }
+  }
+
+  @Test
+  void aCopyOutlivesTheKeyspaceOfTheFirstStep() {
+    WriteOutcome first = replica.one(payment(70, KEYSPACE));
+    replica.apply(Commands.drop(70));
+    replica = new Replica(store);
+
+    assertEquals(first, replica.one(payment(71, KEYSPACE)));
+    assertEquals("1", replica.get("n"));
+  }
+
+  @Test
+  void aRetryWithCopiesFindsTheRecordOfRelease3() {
+    assertEquals(replica.one(payment(70)), replica.one(payment(70, KEYSPACE)));
+    assertEquals("1", replica.get("n"));
+  }
+
+  /** Returns a keyed transaction that increments a row outside its first keyspace. */
+  private static Command payment(int firstKeyspace, Integer... copies) {
+    Command.Builder command =
+        keyed("payment", INCREMENT).toBuilder().setKeyspaceIncarnation(firstKeyspace);
+    command.getIdempotencyBuilder().addAllCopyKeyspaces(List.of(copies)).setCopyId(text("copy"));
+    var transaction = command.getTransactionBuilder();
+    transaction.getDecideBuilder().getPreparedBuilder().setApplied(true);
+    transaction.addStepsBuilder().setKeyspaceIncarnation(KEYSPACE).setWrite(increment("n", 1));
+    return command.build();
   }
 
   @Test
