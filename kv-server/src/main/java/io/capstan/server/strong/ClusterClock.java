@@ -21,7 +21,8 @@ public final class ClusterClock implements ShardClock {
 
   /**
    * Maximum time that the first entry waits for a peer's clock reading. A leader normally has a
-   * reading long before it writes.
+   * reading long before it writes. Later entries never wait, so a single node keeps serving while a
+   * second one joins.
    */
   private static final Duration FIRST_READING_MAX = Duration.ofSeconds(2);
 
@@ -31,7 +32,7 @@ public final class ClusterClock implements ShardClock {
   private final PeerClocks peers;
   private final Supplier<ClusterState> cluster;
   private final Ticker ticker;
-  private volatile boolean waited;
+  private volatile boolean stamped;
 
   public ClusterClock(
       InstantSource local, PeerClocks peers, Supplier<ClusterState> cluster, Ticker ticker) {
@@ -55,10 +56,13 @@ public final class ClusterClock implements ShardClock {
 
   @Override
   public void stamp(ShardEntry.Builder entry, Supplier<Duration> leaderAge) {
-    if (!waited && cluster.get().nodes().size() > 1 && peers.majorityMillis().isEmpty()) {
+    if (!stamped) {
       var unused =
-          new Poll(ticker, POLL).until(FIRST_READING_MAX, () -> peers.majorityMillis().isPresent());
-      waited = true;
+          new Poll(ticker, POLL)
+              .until(
+                  FIRST_READING_MAX,
+                  () -> cluster.get().nodes().size() <= 1 || peers.majorityMillis().isPresent());
+      stamped = true;
     }
     peers.recordUse();
     entry.setTimeMillis(millis());

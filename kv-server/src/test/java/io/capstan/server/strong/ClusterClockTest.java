@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.log.v1.ShardEntry;
 import io.capstan.runtime.Threads;
 import io.capstan.server.ThreeHolders;
 import io.capstan.server.membership.ClusterState;
@@ -57,6 +58,28 @@ class ClusterClockTest {
 
     assertTrue(Math.abs(clock.millis() - NOW) < 10);
     assertFalse(clock.isConfirmed());
+  }
+
+  @Test
+  void aSingleNodeDoesNotWaitForTheClockOfANodeThatJoins() {
+    InstantSource local = () -> Instant.ofEpochMilli(NOW);
+    var peers = new PeerClocks(List::of, node -> new CompletableFuture<>(), local, () -> 0, timers);
+    var three = ThreeHolders.metadata();
+    var members = three.toBuilder().clearNodes().addNodes(three.getNodes(0));
+    AtomicLong nanos = new AtomicLong();
+    var clock =
+        new ClusterClock(
+            local,
+            peers,
+            () -> new ClusterState(members.build()),
+            () -> nanos.addAndGet(1_000_000_000));
+    clock.stamp(ShardEntry.newBuilder(), () -> Duration.ZERO);
+    long before = nanos.get();
+
+    members.addNodes(three.getNodes(1));
+    clock.stamp(ShardEntry.newBuilder(), () -> Duration.ZERO);
+
+    assertEquals(before, nanos.get());
   }
 
   /** Returns n1's clock once it has read the peers that answer. Elapsed time stands still. */
