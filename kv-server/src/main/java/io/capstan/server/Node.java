@@ -92,6 +92,10 @@ public final class Node implements AutoCloseable {
 
   /** Submits the tasks together, so that each thread wakes once. They fail independently. */
   private void submitPeriodicTasks() {
+    if (parts.runtime.diskStalls().isStalled()) {
+      parts.liveness
+          .beat(); // The tasks may be waiting for the disk, which a restart would not fix.
+    }
     List.<Runnable>of(
             this::runHousekeeping,
             parts.liveness::beat,
@@ -113,7 +117,7 @@ public final class Node implements AutoCloseable {
     } else {
       parts.threads.membership().execute(parts.upgrade::follow);
       parts.threads.membership().execute(parts.placement::follow);
-      parts.readiness.recheck();
+      parts.threads.membership().execute(parts.readiness::recheck);
     }
   }
 

@@ -139,7 +139,7 @@ final class NodeComponents {
       throws IOException {
     this.config = config;
     threads = NodeThreads.start(seams.ticker());
-    readiness = new Readiness(threads.membership(), threads.timer());
+    readiness = new Readiness(threads.readiness(), threads.timer());
     substitutes = seams.substitutes();
     connections = Connections.of(config);
     channels = connections.channels();

@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
  *
  * @param timer runs short tasks only
  * @param membership applies metadata changes and runs housekeeping, one task at a time
+ * @param readiness publishes readiness, also while housekeeping waits for the disk
  * @param purging truncates Raft logs
  * @param compacting reclaims disk space in the row stores
  * @param moving moves shard replicas and leaders
@@ -33,6 +34,7 @@ import java.util.concurrent.TimeUnit;
 record NodeThreads(
     ScheduledExecutorService timer,
     ExecutorService membership,
+    ExecutorService readiness,
     ExecutorService purging,
     ScheduledExecutorService compacting,
     ExecutorService moving,
@@ -50,6 +52,7 @@ record NodeThreads(
     return new NodeThreads(
         Threads.scheduler("capstan-timer"),
         fixed("capstan-membership", 1),
+        fixed("capstan-ready", 1),
         fixed("capstan-purge", 1),
         Threads.scheduler("capstan-compact"),
         fixed("capstan-moves", 1),
@@ -89,6 +92,7 @@ record NodeThreads(
     timer.shutdownNow();
     List.of(
             membership,
+            readiness,
             purging,
             compacting,
             moving,

@@ -103,6 +103,12 @@ record StrongShards(
             states,
             connections.raft().withAddresses(peerId -> RaftPeers.raftAddress(view, peerId)),
             runtime);
+    raft.compareDiskWith(
+        () ->
+            view.members().stream()
+                .filter(node -> !node.getId().equals(id))
+                .map(RaftPeers::voter)
+                .toList());
     raft.serveTermChecks(new TermCheckHandler(raft, cluster)::answer);
     LocalShards local =
         new LocalShards(
@@ -152,6 +158,7 @@ record StrongShards(
   }
 
   void watch(Metrics metrics) {
+    metrics.watch(Metric.DISK_STALLED, () -> raft.diskStalls().isStalled() ? 1 : 0);
     metrics.watch(Metric.BATCH_QUEUED, local::queued);
     metrics.watch(Metric.SESSIONS, states::sessions);
     metrics.watch(Metric.WATCHES_WAITING, states::waitingWatches);

@@ -31,6 +31,9 @@ final class Alarms {
     if (!status.getReady()) {
       alarms.add("Node %s is not ready: %s.".formatted(id, status.getNotReadyBecause()));
     }
+    if (status.getDiskStalled() && status.getReady()) {
+      alarms.add("Node %s is slow: its disk is stalled.".formatted(id));
+    }
     if (status.getWritesRefusedForDisk()) {
       alarms.add("Node %s refuses writes: its disk is too full.".formatted(id));
     }

@@ -445,6 +445,11 @@ public enum Metric {
       Kind.GAUGE,
       Labels.SHARD,
       "keys of the STRONG shard read or written per second through this node, in the last 5 s"),
+  DISK_STALLED(
+      "capstan_disk_stalled_boolean",
+      Kind.GAUGE,
+      Labels.NONE,
+      "1 from a disk write that takes 2 s until the disk has recovered, else 0"),
   DISK_REFUSING(
       "capstan_disk_refusing_boolean",
       Kind.GAUGE,

@@ -50,6 +50,7 @@ public final class LeaderBalance {
   private final Ticker ticker;
   private final Executor blocking;
   private final AtomicBoolean busy = new AtomicBoolean();
+  private final TransferBackoff backoff = new TransferBackoff();
   private long lastRunNanos;
 
   /** The lineages that this node led in the last round, or null before the first round. */
@@ -126,15 +127,27 @@ public final class LeaderBalance {
   private void balance(Map<String, HelloResponse> hellos) {
     ClusterState state = view.get();
     new LeaderLoads(self, state, led(shards.get()), hellos)
-        .next((lineage, node) -> group(lineage).filter(group -> group.isCurrent(node)).isPresent())
+        .next(
+            (lineage, node) ->
+                backoff.allows(node, ticker.nanos())
+                    && group(lineage).filter(group -> group.isCurrent(node)).isPresent())
         .ifPresent(
             transfer -> {
               LOG.info(
                   "Transferring leadership of {} to {} to balance leaders",
                   state.nameOf(state.group(transfer.lineage())),
                   transfer.node());
-              group(transfer.lineage()).ifPresent(group -> group.handOver(transfer.node()::equals));
+              group(transfer.lineage()).ifPresent(group -> handOver(group, transfer.node()));
             });
+  }
+
+  private void handOver(RaftGroup group, String node) {
+    group.handOver(node::equals);
+    if (group.leaderNodeId().equals(node)) {
+      backoff.succeeded(node);
+    } else {
+      backoff.failed(node, ticker.nanos());
+    }
   }
 
   private Optional<RaftGroup> group(long lineage) {

@@ -126,6 +126,8 @@ public record RaftSettings(
    *     bounds log replay at startup
    * @param kept how much of a group's log is retained for lagging replicas; a replica that is
    *     further behind receives a snapshot
+   * @param heapBytes the heap for all logs of a node: half for cached entries, and half for the
+   *     index of retained entries
    */
   public record Log(
       int entryBytesMax,
@@ -133,7 +135,29 @@ public record RaftSettings(
       int cachedSegmentsMax,
       int cachedBytesMax,
       LogSize replayed,
-      LogSize kept) {
+      LogSize kept,
+      long heapBytes) {
+    private static final int HEAP_PART = 4;
+    private static final int INDEX_BYTES_PER_ENTRY = 260;
+
+    /** Creates limits with a budget of a quarter of the heap. */
+    public Log(
+        int entryBytesMax,
+        int preallocatedBytes,
+        int cachedSegmentsMax,
+        int cachedBytesMax,
+        LogSize replayed,
+        LogSize kept) {
+      this(
+          entryBytesMax,
+          preallocatedBytes,
+          cachedSegmentsMax,
+          cachedBytesMax,
+          replayed,
+          kept,
+          Runtime.getRuntime().maxMemory() / HEAP_PART);
+    }
+
     /** Returns the defaults, with which an entry can hold the largest batch (a 4 MiB frame). */
     public static Log defaults() {
       return new Log(
@@ -145,7 +169,18 @@ public record RaftSettings(
           new LogSize(256 * MIB, 200_000));
     }
 
-    /** Returns the size at which a segment is rolled. Only whole segments are purged. */
+    /** Returns the heap for the cached entries of one of a node's groups. */
+    public long cacheBytes(int groups) {
+      return heapBytes / 2 / Math.max(1, groups);
+    }
+
+    /** Returns {@code kept}, reduced to what one of a node's groups can index on the heap. */
+    public LogSize keptPerGroup(int groups) {
+      return new LogSize(
+          kept.bytes(), Math.min(kept.entries(), cacheBytes(groups) / INDEX_BYTES_PER_ENTRY));
+    }
+
+    /** Returns the largest size at which a segment is rolled. Only whole segments are purged. */
     public int segmentBytesMax() {
       return (int) Math.min(4 * MIB, replayed.bytes() / 4);
     }
@@ -158,7 +193,8 @@ public record RaftSettings(
           cachedSegmentsMax,
           cachedBytesMax,
           new LogSize(replayedMax, replayed.entries()),
-          new LogSize(keptMax, kept.entries()));
+          new LogSize(keptMax, kept.entries()),
+          heapBytes);
     }
   }
 }

@@ -130,6 +130,9 @@ public final class NodeStatus implements AdminService.LocalNode {
     if (!view.get().formed()) {
       return Optional.of("the node has not formed or joined its cluster yet");
     }
+    if (host.diskStalls().hasSteppedAside()) {
+      return Optional.of(host.diskStalls().refusal());
+    }
     return certificates
         .flatMap(NodeCertificates::unusable)
         .or(this::metadataFailure)
@@ -222,6 +225,7 @@ public final class NodeStatus implements AdminService.LocalNode {
             .setUptimeMillis((ticker.nanos() - startedNanos) / NANOS_PER_MILLI)
             .setDiskFreeBytes(disk.usableBytes())
             .setDiskTotalBytes(disk.totalBytes())
+            .setDiskStalled(host.diskStalls().isStalled())
             .setWritesRefusedForDisk(!disk.writesAllowed())
             .addAllRecoveries(view.get().metadata().getRecoveriesList())
             .setCopiedBytes(copiedBytes())

@@ -242,6 +242,7 @@ public final class StatusCommand implements Callable<Integer> {
   private static String diskFree(GetNodeStatusResponse status) {
     double percent = 100.0 * status.getDiskFreeBytes() / Math.max(1, status.getDiskTotalBytes());
     String refused = status.getWritesRefusedForDisk() ? " WRITES REFUSED" : "";
+    refused += status.getDiskStalled() ? " STALLED" : "";
     return String.format(
         Locale.ROOT,
         "%.1f GiB (%.0f %%)%s",

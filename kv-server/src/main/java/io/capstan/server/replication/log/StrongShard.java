@@ -112,6 +112,10 @@ public final class StrongShard implements ShardLog, AutoCloseable {
   }
 
   private CompletionStage<ReadPoint> session(long floorIndex, long start, long deadlineNanos) {
+    CapstanException stalled = group.stallError(Failure.NOT_CAUGHT_UP);
+    if (stalled != null) {
+      return CompletableFuture.failedFuture(stalled);
+    }
     long timeout = Math.min(deadlineNanos - start, settings.sessionWaitMax().toNanos());
     return group.awaitApplied(floorIndex, start + timeout).thenCompose(applied -> local());
   }
@@ -148,6 +152,9 @@ public final class StrongShard implements ShardLog, AutoCloseable {
     group.readers().recordRead();
     CapstanException stopped = group.stopped();
     CapstanException refusal = stopped == null ? group.catchUpError() : stopped;
+    if (refusal == null) {
+      refusal = group.stallError(Failure.NOT_CAUGHT_UP);
+    }
     if (refusal != null) {
       return CompletableFuture.failedFuture(refusal);
     }

@@ -1,5 +1,7 @@
 package io.capstan.server.replication.ratis;
 
+import java.time.Duration;
+import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.LifeCycle;
@@ -12,13 +14,30 @@ public final class Candidacy {
   private Candidacy() {}
 
   /**
+   * Returns the time since a follower last heard from a leader or granted a vote; otherwise zero.
+   */
+  public static Duration silence(RaftServer.Division replica) {
+    return RatisInternals.lastContact(replica)
+        .map(time -> Duration.ofMillis(time.elapsedTimeMs()))
+        .orElse(Duration.ZERO);
+  }
+
+  /** Returns the replica's role, or an empty one if Ratis finds a leader's term changing. */
+  private static RoleInfoProto role(RaftServer.Division replica) {
+    try {
+      return replica.getInfo().getRoleInfoProto();
+    } catch (IllegalStateException deposed) {
+      return RoleInfoProto.getDefaultInstance();
+    }
+  }
+
+  /**
    * Returns true if the replica has held its role for at least the minimum election timeout. Until
    * then it must not start an early election or transfer leadership, because Ratis may still be
    * finishing an earlier election (protocols.md R3, open risk).
    */
   public static boolean hasStableRole(RaftServer.Division replica) {
-    return replica.getInfo().getRoleInfoProto().getRoleElapsedTimeMs()
-        >= replica.properties().minRpcTimeoutMs();
+    return role(replica).getRoleElapsedTimeMs() >= replica.properties().minRpcTimeoutMs();
   }
 
   /**

@@ -6,18 +6,13 @@ import io.capstan.server.replication.ratis.transport.RaftPeerSpec;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
-import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
-import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -25,7 +20,6 @@ import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.LifeCycle;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -76,6 +70,21 @@ public final class Handover {
             .until(TRANSFER_MAX, () -> led.stream().allMatch(Handover::hasCommittedInItsTerm));
   }
 
+  /**
+   * Ends a leadership, by a transfer if possible. Neither way writes to this node's disk before the
+   * replica has become a follower. May wait for the division's lock.
+   */
+  public static CompletableFuture<Void> resign(
+      RaftServer.Division leader, Predicate<String> eligible) {
+    return transfer(leader, eligible)
+        .whenComplete(
+            (done, failure) -> {
+              if (leader.getInfo().isLeader()) {
+                stepDown(leader);
+              }
+            });
+  }
+
   /** Makes a leader step down without naming a successor. Returns at once. */
   public static void stepDown(RaftServer.Division leader) {
     RaftGroupId group = leader.getMemberId().getGroupId();
@@ -112,20 +121,11 @@ public final class Handover {
     }
   }
 
-  /** Returns the eligible, responsive follower with the highest known commit index. */
-  private static Optional<RaftPeerId> successor(
-      RaftServer.Division replica, Predicate<String> eligible) {
-    Map<ByteString, Long> committed =
-        replica.getCommitInfos().stream()
-            .collect(
-                Collectors.toMap(
-                    info -> info.getServer().getId(), CommitInfoProto::getCommitIndex, Math::max));
-    return replica.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
-        .filter(to -> to.getLastRpcElapsedTimeMs() < replica.properties().minRpcTimeoutMs())
-        .map(ServerRpcProto::getId)
-        .filter(to -> eligible.test(RaftPeerSpec.nodeIdOf(to.getId().toStringUtf8())))
-        .max(Comparator.comparing(to -> committed.getOrDefault(to.getId(), 0L)))
-        .map(to -> RaftPeerId.valueOf(to.getId()));
+  /** Returns the eligible follower with the longest log among those that can take over promptly. */
+  static Optional<RaftPeerId> successor(RaftServer.Division replica, Predicate<String> eligible) {
+    return ((RatisStateMachine) replica.getStateMachine())
+        .appenders()
+        .flatMap(all -> all.successor(to -> eligible.test(RaftPeerSpec.nodeIdOf(to.toString()))));
   }
 
   private static CompletableFuture<Void> transfer(RaftServer.Division replica, RaftPeerId to)

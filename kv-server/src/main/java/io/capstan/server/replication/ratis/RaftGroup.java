@@ -3,6 +3,7 @@ package io.capstan.server.replication.ratis;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Threads;
+import io.capstan.server.replication.DiskStalls;
 import io.capstan.server.replication.EntryLog;
 import io.capstan.server.replication.LogPosition;
 import io.capstan.server.replication.LogSize;
@@ -47,14 +48,15 @@ public final class RaftGroup implements EntryLog {
   /** An allowance for Ratis's framing around an entry's payload. */
   private static final int ENTRY_OVERHEAD_BYTES = 1024;
 
-  /** The maximum lag, in entries, at which a follower counts as caught up. */
-  private static final int CURRENT_ENTRIES = 1000;
+  /** The most committed entries that a replica may have left to apply when it is made leader. */
+  private static final int APPLY_LAG_MAX = 64;
 
   private final long lineage;
   private final RaftServer.Division division;
   private final RatisStateMachine machine;
   private final RaftDirectory directory;
   private final Readers readers;
+  private final CampaignPolicy campaigns;
   private final long deletedLogEnd;
   private final int entryBytesMax;
   private final RaftClientAsynchronousProtocol submitter;
@@ -70,6 +72,7 @@ public final class RaftGroup implements EntryLog {
       RatisStateMachine machine,
       RaftDirectory directory,
       Readers readers,
+      CampaignPolicy campaigns,
       int entryBytesMax)
       throws IOException {
     this.lineage = lineage;
@@ -77,6 +80,7 @@ public final class RaftGroup implements EntryLog {
     this.division = division;
     this.machine = machine;
     this.readers = readers;
+    this.campaigns = campaigns;
     this.directory = directory;
     this.entryBytesMax = entryBytesMax - ENTRY_OVERHEAD_BYTES;
     // A division handles requests on the caller's thread; the server would add two thread hops.
@@ -113,6 +117,39 @@ public final class RaftGroup implements EntryLog {
   /** Returns the last log index that is on disk. */
   public long durableIndex() {
     return machine.flushedIndex(division.getRaftLog());
+  }
+
+  /**
+   * Returns the first index that is not on disk yet, or {@link DiskStalls#IDLE} if there is none.
+   */
+  public long unsyncedIndex() {
+    try {
+      TermIndex last = isClosed() ? null : division.getRaftLog().getLastEntryTermIndex();
+      long durable = durableIndex();
+      return last != null && last.getIndex() > durable ? durable + 1 : DiskStalls.IDLE;
+    } catch (IllegalStateException closed) {
+      return DiskStalls.IDLE;
+    }
+  }
+
+  public CampaignPolicy campaigns() {
+    return campaigns;
+  }
+
+  /** Returns true if this replica could serve promptly after a leadership transfer. */
+  public boolean isFitToLead() {
+    return !campaigns.disk().isStalled()
+        && division.getRaftLog().getLastCommittedIndex() - applied().index() <= APPLY_LAG_MAX;
+  }
+
+  /** Returns an error that sends the caller elsewhere if this replica stands aside, or null. */
+  public @Nullable CapstanException stallError(Failure failure) {
+    if (!campaigns.standsAside()) {
+      return null;
+    }
+    String leader = leaderNodeId();
+    return CapstanException.of(failure, campaigns.disk().refusal())
+        .withTryNode(leader.equals(nodeId()) ? "" : leader);
   }
 
   public Readers readers() {
@@ -236,6 +273,10 @@ public final class RaftGroup implements EntryLog {
     CapstanException stopped = stopped();
     if (stopped != null) {
       return stopped;
+    }
+    CapstanException stalled = stallError(Failure.NOT_LEADER);
+    if (stalled != null) {
+      return stalled;
     }
     DivisionInfo info = division.getInfo();
     if (!info.isLeader()) {
@@ -365,10 +406,24 @@ public final class RaftGroup implements EntryLog {
     return new Voters(division, machine.appenders());
   }
 
-  /** Returns true if the node's replica is nearly caught up with this leader's commit index. */
+  /** Returns true if the voters on the given nodes can elect a leader and commit entries. */
+  public boolean isMajority(Set<String> nodeIds) {
+    RaftConfiguration voters = division.getRaftConf();
+    return isMajority(nodeIds, voters.getCurrentPeers())
+        && (voters.getPreviousPeers().isEmpty() || isMajority(nodeIds, voters.getPreviousPeers()));
+  }
+
+  private static boolean isMajority(Set<String> nodeIds, Collection<RaftPeer> voters) {
+    return 2 * ids(voters).stream().map(RaftPeerSpec::nodeIdOf).filter(nodeIds::contains).count()
+        > voters.size();
+  }
+
+  /**
+   * Returns true if this leader could hand over to the node's replica without delaying requests.
+   */
   public boolean isCurrent(String nodeId) {
-    long committed = division.getRaftLog().getLastCommittedIndex();
-    return committedOn(nodeId).filter(index -> index >= committed - CURRENT_ENTRIES).isPresent();
+    return Candidacy.hasStableRole(division)
+        && Handover.successor(division, nodeId::equals).isPresent();
   }
 
   /** Returns the last entry that a node's replica is known to have committed. */

@@ -1,16 +1,21 @@
 package io.capstan.server.replication.ratis;
 
+import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.util.Timestamp;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The package-private methods of Ratis 3.3.0 that elections need, called by reflection. Ratis has
- * no public API for them. The caller holds the division's monitor, as Ratis does.
+ * The private members of Ratis 3.3.0 that Capstan needs, reached by reflection. Ratis has no public
+ * API for them. To change a role or a vote, the caller holds the division's monitor, as Ratis does.
  *
  * <p>Every method throws {@link IllegalStateException} if this version of Ratis lacks the method or
  * the call fails.
@@ -44,11 +49,47 @@ public final class RatisInternals {
     call(state, "persistMetadata", List.of());
   }
 
+  /**
+   * Makes the replica's next election wait until its vote requests have ended. Ratis then applies
+   * its first-election timeout, which is configured to be long, until the candidacy is over.
+   */
+  public static void awaitAllVotes(RaftServer.Division replica) {
+    ((AtomicBoolean) get(replica, "firstElectionSinceStartup")).set(true);
+  }
+
+  /** Returns a follower's last contact, which Ratis publishes only while a leader is known. */
+  static Optional<Timestamp> lastContact(RaftServer.Division replica) {
+    Object follower = ((AtomicReference<?>) get(get(replica, "role"), "followerState")).get();
+    return Optional.ofNullable(follower).map(state -> (Timestamp) get(state, "lastRpcTime"));
+  }
+
+  static Object get(Object target, String name) {
+    try {
+      return field(target, name).get(target);
+    } catch (ReflectiveOperationException e) {
+      throw unusable(name, e);
+    }
+  }
+
+  static void set(Object target, String name, long value) {
+    try {
+      field(target, name).setLong(target, value);
+    } catch (ReflectiveOperationException e) {
+      throw unusable(name, e);
+    }
+  }
+
+  private static Field field(Object target, String name) throws NoSuchFieldException {
+    Field field = target.getClass().getDeclaredField(name);
+    field.setAccessible(true);
+    return field;
+  }
+
   private static Object state(RaftServer.Division replica) {
     return Objects.requireNonNull(call(replica, "getState", List.of()));
   }
 
-  private static @Nullable Object call(
+  static @Nullable Object call(
       Object target, String name, List<Class<?>> types, Object... arguments) {
     try {
       Method method = target.getClass().getDeclaredMethod(name, types.toArray(Class<?>[]::new));
@@ -57,7 +98,11 @@ public final class RatisInternals {
     } catch (InvocationTargetException e) {
       throw new IllegalStateException("Ratis failed in " + name, e.getCause());
     } catch (ReflectiveOperationException | RuntimeException e) {
-      throw new IllegalStateException("this version of Ratis has no usable " + name, e);
+      throw unusable(name, e);
     }
+  }
+
+  private static IllegalStateException unusable(String name, Exception cause) {
+    return new IllegalStateException("this version of Ratis has no usable " + name, cause);
   }
 }

@@ -7,6 +7,7 @@ import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.replication.Await;
+import io.capstan.server.replication.DiskStalls;
 import io.capstan.server.replication.LogApplier;
 import io.capstan.server.replication.LogDisk;
 import io.capstan.server.replication.RaftSettings;
@@ -77,6 +78,7 @@ public final class RaftCluster implements AutoCloseable {
     public final Disk disk = new Disk();
     private final Map<Long, Disk> otherDisks = new ConcurrentHashMap<>();
     public volatile LogDisk logDisk = LogDisk.SYSTEM;
+    public volatile DiskStalls stalls = new DiskStalls();
     public RaftSettings settings = SETTINGS;
     public RaftTransport transport = RaftTransport.plaintext();
     public Optional<RaftHost> host = Optional.empty();
@@ -183,14 +185,20 @@ public final class RaftCluster implements AutoCloseable {
   }
 
   public RaftHost host(Node node, RaftSettings settings, Function<Disk, LogApplier> appliers) {
-    return new RaftHost(
-        FINGERPRINT,
-        node.spec,
-        node.storage,
-        settings,
-        lineage -> appliers.apply(node.disk(lineage)),
-        node.transport,
-        runtime(() -> node.logDisk.beforeSync()));
+    ReplicaRuntime own = runtime(() -> node.logDisk.beforeSync());
+    node.stalls = own.diskStalls();
+    RaftHost host =
+        new RaftHost(
+            FINGERPRINT,
+            node.spec,
+            node.storage,
+            settings,
+            lineage -> appliers.apply(node.disk(lineage)),
+            node.transport,
+            own);
+    host.compareDiskWith(
+        () -> group.peers().stream().filter(peer -> !peer.equals(node.spec)).toList());
+    return host;
   }
 
   public RaftSettings settings() {

@@ -22,7 +22,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The replication of a leader's log to one follower. It has no thread: {@link GroupAppenders} calls
- * {@link #advance} after every event. Confined to the event loop, except for {@link #abandon}.
+ * {@link #advance} after every event. Confined to the event loop, except for {@link #abandon} and
+ * {@link #canTakeOver}.
  *
  * <p>Entries are retried until they are acknowledged (Ongaro and Ousterhout 2014, section 5.3).
  * After a failure or a rejection, the appender rewinds and starts a new attempt. Replies to earlier
@@ -34,6 +35,9 @@ final class FollowerAppender {
   private static final Logger LOG = LoggerFactory.getLogger(FollowerAppender.class);
   private static final int BATCH_BYTES = 1 << 20;
   private static final long SNAPSHOT_NOTICE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+  /** The lag beyond which a follower would not catch up within a leadership transfer. */
+  private static final long TAKEOVER_LAG_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final FollowerLog log;
   private final FollowerInfo follower;
@@ -60,6 +64,9 @@ final class FollowerAppender {
   private long snapshotNoticeDueNanos;
   private long notifiedCommit = RaftLog.INVALID_LOG_INDEX;
   private volatile boolean abandoned;
+  private final ReplicationLag lag = new ReplicationLag();
+  private boolean unfitToLead;
+  private volatile boolean promptSuccessor;
 
   FollowerAppender(FollowerLog log, GroupAppenders group) {
     this.log = log;
@@ -87,6 +94,15 @@ final class FollowerAppender {
     abandoned = unwanted;
   }
 
+  /** Returns true if the follower is a responsive voter that syncs and applies entries promptly. */
+  boolean canTakeOver() {
+    return promptSuccessor
+        && log.isRunning()
+        && !log.isNewcomer()
+        && follower.getLastRpcResponseTime().elapsedTimeMs()
+            < log.getServer().properties().minRpcTimeoutMs();
+  }
+
   /** Returns true if the follower is a voter that keeps up with the log. */
   boolean isCurrent() {
     return caughtUp && !window.isProbing() && !log.isNewcomer();
@@ -106,6 +122,10 @@ final class FollowerAppender {
     if (follower.getCommitIndex() < log.getServer().getRaftConf().getLogEntryIndex()) {
       heartbeats.readersReported(now); // the next membership change waits for this commit
     }
+    promptSuccessor =
+        lag.update(follower.getMatchIndex(), logEnd - 1, now)
+                < TAKEOVER_LAG_NANOS + group.spareDelayNanos()
+            && !unfitToLead;
     long due = replicate(now, logEnd, spareUntil);
     if (now >= heartbeats.periodicDueNanos()) {
       sendHeartbeat(Priority.BACKGROUND);
@@ -215,6 +235,7 @@ final class FollowerAppender {
 
   private void record(RaftReply<AppendEntriesReplyProto> reply) {
     follower.updateLastRpcResponseTime();
+    unfitToLead = reply.unfitToLead();
     if (reply.hasReaders()) {
       heartbeats.readersReported(loop.nanos());
     }

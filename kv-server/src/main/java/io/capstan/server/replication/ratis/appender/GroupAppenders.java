@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
@@ -85,6 +86,16 @@ public final class GroupAppenders {
         log.getLeaderState().onFollowerSuccessAppendEntries(log.getFollower());
       }
     }
+  }
+
+  /** Returns the eligible follower with the longest log among those that can take over promptly. */
+  public Optional<RaftPeerId> successor(Predicate<RaftPeerId> eligible) {
+    return appenders.stream()
+        .filter(FollowerAppender::canTakeOver)
+        .map(appender -> appender.log().getFollower())
+        .filter(follower -> eligible.test(follower.getId()))
+        .max(Comparator.comparingLong(FollowerInfo::getMatchIndex))
+        .map(FollowerInfo::getId);
   }
 
   /** Brings a follower up to date at once, because it has begun to serve reads or is to lead. */

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The process is considered dead if its streams have closed and its Raft port refuses
  * connections, which means that no Raft server is running. An unresponsive machine proves nothing
- * and is left to the election timeout.
+ * and is left to the {@link ElectionTimer}, which also continues after a split vote.
  *
  * <p>A follower rejects pre-votes while it still trusts the old leader, which it does until it has
  * started an election itself. Followers therefore campaign in turn, each after rejecting a
@@ -92,7 +92,10 @@ public final class EarlyElections {
   public void preVoteRefused(RaftServer.Division replica, RaftPeerId candidate) {
     refusals.put(replica.getMemberId().getGroupId(), new Refusal(candidate, ticker.nanos()));
     RaftPeerId leader = replica.getInfo().getLeaderId();
-    if (leader != null && mayReplace(leader, replica) && isLeaderSilent(replica)) {
+    if (leader != null
+        && mayReplace(leader, replica)
+        && Candidacy.hasStableRole(replica)
+        && isLeaderSilent(replica)) {
       LeaderlessReplica orphan = LeaderlessReplica.of(replica, leader);
       boolean resolved =
           new Poll(ticker, POLL_INTERVAL)
@@ -106,13 +109,7 @@ public final class EarlyElections {
   }
 
   private static boolean isLeaderSilent(RaftServer.Division replica) {
-    return replica
-            .getInfo()
-            .getRoleInfoProto()
-            .getFollowerInfo()
-            .getLeaderInfo()
-            .getLastRpcElapsedTimeMs()
-        >= replica.properties().minRpcTimeoutMs();
+    return Candidacy.silence(replica).toMillis() >= replica.properties().minRpcTimeoutMs();
   }
 
   private void investigate(RaftPeerId leader) {
@@ -135,8 +132,7 @@ public final class EarlyElections {
     return leader.equals(replica.getInfo().getLeaderId())
         && replica.getInfo().isFollower()
         && votes(replica, leader)
-        && votes(replica, replica.getId())
-        && Candidacy.hasStableRole(replica);
+        && votes(replica, replica.getId());
   }
 
   /**
@@ -173,24 +169,29 @@ public final class EarlyElections {
         leaderless.size());
     Poll poll = new Poll(ticker, POLL_INTERVAL);
     Set<LeaderlessReplica> due = new HashSet<>();
+    Set<LeaderlessReplica> unstable = new HashSet<>(leaderless);
     for (int turn = 0; turn < TURNS; turn++) {
       for (LeaderlessReplica orphan : leaderless) {
         if (orphan.isItsTurn(turn)) {
           due.add(orphan);
         }
       }
-      var unused = poll.until(TURN, () -> campaignWhereDue(leaderless, due));
+      var unused = poll.until(TURN, () -> campaignWhereDue(leaderless, due, unstable));
     }
   }
 
   /**
    * Starts the campaigns that are due, and returns true if no replica needs one any more. A
    * campaign stays due while the replica is busy with the dead leader's last append, or its own
-   * last campaign.
+   * last campaign, and until its role is {@linkplain Candidacy#hasStableRole stable}.
    */
-  private boolean campaignWhereDue(List<LeaderlessReplica> leaderless, Set<LeaderlessReplica> due) {
+  private boolean campaignWhereDue(
+      List<LeaderlessReplica> leaderless,
+      Set<LeaderlessReplica> due,
+      Set<LeaderlessReplica> unstable) {
     leaderless.stream().filter(this::takeRejection).forEach(due::add);
-    due.removeIf(EarlyElections::campaign);
+    unstable.removeIf(orphan -> Candidacy.hasStableRole(orphan.replica()));
+    due.removeIf(orphan -> !unstable.contains(orphan) && campaign(orphan));
     return leaderless.stream().noneMatch(LeaderlessReplica::waits);
   }
 

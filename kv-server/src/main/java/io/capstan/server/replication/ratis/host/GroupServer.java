@@ -1,16 +1,20 @@
 package io.capstan.server.replication.ratis.host;
 
+import io.capstan.peer.v1.DiskCheckResponse;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
+import io.capstan.runtime.Ticker;
 import io.capstan.server.replication.LogAppliers;
 import io.capstan.server.replication.RaftSettings;
 import io.capstan.server.replication.ReplicaRuntime;
 import io.capstan.server.replication.ratis.AppliedIndex;
+import io.capstan.server.replication.ratis.CampaignPolicy;
 import io.capstan.server.replication.ratis.DivisionThreads;
 import io.capstan.server.replication.ratis.RaftGroup;
 import io.capstan.server.replication.ratis.RatisStateMachine;
 import io.capstan.server.replication.ratis.Readers;
 import io.capstan.server.replication.ratis.election.EarlyElections;
+import io.capstan.server.replication.ratis.election.ElectionTimer;
 import io.capstan.server.replication.ratis.inbound.PeerRequests;
 import io.capstan.server.replication.ratis.storage.LogPurge;
 import io.capstan.server.replication.ratis.storage.LogSegments;
@@ -32,6 +36,7 @@ import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.protocol.RaftPeer;
@@ -61,6 +66,7 @@ final class GroupServer {
   private final Map<RaftGroupId, RatisStateMachine> machines = new ConcurrentHashMap<>();
   private final GroupManagement management;
   private final VoterConnections connections;
+  private volatile Supplier<DiskCheckResponse> disk = DiskCheckResponse::getDefaultInstance;
   private volatile @Nullable RatisRpc rpc;
   private volatile Function<TermCheckRequest, TermCheckResponse> terms =
       request -> TermCheckResponse.getDefaultInstance();
@@ -155,7 +161,10 @@ final class GroupServer {
     machine.restore(log);
     if (!serving
         && !appliers.keepsLogs()) { // only at startup: later, the restored rows may be unflushed
-      LogPurge.beforeStart(log, machine.rows().position(), retention.kept(Long.MAX_VALUE));
+      LogPurge.beforeStart(
+          log,
+          machine.rows().position(),
+          retention.kept(Long.MAX_VALUE, directory.lineages().size()));
     }
     machines.put(groupId(lineage), machine);
     return machine;
@@ -288,6 +297,10 @@ final class GroupServer {
     return Optional.ofNullable(rpc).map(RatisRpc::links);
   }
 
+  void serveDiskChecks(Supplier<DiskCheckResponse> handler) {
+    disk = handler;
+  }
+
   void serveTermChecks(Function<TermCheckRequest, TermCheckResponse> handler) {
     terms = handler;
   }
@@ -320,6 +333,7 @@ final class GroupServer {
                 group(id.getUuid().getLeastSignificantBits())
                     .filter(group -> group.division().getMemberId().getGroupId().equals(id)),
             request -> terms.apply(request),
+            () -> disk.get(),
             new EarlyElections(this::groups, transport.addresses()),
             transport.interceptor(),
             loop.blocking());
@@ -334,10 +348,19 @@ final class GroupServer {
     RatisRpc peers = (RatisRpc) from.getServerRpc();
     Readers readers =
         new Readers(runtime.ticker(), machine::isWatched, () -> peers.announceReaders(division));
+    var campaigns =
+        new CampaignPolicy(runtime.diskStalls(), Ticker.system(), settings.elections().max());
     RaftGroup group =
         new RaftGroup(
-            lineage, division, machine, directory, readers, settings.log().entryBytesMax());
+            lineage,
+            division,
+            machine,
+            directory,
+            readers,
+            campaigns,
+            settings.log().entryBytesMax());
     groups.put(lineage, group);
+    new ElectionTimer(group, settings.elections(), peers.links(), runtime.random()).start();
     return group;
   }
 

@@ -24,8 +24,10 @@ final class LogRetention {
    * Returns how much log to retain for a lagging voter. More than the size of the rows is not
    * worthwhile, because the voter can fetch a snapshot.
    */
-  LogSize kept(long rowBytes) {
-    return settings.kept().withBytesAtMost(Math.max(rowBytes, settings.replayed().bytes()));
+  LogSize kept(long rowBytes, int groups) {
+    return settings
+        .keptPerGroup(groups)
+        .withBytesAtMost(Math.max(rowBytes, settings.replayed().bytes()));
   }
 
   /** Implements {@link RaftHost#purgeLogs}. The caller holds the host's lock. */
@@ -49,7 +51,7 @@ final class LogRetention {
       long held = limits.held(group.lineage());
       try {
         if (held >= 0) {
-          group.purgeLog(kept(rowBytes), held);
+          group.purgeLog(kept(rowBytes, groups.size()), held);
         }
       } catch (IOException e) {
         LOG.warn("Cannot purge the log of group {}", group.lineage(), e);

@@ -2,6 +2,7 @@ package io.capstan.server.replication.ratis.host;
 
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
+import io.capstan.server.replication.DiskStalls;
 import io.capstan.server.replication.LogAppliers;
 import io.capstan.server.replication.RaftSettings;
 import io.capstan.server.replication.ReplicaRuntime;
@@ -17,11 +18,13 @@ import io.capstan.server.replication.ratis.transport.RaftTransport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * The host of all Raft groups of one node, in a single Ratis server on one port. This class is the
@@ -35,6 +38,9 @@ import java.util.function.Function;
 public final class RaftHost implements AutoCloseable {
   private final RaftDirectory directory;
   private final LogAppliers appliers;
+  private final DiskStalls diskStalls;
+  private final DiskWatchdog watchdog;
+  private final LogCaches caches;
   // Guarded by this, except for the lookups that GroupServer declares thread-safe.
   private final GroupServer server;
   private final GroupReopener reopener;
@@ -60,6 +66,10 @@ public final class RaftHost implements AutoCloseable {
     this.server =
         new GroupServer(self, directory, settings, appliers, transport, retention, runtime);
     this.reopener = new GroupReopener(server, runtime.ticker());
+    this.diskStalls = runtime.diskStalls();
+    this.watchdog = new DiskWatchdog(server, storage, runtime);
+    this.caches = new LogCaches(settings.log(), server::groups);
+    server.serveDiskChecks(watchdog::answer);
   }
 
   /**
@@ -70,6 +80,15 @@ public final class RaftHost implements AutoCloseable {
    */
   public synchronized void start() throws IOException {
     server.start();
+    watchdog.start();
+    caches.start();
+  }
+
+  /**
+   * Names the other members, for which this node steps aside if its disk stalls and theirs do not.
+   */
+  public void compareDiskWith(Supplier<List<RaftPeerSpec>> otherMembers) {
+    watchdog.compareWith(otherMembers);
   }
 
   /**
@@ -226,6 +245,10 @@ public final class RaftHost implements AutoCloseable {
         .thenApply(RaftReply::body);
   }
 
+  public DiskStalls diskStalls() {
+    return diskStalls;
+  }
+
   public Optional<RaftGroup> group(long lineage) {
     return server.group(lineage);
   }
@@ -245,6 +268,8 @@ public final class RaftHost implements AutoCloseable {
   /** Applies the entries known to be committed, and closes all groups and the port. */
   @Override
   public synchronized void close() throws IOException {
+    watchdog.close();
+    caches.close();
     server.close();
   }
 }

@@ -1,6 +1,7 @@
 package io.capstan.server.replication.ratis.host;
 
 import io.capstan.server.replication.RaftSettings;
+import io.capstan.server.replication.ratis.CampaignPolicy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -48,16 +49,20 @@ final class RatisProperties {
     // The election timeout is random between the bounds; the heartbeat interval is half the lower.
     RaftServerConfigKeys.Rpc.setTimeoutMin(properties, duration(timeouts.min()));
     RaftServerConfigKeys.Rpc.setTimeoutMax(properties, duration(timeouts.max()));
-    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, duration(timeouts.firstMin()));
-    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, duration(timeouts.firstMax()));
+    // ElectionTimer starts the first election. See RatisInternals.awaitAllVotes for these two.
+    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(
+        properties, duration(CampaignPolicy.VOTE_TIMEOUT_MAX));
+    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
+        properties, duration(CampaignPolicy.VOTE_TIMEOUT_MAX));
     // Pre-vote keeps a returning replica from raising the term and deposing a healthy leader.
     RaftServerConfigKeys.LeaderElection.setPreVote(properties, true);
     // The addition of a voter fails when the new replica is silent for this long, and is retried.
     // A snapshot transfer continues across retries, so a short timeout costs nothing.
     RaftServerConfigKeys.setStagingTimeout(properties, duration(timeouts.max().multipliedBy(5)));
     // A leader that can send but not receive steps down, and its vote requests would then disrupt
-    // the others, so it waits out their longest election delay. The default of 10 s would leave two
-    // of three nodes without a leader for that long. A leader also steps down after a JVM pause
+    // the others, so it waits out their longest election delay. ElectionTimer ends the wait as soon
+    // as
+    // a majority answers the former leader. A leader also steps down after a JVM pause
     // longer than this (handleJvmPause in Ratis). Safety does not depend on that: there are no
     // leader leases, and STRONG reads confirm leadership.
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(

@@ -1,6 +1,8 @@
 package io.capstan.server.replication.ratis.host;
 
 import io.capstan.server.replication.ratis.Handover;
+import io.capstan.server.replication.ratis.RaftGroup;
+import io.capstan.server.replication.ratis.RatisInternals;
 import io.capstan.server.replication.ratis.RatisStateMachine;
 import io.capstan.server.replication.ratis.appender.GroupAppenders;
 import io.capstan.server.replication.ratis.inbound.PeerRequests;
@@ -152,22 +154,47 @@ final class RatisRpc implements RaftServerRpc, ServerFactory {
   @Override
   public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
     RaftRpcRequestProto header = request.getServerRequest();
-    var reply = send(header, RaftMethod.REQUEST_VOTE, request);
-    if (!VoterConnections.isLocal(request)) {
-      requests
-          .group(header.getRaftGroupId())
-          .ifPresent(
-              group -> links.loop().execute(() -> failAfterCandidacy(group.division(), reply)));
+    if (VoterConnections.isLocal(request)) {
+      return await(send(header, RaftMethod.REQUEST_VOTE, request));
     }
-    return await(reply);
+    RaftGroup group =
+        requests
+            .group(header.getRaftGroupId())
+            .filter(open -> !request.getPreVote() || open.campaigns().mayCampaign())
+            .orElseThrow(() -> new IOException("the replica does not campaign now"));
+    long timeout =
+        request.getPreVote()
+            ? group.division().properties().maxRpcTimeout().toLong(TimeUnit.NANOSECONDS)
+            : group.campaigns().voteTimeout().toNanos();
+    var reply = send(header, RaftMethod.REQUEST_VOTE, request);
+    links.loop().execute(() -> supervise(group, request, reply, links.loop().nanos() + timeout));
+    RequestVoteReplyProto vote = await(reply);
+    if (request.getPreVote() && vote.getServerReply().getSuccess()) {
+      RatisInternals.awaitAllVotes(group.division());
+    }
+    return vote;
   }
 
-  private void failAfterCandidacy(RaftServer.Division replica, CompletableFuture<?> reply) {
-    if (!replica.getInfo().isCandidate()) {
+  private void supervise(
+      RaftGroup group,
+      RequestVoteRequestProto request,
+      CompletableFuture<?> reply,
+      long deadlineNanos) {
+    RaftServer.Division replica = group.division();
+    if (reply.isDone()) {
+      return;
+    }
+    if (!replica.getInfo().isCandidate() || group.isClosed()) {
       reply.completeExceptionally(new IOException("the replica is no longer a candidate"));
-    } else if (!reply.isDone()) {
+    } else if (links.loop().nanos() >= deadlineNanos) {
+      if (!request.getPreVote()) {
+        group.campaigns().voteTimedOut(request.getCandidateTerm());
+      }
+      reply.completeExceptionally(new IOException("the voter did not reply in time"));
+    } else {
       long pause = replica.properties().minRpcTimeout().toLong(TimeUnit.NANOSECONDS) / VOTE_CHECKS;
-      var unused = links.loop().schedule(() -> failAfterCandidacy(replica, reply), pause);
+      var unused =
+          links.loop().schedule(() -> supervise(group, request, reply, deadlineNanos), pause);
     }
   }
 

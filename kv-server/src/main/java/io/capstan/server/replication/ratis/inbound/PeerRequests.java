@@ -1,8 +1,11 @@
 package io.capstan.server.replication.ratis.inbound;
 
+import io.capstan.peer.v1.DiskCheckRequest;
+import io.capstan.peer.v1.DiskCheckResponse;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
 import io.capstan.server.replication.ratis.RaftGroup;
+import io.capstan.server.replication.ratis.RatisInternals;
 import io.capstan.server.replication.ratis.election.EarlyElections;
 import io.capstan.server.replication.ratis.election.VoteRequests;
 import io.capstan.server.replication.ratis.transport.RaftHandler;
@@ -43,6 +46,7 @@ public final class PeerRequests implements RaftHandler {
   private final RaftPeerId self;
   private final Function<RaftGroupId, Optional<RaftGroup>> groups;
   private final Function<TermCheckRequest, TermCheckResponse> terms;
+  private final Supplier<DiskCheckResponse> disk;
   private final EarlyElections elections;
   private final RaftTransport.Interceptor interceptor;
   private final Executor pool;
@@ -59,18 +63,21 @@ public final class PeerRequests implements RaftHandler {
    *
    * @param groups looks up an open group without blocking
    * @param terms answers a term check without blocking
+   * @param disk answers a disk check without blocking
    * @param pool starts a thread whenever none is idle
    */
   public PeerRequests(
       RaftPeerId self,
       Function<RaftGroupId, Optional<RaftGroup>> groups,
       Function<TermCheckRequest, TermCheckResponse> terms,
+      Supplier<DiskCheckResponse> disk,
       EarlyElections elections,
       RaftTransport.Interceptor interceptor,
       Executor pool) {
     this.self = self;
     this.groups = groups;
     this.terms = terms;
+    this.disk = disk;
     this.elections = elections;
     this.interceptor = interceptor;
     this.pool = pool;
@@ -100,20 +107,40 @@ public final class PeerRequests implements RaftHandler {
         request,
         request.getServerRequest(),
         term,
-        group -> CompletableFuture.completedFuture(vote(group, request)));
+        group ->
+            CompletableFuture.completedFuture(
+                request.getPreVote() ? preVote(group, request) : vote(group, request)));
   }
 
-  private RequestVoteReplyProto vote(RaftGroup group, RequestVoteRequestProto request)
+  private RequestVoteReplyProto preVote(RaftGroup group, RequestVoteRequestProto request)
       throws IOException {
-    Optional<RequestVoteReplyProto> own = VoteRequests.answer(group, request);
-    RequestVoteReplyProto reply = own.isPresent() ? own.get() : ratis(group).requestVote(request);
-    if (request.getPreVote()
-        && !VoterConnections.isLocal(request)
-        && !reply.getServerReply().getSuccess()) {
+    RequestVoteReplyProto reply = decide(group, request);
+    if (VoterConnections.isLocal(request)) {
+      return reply;
+    }
+    if (reply.getServerReply().getSuccess()) {
+      group.campaigns().preVoteGranted();
+    } else {
       RaftPeerId candidate = RaftPeerId.valueOf(request.getServerRequest().getRequestorId());
       pool.execute(() -> elections.preVoteRefused(group.division(), candidate));
     }
     return reply;
+  }
+
+  private static RequestVoteReplyProto vote(RaftGroup group, RequestVoteRequestProto request)
+      throws IOException {
+    group.campaigns().beginVote();
+    try {
+      return decide(group, request);
+    } finally {
+      group.campaigns().endVote();
+    }
+  }
+
+  private static RequestVoteReplyProto decide(RaftGroup group, RequestVoteRequestProto request)
+      throws IOException {
+    Optional<RequestVoteReplyProto> own = VoteRequests.answer(group, request);
+    return own.isPresent() ? own.get() : ratis(group).requestVote(request);
   }
 
   @Override
@@ -137,7 +164,18 @@ public final class PeerRequests implements RaftHandler {
         request,
         request.getServerRequest(),
         Long.MAX_VALUE,
-        group -> CompletableFuture.completedFuture(ratis(group).startLeaderElection(request)));
+        group -> {
+          if (group.campaigns().standsAside()) {
+            throw new IOException("the disk of this node is stalled");
+          }
+          RatisInternals.awaitAllVotes(group.division());
+          return CompletableFuture.completedFuture(ratis(group).startLeaderElection(request));
+        });
+  }
+
+  @Override
+  public CompletableFuture<DiskCheckResponse> diskCheck(DiskCheckRequest request) {
+    return CompletableFuture.completedFuture(disk.get());
   }
 
   @Override
@@ -156,6 +194,11 @@ public final class PeerRequests implements RaftHandler {
   @Override
   public boolean hasReaders(RaftGroupIdProto id) {
     return group(id).filter(group -> group.readers().arePresent()).isPresent();
+  }
+
+  @Override
+  public boolean isUnfitToLead(RaftGroupIdProto id) {
+    return group(id).filter(RaftGroup::isFitToLead).isEmpty();
   }
 
   @Override

@@ -38,7 +38,7 @@ final class InboundStream extends ServerCall.Listener<RaftFrame> {
     this.handler = handler;
     this.loop = loop;
     this.outbox = new Outbox(loop, call::sendMessage);
-    call.sendHeaders(new Metadata());
+    call.sendHeaders(ReceiveProgress.report(outbox::sendEmptyFrame));
     call.request(Outbox.FRAMES_AHEAD);
   }
 
@@ -65,6 +65,7 @@ final class InboundStream extends ServerCall.Listener<RaftFrame> {
     if (request instanceof AppendEntriesRequestProto append) {
       RaftRpcRequestProto header = append.getServerRequest();
       reply.setHasReaders(handler.hasReaders(header.getRaftGroupId()));
+      reply.setUnfitToLead(handler.isUnfitToLead(header.getRaftGroupId()));
       leader = leader == null ? RaftPeerId.valueOf(header.getRequestorId()) : leader;
     }
     boolean background = message.getBackground();

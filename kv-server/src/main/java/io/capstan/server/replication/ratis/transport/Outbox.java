@@ -38,6 +38,12 @@ final class Outbox {
     }
   }
 
+  void sendEmptyFrame() {
+    if (!closed) {
+      stream.accept(RaftFrame.getDefaultInstance());
+    }
+  }
+
   private void flush() {
     RaftFrame full = frame.build();
     frame = RaftFrame.newBuilder();

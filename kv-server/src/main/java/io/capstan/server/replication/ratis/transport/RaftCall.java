@@ -3,6 +3,7 @@ package io.capstan.server.replication.ratis.transport;
 import io.capstan.peer.v1.RaftMessage;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 
 /** A request that awaits its reply. */
 record RaftCall<Q, R>(
@@ -28,10 +29,18 @@ record RaftCall<Q, R>(
     }
     try {
       reply.complete(
-          new RaftReply<>(method.replies().decode(message.getBody()), message.getHasReaders()));
+          new RaftReply<>(
+              method.replies().decode(message.getBody()),
+              message.getHasReaders(),
+              message.getUnfitToLead()));
     } catch (IOException e) {
       fail(e);
     }
+  }
+
+  /** Returns true for a vote, which waits for the voter's disk. The candidate sets its timeout. */
+  boolean isVote() {
+    return request instanceof RequestVoteRequestProto vote && !vote.getPreVote();
   }
 
   void fail(Throwable cause) {

@@ -16,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * RaftLoop}.
  */
 final class RaftConnection extends ClientCall.Listener<RaftFrame> {
+  /** The silence after which an idle connection is pinged. */
+  private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private final ManagedChannel channel;
   private final RaftLoop loop;
   private final ClientCall<RaftFrame, RaftFrame> stream;
@@ -37,6 +41,7 @@ final class RaftConnection extends ClientCall.Listener<RaftFrame> {
 
   private final RoundTrip roundTrip = new RoundTrip();
   private boolean busySincePing;
+  private boolean reportsProgress = true;
   private final long openedNanos;
   private long usedNanos;
   private long receivedNanos;
@@ -65,6 +70,10 @@ final class RaftConnection extends ClientCall.Listener<RaftFrame> {
       return;
     }
     busySincePing |= call.priority() == Priority.NORMAL;
+    enqueue(call);
+  }
+
+  private void enqueue(RaftCall<?, ?> call) {
     pending.put(++lastId, call);
     transmit(lastId, call);
   }
@@ -81,7 +90,13 @@ final class RaftConnection extends ClientCall.Listener<RaftFrame> {
   }
 
   @Override
+  public void onHeaders(Metadata headers) {
+    reportsProgress = headers.containsKey(ReceiveProgress.HEADER);
+  }
+
+  @Override
   public void onMessage(RaftFrame frame) {
+    receivedNanos = loop.nanos();
     stream.request(1);
     Flushes.after(() -> frame.getMessagesList().forEach(this::receive));
   }
@@ -99,6 +114,7 @@ final class RaftConnection extends ClientCall.Listener<RaftFrame> {
   public void onClose(Status status, Metadata trailers) {
     outbox.close();
     if (failure == null && status.getCode() == Status.Code.UNIMPLEMENTED) {
+      reportsProgress = false;
       legacy = new LegacyClient(channel, this::receive);
       channel.notifyWhenStateChanged(
           ConnectivityState.READY, () -> close(new IOException("the connection was lost")));
@@ -109,9 +125,25 @@ final class RaftConnection extends ClientCall.Listener<RaftFrame> {
   }
 
   /**
+   * Closes the connection if a call has been pending, and the peer silent, since the given time.
+   * After a partition, TCP's backoff would delay recovery.
+   */
+  void closeIfSilent(long sinceNanos) {
+    if (receivedNanos < sinceNanos
+        && !pending.isEmpty()
+        && pending.values().iterator().next().startNanos() < sinceNanos) {
+      close(new TimeoutException("the peer is silent"));
+    }
+  }
+
+  /** Returns false if the peer is known to stay silent while it receives a large request. */
+  boolean reportsProgress() {
+    return reportsProgress;
+  }
+
+  /**
    * Fails the calls that started before the given time, unless they are still queued on a slow
-   * link, where a retry would only add to the queue. Closes the connection if the peer has been
-   * silent since then: after a partition, TCP's backoff would delay recovery.
+   * link, where a retry would only add to the queue.
    */
   void expire(long startedBeforeNanos) {
     for (long id : List.copyOf(pending.keySet())) {
@@ -119,9 +151,7 @@ final class RaftConnection extends ClientCall.Listener<RaftFrame> {
       if (call == null || call.startNanos() >= startedBeforeNanos) {
         return;
       }
-      if (receivedNanos < startedBeforeNanos) {
-        close(new TimeoutException("the peer is silent"));
-      } else if (id < deliveredId) {
+      if (id < deliveredId && (!call.isVote() || call.reply().isDone())) {
         pending.remove(id);
         call.fail(new TimeoutException("the peer did not reply in time"));
         if (legacy != null) {
@@ -143,9 +173,12 @@ final class RaftConnection extends ClientCall.Listener<RaftFrame> {
     return bytes;
   }
 
-  /** Measures the round trip with an empty term check, which the peer's event loop answers. */
-  void pingIfBusy() {
-    if (busySincePing) {
+  /**
+   * Sends an empty term check, which the peer's event loop answers. It measures the round trip of a
+   * busy connection, and tests a quiet one.
+   */
+  void pingIfDue() {
+    if (failure == null && (busySincePing || loop.nanos() - receivedNanos >= QUIET_NANOS)) {
       var ping =
           new RaftCall<>(
               RaftMethod.TERM_CHECK,
@@ -154,7 +187,7 @@ final class RaftConnection extends ClientCall.Listener<RaftFrame> {
               loop.nanos(),
               new CompletableFuture<>());
       var unused = ping.reply().thenRun(() -> roundTrip.record(loop.nanos() - ping.startNanos()));
-      send(ping);
+      enqueue(ping);
       busySincePing = false;
     }
   }

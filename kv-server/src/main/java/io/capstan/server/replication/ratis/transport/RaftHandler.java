@@ -1,5 +1,7 @@
 package io.capstan.server.replication.ratis.transport;
 
+import io.capstan.peer.v1.DiskCheckRequest;
+import io.capstan.peer.v1.DiskCheckResponse;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
 import java.util.concurrent.CompletableFuture;
@@ -32,11 +34,16 @@ public interface RaftHandler {
 
   CompletableFuture<TermCheckResponse> termCheck(TermCheckRequest request);
 
+  CompletableFuture<DiskCheckResponse> diskCheck(DiskCheckRequest request);
+
   /** Notifies a leader that the requesting follower has begun to serve reads. */
   CompletableFuture<RaftRpcReplyProto> announceReaders(RaftRpcRequestProto request);
 
   /** Returns true if this node's replica of the group serves reads. */
   boolean hasReaders(RaftGroupIdProto group);
+
+  /** Returns true if this node's replica of the group could not serve promptly as its leader. */
+  boolean isUnfitToLead(RaftGroupIdProto group);
 
   /**
    * Called when a stream that carried appends closes, which happens within milliseconds when the

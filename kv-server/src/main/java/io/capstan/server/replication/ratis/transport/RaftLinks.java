@@ -139,7 +139,7 @@ public final class RaftLinks {
     sweeping = false;
     resolved.clear();
     expire(normal, timeoutNanos);
-    normal.values().forEach(RaftConnection::pingIfBusy);
+
     bulk.forEach(
         (address, connection) -> {
           if (!normal.containsKey(address)) {
@@ -155,7 +155,9 @@ public final class RaftLinks {
   private void expire(Map<String, RaftConnection> open, long afterNanos) {
     long now = loop.nanos();
     for (RaftConnection connection : open.values()) {
+      connection.closeIfSilent(now - (connection.reportsProgress() ? timeoutNanos : afterNanos));
       connection.expire(now - afterNanos);
+      connection.pingIfDue();
       if (now - connection.usedNanos() > IDLE_NANOS_MAX) {
         connection.close(new IOException("the connection is idle"));
       }

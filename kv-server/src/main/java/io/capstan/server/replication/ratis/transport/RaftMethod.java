@@ -2,6 +2,8 @@ package io.capstan.server.replication.ratis.transport;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.capstan.peer.v1.DiskCheckRequest;
+import io.capstan.peer.v1.DiskCheckResponse;
 import io.capstan.peer.v1.RaftMessage.Kind;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
@@ -67,6 +69,12 @@ public record RaftMethod<Q, R>(
           new Codec<>(TermCheckRequest::toByteArray, TermCheckRequest::parseFrom),
           new Codec<>(TermCheckResponse::toByteArray, TermCheckResponse::parseFrom),
           RaftHandler::termCheck);
+  public static final RaftMethod<DiskCheckRequest, DiskCheckResponse> DISK_CHECK =
+      new RaftMethod<>(
+          Kind.KIND_DISK_CHECK,
+          new Codec<>(DiskCheckRequest::toByteArray, DiskCheckRequest::parseFrom),
+          new Codec<>(DiskCheckResponse::toByteArray, DiskCheckResponse::parseFrom),
+          RaftHandler::diskCheck);
 
   /** The encoding of a message. Ratis's messages use a relocated copy of Protocol Buffers. */
   record Codec<T>(Function<T, byte[]> encoder, Decoder<T> decoder) {
@@ -103,6 +111,7 @@ public record RaftMethod<Q, R>(
       case KIND_START_ELECTION -> START_ELECTION;
       case KIND_ANNOUNCE_READERS -> ANNOUNCE_READERS;
       case KIND_TERM_CHECK -> TERM_CHECK;
+      case KIND_DISK_CHECK -> DISK_CHECK;
       case KIND_UNSPECIFIED, UNRECOGNIZED -> throw new IOException("unknown kind of request");
     };
   }

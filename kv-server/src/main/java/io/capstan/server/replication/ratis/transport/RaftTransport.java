@@ -105,6 +105,7 @@ public record RaftTransport(
         .maxInboundMessageSize(MESSAGE_BYTES_MAX)
         .flowControlWindow(WINDOW_BYTES)
         .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
+        .addStreamTracerFactory(ReceiveProgress.factory(loop))
         .intercept(new PeersOnly(!(inbound instanceof InsecureServerCredentials)))
         .addService(
             ServerServiceDefinition.builder(RaftGrpc.SERVICE_NAME)

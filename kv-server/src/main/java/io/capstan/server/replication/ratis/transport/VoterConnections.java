@@ -62,14 +62,17 @@ public final class VoterConnections {
         .build();
   }
 
+  /** Returns a request that a running replica of any release answers without changing state. */
+  public static RequestVoteRequestProto ping(RaftGroupMemberId self, RaftPeerId voter) {
+    return RequestVoteRequestProto.newBuilder()
+        .setServerRequest(header(self, voter))
+        .setPreVote(true)
+        .build();
+  }
+
   private void warmUp(RaftServerRpc rpc, RaftGroupMemberId self, RaftPeerId voter) {
     try {
-      var unused =
-          rpc.requestVote(
-              RequestVoteRequestProto.newBuilder()
-                  .setServerRequest(header(self, voter))
-                  .setPreVote(true)
-                  .build());
+      var unused = rpc.requestVote(ping(self, voter));
     } catch (IOException | RuntimeException e) {
       dueNanos.put(voter, ticker.nanos() + RETRY_AFTER.toNanos());
     }

@@ -14,6 +14,10 @@ import io.grpc.InsecureChannelCredentials;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.net.InetSocketAddress;
@@ -24,14 +28,16 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -41,7 +47,7 @@ class RaftLinksTest {
 
   private final RaftLoop loop = new RaftLoop();
   private final Endpoint logged = new Endpoint("127.0.0.1", UnusedPorts.one());
-  private final AtomicInteger connections = new AtomicInteger();
+  private final List<Channel> accepted = new CopyOnWriteArrayList<>();
   private final List<Server> servers = new ArrayList<>();
   private final CompletableFuture<Object> hungUp = new CompletableFuture<>();
   private volatile Optional<String> moved = Optional.empty();
@@ -49,7 +55,7 @@ class RaftLinksTest {
       RaftTransport.of(
               InsecureServerCredentials.create(),
               InsecureChannelCredentials.create(),
-              connection -> connections.incrementAndGet())
+              accepted::add)
           .withAddresses(peerId -> moved);
   private RaftLinks links = links(Duration.ofMinutes(1));
 
@@ -76,7 +82,7 @@ class RaftLinksTest {
     assertEquals(7, answeringTerm());
     assertTrue(failure(failed).toString().contains("refused by the test"));
     assertFalse(unanswered.isDone());
-    assertEquals(1, connections.get());
+    assertEquals(1, accepted.size());
   }
 
   @Test
@@ -87,6 +93,63 @@ class RaftLinksTest {
     assertInstanceOf(TimeoutException.class, failure(append(Script.IGNORE)));
 
     Await.until("a new connection is answered", () -> answeringTerm() == 7);
+  }
+
+  @Test
+  @Tag("slow")
+  void anIdleBulkConnectionThatIsDroppedSilentlyIsReplaced() throws IOException {
+    listen(logged, 7);
+    links = links(Duration.ofSeconds(2));
+    assertEquals(7, answeringTerm());
+    bulkAppend(0).join();
+    Channel bulk = accepted.get(accepted.size() - 1);
+
+    bulk.pipeline()
+        .addFirst(
+            new ChannelInboundHandlerAdapter() {
+              @Override
+              public void channelRead(ChannelHandlerContext context, Object bytes) {
+                ((ByteBuf) bytes).release();
+              }
+            });
+
+    Await.until("the sender closes it", () -> !bulk.isOpen());
+    assertEquals(7, bulkAppend(0).join().body().getTerm());
+  }
+
+  @Test
+  @Tag("slow")
+  void aLargeAppendOnASlowLinkMayOutlastTheTimeout() throws IOException {
+    listen(logged, 7);
+    links = links(Duration.ofSeconds(2));
+    assertEquals(7, answeringTerm());
+    bulkAppend(0).join();
+    accepted
+        .get(accepted.size() - 1)
+        .pipeline()
+        .addFirst(
+            new ChannelInboundHandlerAdapter() {
+              private long dueNanos = loop.nanos();
+
+              @Override
+              public void channelRead(ChannelHandlerContext context, Object bytes) {
+                dueNanos += 4000L * ((ByteBuf) bytes).readableBytes(); // 250 kB/s
+                var unused =
+                    loop.schedule(() -> context.fireChannelRead(bytes), dueNanos - loop.nanos());
+              }
+            });
+
+    assertEquals(7, bulkAppend(1 << 20).join().body().getTerm());
+  }
+
+  private CompletableFuture<RaftReply<AppendEntriesReplyProto>> bulkAppend(int bytes) {
+    var request = AppendEntriesRequestProto.newBuilder();
+    request.getServerRequestBuilder().setCallId(Script.ANSWER).setRequestorId(PEER.toByteString());
+    request
+        .addEntriesBuilder()
+        .getStateMachineLogEntryBuilder()
+        .setLogData(ByteString.copyFrom(new byte[bytes]));
+    return links.call(PEER, RaftMethod.APPEND_ENTRIES, request.build(), Priority.BULK);
   }
 
   @Test
@@ -188,7 +251,7 @@ class RaftLinksTest {
             new Class<?>[] {RaftHandler.class},
             (proxy, method, arguments) ->
                 switch (method.getName()) {
-                  case "hasReaders" -> false;
+                  case "hasReaders", "isUnfitToLead" -> false;
                   case "leaderHungUp" -> hungUp.complete(arguments[0]);
                   default -> answer((AppendEntriesRequestProto) arguments[0], term);
                 });

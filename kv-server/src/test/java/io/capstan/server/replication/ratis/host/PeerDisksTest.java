@@ -1,0 +1,49 @@
+package io.capstan.server.replication.ratis.host;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.time.Duration;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class PeerDisksTest {
+  private static final long SECOND = Duration.ofSeconds(1).toNanos();
+  private static final Duration SLOW = Duration.ofMillis(2100);
+  private static final Duration HUNG = Duration.ofHours(1);
+  private final PeerDisks peers = new PeerDisks();
+
+  private boolean isHealthier(long peerMillis, Duration own, int second) {
+    peers.report("n2", Duration.ofMillis(peerMillis), second * SECOND);
+    return peers.healthierThan(own, second * SECOND).contains("n2");
+  }
+
+  @Test
+  void aPeerCountsOnceItHasProbedItsDiskAndUntilItFallsSilent() {
+    assertFalse(isHealthier(0, SLOW, 0));
+    assertTrue(isHealthier(0, SLOW, 1));
+    assertEquals(Set.of(), peers.healthierThan(SLOW, 5 * SECOND));
+  }
+
+  @Test
+  void aPeerMustBeMuchFasterWithHysteresis() {
+    assertFalse(isHealthier(800, SLOW, 0));
+    assertFalse(isHealthier(800, SLOW, 1));
+    assertTrue(isHealthier(100, SLOW, 2));
+    assertTrue(isHealthier(800, SLOW, 3));
+    assertFalse(isHealthier(2100, SLOW, 4));
+    assertTrue(isHealthier(2100, HUNG, 5));
+    assertFalse(isHealthier(20_000, HUNG, 6));
+  }
+
+  @Test
+  void aNodeThatQuorumsNeedIsNotSpared() {
+    assertTrue(PeerDisks.canSpare(SLOW, 2, 2));
+    assertFalse(PeerDisks.canSpare(HUNG, 0, 0));
+    assertFalse(PeerDisks.canSpare(HUNG, 1, 1));
+    assertFalse(PeerDisks.canSpare(HUNG, 1, 2));
+    assertFalse(PeerDisks.canSpare(SLOW, 3, 4));
+    assertTrue(PeerDisks.canSpare(HUNG, 3, 4));
+  }
+}
