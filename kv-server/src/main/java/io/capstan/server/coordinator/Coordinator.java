@@ -115,7 +115,7 @@ public final class Coordinator {
     Request request = RequestSpans.begin(received, tracing);
     long entered = ticker.nanos();
     try {
-      inFlight.enter(request.operation(), entered);
+      inFlight.enter(request.header().getKeyspace(), request.operation(), entered);
     } catch (CapstanException overloaded) {
       Response refusal = Response.refused(overloaded.error());
       return CompletableFuture.completedFuture(measured(request, refusal, began, entered));
@@ -125,7 +125,12 @@ public final class Coordinator {
         .thenApply(
             response -> {
               long now = ticker.nanos();
-              inFlight.leave(request.operation(), !response.outcome().hasError(), began, now);
+              inFlight.leave(
+                  request.header().getKeyspace(),
+                  request.operation(),
+                  !response.outcome().hasError(),
+                  began,
+                  now);
               return measured(request, response, began, now);
             });
   }
@@ -141,7 +146,7 @@ public final class Coordinator {
   public CompletionStage<PackedResponse> getAll(Request first, List<ByteString> keys, long began) {
     long size = sizeOf(keys);
     try {
-      inFlight.enter(keys.size(), size, ticker.nanos());
+      inFlight.enter(first.header().getKeyspace(), keys.size(), size, ticker.nanos());
     } catch (CapstanException overloaded) {
       PackedResponse refusal = PackedResponse.refused(overloaded.error());
       measured(first, keys, refusal, began, ticker.nanos());
@@ -154,7 +159,7 @@ public final class Coordinator {
             response -> {
               long now = ticker.nanos();
               int served = measured(first, keys, response, began, now);
-              inFlight.leave(keys.size(), size, served, began, now);
+              inFlight.leave(first.header().getKeyspace(), keys.size(), size, served, began, now);
               return response;
             });
   }
@@ -170,7 +175,7 @@ public final class Coordinator {
     int count = puts.getKeysCount();
     long size = sizeOf(puts.getKeysList()) + sizeOf(puts.getValuesList());
     try {
-      inFlight.enter(count, size, ticker.nanos());
+      inFlight.enter(first.header().getKeyspace(), count, size, ticker.nanos());
     } catch (CapstanException overloaded) {
       Response refusal = Response.refused(overloaded.error());
       record(first, refusal, count, began, ticker.nanos());
@@ -186,7 +191,7 @@ public final class Coordinator {
                 record(first, answered.shared(), count, began, now);
                 served = answered.shared().outcome().hasError() ? 0 : count;
               }
-              inFlight.leave(count, size, served, began, now);
+              inFlight.leave(first.header().getKeyspace(), count, size, served, began, now);
               return response;
             });
   }

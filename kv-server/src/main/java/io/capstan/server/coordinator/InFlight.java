@@ -6,22 +6,39 @@ import io.capstan.runtime.Ticker;
 import io.capstan.v1.Operation;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
  * Admission control for the operations in flight on this node. A byte limit keeps queues from
  * exhausting the heap, and a count limit ({@link AdaptiveLimit}) bounds queueing delay. The count
  * limit exempts watches, which wait by design, and lease renewals, whose rejection would make
  * clients lose locks. Thread-safe.
+ *
+ * <p>Both limits keep a reserve for keyspaces that have little in flight, so that a keyspace that
+ * overloads the node does not get the requests of others rejected.
  */
 public final class InFlight {
   private static final int RETRY_AFTER_MILLIS = 50;
+
+  /**
+   * The reserve, and the most that a keyspace may have in flight to use it, as a part of a limit.
+   */
+  private static final int RESERVE_DIVISOR = 8;
+
+  /**
+   * The number of counters, which keyspaces share by hash because their names are not yet checked.
+   */
+  private static final int SLOTS = 1024;
 
   private final long bytesMax;
   private final AdaptiveLimit limit;
   private final Ticker ticker;
   private final AtomicLong bytes = new AtomicLong();
   private final AtomicInteger operations = new AtomicInteger();
+  private final AtomicLongArray keyspaceBytes = new AtomicLongArray(SLOTS);
+  private final AtomicIntegerArray keyspaceOperations = new AtomicIntegerArray(SLOTS);
 
   /** Creates the limiter. A {@code latencyTarget} of zero never lowers the count limit. */
   public InFlight(long bytesMax, Duration latencyTarget, Ticker ticker) {
@@ -31,26 +48,32 @@ public final class InFlight {
   }
 
   /** Admits an operation, which must later {@link #leave}, or throws OVERLOADED. */
-  void enter(Operation operation, long nowNanos) {
-    enter(isExempt(operation) ? 0 : 1, operation.getSerializedSize(), nowNanos);
+  void enter(String keyspace, Operation operation, long nowNanos) {
+    enter(keyspace, isExempt(operation) ? 0 : 1, operation.getSerializedSize(), nowNanos);
   }
 
   /** Admits {@code count} operations of {@code size} bytes in total, or throws OVERLOADED. */
-  void enter(int count, long size, long nowNanos) {
+  void enter(String keyspace, int count, long size, long nowNanos) {
+    int slot = slot(keyspace);
     long total = bytes.addAndGet(size);
-    if (total > bytesMax) {
-      bytes.addAndGet(-size);
+    long ownBytes = keyspaceBytes.getAndAdd(slot, size);
+    long reserve = bytesMax / RESERVE_DIVISOR;
+    if (total > bytesMax || (ownBytes > reserve && total - size >= bytesMax - reserve)) {
+      release(slot, 0, size);
       throw overloaded(
-          "request bytes in flight on this node: %d, limit-in-flight-bytes = %d"
+          "request bytes in flight on this node: %d, limit-in-flight-bytes = %d, of which an eighth is reserved for keyspaces with little in flight"
               .formatted(total, bytesMax));
     }
     if (count == 0) {
       return;
     }
     int operationsMax = limit.get(nowNanos);
-    if (operations.getAndAdd(count) >= operationsMax) {
-      operations.addAndGet(-count);
-      bytes.addAndGet(-size);
+    boolean isLight = keyspaceOperations.getAndAdd(slot, count) < operationsMax / RESERVE_DIVISOR;
+    // The limit may have dropped far below what other keyspaces still have in flight.
+    int allowed =
+        isLight ? AdaptiveLimit.OPERATIONS_MAX + operationsMax / RESERVE_DIVISOR : operationsMax;
+    if (operations.getAndAdd(count) >= allowed) {
+      release(slot, count, size);
       limit.refused(nowNanos);
       throw overloaded(
           "this node has "
@@ -60,17 +83,35 @@ public final class InFlight {
     }
   }
 
-  void leave(Operation operation, boolean succeeded, long beganNanos, long nowNanos) {
+  void leave(
+      String keyspace, Operation operation, boolean succeeded, long beganNanos, long nowNanos) {
     int count = isExempt(operation) ? 0 : 1;
-    leave(count, operation.getSerializedSize(), succeeded ? count : 0, beganNanos, nowNanos);
+    leave(
+        keyspace,
+        count,
+        operation.getSerializedSize(),
+        succeeded ? count : 0,
+        beganNanos,
+        nowNanos);
   }
 
-  void leave(int count, long size, int succeeded, long beganNanos, long nowNanos) {
-    bytes.addAndGet(-size);
-    int inFlight = operations.getAndAdd(-count);
+  void leave(String keyspace, int count, long size, int succeeded, long beganNanos, long nowNanos) {
+    int inFlight = release(slot(keyspace), count, size);
     for (int i = 0; i < succeeded; i++) {
       limit.served(beganNanos, nowNanos, inFlight);
     }
+  }
+
+  /** Subtracts operations, and returns how many were in flight before. */
+  private int release(int slot, int count, long size) {
+    bytes.addAndGet(-size);
+    keyspaceBytes.addAndGet(slot, -size);
+    keyspaceOperations.addAndGet(slot, -count);
+    return operations.getAndAdd(-count);
+  }
+
+  private static int slot(String keyspace) {
+    return keyspace.hashCode() & (SLOTS - 1);
   }
 
   public long bytes() {

@@ -11,6 +11,7 @@ import io.capstan.v1.HistoryWrite;
 import io.capstan.v1.Operation;
 import io.capstan.v1.ReadChanges;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class InFlightTest {
@@ -27,22 +28,22 @@ class InFlightTest {
   @Test
   void whatDoesNotFitIsRefusedWithTheLimitAndTakesNoRoom() {
     InFlight inFlight = new InFlight(2L * BYTES, TARGET, () -> now);
-    inFlight.enter(GET, now);
+    inFlight.enter("busy", GET, now);
 
     String message = refusal(inFlight, get("longer key"));
 
     assertTrue(message.contains("limit-in-flight-bytes = " + 2 * BYTES), message);
-    inFlight.enter(GET, now);
+    inFlight.enter("busy", GET, now);
     assertEquals(2L * BYTES, inFlight.bytes());
   }
 
   @Test
   void anAnsweredOperationMakesRoom() {
     InFlight inFlight = new InFlight(BYTES, TARGET, () -> now);
-    inFlight.enter(GET, now);
-    inFlight.leave(GET, true, now, now);
+    inFlight.enter("busy", GET, now);
+    inFlight.leave("busy", GET, true, now, now);
 
-    inFlight.enter(GET, now);
+    inFlight.enter("busy", GET, now);
     assertEquals(BYTES, inFlight.bytes());
   }
 
@@ -50,7 +51,7 @@ class InFlightTest {
   void whileOperationsAreSlowFurtherOnesAreRefusedButNotWatchesOrRenewals() {
     InFlight inFlight = afterSlowAnswers(true);
     for (int taken = 0; taken < AdaptiveLimit.OPERATIONS_MIN; taken++) {
-      inFlight.enter(GET, now);
+      inFlight.enter("busy", GET, now);
     }
     long bytes = inFlight.bytes();
 
@@ -58,15 +59,31 @@ class InFlightTest {
 
     assertTrue(message.contains("limit-latency"), message);
     assertEquals(bytes, inFlight.bytes());
-    inFlight.enter(WATCH, now);
-    inFlight.enter(RENEWAL, now);
-    inFlight.leave(GET, true, now, now);
-    inFlight.enter(GET, now);
+    inFlight.enter("busy", WATCH, now);
+    inFlight.enter("busy", RENEWAL, now);
+    inFlight.leave("busy", GET, true, now, now);
+    inFlight.enter("busy", GET, now);
   }
 
   @Test
   void operationsThatFailLateAreNoOverload() {
     assertEquals(AdaptiveLimit.OPERATIONS_MAX, afterSlowAnswers(false).operationsMax());
+  }
+
+  @Test
+  void aKeyspaceThatReachesEitherLimitLeavesRoomForAnother() {
+    for (InFlight inFlight :
+        List.of(afterSlowAnswers(true), new InFlight(100L * BYTES, TARGET, () -> now))) {
+      assertThrows(
+          CapstanException.class,
+          () -> {
+            while (true) {
+              inFlight.enter("busy", GET, now);
+            }
+          });
+
+      inFlight.enter("quiet", GET, now);
+    }
   }
 
   /** Enough round trips to halve the limit down to its minimum. */
@@ -76,18 +93,19 @@ class InFlightTest {
     for (int trip = 0; trip < 6; trip++) {
       long began = now;
       for (int taken = 0; taken < crowd; taken++) {
-        inFlight.enter(GET, began);
+        inFlight.enter("busy", GET, began);
       }
       now += 2 * TARGET.toNanos();
       for (int answered = 0; answered < crowd; answered++) {
-        inFlight.leave(GET, succeeded, began, now);
+        inFlight.leave("busy", GET, succeeded, began, now);
       }
     }
     return inFlight;
   }
 
   private String refusal(InFlight inFlight, Operation operation) {
-    var refusal = assertThrows(CapstanException.class, () -> inFlight.enter(operation, now));
+    var refusal =
+        assertThrows(CapstanException.class, () -> inFlight.enter("busy", operation, now));
     assertEquals(Failure.OVERLOADED, refusal.failure());
     assertTrue(refusal.error().getRetryAfterMillis() > 0);
     return refusal.error().getMessage();
