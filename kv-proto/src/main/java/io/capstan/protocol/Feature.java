@@ -100,7 +100,11 @@ public enum Feature {
   IDEMPOTENCY_COPIES(
       10,
       "copying a transaction's idempotency key",
-      "A transaction's idempotency key is forgotten when the keyspace of its first step is dropped or replaced, even if it wrote to other keyspaces.");
+      "A transaction's idempotency key is forgotten when the keyspace of its first step is dropped or replaced, even if it wrote to other keyspaces."),
+  UNSETTLED_SCAN_TIMES(
+      10,
+      "a session token that records unsettled rows of scans",
+      "An EVENTUAL write whose idempotency key is older than its session token needs all replicas.");
 
   /** The latest metadata format, in which new clusters start. */
   public static final byte LATEST_FORMAT = 10;

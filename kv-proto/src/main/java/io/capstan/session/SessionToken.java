@@ -421,6 +421,16 @@ public final class SessionToken {
     return with(groups, keys.raise(TIME, stamp));
   }
 
+  /** Returns the latest stamp that {@link #withTime} has recorded, unless it was evicted. */
+  public Optional<Stamp> time() {
+    return Optional.ofNullable(keys.get(TIME));
+  }
+
+  /** Returns the latest stamp of a keyspace's settled rows, unless it was evicted. */
+  public Optional<Stamp> latestSettled(int keyspaceIncarnation) {
+    return Optional.ofNullable(keys.get(settled(keyspaceIncarnation)));
+  }
+
   /** Returns true if the session has seen unsettled rows of EVENTUAL keyspaces. */
   public boolean hasKeys() {
     for (Map.Entry<KeyId, Stamp> each : keys.listed()) {

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.LongPredicate;
 
@@ -79,6 +80,14 @@ record EventualContext(
     int first = keys.get(0).slice();
     return state.holdersOfSlice(first).include(self)
         && keys.stream().allMatch(key -> state.shareStableReplicas(first, key.slice()));
+  }
+
+  /** Returns true if every majority read will find a row that the given nodes have returned. */
+  boolean isSettled(ByteString key, Set<String> nodes) {
+    SliceHolders holders = state.holdersOfSlice(key(key).slice());
+    return keyspace.getOptions().getSyncIntervalMillis() == 0
+        && !holders.areChanging()
+        && EventualWrites.hasMajority(holders.read(), nodes);
   }
 
   private SliceHolders holders(int slice) {

@@ -18,11 +18,11 @@ import io.capstan.v1.Level;
 import io.capstan.v1.OutcomeHeader;
 import io.capstan.v1.Scan;
 import io.capstan.v1.ScanResult;
+import io.capstan.version.Stamp;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -76,7 +76,7 @@ final class EventualScans {
         .thenApply(
             merged ->
                 new Response(
-                    header(context, level, merged, fill.nodes(), needs.get(0)),
+                    header(context, level, merged, fill, needs.get(0)),
                     Scans.outcome(
                         result(merged, request.order(), scan.getKeysOnly(), expiry),
                         request.order())));
@@ -191,7 +191,7 @@ final class EventualScans {
   }
 
   private static OutcomeHeader header(
-      EventualContext context, Level given, RowPage page, Set<String> nodes, Need need) {
+      EventualContext context, Level given, RowPage page, PageFill fill, Need need) {
     int replicas = need.replicas().size();
     // If a majority is all replicas, each of them has every row that a majority has.
     boolean needsMajority = given == Level.LEVEL_SESSION && Quorums.majority(replicas) < replicas;
@@ -202,11 +202,23 @@ final class EventualScans {
         .ifPresent(
             latest ->
                 header.setSession(
-                    needsMajority ? context.seenSettled(latest) : context.seenTime(latest)));
+                    needsMajority
+                        ? sessionToken(context, latest, fill)
+                        : context.seenTime(latest)));
     if (context.header().getWantReceipt()) {
       int shard = Scans.of(context.request().operation()).getSlices(0);
-      header.setReceipt(context.receipt(shard, nodes, need.count()).setLevelGiven(given));
+      header.setReceipt(context.receipt(shard, fill.nodes(), need.count()).setLevelGiven(given));
     }
     return header.build();
+  }
+
+  /** Returns the token of a SESSION page, whose time covers the rows that a majority may lack. */
+  private static ByteString sessionToken(EventualContext context, Stamp latest, PageFill fill) {
+    ByteString settled = context.seenSettled(latest);
+    return fill.latestUnsettled(context::isSettled)
+        .map(
+            stamp ->
+                ByteString.copyFrom(context.state().session(settled).withTime(stamp).toBytes()))
+        .orElse(settled);
   }
 }

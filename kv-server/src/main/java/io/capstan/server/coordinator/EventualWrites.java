@@ -118,7 +118,7 @@ final class EventualWrites {
     }
   }
 
-  private static boolean hasMajority(List<String> nodes, Set<String> stored) {
+  static boolean hasMajority(List<String> nodes, Set<String> stored) {
     return nodes.stream().filter(stored::contains).count() >= Quorums.majority(nodes.size());
   }
 

@@ -3,14 +3,20 @@ package io.capstan.server.coordinator;
 import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.replication.quorum.PageRequest;
 import io.capstan.server.replication.quorum.RowPage;
+import io.capstan.version.Stamp;
+import io.capstan.version.Version;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +37,8 @@ final class PageFill {
   private final PageRequest request;
   private final Predicate<Row> isLive;
   private final List<RowPage.Entry> rows = new ArrayList<>();
-  private final Set<String> nodes = new TreeSet<>();
+
+  private final Map<String, List<RowPage>> responses = new HashMap<>();
   private @Nullable ByteString next;
   private int liveRows;
   private long liveBytes;
@@ -45,7 +52,8 @@ final class PageFill {
   /** Merges and appends the replicas' responses to one read. */
   void add(PageRequest read, Map<String, RowPage> pages) {
     RowPage merged = RowPage.merge(pages.values(), read.order(), read.rows(), read.bytes());
-    nodes.addAll(pages.keySet());
+    pages.forEach(
+        (node, page) -> responses.computeIfAbsent(node, unused -> new ArrayList<>()).add(page));
     next = merged.next();
     for (RowPage.Entry entry : merged.rows()) {
       if (liveRows == request.rows() || liveBytes >= request.bytes()) {
@@ -82,6 +90,34 @@ final class PageFill {
 
   /** Returns the replicas that contributed to the page. */
   Set<String> nodes() {
-    return nodes;
+    return responses.keySet();
+  }
+
+  /**
+   * Returns the latest stamp among the page's unsettled rows.
+   *
+   * @param isSettled tests a key, given the replicas that returned the page's version of it
+   */
+  Optional<Stamp> latestUnsettled(BiPredicate<ByteString, Set<String>> isSettled) {
+    record Copy(ByteString key, Version version) {
+      Copy(RowPage.Entry entry) {
+        this(entry.key(), entry.row().version());
+      }
+    }
+    Map<Copy, Set<String>> holders = new HashMap<>();
+    for (var response : responses.entrySet()) {
+      for (RowPage page : response.getValue()) {
+        for (RowPage.Entry entry : page.rows()) {
+          holders
+              .computeIfAbsent(new Copy(entry), unused -> new HashSet<>())
+              .add(response.getKey());
+        }
+      }
+    }
+    return rows.stream()
+        .filter(
+            entry -> !isSettled.test(entry.key(), holders.getOrDefault(new Copy(entry), Set.of())))
+        .map(entry -> LastWriteWins.stamp(entry.row()))
+        .max(Comparator.naturalOrder());
   }
 }

@@ -3,7 +3,10 @@ package io.capstan.server.coordinator;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.Feature;
+import io.capstan.ring.Token;
 import io.capstan.server.membership.ClusterState;
+import io.capstan.session.SessionToken;
 import io.capstan.v1.Get;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
@@ -12,6 +15,7 @@ import io.capstan.v1.Quorum;
 import io.capstan.version.Stamp;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
@@ -35,13 +39,13 @@ record UnstampedWrite(
   }
 
   CompletionStage<Response> execute() {
-    Optional<Stamp> seen = state.session(request.header().getSession()).latestStamp();
+    SessionToken session = state.session(request.header().getSession());
     if (IdempotencyKeys.isKeyed(request)) {
-      return writeKeyed(IdempotencyKeys.stamp(keyspace, request), seen);
+      return writeKeyed(IdempotencyKeys.stamp(keyspace, request), session);
     }
     return keyspace.getLinearizableRegister()
-        ? readRowStamp().thenCompose(this::writeAfter)
-        : writeAfter(seen);
+        ? readRowStamp(Quorum.QUORUM_MAJORITY).thenCompose(this::writeAfter)
+        : writeAfter(session.latestStamp());
   }
 
   private CompletionStage<Response> writeAfter(Optional<Stamp> predecessor) {
@@ -49,12 +53,20 @@ record UnstampedWrite(
   }
 
   /** Writes with a stamp that cannot be raised, because every retry must have the same one. */
-  private CompletionStage<Response> writeKeyed(Stamp stamp, Optional<Stamp> seen) {
+  private CompletionStage<Response> writeKeyed(Stamp stamp, SessionToken session) {
     checkClock(stamp);
-    if (!keyspace.getLinearizableRegister() && !isLater(seen, stamp)) {
+    Optional<Stamp> seen =
+        session.exact(
+            keyspace.getIncarnation(),
+            Token.of(EventualWrites.key(request.operation()).toByteArray()));
+    if (isLater(seen, stamp)) {
+      throw olderThanRow(stamp, seen.orElseThrow());
+    }
+    Optional<Quorum> quorum = quorumForLaterRow(stamp, session);
+    if (quorum.isEmpty()) {
       return write(stamp);
     }
-    return readRowStamp()
+    return readRowStamp(quorum.get())
         .thenCompose(
             row -> {
               if (isLater(row, stamp)) {
@@ -62,6 +74,26 @@ record UnstampedWrite(
               }
               return write(stamp);
             });
+  }
+
+  /**
+   * Returns the quorum that finds any later version that the write must follow, if one can exist.
+   */
+  private Optional<Quorum> quorumForLaterRow(Stamp stamp, SessionToken session) {
+    if (keyspace.getLinearizableRegister()) {
+      return Optional.of(Quorum.QUORUM_MAJORITY);
+    }
+    // Scans and evicted floors name no keys, and their rows may be on any one replica.
+    boolean anywhere =
+        state.supports(Feature.UNSETTLED_SCAN_TIMES)
+            ? isLater(session.time(), stamp) || isLater(session.evicted(), stamp)
+            : isLater(session.latestStamp(), stamp);
+    if (anywhere) {
+      return Optional.of(Quorum.QUORUM_ALL);
+    }
+    return isLater(session.latestSettled(keyspace.getIncarnation()), stamp)
+        ? Optional.of(Quorum.QUORUM_MAJORITY)
+        : Optional.empty();
   }
 
   /** Rejects a key whose time is out of range, with advice that is safe for a retry. */
@@ -74,18 +106,19 @@ record UnstampedWrite(
   }
 
   /** Reads the stamp of the row or its tombstone, which a get returns in its session token. */
-  private CompletionStage<Optional<Stamp>> readRowStamp() {
+  private CompletionStage<Optional<Stamp>> readRowStamp(Quorum quorum) {
     boolean register = keyspace.getLinearizableRegister();
     Get.Builder get =
         Get.newBuilder().setKey(EventualWrites.key(request.operation())).setStampOnly(register);
-    // The session may have seen the row in a scan, which sets no floor, and on any one replica.
-    var header =
-        request.header().toBuilder().setLevel(Level.LEVEL_SESSION).setQuorum(Quorum.QUORUM_ALL);
+    var header = request.header().toBuilder().setLevel(Level.LEVEL_EVENTUAL).setQuorum(quorum);
     if (register) {
       header.setLevel(Level.LEVEL_STRONG).clearQuorum();
     }
     return executor
         .apply(request.with(header.build()).with(Operation.newBuilder().setGet(get).build()))
+        .exceptionallyCompose(
+            failure ->
+                CompletableFuture.failedFuture(register ? failure : explained(failure, quorum)))
         .thenApply(read -> state.session(read.header().getSession()).latestStamp());
   }
 
@@ -95,6 +128,16 @@ record UnstampedWrite(
             .setStamp(EventualContext.bytes(stamp))
             .setStampIsLater(keyspace.getLinearizableRegister());
     return executor.apply(request.with(header.build()));
+  }
+
+  /** Replaces the advice of a failed read, which does not apply to a write. */
+  private static Throwable explained(Throwable failure, Quorum quorum) {
+    return CapstanException.from(failure).failure() != Failure.UNAVAILABLE
+        ? failure
+        : CapstanException.of(
+            Failure.UNAVAILABLE,
+            "the idempotency key is older than a row that the session has seen, so the write must first read %s replicas, and too few responded; retry when they are back, or check the client's clock"
+                .formatted(quorum == Quorum.QUORUM_ALL ? "all" : "a majority of the"));
   }
 
   private static boolean isLater(Optional<Stamp> other, Stamp stamp) {
