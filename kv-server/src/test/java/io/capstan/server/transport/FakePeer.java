@@ -2,6 +2,8 @@ package io.capstan.server.transport;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.GrpcErrors;
+import io.capstan.peer.v1.ClockRequest;
+import io.capstan.peer.v1.ClockResponse;
 import io.capstan.peer.v1.HelloRequest;
 import io.capstan.peer.v1.HelloResponse;
 import io.capstan.peer.v1.JoinRequest;
@@ -26,6 +28,9 @@ final class FakePeer extends PeerGrpc.PeerImplBase {
 
   /** The acknowledgments of replica writes, which are sent only when a test runs them. */
   final Queue<Runnable> syncs = new ConcurrentLinkedQueue<>();
+
+  /** Replaces the response to clock requests, if set. */
+  volatile @Nullable Runnable onClock;
 
   private final Greeting greeting;
   private volatile boolean silent;
@@ -69,6 +74,16 @@ final class FakePeer extends PeerGrpc.PeerImplBase {
             .setNode(greeting.self())
             .setFormats(greeting.formats().toProto())
             .build());
+  }
+
+  @Override
+  public void clock(ClockRequest request, StreamObserver<ClockResponse> observer) {
+    Runnable instead = onClock;
+    if (instead == null) {
+      super.clock(request, observer);
+    } else {
+      instead.run();
+    }
   }
 
   @Override

@@ -27,8 +27,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -41,10 +43,10 @@ class ForwardingLinksTest {
   private final ScheduledExecutorService timers = Threads.scheduler("forwarding-test");
   private final AtomicLong nanos = new AtomicLong();
   private final BlockingQueue<Received> received = new LinkedBlockingQueue<>();
+  private final FakePeer peer = new FakePeer(greeting("n2"));
   private final RunningServer server =
       NettyServers.plaintext(1, List.of())
-          .start(
-              new HostPort("127.0.0.1", 0), List.of(new FakePeer(greeting("n2")), new Pipelines()));
+          .start(new HostPort("127.0.0.1", 0), List.of(peer, new Pipelines()));
   private final Map<String, String> members =
       new ConcurrentHashMap<>(Map.of("n2", "127.0.0.1:" + server.port()));
   private final Forwarder links =
@@ -125,6 +127,24 @@ class ForwardingLinksTest {
     assertTrue(Await.failure(forward(1)).error().getMessage().endsWith("stopped responding"));
     resumed.complete(true);
     Await.until("n2 is trusted again", () -> !links.isSuspected("n2"));
+  }
+
+  @Test
+  @Tag("slow")
+  void aNodeThatSendsResponsesKeepsItsStreamAlthoughProbesTimeOut() throws InterruptedException {
+    var sent = forward(1);
+    Received slow = received.take();
+    Semaphore probes = new Semaphore(0);
+    peer.onClock =
+        () -> {
+          slow.responses().onNext(ResponseFrame.getDefaultInstance());
+          probes.release();
+        };
+    Await.until(
+        "the first probe has timed out",
+        () -> probes.availablePermits() > 8 || sent.toCompletableFuture().isDone());
+    peer.onClock = slow::answer;
+    assertEquals(1, Await.result(sent).getId());
   }
 
   @Test
