@@ -1,0 +1,16 @@
+package io.capstan.etcd.extreme;
+
+import java.util.List;
+
+/** An HTTP route, with the names of its query parameters and of the JSON fields in its body. */
+public record HttpRoute(
+    String method, String template, List<String> parameters, List<String> fields) {
+  static HttpRoute page(String path) {
+    return new HttpRoute("GET", path, List.of(), List.of());
+  }
+
+  /** Returns true if a successful response may never end. */
+  boolean isLongLived() {
+    return template.matches(".*/(watch|observe|lock|campaign)");
+  }
+}

@@ -1,0 +1,171 @@
+package io.capstan.etcd.extreme;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.capstan.client.CapstanClient;
+import io.capstan.limits.Limits;
+import io.capstan.server.Main;
+import io.capstan.transport.UnusedPorts;
+import io.capstan.v1.AdminGrpc;
+import io.capstan.v1.CreateKeyspaceRequest;
+import io.capstan.v1.GetClusterRequest;
+import io.capstan.v1.KeyValueGrpc;
+import io.capstan.v1.Mode;
+import io.capstan.v1.PutRequest;
+import io.capstan.v1.Retention;
+import io.etcd.jetcd.api.KVGrpc;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** A node process on loopback that has a 256 MiB heap and exits if it runs out. */
+final class SmallNode implements AutoCloseable {
+  static final String CLUSTER_ID = "tests";
+  static final List<String> KEYSPACES = List.of("eventual", "strong", "history");
+  static final int EVENTUAL_INCARNATION = 2;
+
+  /** The number of 1 MiB values in each keyspace. */
+  static final int VALUES = 16;
+
+  /**
+   * The number of 1 MiB values of the etcd API, whose ranges have no page limit. Together they
+   * exceed the heap.
+   */
+  private static final int ETCD_VALUES = 140;
+
+  private static final String BYSTANDER = "the-keyspace-of-a-second-client-with-quite-a-long-name";
+
+  final int dataPort = UnusedPorts.one();
+  final int raftPort = UnusedPorts.one();
+  final int adminPort = UnusedPorts.one();
+  final int etcdPort = UnusedPorts.one();
+
+  private final Path log;
+  private final Process process;
+  private final ManagedChannel channel = connect(dataPort);
+
+  SmallNode(Path directory) throws IOException {
+    log = directory.resolve("console.log");
+    // With a hosts file, the JVM never queries DNS.
+    Path hosts = Files.writeString(directory.resolve("hosts"), "127.0.0.1 localhost\n");
+    process =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-Xmx256m",
+                "-XX:+UseG1GC",
+                "-XX:+ExitOnOutOfMemoryError",
+                "-XX:TieredStopAtLevel=1",
+                "-Djdk.net.hosts.file=" + hosts,
+                "-cp",
+                System.getProperty(
+                    "capstan.extreme.classpath", System.getProperty("java.class.path")),
+                Main.class.getName(),
+                "--node-id=n1",
+                "--cluster-id=" + CLUSTER_ID,
+                "--initial-nodes=n1=" + address(),
+                "--directory=" + directory.resolve("n1"),
+                "--port=" + dataPort,
+                "--raft-port=" + raftPort,
+                "--admin-port=" + adminPort,
+                "--etcd-port=" + etcdPort,
+                "--http-api=true",
+                "--playground=true")
+            .redirectErrorStream(true)
+            .redirectOutput(log.toFile())
+            .start();
+  }
+
+  static ManagedChannel connect(int port) {
+    return Grpc.newChannelBuilder("127.0.0.1:" + port, InsecureChannelCredentials.create())
+        .proxyDetector(target -> null)
+        .directExecutor()
+        .disableRetry()
+        .maxInboundMessageSize(Integer.MAX_VALUE)
+        .build();
+  }
+
+  static String key(int number) {
+    return "big/" + number;
+  }
+
+  String address() {
+    return "127.0.0.1:" + dataPort;
+  }
+
+  /** Waits for the node, then creates the keyspaces and stores the values. */
+  void fill() {
+    try (CapstanClient client = CapstanClient.builder().seeds(address()).build()) {
+      client.connect(Duration.ofMinutes(2));
+    }
+    createKeyspaces();
+    ByteString value = ByteString.copyFrom(new byte[Limits.VALUE_BYTES_MAX]);
+    for (String keyspace : KEYSPACES) {
+      for (int i = 0; i < VALUES; i++) {
+        put(keyspace, key(i), value);
+      }
+    }
+    ManagedChannel etcd = connect(etcdPort);
+    var put = io.etcd.jetcd.api.PutRequest.newBuilder().setValue(value);
+    for (int i = 0; i < ETCD_VALUES; i++) {
+      KVGrpc.newBlockingStub(etcd).put(put.setKey(ByteString.copyFromUtf8(key(i))).build());
+    }
+    etcd.shutdownNow();
+  }
+
+  private void createKeyspaces() {
+    var admin = AdminGrpc.newBlockingStub(channel);
+    var request = CreateKeyspaceRequest.newBuilder().setMode(Mode.MODE_STRONG);
+    admin.createKeyspace(request.setName(BYSTANDER).build());
+    admin.createKeyspace(
+        request.setName("history").setHistory(Retention.getDefaultInstance()).build());
+    assertTrue(
+        admin.getCluster(GetClusterRequest.getDefaultInstance()).getKeyspacesList().stream()
+            .anyMatch(
+                each ->
+                    each.getMode() == Mode.MODE_EVENTUAL
+                        && each.getIncarnation() == EVENTUAL_INCARNATION));
+  }
+
+  /** Puts a small value as a second client, without retries. */
+  void putSmall() {
+    put(BYSTANDER, "small", ByteString.copyFromUtf8("value"));
+  }
+
+  private void put(String keyspace, String key, ByteString value) {
+    var request = PutRequest.newBuilder();
+    request.getHeaderBuilder().setKeyspace(keyspace);
+    request.getPutBuilder().setKey(ByteString.copyFromUtf8(key)).setValue(value);
+    KeyValueGrpc.newBlockingStub(channel)
+        .withDeadlineAfter(ExtremeRequestsTest.TIMEOUT)
+        .put(request.build());
+  }
+
+  boolean isAlive() {
+    return process.isAlive();
+  }
+
+  /** Returns the lines of the log that report an exhausted heap, stack or direct memory. */
+  List<String> memoryErrors() throws IOException {
+    try (Stream<String> lines = Files.lines(log, StandardCharsets.ISO_8859_1)) {
+      return lines
+          .filter(line -> line.contains("MemoryError") || line.contains("StackOverflowError"))
+          .distinct()
+          .limit(5)
+          .toList();
+    }
+  }
+
+  @Override
+  public void close() {
+    channel.shutdownNow();
+    process.destroyForcibly().onExit().join();
+  }
+}
