@@ -33,6 +33,7 @@ import io.capstan.peer.v1.ShareCheckpointRequest;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
 import io.capstan.protocol.Feature;
+import io.capstan.server.budget.ParsedSize;
 import io.capstan.server.membership.Greeter;
 import io.capstan.server.membership.MembershipView;
 import io.capstan.server.membership.MetadataFollower;
@@ -41,6 +42,7 @@ import io.capstan.server.membership.RejoinTransition;
 import io.capstan.v1.BeginCheckpointResponse;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.io.IOException;
 import java.time.InstantSource;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -55,6 +57,9 @@ import java.util.function.Supplier;
  * event loop; metadata changes and snapshot transfers run on a worker.
  */
 public final class PeerService extends PeerGrpc.PeerImplBase {
+  private static final ParsedSize COMMAND_SIZE =
+      new ParsedSize(MetadataCommand.getDescriptor(), 16 << 20);
+
   private final Greeter greeter;
   private final MembershipView view;
   private final MetadataGroup metadata;
@@ -288,8 +293,9 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
 
   private static MetadataCommand command(ProposeRequest request) {
     try {
+      var unused = COMMAND_SIZE.of(request.getCommand().newCodedInput());
       return MetadataCommand.parseFrom(request.getCommand());
-    } catch (com.google.protobuf.InvalidProtocolBufferException e) {
+    } catch (IOException e) {
       throw CapstanException.of(Failure.MALFORMED_FRAME, "cannot parse the proposed command");
     }
   }

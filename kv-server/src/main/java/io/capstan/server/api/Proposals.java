@@ -21,6 +21,9 @@ final class Proposals {
   private static final Pattern NAME = Pattern.compile("[a-z0-9-]{1,32}");
   private static final Pattern INCARNATION = Pattern.compile("[0-9a-f]{16}");
 
+  /** The limit on a keyspace or member. The metadata stores both with their unknown fields. */
+  private static final int RECORD_BYTES_MAX = 4 << 10;
+
   private Proposals() {}
 
   /**
@@ -70,6 +73,7 @@ final class Proposals {
   static void checkCreate(CreateKeyspaceRequest request) {
     HistoryValidation.check(request.getHistory());
     Limits.checkKeyspaceName(request.getName());
+    size("keyspace", request.getSerializedSize());
     if (request.getOptions().getConflictJournal() != 0) {
       throw invalid(
           "a keyspace cannot be created with a conflict journal; create '%s' without one, then run: kv keyspace alter %s --conflict-journal %d"
@@ -83,6 +87,7 @@ final class Proposals {
   /** Validates a prospective member, or throws INVALID_ARGUMENT. */
   static void checkNode(Node node) {
     checkShare(node);
+    size("node", node.getSerializedSize());
     if (!INCARNATION.matcher(node.getIncarnation()).matches()) {
       throw invalid(
           "the incarnation \"%s\" of node '%s' is not 16 hexadecimal digits"
@@ -107,6 +112,12 @@ final class Proposals {
     }
     if (change.hasWeight()) {
       weight(change.getId(), change.getWeight());
+    }
+  }
+
+  private static void size(String what, int bytes) {
+    if (bytes > RECORD_BYTES_MAX) {
+      throw invalid("the %s has %d bytes, more than %d".formatted(what, bytes, RECORD_BYTES_MAX));
     }
   }
 

@@ -1,7 +1,6 @@
 package io.capstan.server.api;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
@@ -9,9 +8,13 @@ import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaAnswers;
 import io.capstan.peer.v1.ReplicaFrame;
 import io.capstan.peer.v1.ReplicaRequest;
+import io.capstan.runtime.Flushes;
+import io.capstan.server.budget.ParsedSize;
+import io.capstan.server.budget.StreamMemory;
 import io.capstan.server.coordinator.InboundQueue;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -37,6 +40,16 @@ final class ReplicaAnswerStream
 
   private static final int REQUEST_BYTES_MAX = 64 << 20;
 
+  /** Many times the number of requests that any release puts in a frame. */
+  private static final int FRAME_REQUESTS_MAX = 4096;
+
+  /** The size up to which a response is queued even if the node is short of memory. */
+  private static final int SMALL_ANSWER_BYTES = 4 << 10;
+
+  private static final ParsedSize PARSED_SIZE =
+      new ParsedSize(ReplicaRequest.getDescriptor(), 2L * REQUEST_BYTES_MAX);
+
+  private final StreamMemory memory = StreamMemory.current();
   private final String clusterId;
   private final Function<ReplicaRequest, CompletionStage<ReplicaAnswer>> replicas;
   private final InboundQueue inbound;
@@ -83,8 +96,13 @@ final class ReplicaAnswerStream
               Failure.WRONG_CLUSTER,
               "the frame is for cluster %s, this node belongs to %s"
                   .formatted(frame.getClusterId(), clusterId)));
+    } else if (frame.getRequestsCount() > FRAME_REQUESTS_MAX) {
+      refuse(
+          CapstanException.of(
+              Failure.MALFORMED_FRAME,
+              "a frame has more than %d requests".formatted(FRAME_REQUESTS_MAX)));
     } else if (frame.getFragment().isEmpty()) {
-      inbound.add(operations(frame), () -> execute(frame.getRequestsList()));
+      enqueue(frame.getRequestsList(), operations(frame), memory.messageBytes());
     } else {
       onFragment(frame);
     }
@@ -105,16 +123,53 @@ final class ReplicaAnswerStream
           CapstanException.of(
               Failure.MALFORMED_FRAME,
               "a request has more than %d bytes".formatted(REQUEST_BYTES_MAX)));
+    } else if (!memory.requests().tryAdd(frame.getFragment().size())) {
+      endForLackOfMemory();
     } else if (frame.getLastFragment()) {
-      try {
-        List<ReplicaRequest> request = List.of(ReplicaRequest.parseFrom(fragments));
-        fragments = ByteString.EMPTY;
-        inbound.add(1, () -> execute(request));
-      } catch (InvalidProtocolBufferException e) {
-        refuse(
-            CapstanException.of(
-                Failure.MALFORMED_FRAME, "the fragments are not a request: " + e.getMessage()));
+      parseFragments();
+    }
+  }
+
+  private void parseFragments() {
+    ByteString whole = fragments;
+    fragments = ByteString.EMPTY;
+    memory.requests().release(whole.size());
+    try {
+      long bytes = PARSED_SIZE.of(whole.newCodedInput());
+      if (memory.requests().hasRoom(bytes)) {
+        enqueue(List.of(ReplicaRequest.parseFrom(whole)), 1, bytes);
+      } else {
+        endForLackOfMemory();
       }
+    } catch (IOException | CapstanException e) {
+      refuse(
+          CapstanException.of(
+              Failure.MALFORMED_FRAME, "the fragments are not a request: " + e.getMessage()));
+    }
+  }
+
+  /** Closes the stream for a request whose id is unknown. Those in flight may still be applied. */
+  private void endForLackOfMemory() {
+    refuse(
+        CapstanException.of(
+            Failure.OUTCOME_UNKNOWN, memory.requests().shortage().error().getMessage()));
+  }
+
+  /** Charges requests until a worker has passed them on to a queue with a limit of its own. */
+  private void enqueue(List<ReplicaRequest> requests, int operations, long bytes) {
+    if (memory.requests().tryAdd(bytes)) {
+      inbound.add(
+          operations,
+          () -> {
+            try {
+              execute(requests);
+            } finally {
+              memory.requests().release(bytes);
+            }
+          });
+    } else {
+      CapstanException shortage = memory.requests().shortage();
+      Flushes.after(() -> requests.forEach(request -> answer(refused(request, shortage))));
     }
   }
 
@@ -126,11 +181,26 @@ final class ReplicaAnswerStream
           } else {
             // Check again on completion: many reads may be admitted before a backlog builds up.
             var unused =
-                replicas
-                    .apply(request)
-                    .thenAccept(done -> answer(isRefused(request) ? overloaded(request) : done));
+                replicas.apply(request).thenAccept(done -> answer(sendable(request, done)));
           }
         });
+  }
+
+  private ReplicaAnswer sendable(ReplicaRequest request, ReplicaAnswer done) {
+    int size = done.getSerializedSize();
+    if (size <= SMALL_ANSWER_BYTES || request.hasMutations()) {
+      return done;
+    }
+    if (!isRefused(request) && memory.canQueue(size)) {
+      return done;
+    }
+    if (request.hasShardCommand()) {
+      return refused(
+          request,
+          CapstanException.of(
+              Failure.OUTCOME_UNKNOWN, "the leader had no memory for the command's result"));
+    }
+    return isRefused(request) ? overloaded(request) : refused(request, memory.responseShortage());
   }
 
   private boolean isRefused(ReplicaRequest request) {
@@ -140,19 +210,22 @@ final class ReplicaAnswerStream
   }
 
   private void answer(ReplicaAnswer answer) {
-    answerBytes.addAndGet(answer.getSerializedSize());
-    frames.add(answer);
+    if (!closed) {
+      answerBytes.addAndGet(answer.getSerializedSize());
+      frames.add(answer);
+    }
   }
 
   private static ReplicaAnswer overloaded(ReplicaRequest request) {
-    return ReplicaAnswer.newBuilder()
-        .setId(request.getId())
-        .setError(
-            CapstanException.of(
-                    Failure.OVERLOADED,
-                    "more than %d bytes of responses are unread".formatted(ANSWER_BYTES_MAX))
-                .error())
-        .build();
+    return refused(
+        request,
+        CapstanException.of(
+            Failure.OVERLOADED,
+            "more than %d bytes of responses are unread".formatted(ANSWER_BYTES_MAX)));
+  }
+
+  private static ReplicaAnswer refused(ReplicaRequest request, CapstanException reason) {
+    return ReplicaAnswer.newBuilder().setId(request.getId()).setError(reason.error()).build();
   }
 
   private void refuse(CapstanException refusal) {
@@ -197,6 +270,7 @@ final class ReplicaAnswerStream
 
   @Override
   public void sent() {
+    memory.setBacklog(answerBytes.get());
     Runnable closeAction = end.get();
     if (closeAction != null && !closed) {
       markClosed();

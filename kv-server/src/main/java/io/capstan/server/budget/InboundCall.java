@@ -63,7 +63,8 @@ final class InboundCall<Q, R> extends ServerCall.Listener<InputStream> {
       service = handler.startCall(outbound, headers);
     } else {
       streamMemory =
-          new StreamMemory(connection.requests, connection.responses, outbound::resetIfOverdrawn);
+          new StreamMemory(
+              slot, connection.requests, connection.responses, outbound::resetIfOverdrawn);
       service = streamMemory.asCurrent(() -> handler.startCall(outbound, headers));
     }
     slot.add(CALL_BYTES); // Only now, because gRPC reports no end if the handler throws.
@@ -197,7 +198,7 @@ final class InboundCall<Q, R> extends ServerCall.Listener<InputStream> {
   @Override
   public void onComplete() {
     release();
-    detach(ServerCall.Listener::onComplete);
+    detach(outbound.wasRefused() ? ServerCall.Listener::onCancel : ServerCall.Listener::onComplete);
   }
 
   private void detach(Consumer<ServerCall.Listener<Q>> lastEvent) {

@@ -12,14 +12,19 @@ import java.util.function.Supplier;
 public final class StreamMemory {
   private static final Context.Key<StreamMemory> CURRENT = Context.key("capstan-stream-memory");
 
+  private final Reservation state;
   private final Reservation requests;
   private final Reservation backlog;
   private final Runnable backlogGrew;
 
-  // Confined to gRPC's callbacks.
-  private long messageBytes;
+  private volatile long messageBytes;
 
-  StreamMemory(MemoryPool.Share requests, MemoryPool.Share responses, Runnable backlogGrew) {
+  StreamMemory(
+      Reservation state,
+      MemoryPool.Share requests,
+      MemoryPool.Share responses,
+      Runnable backlogGrew) {
+    this.state = state;
     this.requests = new Reservation(requests);
     this.backlog = new Reservation(responses);
     this.backlogGrew = backlogGrew;
@@ -32,7 +37,11 @@ public final class StreamMemory {
       return current;
     }
     GrpcMemory own = GrpcMemory.ofThisProcess();
-    return new StreamMemory(own.requests.new Share(), own.responses.new Share(), () -> {});
+    return new StreamMemory(
+        new Reservation(own.calls.new Share()),
+        own.requests.new Share(),
+        own.responses.new Share(),
+        () -> {});
   }
 
   <T> T asCurrent(Supplier<T> start) {
@@ -52,6 +61,11 @@ public final class StreamMemory {
   /** Returns the estimated heap of the message that is being delivered. */
   public long messageBytes() {
     return messageBytes;
+  }
+
+  /** Returns the reservation for long-lived state, such as watchers. */
+  public Reservation state() {
+    return state;
   }
 
   public Reservation requests() {

@@ -2,6 +2,7 @@ package io.capstan.etcd.lock;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.recipes.WaitQueue;
+import io.capstan.error.Failure;
 import io.capstan.etcd.store.Calls;
 import io.capstan.etcd.store.EtcdError;
 import io.capstan.etcd.store.Store;
@@ -11,6 +12,7 @@ import io.capstan.v1.Change;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.HistoryResult;
 import io.capstan.v1.Position;
+import io.capstan.v1.Range;
 import io.capstan.v1.ReadChanges;
 import io.capstan.v1.RowRevision;
 import io.capstan.v1.Transaction;
@@ -36,6 +38,9 @@ import org.jspecify.annotations.Nullable;
 /** etcd's Election service. */
 public final class ElectionService extends ElectionGrpc.ElectionImplBase {
   private static final int WAIT_MILLIS = 1_000;
+
+  /** The number of times that a read starts again because a compaction overtook it. */
+  private static final int RESTARTS_MAX = 3;
 
   private final Stores stores;
 
@@ -119,15 +124,37 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
   public void leader(LeaderRequest request, StreamObserver<LeaderResponse> answer) {
     stores.answer(
         answer,
-        store ->
-            WaitQueues.queue(store, request.getName())
-                .members()
-                .thenApply(
-                    members ->
-                        leaderResponse(
-                            store,
-                            members.first().orElseThrow(EtcdError.NOBODY_ELECTED::exception),
-                            members.revision())));
+        store -> currentLeader(store, WaitQueues.queue(store, request.getName()), RESTARTS_MAX));
+  }
+
+  private static CompletionStage<LeaderResponse> currentLeader(
+      Store store, WaitQueue queue, int restarts) {
+    return queue
+        .members()
+        .thenCompose(
+            members ->
+                withValue(
+                    store,
+                    members.first().orElseThrow(EtcdError.NOBODY_ELECTED::exception),
+                    members.revision()))
+        .exceptionallyCompose(
+            failure ->
+                restarts > 0 && Calls.is(failure, Failure.REVISION_COMPACTED)
+                    ? currentLeader(store, queue, restarts - 1)
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  /** Reads the value that a leader had at a revision, because queues list only their keys. */
+  private static CompletionStage<LeaderResponse> withValue(
+      Store store, RowRevision leader, long revision) {
+    return store
+        .coordination()
+        .range(
+            Range.newBuilder()
+                .setKeys(KeyRanges.one(leader.getKey()))
+                .setRevision(revision)
+                .build())
+        .thenApply(found -> leaderResponse(store, found.getRange().getRows(0), revision));
   }
 
   private static LeaderResponse leaderResponse(Store store, RowRevision leader, long revision) {
@@ -170,6 +197,9 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     private final Map<ByteString, RowRevision> members = new HashMap<>();
     private @Nullable RowRevision lastSent;
 
+    /** Completes when the leaders so far have been sent, in order. */
+    private CompletionStage<Void> sent = CompletableFuture.completedFuture(null);
+
     Observer(
         Store store,
         WaitQueue queue,
@@ -200,7 +230,9 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
               .setWaitMillis(WAIT_MILLIS)
               .build();
       var unused =
-          store.history().changes(request).thenAccept(this::take).exceptionally(this::failed);
+          sent.thenCompose(done -> store.history().changes(request))
+              .thenAccept(this::take)
+              .exceptionally(this::failed);
     }
 
     private @Nullable Void failed(Throwable failure) {
@@ -212,7 +244,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
       for (int i = 0; i < page.getChangesCount(); i++) {
         Change change = page.getChanges(i);
         if (change.hasAfter()) {
-          members.put(change.getKey(), change.getAfter());
+          members.put(change.getKey(), change.getAfter().toBuilder().clearValue().build());
         } else {
           members.remove(change.getKey());
         }
@@ -230,12 +262,25 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     private void sendLeader(long revision) {
       members.values().stream()
           .min(Comparator.comparingLong(RowRevision::getCreated))
-          .filter(leader -> !leader.equals(lastSent) && answers.isReady())
-          .ifPresent(
-              leader -> {
+          .ifPresent(leader -> sent = sent.thenCompose(done -> send(leader, revision)));
+    }
+
+    /** Sends a leader if it has changed. After a compaction, a later revision sends it instead. */
+    private CompletionStage<Void> send(RowRevision leader, long revision) {
+      if (leader.equals(lastSent) || !answers.isReady()) {
+        return CompletableFuture.completedFuture(null);
+      }
+      return withValue(store, leader, revision)
+          .thenAccept(
+              response -> {
                 lastSent = leader;
-                answers.onNext(ElectionService.leaderResponse(store, leader, revision));
-              });
+                answers.onNext(response);
+              })
+          .exceptionallyCompose(
+              failure ->
+                  Calls.is(failure, Failure.REVISION_COMPACTED)
+                      ? CompletableFuture.completedFuture(null)
+                      : CompletableFuture.failedFuture(failure));
     }
   }
 }

@@ -17,7 +17,8 @@ final class WaitQueues {
   private WaitQueues() {}
 
   static WaitQueue queue(Store store, ByteString name) {
-    return new WaitQueue(store.coordination(), store.keys().prefix().concat(name));
+    return new WaitQueue(
+        new QueueHistory(store.coordination()), store.keys().prefix().concat(name));
   }
 
   /**

@@ -9,6 +9,7 @@ import io.capstan.etcd.store.EtcdError;
 import io.capstan.etcd.store.MemoryAccount;
 import io.capstan.etcd.store.Store;
 import io.capstan.etcd.store.Stores;
+import io.capstan.server.budget.StreamMemory;
 import io.capstan.server.etcd.CallAbort;
 import io.capstan.server.security.Caller;
 import io.capstan.v1.HistoryResult;
@@ -21,6 +22,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -41,6 +43,11 @@ final class WatchStream implements StreamObserver<WatchRequest> {
 
   private static final long PAUSE_MILLIS = 1_000;
 
+  /** The estimated heap of a watcher and its long poll, apart from its request. */
+  private static final int WATCHER_BYTES = 3 << 10;
+
+  private final StreamMemory memory = StreamMemory.current();
+  private final Map<Long, Long> watcherBytes = new HashMap<>();
   private final Stores stores;
   private final Caller caller = Caller.current();
   private final Runnable abort = CallAbort.ofCurrentCall();
@@ -146,6 +153,13 @@ final class WatchStream implements StreamObserver<WatchRequest> {
       refuseCreation(revision, refusal);
       return;
     }
+    long bytes = WATCHER_BYTES + 2 * memory.messageBytes();
+    if (!memory.state().tryAdd(bytes)) {
+      refuseCreation(
+          revision, String.valueOf(EtcdError.TOO_MANY_REQUESTS.status().getDescription()));
+      return;
+    }
+    watcherBytes.put(id, bytes);
     Watcher watcher = new Watcher(this, store, id, request, revision);
     watchers.put(id, watcher);
     watchersOfNode.incrementAndGet();
@@ -174,6 +188,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     Watcher watcher = watchers.remove(response.getWatchId());
     if (watcher != null) {
       watchersOfNode.decrementAndGet();
+      memory.state().release(Objects.requireNonNull(watcherBytes.remove(response.getWatchId())));
       outbox.send(response.setCanceled(true).build());
       watcher.stop();
       progress.advanced(watcher);
