@@ -4,7 +4,6 @@ import com.google.protobuf.Message;
 import io.capstan.error.CapstanException;
 import io.capstan.etcd.store.EtcdError;
 import io.capstan.server.budget.PortPolicy;
-import io.etcd.jetcd.api.LeaderResponse;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 
@@ -13,10 +12,10 @@ final class EtcdPortPolicy implements PortPolicy {
   /** The limit for the requests of streams, which have at most two keys and may be retained. */
   private static final long STREAMED_BYTES_MAX = 64 << 10;
 
-  /** Leaves all responses but those of elections to the services' own {@code MemoryBudget}. */
+  /** Leaves the responses to the services' own {@code MemoryBudget}. */
   @Override
   public Charge chargeFor(Message response) {
-    return response instanceof LeaderResponse ? Charge.REFUSABLE : Charge.NONE;
+    return Charge.NONE;
   }
 
   @Override

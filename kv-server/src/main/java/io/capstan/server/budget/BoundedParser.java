@@ -7,6 +7,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
@@ -29,6 +30,19 @@ public final class BoundedParser<Q> {
   private static final ThreadLocal<WeakReference<byte[]>> BUFFER =
       ThreadLocal.withInitial(() -> new WeakReference<>(new byte[0]));
 
+  private static final Marshaller<InputStream> UNPARSED =
+      new Marshaller<>() {
+        @Override
+        public InputStream stream(InputStream bytes) {
+          return bytes;
+        }
+
+        @Override
+        public InputStream parse(InputStream bytes) {
+          return bytes;
+        }
+      };
+
   private final String method;
   private final Class<Q> type;
   private final Parser<? extends Message> parser;
@@ -49,6 +63,11 @@ public final class BoundedParser<Q> {
                 Math.min(bytesMax, UNARY_BYTES_MAX),
                 STRING_BYTES_MAX)
             : new ParsedSize(prototype.getDescriptorForType(), bytesMax);
+  }
+
+  /** Returns a method whose requests gRPC passes on as bytes. */
+  public static <R> MethodDescriptor<InputStream, R> unparsed(MethodDescriptor<?, R> method) {
+    return method.toBuilder(UNPARSED, method.getResponseMarshaller()).build();
   }
 
   /**

@@ -3,7 +3,6 @@ package io.capstan.server.budget;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.MethodDescriptor;
-import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerTransportFilter;
@@ -26,19 +25,6 @@ import org.jspecify.annotations.Nullable;
 public final class BudgetedPort extends ServerTransportFilter {
   private static final Attributes.Key<BudgetedConnection> CONNECTION =
       Attributes.Key.create("capstan-budget");
-
-  private static final Marshaller<InputStream> UNPARSED =
-      new Marshaller<>() {
-        @Override
-        public InputStream stream(InputStream bytes) {
-          return bytes;
-        }
-
-        @Override
-        public InputStream parse(InputStream bytes) {
-          return bytes;
-        }
-      };
 
   private final GrpcMemory memory;
   private final PortPolicy policy;
@@ -91,7 +77,7 @@ public final class BudgetedPort extends ServerTransportFilter {
         new BoundedParser<>(
             method, Math.min(memory.requests.reservationMax(), policy.parsedBytesMax(method)));
     return ServerMethodDefinition.create(
-        method.toBuilder(UNPARSED, method.getResponseMarshaller()).build(),
+        BoundedParser.unparsed(method),
         (call, headers) -> {
           BudgetedConnection connection =
               Objects.requireNonNull(call.getAttributes().get(CONNECTION));

@@ -198,7 +198,7 @@ final class InboundCall<Q, R> extends ServerCall.Listener<InputStream> {
   @Override
   public void onComplete() {
     release();
-    detach(outbound.wasRefused() ? ServerCall.Listener::onCancel : ServerCall.Listener::onComplete);
+    detach(ServerCall.Listener::onComplete);
   }
 
   private void detach(Consumer<ServerCall.Listener<Q>> lastEvent) {

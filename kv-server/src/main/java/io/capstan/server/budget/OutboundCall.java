@@ -29,7 +29,6 @@ final class OutboundCall<Q, R> extends ServerCall<Q, R> {
   private final Reservation unsent;
   private final ClientRequest counted = CallOutcomes.current();
   private volatile long progressNanos;
-  private volatile boolean refused;
 
   // Guarded by this.
   private boolean closed;
@@ -64,19 +63,10 @@ final class OutboundCall<Q, R> extends ServerCall<Q, R> {
       if (!closed) {
         call.sendMessage(response);
       }
-    } else if (mustRefuseStreamed((Message) response)) {
-      refuse(unsent.shortage());
     } else {
       call.sendMessage(response);
       chargeStreamed((Message) response);
     }
-  }
-
-  private boolean mustRefuseStreamed(Message response) {
-    int size = response.getSerializedSize();
-    return size > InboundCall.CALL_BYTES
-        && policy.chargeFor(response) == PortPolicy.Charge.REFUSABLE
-        && !unsent.hasRoom(size);
   }
 
   private void chargeUnary(Message response) {
@@ -145,7 +135,6 @@ final class OutboundCall<Q, R> extends ServerCall<Q, R> {
 
   synchronized void refuse(CapstanException reason) {
     if (!closed) {
-      refused = true;
       counted.answered(reason.failure());
       StatusRuntimeException refusal = policy.refuse(reason);
       close(
@@ -159,10 +148,6 @@ final class OutboundCall<Q, R> extends ServerCall<Q, R> {
       closed = true;
       call.close(GrpcErrors.shortened(status), trailers);
     }
-  }
-
-  boolean wasRefused() {
-    return refused;
   }
 
   void release() {

@@ -10,7 +10,7 @@ import io.grpc.StatusRuntimeException;
 public interface PortPolicy {
   /** The treatment of a large response. */
   enum Charge {
-    /** The call had no effect, so a refusal may replace the response. */
+    /** The call had no effect, so a refusal may replace a unary response. */
     REFUSABLE,
     /** The response is counted, and sent even if the pool is full. */
     REQUIRED,

@@ -50,7 +50,7 @@ public record HttpConfig(
           "64MiB",
           "memory for the request bodies and responses of the HTTP API; beyond it, large ones get"
               + " status 429",
-          "a quarter of a 256 MiB heap");
+          "a quarter of a 256 MiB heap; on a smaller heap, the default shrinks with it, down to 32MiB");
 
   static final Section SECTION =
       new Section(
@@ -67,6 +67,6 @@ public record HttpConfig(
         List.copyOf(hosts),
         values.get(CONNECTIONS),
         values.get(WATCHERS),
-        values.get(MEMORY));
+        values.scaledToHeap(MEMORY, 4, 32 << 20));
   }
 }

@@ -49,7 +49,7 @@ public record Limits(
           ValueTypes.bytes("8MiB", "64GiB"),
           "128MiB",
           "maximum total request size of all unanswered operations on this node",
-          "an eighth of a 1 GiB heap");
+          "an eighth of a 1 GiB heap; on a small heap, the default is a sixth of the heap");
 
   static final Setting<Duration> LATENCY =
       Setting.of(
@@ -143,7 +143,7 @@ public record Limits(
   static Limits of(Values values) {
     return new Limits(
         values.get(STREAM_OPERATIONS),
-        values.get(IN_FLIGHT_BYTES),
+        values.scaledToHeap(IN_FLIGHT_BYTES, 6, 16 << 20),
         values.get(LATENCY),
         values.get(SHARD_QUEUE_OPERATIONS),
         values.get(SHARD_QUEUE_BYTES),

@@ -50,6 +50,14 @@ public final class Values {
     return (T) found(setting).value();
   }
 
+  /** Returns a size. A default is lowered to a part of the heap, but not below {@code min}. */
+  long scaledToHeap(Setting<Long> setting, int heapPart, long min) {
+    long fitting = Math.max(min, Runtime.getRuntime().maxMemory() / heapPart);
+    return found(setting).given().equals(defaultOf(setting))
+        ? Math.min(get(setting), fitting)
+        : get(setting);
+  }
+
   /** Returns a setting's value as it was written. */
   String text(Setting<?> setting) {
     return found(setting).given().text();

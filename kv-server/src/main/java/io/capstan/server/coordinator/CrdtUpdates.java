@@ -1,7 +1,6 @@
 package io.capstan.server.coordinator;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
@@ -12,12 +11,14 @@ import io.capstan.log.v1.Tally;
 import io.capstan.ring.CrdtKey;
 import io.capstan.ring.PartKey;
 import io.capstan.ring.Token;
+import io.capstan.server.budget.ParsedSize;
 import io.capstan.server.core.crdt.Counters;
 import io.capstan.server.core.crdt.Entries;
 import io.capstan.v1.CrdtRemoval;
 import io.capstan.v1.CrdtUpdate;
 import io.capstan.v1.Put;
 import io.capstan.version.Stamp;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -32,6 +33,9 @@ final class CrdtUpdates {
   private static final long LEASE_MILLIS_MAX = Duration.ofDays(1).toMillis();
 
   private static final String FOREIGN_CONTEXT = "the context is not from a read of this counter";
+
+  private static final ParsedSize CONTEXT_SIZE =
+      new ParsedSize(CounterState.getDescriptor(), 8L * Limits.CRDT_BYTES_MAX);
 
   private CrdtUpdates() {}
 
@@ -72,8 +76,10 @@ final class CrdtUpdates {
   private static CounterState observed(CrdtKey counter, ByteString context) {
     require(context.startsWith(fingerprint(counter)), FOREIGN_CONTEXT);
     try {
-      return CounterState.parseFrom(context.substring(Long.BYTES));
-    } catch (InvalidProtocolBufferException e) {
+      ByteString state = context.substring(Long.BYTES);
+      var unused = CONTEXT_SIZE.of(state.newCodedInput());
+      return CounterState.parseFrom(state);
+    } catch (IOException e) {
       throw CapstanException.of(Failure.INVALID_ARGUMENT, FOREIGN_CONTEXT);
     }
   }

@@ -41,7 +41,7 @@ final class Exchange {
   private final Request request;
   private final HttpServer.Handler handler;
   private final int bodyBytesMax;
-  private final ByteString.Output body = ByteString.newOutput();
+  private final BodyBuffer body = new BodyBuffer();
   private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
   private Admission admission;
   private boolean inputAbandoned;

@@ -6,6 +6,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.server.config.HttpConfig;
+import io.capstan.server.http.BodyBuffer;
 import io.capstan.server.http.FairExecutor;
 import io.capstan.server.http.Response;
 import io.capstan.v1.Level;
@@ -40,7 +41,8 @@ final class BulkWork implements AutoCloseable {
   /** The result of a read, which is encoded off the event loop. */
   @FunctionalInterface
   interface Encoder {
-    Response encode();
+    /** Writes to a buffer that reserves memory as it grows: JSON can be six times its rows. */
+    Response encode(BodyBuffer body);
   }
 
   private final FairExecutor threads = new FairExecutor("capstan-http", THREADS);
@@ -62,7 +64,7 @@ final class BulkWork implements AutoCloseable {
     return queue(
         call,
         dependency(call),
-        () -> read.get().thenApply(fields -> () -> Json.response(200, fields)));
+        () -> read.get().thenApply(fields -> body -> Json.response(200, fields, body)));
   }
 
   /** Runs a STRONG read like {@link #read}, but lets its result choose the status. */
@@ -120,7 +122,7 @@ final class BulkWork implements AutoCloseable {
       call.limitOperations(isLast ? call.timeout : turn);
       return threads
           .submit(call.request.address(), rows)
-          .thenCompose(result -> compute(call, () -> call.reserved(result.encode())))
+          .thenCompose(result -> compute(call, () -> result.encode(new BodyBuffer(call::reserve))))
           .whenComplete((response, failure) -> pool.release())
           .exceptionallyCompose(
               failure ->

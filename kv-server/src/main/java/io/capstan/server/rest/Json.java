@@ -3,6 +3,7 @@ package io.capstan.server.rest;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.protobuf.ByteString;
+import io.capstan.server.http.BodyBuffer;
 import io.capstan.server.http.Response;
 import io.capstan.v1.GetResult;
 import io.capstan.v1.Receipt;
@@ -34,7 +35,10 @@ public final class Json {
 
   /** Returns an object as one line, which ends with a newline. */
   public static ByteString line(Fields fields) {
-    ByteString.Output bytes = ByteString.newOutput();
+    return line(fields, new BodyBuffer());
+  }
+
+  private static ByteString line(Fields fields, BodyBuffer bytes) {
     try (JsonGenerator json = FACTORY.createGenerator(bytes)) {
       json.writeStartObject();
       fields.write(json);
@@ -47,7 +51,11 @@ public final class Json {
   }
 
   static Response response(int status, Fields fields) {
-    return new Response(status, Map.of("Content-Type", "application/json"), line(fields));
+    return response(status, fields, new BodyBuffer());
+  }
+
+  static Response response(int status, Fields fields, BodyBuffer body) {
+    return new Response(status, Map.of("Content-Type", "application/json"), line(fields, body));
   }
 
   static <T> void objects(JsonGenerator json, String name, List<T> elements, Element<T> fields)

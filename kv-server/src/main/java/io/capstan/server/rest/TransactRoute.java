@@ -2,6 +2,7 @@ package io.capstan.server.rest;
 
 import com.google.protobuf.ByteString;
 import io.capstan.protocol.TransactSteps;
+import io.capstan.server.http.BodyBuffer;
 import io.capstan.server.http.Response;
 import io.capstan.v1.CompareAndSetResult;
 import io.capstan.v1.DeleteResult;
@@ -30,12 +31,14 @@ record TransactRoute(Call call, BulkWork work) {
     if (!TransactSteps.anyWrites(transaction.getTransact())) {
       return work.readStrong(
           call,
-          () -> call.execute(transaction).thenApply(outcome -> () -> response(steps, outcome)));
+          () ->
+              call.execute(transaction)
+                  .thenApply(outcome -> body -> response(steps, outcome, body)));
     }
-    return call.write(transaction).thenApply(outcome -> response(steps, outcome));
+    return call.write(transaction).thenApply(outcome -> response(steps, outcome, new BodyBuffer()));
   }
 
-  private static Response response(List<Transact.Step> steps, Outcome outcome) {
+  private static Response response(List<Transact.Step> steps, Outcome outcome, BodyBuffer body) {
     TransactResult result = outcome.getTransact();
     if (!result.getApplied()) {
       return Errors.conditionFailed("steps", result.getFailedStep());
@@ -45,7 +48,9 @@ record TransactRoute(Call call, BulkWork work) {
             .mapToObj(i -> fields(steps.get(i), result.getResults(i)))
             .toList();
     return Json.response(
-        200, json -> Json.objects(json, "results", results, (out, fields) -> fields.write(out)));
+        200,
+        json -> Json.objects(json, "results", results, (out, fields) -> fields.write(out)),
+        body);
   }
 
   private static Json.Fields fields(Transact.Step step, TransactResult.StepResult result) {

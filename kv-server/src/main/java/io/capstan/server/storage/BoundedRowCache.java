@@ -20,6 +20,9 @@ public final class BoundedRowCache implements RowCache {
    */
   static final int MISSES_PER_ADMISSION = 17;
 
+  /** The size from which G1 may give an array whole regions, of up to twice its size. */
+  private static final int HUMONGOUS_BYTES = 512 << 10;
+
   /** The marker of an absent key, which is distinguished from an empty value by identity. */
   private static final byte[] ABSENT = {};
 
@@ -41,7 +44,7 @@ public final class BoundedRowCache implements RowCache {
         .executor(Runnable::run) // evicting costs less than waking another thread
         .maximumWeight(bytesMax)
         .<Key, byte[]>weigher(
-            (key, value) -> ENTRY_OVERHEAD_BYTES + key.bytes.length + value.length)
+            (key, value) -> ENTRY_OVERHEAD_BYTES + key.bytes.length + heapBytes(value))
         .evictionListener((key, value, cause) -> full = true)
         .build();
   }
@@ -65,6 +68,10 @@ public final class BoundedRowCache implements RowCache {
   public void update(byte[] key, byte @Nullable [] value) {
     // Not computeIfPresent, which would overlook a load that is in progress.
     entries.asMap().compute(new Key(key), (same, old) -> old == null ? null : orAbsent(value));
+  }
+
+  private static int heapBytes(byte[] value) {
+    return value.length < HUMONGOUS_BYTES ? value.length : 2 * value.length;
   }
 
   private static byte[] orAbsent(byte @Nullable [] value) {

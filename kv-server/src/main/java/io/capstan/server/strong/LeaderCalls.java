@@ -12,11 +12,13 @@ import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.peer.v1.ShardCommand;
 import io.capstan.protocol.Feature;
+import io.capstan.server.budget.ParsedSize;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.replication.Alarms.Alarm;
 import io.capstan.server.replication.ReplicaRuntime;
 import io.capstan.server.transport.ReplicaPeers;
 import io.capstan.v1.Shard;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -48,6 +50,8 @@ public final class LeaderCalls implements ShardCalls {
 
   /** Enough to pass a node that is down and follow a hint, however slow the network is. */
   private static final int SEARCH_ATTEMPTS_MIN = 3;
+
+  private static final ParsedSize COMMAND_SIZE = new ParsedSize(Command.getDescriptor(), 64 << 20);
 
   private final String self;
   private final Supplier<ClusterState> cluster;
@@ -117,15 +121,28 @@ public final class LeaderCalls implements ShardCalls {
     }
     long deadline =
         runtime.ticker().nanos() + TimeUnit.MILLISECONDS.toNanos(request.getTimeoutMillis());
-    return local.call(request.getShard(), parse(request.getCommand(), Command.parser()), deadline);
+    return local.call(request.getShard(), command(request.getCommand()), deadline);
+  }
+
+  private static Command command(ByteString bytes) {
+    try {
+      var unused = COMMAND_SIZE.of(bytes.newCodedInput());
+    } catch (IOException e) {
+      throw malformed(e);
+    }
+    return parse(bytes, Command.parser());
+  }
+
+  private static CapstanException malformed(IOException cause) {
+    return CapstanException.of(
+        Failure.MALFORMED_FRAME, "a shard command is malformed: " + cause.getMessage());
   }
 
   private static <M> M parse(ByteString bytes, Parser<M> parser) {
     try {
       return parser.parseFrom(bytes);
     } catch (InvalidProtocolBufferException e) {
-      throw CapstanException.of(
-          Failure.MALFORMED_FRAME, "a shard command is malformed: " + e.getMessage());
+      throw malformed(e);
     }
   }
 

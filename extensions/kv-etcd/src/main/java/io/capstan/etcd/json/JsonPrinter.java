@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import io.capstan.server.http.BodyBuffer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
@@ -21,7 +22,7 @@ import java.util.Map;
 final class JsonPrinter {
   private static final JsonFactory JSON = new JsonFactory();
 
-  private final ByteString.Output output = ByteString.newOutput();
+  private final BodyBuffer output = new BodyBuffer();
   private final JsonGenerator json;
 
   /** The remaining members of each open object or array, innermost first. */

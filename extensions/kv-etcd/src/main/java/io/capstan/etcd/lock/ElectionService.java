@@ -5,9 +5,11 @@ import io.capstan.client.recipes.WaitQueue;
 import io.capstan.error.Failure;
 import io.capstan.etcd.store.Calls;
 import io.capstan.etcd.store.EtcdError;
+import io.capstan.etcd.store.MemoryAccount;
 import io.capstan.etcd.store.Store;
 import io.capstan.etcd.store.Stores;
 import io.capstan.ring.KeyRanges;
+import io.capstan.server.etcd.CallAbort;
 import io.capstan.v1.Change;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.HistoryResult;
@@ -33,6 +35,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** etcd's Election service. */
@@ -122,9 +125,18 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
   @Override
   public void leader(LeaderRequest request, StreamObserver<LeaderResponse> answer) {
-    stores.answer(
+    stores.answerWithinBudget(
         answer,
-        store -> currentLeader(store, WaitQueues.queue(store, request.getName()), RESTARTS_MAX));
+        (store, account) ->
+            account.assemble(
+                () ->
+                    currentLeader(store, WaitQueues.queue(store, request.getName()), RESTARTS_MAX)
+                        .thenApply(response -> charged(account, response))));
+  }
+
+  private static LeaderResponse charged(MemoryAccount account, LeaderResponse response) {
+    account.charge(response.getSerializedSize());
+    return response;
   }
 
   private static CompletionStage<LeaderResponse> currentLeader(
@@ -167,6 +179,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
   @Override
   public void observe(LeaderRequest request, StreamObserver<LeaderResponse> answers) {
     CompletableFuture<?> cancelled = Calls.cancelled(answers);
+    Runnable abort = CallAbort.ofCurrentCall();
     var unused =
         stores
             .with(
@@ -177,7 +190,8 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                           store,
                           queue,
                           (ServerCallStreamObserver<LeaderResponse>) answers,
-                          cancelled);
+                          cancelled,
+                          () -> stores.budget().open(abort));
                   return queue.members().thenCompose(observer::begin);
                 })
             .exceptionally(
@@ -195,6 +209,8 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     private final CompletableFuture<?> cancelled;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private final Map<ByteString, RowRevision> members = new HashMap<>();
+    private final Supplier<MemoryAccount> accounts;
+    private volatile MemoryAccount unsent;
     private @Nullable RowRevision lastSent;
 
     /** Completes when the leaders so far have been sent, in order. */
@@ -204,23 +220,27 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         Store store,
         WaitQueue queue,
         ServerCallStreamObserver<LeaderResponse> answers,
-        CompletableFuture<?> cancelled) {
+        CompletableFuture<?> cancelled,
+        Supplier<MemoryAccount> accounts) {
       this.store = store;
       this.queue = queue;
       this.answers = answers;
       this.cancelled = cancelled;
+      this.accounts = accounts;
+      this.unsent = accounts.get();
     }
 
     CompletionStage<Void> begin(WaitQueue.Members now) {
       now.rows().forEach(row -> members.put(row.getKey(), row));
       sendLeader(now.revision());
       read(Position.newBuilder().setRevision(now.revision() + 1).build());
-      return ended;
+      var unused = cancelled.thenRun(() -> unsent.close());
+      return ended.whenComplete((done, failure) -> unsent.close());
     }
 
     private void read(Position from) {
       if (cancelled.isDone()) {
-        ended.complete(null);
+        var unused = sent.whenComplete((done, failure) -> ended.complete(null));
         return;
       }
       ReadChanges request =
@@ -267,10 +287,20 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
     /** Sends a leader if it has changed. After a compaction, a later revision sends it instead. */
     private CompletionStage<Void> send(RowRevision leader, long revision) {
-      if (leader.equals(lastSent) || !answers.isReady()) {
+      if (!answers.isReady()) {
         return CompletableFuture.completedFuture(null);
       }
-      return withValue(store, leader, revision)
+      unsent.close();
+      if (leader.equals(lastSent)) {
+        return CompletableFuture.completedFuture(null);
+      }
+      MemoryAccount account = accounts.get();
+      unsent = account;
+      return account
+          .assemble(
+              () ->
+                  withValue(store, leader, revision)
+                      .thenApply(response -> charged(account, response)))
           .thenAccept(
               response -> {
                 lastSent = leader;
