@@ -9,6 +9,7 @@ import io.capstan.server.http.BodyBuffer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
+import java.util.Base64;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -22,11 +23,17 @@ import java.util.Map;
 final class JsonPrinter {
   private static final JsonFactory JSON = new JsonFactory();
 
+  /** The bytes of a large value that one step prints. A multiple of 3 needs no padding. */
+  private static final int SLICE_BYTES = 48 << 10;
+
   private final BodyBuffer output = new BodyBuffer();
   private final JsonGenerator json;
 
   /** The remaining members of each open object or array, innermost first. */
   private final Deque<Iterator<?>> open = new ArrayDeque<>();
+
+  /** The unprinted part of a large value. */
+  private ByteString rest = ByteString.EMPTY;
 
   /** Creates a printer for a message, or for a map whose values may be messages. */
   JsonPrinter(Object root) {
@@ -55,7 +62,7 @@ final class JsonPrinter {
     return !open.isEmpty();
   }
 
-  /** Returns the next piece, which ends with the first value that reaches the given size. */
+  /** Returns the next piece, which ends soon after it reaches the given size. */
   ByteString next(int bytes) {
     try {
       while (hasNext() && output.size() + json.getOutputBuffered() < bytes) {
@@ -73,7 +80,20 @@ final class JsonPrinter {
     return piece;
   }
 
+  private void writeSlice() throws IOException {
+    int size = Math.min(rest.size(), SLICE_BYTES);
+    json.writeRaw(Base64.getEncoder().encodeToString(rest.substring(0, size).toByteArray()));
+    rest = rest.substring(size);
+    if (rest.isEmpty()) {
+      json.writeRaw('"');
+    }
+  }
+
   private void step() throws IOException {
+    if (!rest.isEmpty()) {
+      writeSlice();
+      return;
+    }
     if (open.element().hasNext()) {
       write(open.element().next(), false);
       return;
@@ -116,7 +136,10 @@ final class JsonPrinter {
   }
 
   private void writeScalar(Object value, boolean unsigned) throws IOException {
-    if (value instanceof ByteString bytes) {
+    if (value instanceof ByteString bytes && bytes.size() > SLICE_BYTES) {
+      json.writeRawValue("\"");
+      rest = bytes;
+    } else if (value instanceof ByteString bytes) {
       json.writeBinary(bytes.newInput(), bytes.size());
     } else if (value instanceof Long number && unsigned) {
       json.writeString(Long.toUnsignedString(number));

@@ -82,6 +82,6 @@ record Rpc(MethodDescriptor<?, ?> method, int port) {
 
   /** Returns the number of requests per seed, which is higher for types with many shapes. */
   int rounds() {
-    return name().matches("Pipeline|Replicate|Txn") ? 8 : 1;
+    return name().matches("Pipeline|Replicate|Exchange|Txn") ? 8 : 1;
   }
 }

@@ -1,11 +1,14 @@
 package io.capstan.server.replication.ratis.transport;
 
+import io.capstan.error.CapstanException;
+import io.capstan.error.GrpcErrors;
 import io.capstan.peer.v1.RaftFrame;
 import io.capstan.peer.v1.RaftMessage;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import java.io.IOException;
+import java.io.InputStream;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
@@ -18,11 +21,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The receiving side of a peer's {@link RaftConnection}. Its callbacks run on the {@link RaftLoop}.
  */
-final class InboundStream extends ServerCall.Listener<RaftFrame> {
+final class InboundStream extends ServerCall.Listener<InputStream> {
   /** The time for which the replies to periodic heartbeats are collected into one frame. */
   private static final long BACKGROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  private final ServerCall<RaftFrame, RaftFrame> call;
+  private final ServerCall<?, RaftFrame> call;
   private final RaftHandler handler;
   private final RaftLoop loop;
   private final Outbox outbox;
@@ -32,8 +35,9 @@ final class InboundStream extends ServerCall.Listener<RaftFrame> {
   private volatile boolean collecting;
 
   private @Nullable RaftPeerId leader;
+  private boolean refused;
 
-  InboundStream(ServerCall<RaftFrame, RaftFrame> call, RaftHandler handler, RaftLoop loop) {
+  InboundStream(ServerCall<?, RaftFrame> call, RaftHandler handler, RaftLoop loop) {
     this.call = call;
     this.handler = handler;
     this.loop = loop;
@@ -43,7 +47,20 @@ final class InboundStream extends ServerCall.Listener<RaftFrame> {
   }
 
   @Override
-  public void onMessage(RaftFrame frame) {
+  public void onMessage(InputStream frame) {
+    if (refused) {
+      return;
+    }
+    try {
+      onFrame(RequestLimits.parseFrame(frame));
+    } catch (CapstanException refusal) {
+      refused = true;
+      outbox.close();
+      call.close(GrpcErrors.toStatus(refusal.error()).getStatus(), new Metadata());
+    }
+  }
+
+  private void onFrame(RaftFrame frame) {
     call.request(1);
     for (RaftMessage message : frame.getMessagesList()) {
       if (message.getBackground() && !collecting) {
@@ -61,7 +78,7 @@ final class InboundStream extends ServerCall.Listener<RaftFrame> {
 
   private <Q, R> void handle(
       RaftMethod<Q, R> method, RaftMessage message, RaftMessage.Builder reply) throws IOException {
-    Q request = method.requests().decode(message.getBody());
+    Q request = method.requests().decode(RequestLimits.checked(method.kind(), message.getBody()));
     if (request instanceof AppendEntriesRequestProto append) {
       RaftRpcRequestProto header = append.getServerRequest();
       reply.setHasReaders(handler.hasReaders(header.getRaftGroupId()));
@@ -105,7 +122,9 @@ final class InboundStream extends ServerCall.Listener<RaftFrame> {
   @Override
   public void onHalfClose() {
     onCancel();
-    call.close(Status.OK, new Metadata());
+    if (!refused) {
+      call.close(Status.OK, new Metadata());
+    }
   }
 
   @Override

@@ -57,7 +57,7 @@ final class LegacyInboundCall extends ServerCall.Listener<ByteString> {
 
   private <Q, R> CompletableFuture<ByteString> handle(RaftMethod<Q, R> method, ByteString bytes)
       throws IOException {
-    Q request = method.requests().decode(bytes);
+    Q request = method.requests().decode(RequestLimits.checked(method.kind(), bytes));
     if (leader == null && request instanceof AppendEntriesRequestProto append) {
       leader = RaftPeerId.valueOf(append.getServerRequest().getRequestorId());
     }

@@ -1,6 +1,7 @@
 package io.capstan.server.replication.ratis.transport;
 
 import io.capstan.peer.v1.RaftGrpc;
+import io.capstan.server.budget.BoundedParser;
 import io.capstan.transport.SystemNameResolverProvider;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
@@ -110,7 +111,7 @@ public record RaftTransport(
         .addService(
             ServerServiceDefinition.builder(RaftGrpc.SERVICE_NAME)
                 .addMethod(
-                    RaftGrpc.getExchangeMethod(),
+                    BoundedParser.unparsed(RaftGrpc.getExchangeMethod()),
                     (call, headers) -> new InboundStream(call, handler, loop))
                 .build())
         .addService(LegacyProtocol.service(handler, loop))
