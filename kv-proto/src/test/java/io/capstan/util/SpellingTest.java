@@ -23,6 +23,13 @@ class SpellingTest {
   }
 
   @Test
+  void aHugeWordIsNotComparedWithShortOnes() {
+    // The distance matrix would take 16 GB.
+    assertEquals(
+        Optional.empty(), Spelling.nearest("k".repeat(4_000_000), List.of("k".repeat(1000))));
+  }
+
+  @Test
   void ofEquallyNearWordsTheFirstInTheAlphabetIsTaken() {
     assertEquals(Optional.of("bat"), Spelling.nearest("xat", List.of("cat", "bat")));
   }

@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.etcd.kv.KvService;
@@ -19,7 +20,10 @@ import io.capstan.etcd.store.Stores;
 import io.capstan.ring.KeyRanges;
 import io.capstan.runtime.Threads;
 import io.capstan.server.coordinator.Response;
+import io.etcd.jetcd.api.DeleteRangeRequest;
+import io.etcd.jetcd.api.ElectionGrpc;
 import io.etcd.jetcd.api.KVGrpc;
+import io.etcd.jetcd.api.LeaderRequest;
 import io.etcd.jetcd.api.RangeRequest;
 import io.etcd.jetcd.api.RangeResponse;
 import io.etcd.jetcd.api.RequestOp;
@@ -83,6 +87,24 @@ class LargeRequestsTest {
             .map(row -> row.getValue().size())
             .toList());
     assertEquals(1, done.getResponses(3).getResponseRange().getKvsCount());
+  }
+
+  @Test
+  void anElectionReportsEachLeaderWithItsValue() throws Exception {
+    kv.put(put("election/a", VALUE_MAX).build());
+    kv.put(put("election/b", 2).build());
+    var name = LeaderRequest.newBuilder().setName(ByteString.copyFromUtf8("election")).build();
+    var elections = ElectionGrpc.newBlockingStub(node.channel);
+    assertEquals(VALUE_MAX, elections.leader(name).getKv().getValue().size());
+
+    kv.put(put("election/a", 1).build());
+    var leaders = elections.observe(name);
+    assertEquals(1, leaders.next().getKv().getValue().size());
+    kv.deleteRange(
+        DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("election/a")).build());
+    kv.put(put("election/b", 3).build());
+    assertEquals(2, leaders.next().getKv().getValue().size());
+    assertEquals(3, leaders.next().getKv().getValue().size());
   }
 
   @Test

@@ -221,7 +221,10 @@ public final class AdminHttp implements AutoCloseable {
             request.header("Authorization"),
             request.address(),
             request.body());
-    return pages.playground().post(posted, request.counted()).thenApply(AdminHttp::reply);
+    return pages
+        .playground()
+        .post(posted, request.counted(), request.memory()::tryAdd)
+        .thenApply(AdminHttp::reply);
   }
 
   private Response page(Request request) {

@@ -1,7 +1,10 @@
 package io.capstan.etcd.store;
 
 import io.capstan.limits.Limits;
+import io.capstan.runtime.Ticker;
 import io.grpc.Status;
+import java.time.Duration;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -24,6 +27,7 @@ public final class MemoryAccount implements AutoCloseable {
 
   // Guarded by this.
   private long charged;
+  private OptionalLong firstWaitNanos = OptionalLong.empty();
   private boolean counted;
   private boolean closed;
 
@@ -94,7 +98,10 @@ public final class MemoryAccount implements AutoCloseable {
   private synchronized boolean await(long bytes, Consumer<Boolean> then) {
     charged = 0;
     if (!closed) {
-      budget.await(reservation, bytes, then);
+      long now = Ticker.system().nanos();
+      long first = firstWaitNanos.orElse(now);
+      firstWaitNanos = OptionalLong.of(first);
+      budget.await(reservation, bytes, Duration.ofNanos(now - first), then);
     }
     return !closed;
   }
@@ -153,6 +160,7 @@ public final class MemoryAccount implements AutoCloseable {
   }
 
   private synchronized void settle() {
+    firstWaitNanos = OptionalLong.empty();
     if (counted) {
       budget.settle(reservation, closed ? 0 : charged);
     }

@@ -34,7 +34,7 @@ public final class MemoryBudget {
 
   private static final int HEAP_PERCENT = 40;
   private static final int WAITERS_MAX = 10_000;
-  private static final Duration WAIT = Duration.ofSeconds(20);
+  private static final Duration WAIT = Duration.ofSeconds(10);
 
   private final long bytesMax;
   private final long largeBytesMax;
@@ -140,14 +140,18 @@ public final class MemoryBudget {
   /**
    * Releases a reservation and waits to get {@code bytes} at once.
    *
+   * @param waited the time since the response first had to wait
    * @param then receives false if the wait failed, after which the reservation must be settled
    */
-  synchronized void await(Reservation reservation, long bytes, Consumer<Boolean> then) {
+  synchronized void await(
+      Reservation reservation, long bytes, Duration waited, Consumer<Boolean> then) {
+    // A response that is restarted late still gets memory that is free, or nearly so.
+    long millis = Math.max(waitMax.minus(waited).toMillis(), waitMax.toMillis() / 100);
     Waiter waiter = new Waiter(bytes, new CompletableFuture<>());
     var unused =
         waiter
             .granted()
-            .completeOnTimeout(false, waitMax.toMillis(), TimeUnit.MILLISECONDS)
+            .completeOnTimeout(false, millis, TimeUnit.MILLISECONDS)
             .thenAcceptAsync(then, resuming);
     settle(reservation, 0);
     if (smallWaiters.size() + largeWaiters.size() >= WAITERS_MAX) {

@@ -60,8 +60,12 @@ final class ExtremeHttp {
         part == Part.BODY || posts
             ? json(route, part == Part.BODY)
             : "x".repeat(route.method().equals("PUT") ? Limits.VALUE_BYTES_MAX : 0);
+    return request(route.method(), target, header, body);
+  }
+
+  static String request(String method, String target, String header, String body) {
     return "%s %s HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\nContent-Type: application/json\r\n%sContent-Length: %d\r\n\r\n%s"
-        .formatted(route.method(), target, header, body.length(), body);
+        .formatted(method, target, header, body.length(), body);
   }
 
   private String text() {

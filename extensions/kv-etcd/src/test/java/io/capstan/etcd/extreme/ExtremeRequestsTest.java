@@ -62,6 +62,12 @@ class ExtremeRequestsTest {
           seed++) {
         callEveryMethod(node, seed);
         requestEveryRoute(node, seed);
+        if (seed % BURST_CYCLE == 2) {
+          run(
+              node,
+              "seed " + seed + ", bursts on all ports at once",
+              () -> AllPortsBurst.run(node));
+        }
       }
       node.putSmall();
       assertEquals(List.of(), node.memoryErrors());
@@ -95,7 +101,9 @@ class ExtremeRequestsTest {
             node,
             "seed %d, %d x %s%s %s"
                 .formatted(seed, copies, name, compressed ? " (gzip)" : "", messages.description()),
-            () -> RawClient.call(rpc, request, copies, compressed));
+            () ->
+                RawClient.call(
+                    rpc, request, copies, seed % 2 == 0 ? Math.min(copies, 20) : 1, compressed));
       }
     }
   }

@@ -2,7 +2,9 @@ package io.capstan.etcd.extreme;
 
 import com.google.protobuf.ByteString;
 import io.capstan.error.GrpcErrors;
+import io.capstan.runtime.Poll;
 import io.capstan.runtime.Threads;
+import io.capstan.runtime.Ticker;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
@@ -26,6 +28,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A client that sends copies of a serialized request to a loopback port, and discards the
@@ -37,6 +40,9 @@ final class RawClient {
 
   /** The time for which a burst does not read its responses. */
   private static final Duration NOT_READING = Duration.ofMillis(700);
+
+  /** The number of responses after which a stream counts as served. It may ask for gigabytes. */
+  private static final int SERVED_MESSAGES = 500;
 
   private static final Set<Status.Code> BROKEN =
       Set.of(
@@ -60,10 +66,11 @@ final class RawClient {
 
   private RawClient() {}
 
-  /** Makes concurrent calls on one connection, and returns what went wrong. */
-  static Set<String> call(Rpc rpc, ByteString request, int copies, boolean compressed)
+  /** Makes concurrent calls on new connections, and returns what went wrong. */
+  static Set<String> call(
+      Rpc rpc, ByteString request, int copies, int connections, boolean compressed)
       throws InterruptedException {
-    ManagedChannel channel = SmallNode.connect(rpc.port());
+    var channels = Stream.generate(() -> SmallNode.connect(rpc.port())).limit(connections).toList();
     Set<String> problems = ConcurrentHashMap.newKeySet();
     ByteString flat = ByteString.copyFrom(request.toByteArray()); // gRPC then knows the length
     var open = new CountDownLatch(copies);
@@ -71,7 +78,10 @@ final class RawClient {
     try {
       List<ClientCall<?, ?>> calls = new ArrayList<>();
       for (int i = 0; i < copies; i++) {
-        var call = channel.newCall(rpc.method().toBuilder(BYTES, BYTES).build(), options);
+        var call =
+            channels
+                .get(i % connections)
+                .newCall(rpc.method().toBuilder(BYTES, BYTES).build(), options);
         call.start(listener(open, problems), new Metadata());
         call.sendMessage(flat);
         call.halfClose();
@@ -84,13 +94,22 @@ final class RawClient {
       }
       return Set.copyOf(problems);
     } finally {
-      channel.shutdownNow();
+      channels.forEach(ManagedChannel::shutdownNow);
     }
   }
 
   private static ClientCall.Listener<ByteString> listener(
       CountDownLatch open, Set<String> problems) {
     return new ClientCall.Listener<>() {
+      private int messages;
+
+      @Override
+      public void onMessage(ByteString message) {
+        if (++messages == SERVED_MESSAGES) {
+          open.countDown();
+        }
+      }
+
       @Override
       public void onClose(Status status, Metadata trailers) {
         boolean explained =
@@ -100,7 +119,9 @@ final class RawClient {
         if (BROKEN.contains(status.getCode()) && !explained) {
           problems.add(status.getCode() + ": " + status.getDescription());
         }
-        open.countDown();
+        if (messages < SERVED_MESSAGES) {
+          open.countDown();
+        }
       }
     };
   }
@@ -115,6 +136,7 @@ final class RawClient {
         sockets.add(new Socket(InetAddress.getLoopbackAddress(), port));
         write(sockets.get(i), bytes);
       }
+      var unused = copies > 1 && new Poll(Ticker.system(), NOT_READING).pause();
       ExecutorService readers = Threads.fixed("reader", copies);
       var results =
           sockets.stream()

@@ -28,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -120,8 +121,13 @@ public final class Playground {
     };
   }
 
-  /** Handles a POST request. The returned stage never fails: errors become error responses. */
-  public CompletionStage<Reply> post(PostRequest posted, ClientRequest counted) {
+  /**
+   * Handles a POST request. The returned stage never fails: errors become error responses.
+   *
+   * @param reserve reserves memory for the response, or returns false
+   */
+  public CompletionStage<Reply> post(
+      PostRequest posted, ClientRequest counted, LongPredicate reserve) {
     return respond(
         counted,
         () -> {
@@ -134,7 +140,7 @@ public final class Playground {
               callers.identify(posted.authorization(), List.of(), posted.address(), posted.path());
           return posted.path().equals(LINKS)
               ? links.change(caller, posted.body())
-              : rows.answer(caller, RowRequest.parse(posted.body()), counted);
+              : rows.answer(caller, RowRequest.parse(posted.body()), counted, reserve);
         });
   }
 

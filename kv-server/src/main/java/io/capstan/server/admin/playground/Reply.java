@@ -33,6 +33,7 @@ public record Reply(int status, String json) {
     return switch (failure.grpcCode()) {
       case UNAUTHENTICATED -> 401;
       case PERMISSION_DENIED -> 403;
+      case RESOURCE_EXHAUSTED -> 429;
       case UNAVAILABLE -> 503;
       case DEADLINE_EXCEEDED -> 504;
       case INTERNAL -> 500;

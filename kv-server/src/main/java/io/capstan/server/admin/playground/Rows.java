@@ -1,6 +1,7 @@
 package io.capstan.server.admin.playground;
 
 import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.coordinator.Request;
 import io.capstan.server.coordinator.Response;
@@ -18,6 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.LongPredicate;
 
 /**
  * The adapter from {@code POST /api/playground} to the gateway, for programs written before the
@@ -27,8 +29,12 @@ record Rows(String self, Backend backend, LocalOperations operations) {
   /** The request timeout: long enough for a leader election, short enough for interactive use. */
   private static final Duration DEADLINE = Duration.ofSeconds(3);
 
+  /** The heap per byte of a value, which may need an escape of six bytes in three copies. */
+  private static final long REPLY_EXPANSION = 18;
+
   /** Executes a request, or throws if it is malformed or not permitted. */
-  CompletionStage<Reply> answer(Caller caller, RowRequest rowRequest, ClientRequest counted) {
+  CompletionStage<Reply> answer(
+      Caller caller, RowRequest rowRequest, ClientRequest counted, LongPredicate reserve) {
     counted.describe(
         rowRequest.operation().getKindCase(),
         rowRequest.header().toBuilder().setNoForwarding(true).build());
@@ -51,6 +57,10 @@ record Rows(String self, Backend backend, LocalOperations operations) {
             done -> {
               if (done.outcome().hasError()) {
                 counted.answered(Failure.of(done.outcome().getError().getCode()));
+              }
+              if (!reserve.test(REPLY_EXPANSION * done.outcome().getGet().getValue().size())) {
+                throw CapstanException.of(
+                    Failure.OVERLOADED, "too many large responses are in flight; try again");
               }
               return Reply.of(answer(state, rowRequest, seen, began, done)::write);
             });

@@ -115,6 +115,6 @@ public final class Playgrounds {
   }
 
   static Reply send(Playground playground, PostRequest posted) {
-    return Await.result(playground.post(posted, ClientRequest.UNCOUNTED));
+    return Await.result(playground.post(posted, ClientRequest.UNCOUNTED, bytes -> true));
   }
 }
