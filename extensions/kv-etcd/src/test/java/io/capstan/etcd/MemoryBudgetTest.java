@@ -2,14 +2,17 @@ package io.capstan.etcd;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.etcd.store.MemoryAccount;
 import io.capstan.etcd.store.MemoryBudget;
+import io.capstan.server.budget.HeapCeiling;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -20,6 +23,30 @@ class MemoryBudgetTest {
   private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
   private final MemoryBudget budget = new MemoryBudget(8 << 20, Duration.ofSeconds(2), tasks::add);
   private final List<Integer> aborted = new ArrayList<>();
+
+  @Test
+  void aResponseWaitsWhileOtherFrontEndsHoldTheHeap() throws Exception {
+    var patient = new MemoryBudget(8 << 20, Duration.ofMinutes(1), tasks::add);
+    long heap = Runtime.getRuntime().maxMemory();
+    try (MemoryAccount account = patient.open(() -> {})) {
+      HeapCeiling.add(heap);
+      var response =
+          account
+              .assemble(
+                  () -> {
+                    account.charge(1 << 20);
+                    return CompletableFuture.completedFuture(true);
+                  })
+              .toCompletableFuture();
+      HeapCeiling.add(-heap);
+      assertFalse(response.isDone());
+
+      while (!response.isDone()) {
+        tasks.take().run();
+      }
+      assertTrue(response.join());
+    }
+  }
 
   @Test
   void aWaiterThatFitsPassesOneThatDoesNot() {

@@ -34,10 +34,12 @@ public final class GrpcMemory {
     this.ticker = ticker;
     this.lastEvictionNanos = new AtomicLong(ticker.nanos());
     long either = Math.min(heapBytes, directBytes);
-    this.calls = pool("open calls", heapBytes / 4);
-    this.requests = pool("requests", either / 6);
-    this.streamBuffers = pool("partly received stream messages", directBytes / 3);
-    this.responses = pool("unsent responses", either / 4);
+    this.calls = pool("open calls", heapBytes / 4, /* heapWeight= */ 0);
+    // A write is also copied into a log entry.
+    this.requests = pool("requests", either / 6, /* heapWeight= */ 2);
+    this.streamBuffers =
+        pool("partly received stream messages", directBytes / 3, /* heapWeight= */ 0);
+    this.responses = pool("unsent responses", either / 4, /* heapWeight= */ 1);
   }
 
   public static GrpcMemory ofThisProcess() {
@@ -45,8 +47,9 @@ public final class GrpcMemory {
         Runtime.getRuntime().maxMemory(), PlatformDependent.maxDirectMemory(), Ticker.system());
   }
 
-  private MemoryPool pool(String contents, long bytes) {
-    return new MemoryPool(contents, Math.max(POOL_BYTES_MIN, bytes), this::evictStalledCalls);
+  private MemoryPool pool(String contents, long bytes, int heapWeight) {
+    return new MemoryPool(
+        contents, Math.max(POOL_BYTES_MIN, bytes), heapWeight, this::evictStalledCalls);
   }
 
   /** Returns the bytes in use in all pools. */

@@ -17,12 +17,18 @@ final class MemoryPool {
 
   private final String contents;
   private final long limit;
+  private final int heapWeight;
   private final Runnable onShortage;
   private final AtomicLong used = new AtomicLong();
 
-  MemoryPool(String contents, long limit, Runnable onShortage) {
+  /**
+   * Creates a pool. Each of its bytes counts {@code heapWeight} times toward the {@link
+   * HeapCeiling}.
+   */
+  MemoryPool(String contents, long limit, int heapWeight, Runnable onShortage) {
     this.contents = contents;
     this.limit = limit;
+    this.heapWeight = heapWeight;
     this.onShortage = onShortage;
   }
 
@@ -46,7 +52,9 @@ final class MemoryPool {
       boolean fits =
           size <= SMALL_BYTES_MAX
               ? own <= SMALL_MULTIPLE * free
-              : own <= LARGE_MULTIPLE * free && free >= limit / 16;
+              : own <= LARGE_MULTIPLE * free
+                  && free >= limit / 16
+                  && (heapWeight == 0 || HeapCeiling.hasRoom(heapWeight * growth));
       if (!fits) {
         onShortage.run();
       }
@@ -64,12 +72,13 @@ final class MemoryPool {
     void add(long bytes) {
       held.addAndGet(bytes);
       used.addAndGet(bytes);
+      HeapCeiling.add(heapWeight * bytes);
     }
 
     CapstanException shortage() {
       return CapstanException.of(
               Failure.OVERLOADED,
-              "this node has no memory for more %s: %d of %d bytes are in use, %d by this connection; send fewer requests at once, or increase the node's heap"
+              "this node has no memory for more %s: %d of at most %d bytes are in use, %d by this connection; send fewer requests at once, or increase the node's heap"
                   .formatted(contents, used.get(), limit, held.get()))
           .withRetryAfterMillis(RETRY_AFTER_MILLIS);
     }

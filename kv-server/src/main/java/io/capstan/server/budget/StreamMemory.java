@@ -30,18 +30,15 @@ public final class StreamMemory {
     this.backlogGrew = backlogGrew;
   }
 
-  /** Returns the memory of the stream that is starting. Outside a port, it has pools of its own. */
+  /** Returns the memory of the stream that is starting. Only gRPC ports limit it. */
   public static StreamMemory current() {
     StreamMemory current = CURRENT.get();
     if (current != null) {
       return current;
     }
-    GrpcMemory own = GrpcMemory.ofThisProcess();
+    var own = new MemoryPool("streams", Integer.MAX_VALUE, /* heapWeight= */ 0, () -> {});
     return new StreamMemory(
-        new Reservation(own.calls.new Share()),
-        own.requests.new Share(),
-        own.responses.new Share(),
-        () -> {});
+        new Reservation(own.new Share()), own.new Share(), own.new Share(), () -> {});
   }
 
   <T> T asCurrent(Supplier<T> start) {

@@ -1,5 +1,6 @@
 package io.capstan.server.http;
 
+import io.capstan.server.budget.HeapCeiling;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -31,9 +32,11 @@ public final class Reservation {
     long cost = cost(bytes + more) - cost(bytes);
     long needed = cost == 0 ? 0 : cost + headroom;
     if (holders == 0
+        || (cost > 0 && !HeapCeiling.hasRoom(cost))
         || available.getAndUpdate(left -> left < needed ? left : left - cost) < needed) {
       return false;
     }
+    HeapCeiling.add(cost);
     bytes += more;
     return true;
   }
@@ -42,6 +45,7 @@ public final class Reservation {
   public synchronized void subtract(long fewer) {
     long kept = Math.max(0, bytes - fewer);
     available.addAndGet(cost(bytes) - cost(kept));
+    HeapCeiling.add(cost(kept) - cost(bytes));
     bytes = kept;
   }
 

@@ -1,5 +1,6 @@
 package io.capstan.etcd.store;
 
+import io.capstan.server.budget.HeapCeiling;
 import io.grpc.netty.shaded.io.netty.util.internal.PlatformDependent;
 import java.time.Duration;
 import java.util.Collections;
@@ -32,6 +33,10 @@ public final class MemoryBudget {
   /** The size above which a response is large. */
   public static final long SMALL_BYTES_MAX = 6 << 20;
 
+  /** The size up to which a response is exempt from the {@link HeapCeiling}. */
+  private static final int EXEMPT_BYTES_MAX = 64 << 10;
+
+  private static final int POLL_MILLIS = 50;
   private static final int HEAP_PERCENT = 40;
   private static final int WAITERS_MAX = 10_000;
   private static final Duration WAIT = Duration.ofSeconds(10);
@@ -49,6 +54,7 @@ public final class MemoryBudget {
   private final Set<Reservation> stalled = new HashSet<>();
   private @Nullable Reservation evicted;
   private boolean checkScheduled;
+  private boolean pollScheduled;
   private long smallBytes;
   private long largeBytes;
 
@@ -222,11 +228,28 @@ public final class MemoryBudget {
     if (smallBytes + largeBytes + growth > bytesMax) {
       return false;
     }
+    if (bytes > EXEMPT_BYTES_MAX && !HeapCeiling.hasRoom(growth)) {
+      pollCeiling();
+      return false;
+    }
     if (isLarge(bytes)) {
       return largeBytes + (isLarge(reservation.bytes) ? growth : bytes) <= largeBytesMax;
     }
     return smallBytes + growth <= bytesMax - largeBytesMax
         || (growingLarge.isEmpty() && largeWaiters.isEmpty());
+  }
+
+  /** Tries the waiters again soon, because the other front ends do not report free memory. */
+  private void pollCeiling() {
+    if (!pollScheduled) {
+      pollScheduled = true;
+      var unused = Calls.pause(POLL_MILLIS).thenRunAsync(this::polled, resuming);
+    }
+  }
+
+  private synchronized void polled() {
+    pollScheduled = false;
+    resumeWaiters();
   }
 
   private void grant(Reservation reservation, long bytes) {
@@ -239,6 +262,7 @@ public final class MemoryBudget {
   private void resize(Reservation reservation, long bytes) {
     count(reservation.bytes, -1);
     count(bytes, 1);
+    HeapCeiling.add(bytes - reservation.bytes);
     reservation.bytes = bytes;
   }
 

@@ -1,6 +1,7 @@
 package io.capstan.etcd.extreme;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
@@ -69,6 +70,8 @@ class ExtremeRequestsTest {
               () -> AllPortsBurst.run(node));
         }
       }
+      bystander.shutdown();
+      assertTrue(bystander.awaitTermination(1, TimeUnit.MINUTES));
       node.putSmall();
       assertEquals(List.of(), node.memoryErrors());
       assertEquals(List.of(), problems);
