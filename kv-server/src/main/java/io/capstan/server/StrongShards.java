@@ -14,6 +14,7 @@ import io.capstan.server.replication.log.SharedTermChecks;
 import io.capstan.server.replication.log.TermCheckHandler;
 import io.capstan.server.replication.ratis.host.RaftHost;
 import io.capstan.server.replication.rows.ShardSnapshots;
+import io.capstan.server.strong.CheckSchedule;
 import io.capstan.server.strong.LocalShards;
 import io.capstan.server.strong.MetadataRestore;
 import io.capstan.server.strong.RaftLogTruncation;
@@ -153,7 +154,19 @@ record StrongShards(
             storage.downgradeGuard(),
             storage.disk()::writesAllowed),
         new ReplicaCheck(
-            id, cluster, commands, peers, restore, config.raft().checkInterval(), runtime),
+            id,
+            cluster,
+            commands,
+            peers,
+            restore,
+            new CheckSchedule(
+                seams.files(),
+                directory.strong(),
+                config.raft().checkInterval(),
+                runtime.clock(),
+                threads.hashing()),
+            threads.hashing(),
+            runtime),
         new FreshnessProbe(id, cluster, local::logs, peers::freshness, runtime));
   }
 
@@ -168,6 +181,8 @@ record StrongShards(
     metrics.watch(Metric.RAFT_LAG, local::appliedLag);
     metrics.watch(Metric.RAFT_TIME_AHEAD, local::timeAheadSeconds);
     metrics.count(Metric.RAFT_DIFFERENCES, check::differences);
+    metrics.count(Metric.RAFT_UNREADABLE, check::unreadable);
+    metrics.watch(Metric.RAFT_DAMAGED, () -> states.hasCorruptFile() ? 1 : 0);
     metrics.watch(Metric.RAFT_LOG, local::logBytes);
     metrics.watch(Metric.RAFT_COPYING, () -> restore.progress().size());
   }

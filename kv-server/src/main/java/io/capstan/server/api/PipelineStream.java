@@ -170,7 +170,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
 
   private Received receive(RequestFrame frame, long arrivedNanos, long operationBytes) {
     intake.started(PackedItems.operations(frame));
-    var outcomes = new FrameOutcomes(clients, frame, PackedItems::operations, ticker);
+    var outcomes = new FrameOutcomes(clients, frame, PackedItems::operations, arrivedNanos, ticker);
     return new Received(frame.getContext(), arrivedNanos, outcomes, operationBytes);
   }
 

@@ -38,10 +38,11 @@ public final class FrameOutcomes {
       ClientMeters meters,
       RequestFrame frame,
       ToIntFunction<RequestFrame.Item> sizes,
+      long arrivedNanos,
       Ticker ticker) {
     this.meters = meters;
     this.ticker = ticker;
-    this.arrivedNanos = ticker.nanos();
+    this.arrivedNanos = arrivedNanos;
     this.operations = new KindCase[frame.getItemsCount()];
     this.headers = new OperationHeader[operations.length];
     this.uncounted = new AtomicIntegerArray(operations.length);

@@ -194,6 +194,11 @@ public enum Metric {
       Kind.COUNTER,
       Labels.NONE,
       "comparisons in which this node could not read its replica of a shard; alert on any"),
+  RAFT_DAMAGED(
+      "capstan_raft_damaged_boolean",
+      Kind.GAUGE,
+      Labels.NONE,
+      "1 while the STRONG store has a file that has failed its checksum, else 0"),
   SESSIONS(
       "capstan_session_open_sessions",
       Kind.GAUGE,

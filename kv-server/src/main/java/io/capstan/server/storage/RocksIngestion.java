@@ -1,5 +1,6 @@
 package io.capstan.server.storage;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -18,11 +19,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The ingestion of SST files into key ranges whose deletion has been flushed. The ranges are
- * cleared first, because a file that overlaps older data goes to level 0, and too many files there
- * stop all writes to the store.
+ * The ingestion of SST files into key ranges that have been deleted. The ranges are cleared first,
+ * because a file that overlaps older data goes to level 0, and too many files there stop all writes
+ * to the store.
  */
-record RocksIngestion(RocksDB db, List<RowKey> prefixes) {
+record RocksIngestion(OpenRocks open, List<RowKey> prefixes) {
   private static final Logger LOG = LoggerFactory.getLogger(RocksIngestion.class);
 
   /** Less than half of the 20 files in level 0 at which RocksDB slows writes. */
@@ -32,11 +33,19 @@ record RocksIngestion(RocksDB db, List<RowKey> prefixes) {
    * Moves the files into the store. Returns the read error of an old file that had to remain, if
    * any.
    */
-  Optional<String> run(List<String> files) throws RocksDBException {
+  Optional<String> run(List<String> files, Optional<String> knownReadError)
+      throws RocksDBException, IOException {
+    // After a compaction has reached a corrupt file, RocksDB rejects all writes.
+    setAutoCompaction(knownReadError.isEmpty());
+    open.makeDurable();
     deleteCoveredFiles();
-    Optional<String> unreadable = verifyRemainingFiles();
+    Optional<String> unreadable =
+        knownReadError.filter(open::mentionsLiveFile).or(this::verifyRemainingFiles);
+    setAutoCompaction(unreadable.isEmpty());
     if (unreadable.isPresent()) {
-      disableCompaction(unreadable.get());
+      LOG.error(
+          "A corrupt file cannot be removed, so compaction is disabled and disk usage will grow. Check the disk, and rejoin this node with an empty directory. The read error was: {}",
+          unreadable.get());
     } else {
       compact();
       dropRangeTombstones();
@@ -45,7 +54,7 @@ record RocksIngestion(RocksDB db, List<RowKey> prefixes) {
       ingest(files.subList(i, Math.min(files.size(), i + FILES_PER_STEP)));
       // The ranges cannot be cleared while another shard has an older view open.
       if (unreadable.isEmpty()
-          && Integer.parseInt(db.getProperty("rocksdb.num-files-at-level0")) >= FILES_PER_STEP) {
+          && Integer.parseInt(db().getProperty("rocksdb.num-files-at-level0")) >= FILES_PER_STEP) {
         compact();
       }
     }
@@ -59,11 +68,11 @@ record RocksIngestion(RocksDB db, List<RowKey> prefixes) {
       ends.add(prefix.toBytes());
       ends.add(prefix.toPrefixEndBytes());
     }
-    db.deleteFilesInRanges(db.getDefaultColumnFamily(), ends, false);
+    db().deleteFilesInRanges(db().getDefaultColumnFamily(), ends, false);
   }
 
   private Optional<String> verifyRemainingFiles() {
-    return db.getLiveFilesMetaData().stream()
+    return db().getLiveFilesMetaData().stream()
         .filter(this::overlaps)
         .flatMap(file -> readError(file).stream())
         .findFirst();
@@ -90,40 +99,42 @@ record RocksIngestion(RocksDB db, List<RowKey> prefixes) {
     }
   }
 
-  /**
-   * Prevents a compaction from reaching the corrupt file, after which RocksDB rejects all writes.
-   */
-  private void disableCompaction(String readError) throws RocksDBException {
-    db.setOptions(MutableColumnFamilyOptions.builder().setDisableAutoCompactions(true).build());
-    LOG.error(
-        "A corrupt file cannot be removed, so compaction is disabled and disk usage will grow. Replace this node's disk and run kv admin node rejoin. The read error was: {}",
-        readError);
+  private void setAutoCompaction(boolean enabled) throws RocksDBException {
+    db().setOptions(
+            MutableColumnFamilyOptions.builder().setDisableAutoCompactions(!enabled).build());
+  }
+
+  private RocksDB db() {
+    return open.db();
   }
 
   private void compact() throws RocksDBException {
     try (CompactRangeOptions options =
         new CompactRangeOptions().setExclusiveManualCompaction(false)) {
       for (RowKey prefix : prefixes) {
-        db.compactRange(
-            db.getDefaultColumnFamily(), prefix.toBytes(), prefix.toPrefixEndBytes(), options);
+        db().compactRange(
+                db().getDefaultColumnFamily(),
+                prefix.toBytes(),
+                prefix.toPrefixEndBytes(),
+                options);
       }
     }
   }
 
   /** Rewrites the files that were moved to the last level unchanged, with their tombstones. */
   private void dropRangeTombstones() throws RocksDBException {
-    Map<String, TableProperties> tables = db.getPropertiesOfAllTables();
-    for (LiveFileMetaData file : db.getLiveFilesMetaData()) {
+    Map<String, TableProperties> tables = db().getPropertiesOfAllTables();
+    for (LiveFileMetaData file : db().getLiveFilesMetaData()) {
       TableProperties table = tables.get(file.path() + file.fileName());
       if (table != null && table.getNumRangeDeletions() > 0 && overlaps(file)) {
-        new ManualCompaction().run(db, file.smallestKey(), file.largestKey());
+        new ManualCompaction().run(db(), file.smallestKey(), file.largestKey());
       }
     }
   }
 
   private void ingest(List<String> files) throws RocksDBException {
     try (IngestExternalFileOptions options = new IngestExternalFileOptions().setMoveFiles(true)) {
-      db.ingestExternalFile(files, options);
+      db().ingestExternalFile(files, options);
     }
   }
 }

@@ -187,11 +187,9 @@ public final class RocksRowStore implements RowStore {
     write(removal);
     runWhileOpen(
         open -> {
-          open.makeDurable();
           // Ingest hard links: RocksDB consumes the files, and a retry needs the originals.
-          Optional<String> unreadable =
-              new RocksIngestion(open.db(), prefixes).run(StagedRows.links(staged));
-          corruption = unreadable.or(() -> damage().filter(open::mentionsLiveFile)).orElse(null);
+          List<String> links = StagedRows.links(staged);
+          corruption = new RocksIngestion(open, prefixes).run(links, damage()).orElse(null);
           space.forget(prefixes);
           open.makeDurable();
         });

@@ -8,20 +8,20 @@ import io.capstan.server.replication.ReplicaRuntime;
 import io.capstan.server.replication.rows.DigestMarks;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.Shard;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The periodic consistency check of STRONG shards, which compares replica digests taken at the same
- * log entry (protocols.md R15). A replica that differs from the majority is replaced with a
- * snapshot.
+ * log entry (protocols.md R15). A replica that differs from the majority or cannot be read is
+ * replaced with a snapshot.
  *
  * <p>The leader periodically writes a mark. Each replica computes its digest at the mark, fetches
  * the other replicas' digests, and judges only itself.
@@ -37,32 +37,34 @@ public final class ReplicaCheck {
   private final ShardCommands shards;
   private final PeerClient peers;
   private final ShardRestore restore;
-  private final Duration interval;
+  private final CheckSchedule schedule;
+  private final Executor disk;
   private final ReplicaRuntime runtime;
   private final LongAdder differences = new LongAdder();
-
-  /** When each shard was last marked or first seen on this node, in nanoseconds. */
-  private final Map<Integer, Long> marked = new HashMap<>();
+  private final LongAdder unreadable = new LongAdder();
 
   private final Map<Integer, Comparison> comparisons = new HashMap<>();
 
   /** The digests that a shard's other replicas have reported for one mark. */
   private record Comparison(long nonce, Map<String, ByteString> others) {}
 
+  /** Creates the check. Tasks on {@code disk} may block. */
   public ReplicaCheck(
       String self,
       String clusterId,
       ShardCommands shards,
       PeerClient peers,
       ShardRestore restore,
-      Duration interval,
+      CheckSchedule schedule,
+      Executor disk,
       ReplicaRuntime runtime) {
     this.self = self;
     this.clusterId = clusterId;
     this.shards = shards;
     this.peers = peers;
     this.restore = restore;
-    this.interval = interval;
+    this.schedule = schedule;
+    this.disk = disk;
     this.runtime = runtime;
   }
 
@@ -71,9 +73,19 @@ public final class ReplicaCheck {
     return shards
         .compared(request.getShard())
         .filter(compared -> compared.nonce() == request.getNonce())
-        .map(compared -> HashOfShardResponse.newBuilder().setSha256(compared.digest().sha256()))
+        .map(compared -> HashOfShardResponse.newBuilder().setSha256(digestOf(compared)))
         .orElseGet(HashOfShardResponse::newBuilder)
         .build();
+  }
+
+  /** Returns the digest or, for an unreadable replica, a value that no other replica reports. */
+  private ByteString digestOf(DigestMarks.Compared compared) {
+    return compared.sha256().orElseGet(() -> ByteString.copyFromUtf8("unreadable on " + self));
+  }
+
+  /** Returns how many times a local replica could not be read. */
+  public long unreadable() {
+    return unreadable.sum();
   }
 
   /** Returns how many times a local replica has differed from the others. */
@@ -83,17 +95,29 @@ public final class ReplicaCheck {
 
   /** Writes the marks that are due and compares digests. Called periodically. */
   public void run(ClusterState state) {
-    long now = runtime.ticker().nanos();
+
     for (Shard shard : state.shards()) {
-      if (shard.getReplicasCount() < 2 || !shard.getReplicasList().contains(self)) {
+      if (!shard.getReplicasList().contains(self)) {
         continue;
       }
-      if (now - marked.computeIfAbsent(shard.getId(), first -> now) >= interval.toNanos()) {
-        marked.put(shard.getId(), now);
-        shards.compare(shard.getId(), runtime.random().nextLong());
-      }
+
       shards.compared(shard.getId()).ifPresent(own -> compare(shard, own));
+      if (schedule.tryStart(shard.getId())) {
+        mark(shard.getId());
+      }
     }
+  }
+
+  private void mark(int shard) {
+    var unused =
+        shards
+            .compare(shard, runtime.random().nextLong())
+            .thenAccept(
+                written -> {
+                  if (!written) {
+                    schedule.cancel(shard);
+                  }
+                });
   }
 
   private void compare(Shard shard, DigestMarks.Compared own) {
@@ -101,6 +125,10 @@ public final class ReplicaCheck {
     if (comparison == null || comparison.nonce() != own.nonce()) {
       comparison = new Comparison(own.nonce(), new ConcurrentHashMap<>());
       comparisons.put(shard.getId(), comparison);
+      schedule.finished(shard.getId());
+      if (own.sha256().isEmpty()) {
+        unreadable.increment();
+      }
     }
     List<String> others = shard.getReplicasList().stream().filter(id -> !id.equals(self)).toList();
     Map<String, ByteString> reported = comparison.others();
@@ -136,7 +164,7 @@ public final class ReplicaCheck {
       }
       others = Map.copyOf(reported);
     }
-    ByteString localHash = own.digest().sha256();
+    ByteString localHash = digestOf(own);
     int replicas = shard.getReplicasCount();
     Optional<String> source = majority(localHash, others, replicas);
     // Acts only on the response that completes the majority, not again on later ones.
@@ -146,15 +174,30 @@ public final class ReplicaCheck {
           "REPLICA_DIFFERS: the local replica of shard {} differs from the others after log entry"
               + " {}. Replacing it with a snapshot from node {}",
           shard.getId(),
-          own.digest().position().index(),
+          own.position().index(),
           source.get());
-      restore.replace(shard, source.get());
+      if (own.sha256().isPresent()) {
+        restore.replace(shard, source.get());
+      } else {
+        disk.execute(() -> replaceUnreadable(shard, source.get()));
+      }
     } else if (isSplit(localHash, others, replicas)) {
       differences.increment();
       LOG.error(
           "REPLICA_DIFFERS: the replicas of shard {} differ after log entry {}, and no majority agrees. Determine which is correct, and replace the others with: kv admin rebuild",
           shard.getId(),
-          own.digest().position().index());
+          own.position().index());
+    }
+  }
+
+  /** Starts the replacement, unless it would stop the replica and then fail. */
+  private void replaceUnreadable(Shard shard, String source) {
+    if (shards.isReplaceable(shard.getId())) {
+      restore.replace(shard, source);
+    } else {
+      LOG.error(
+          "REPLICA_UNREADABLE: a snapshot cannot repair shard {}. Replace this node's disk and run kv admin node rejoin",
+          shard.getId());
     }
   }
 

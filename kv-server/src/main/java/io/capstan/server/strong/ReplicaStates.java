@@ -180,6 +180,11 @@ public final class ReplicaStates implements LogAppliers {
                 .findFirst());
   }
 
+  /** Returns true if a file of the store has failed its checksum. */
+  public boolean hasCorruptFile() {
+    return rows.get().damage().isPresent();
+  }
+
   /** Returns the number of client sessions, over all shards. */
   public int sessions() {
     return parts.values().stream().mapToInt(part -> part.applier().sessions()).sum();

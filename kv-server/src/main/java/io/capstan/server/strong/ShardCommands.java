@@ -7,6 +7,10 @@ import io.capstan.log.v1.Mark;
 import io.capstan.server.replication.ReplicaRuntime;
 import io.capstan.server.replication.rows.Digest;
 import io.capstan.server.replication.rows.DigestMarks;
+import io.capstan.server.replication.rows.ShardContents;
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.ShardKeys;
+import io.capstan.server.storage.StoreUnreadableException;
 import io.capstan.v1.ShardDigest;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -66,12 +70,36 @@ public final class ShardCommands {
     return local == null ? Optional.empty() : local.marks().compared();
   }
 
-  /** Writes a mark at which all replicas compute a digest, if this node leads the shard. */
-  void compare(int shard, long nonce) {
+  /**
+   * Writes a mark at which all replicas compute a digest. The result is false if this node does not
+   * lead the shard, or the write fails.
+   */
+  CompletionStage<Boolean> compare(int shard, long nonce) {
     LocalShard local = shards.get(shard);
-    if (local != null && local.log().group().leads()) {
-      Mark mark = Mark.newBuilder().setNonce(nonce).setCompared(true).build();
-      var unused = local.log().write(Command.newBuilder().setMark(mark).build(), deadline());
+    if (local == null || !local.log().group().leads()) {
+      return CompletableFuture.completedFuture(false);
+    }
+    Mark mark = Mark.newBuilder().setNonce(nonce).setCompared(true).build();
+    return local
+        .log()
+        .write(Command.newBuilder().setMark(mark).build(), deadline())
+        .handle((written, failure) -> failure == null);
+  }
+
+  /**
+   * Returns true if the shard's key ranges can be listed, which installing a snapshot requires.
+   * Reads from disk.
+   */
+  boolean isReplaceable(int shard) {
+    LocalShard local = shards.get(shard);
+    if (local == null) {
+      return false;
+    }
+    try (RowStore.View view = local.applier().snapshot()) {
+      var unused = ShardContents.prefixes(view, new ShardKeys(shard));
+      return true;
+    } catch (StoreUnreadableException e) {
+      return false;
     }
   }
 

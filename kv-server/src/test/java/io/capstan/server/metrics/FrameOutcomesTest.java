@@ -67,7 +67,11 @@ class FrameOutcomesTest {
   private FrameOutcomes receive(String keyspace, int operations) {
     item.getHeaderBuilder().setKeyspace(keyspace).setDeadlineMillis(1);
     return new FrameOutcomes(
-        clients, RequestFrame.newBuilder().addItems(item).build(), any -> operations, () -> nanos);
+        clients,
+        RequestFrame.newBuilder().addItems(item).build(),
+        any -> operations,
+        0,
+        () -> nanos);
   }
 
   private static Outcome error(Failure failure, String tryNode) {

@@ -54,6 +54,7 @@ class ErrorStatusTest implements LocalOperations {
   private static final Response EMPTY =
       new Response(OutcomeHeader.getDefaultInstance(), Outcome.getDefaultInstance());
 
+  private final Metrics metrics = new Metrics();
   private final List<AdminHttp> servers = new ArrayList<>();
   private final CompletableFuture<Response> outcome = new CompletableFuture<>();
 
@@ -112,6 +113,26 @@ class ErrorStatusTest implements LocalOperations {
     api.get("/v1/keyspaces").expect(403, "http-api=true");
     api.get("/api/playground/v1/keyspaces").expect(200, "'name':'strong'");
     api.send("POST /api/playground/v1/keyspaces/strong/increment/k", "").expect(404);
+  }
+
+  @Test
+  void aClientThatStopsWaitingIsCountedAsATimeout() {
+    ApiClient api = start("--http-api=true");
+    HttpRequest impatient =
+        api.request("GET strong/keys/k?timeout=60s", HttpRequest.BodyPublishers.noBody())
+            .timeout(Duration.ofMillis(300))
+            .build();
+    Await.until(
+        "the timeout is counted",
+        () -> {
+          api.http()
+              .sendAsync(impatient, HttpResponse.BodyHandlers.discarding())
+              .handle((response, timeout) -> true)
+              .join();
+          return metrics
+              .scrape()
+              .contains("code=\"DEADLINE_EXCEEDED\",keyspace=\"strong\",outcome=\"failed\"");
+        });
   }
 
   @Test
@@ -176,7 +197,7 @@ class ErrorStatusTest implements LocalOperations {
     Backend backend =
         new Backend(
             Gateways.isolated(cluster, this, Runnable::run, ticker),
-            new Metrics().newClientMeters(keyspace -> true),
+            metrics.newClientMeters(keyspace -> true),
             cluster,
             new Access(cluster, InstantSource.system()),
             (node, read) -> new CompletableFuture<>(),

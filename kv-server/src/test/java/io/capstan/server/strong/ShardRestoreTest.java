@@ -2,6 +2,7 @@ package io.capstan.server.strong;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.server.TestNode;
@@ -9,6 +10,7 @@ import io.capstan.server.ThreeNodes;
 import io.capstan.server.core.Row;
 import io.capstan.server.replication.Await;
 import io.capstan.server.replication.rows.ShardContents;
+import io.capstan.server.storage.CrashedRocks;
 import io.capstan.server.storage.RocksOptions;
 import io.capstan.server.storage.RocksRowStore;
 import io.capstan.server.storage.RowCodec;
@@ -113,6 +115,42 @@ class ShardRestoreTest {
     assertEquals(1, digests().size());
     write(1);
     awaitLast(3);
+  }
+
+  @Test
+  void aReplicaWithACorruptBlockIsReportedAndReplaced() throws IOException {
+    write(50);
+    awaitLast(3);
+    nodes.stop(3);
+    corruptBlock(nodes.node(3).directory.resolve("strong"));
+
+    nodes.start(3);
+
+    Await.until("n3 reports the read error", () -> isPositive("raft_unreadable_replicas_total"));
+    Await.until("n3 fetches a snapshot", () -> isPositive("cluster_copied_bytes_total"));
+    nodes.awaitReady(1, 2, 3);
+    write(1);
+    awaitLast(3);
+    assertEquals(1, digests().size());
+    assertTrue(isPositive("raft_damaged_boolean"), "the file also has the metadata, so it remains");
+  }
+
+  /** Compacts the store first, so that no automatic compaction finds the block before the check. */
+  private static void corruptBlock(Path store) throws IOException {
+    try (RowStore rows = RocksRowStore.open(store, RocksOptions.STRONG)) {
+      var all = new RowStore.KeyRange(new byte[] {0}, new byte[] {-1});
+      assertTrue(rows.space().compact(List.of(all), () -> Long.MAX_VALUE, bytes -> {}));
+    }
+    CrashedRocks.damageLargestTable(store);
+  }
+
+  private boolean isPositive(String metric) {
+    return nodes
+        .node(3)
+        .page("/metrics")
+        .body()
+        .lines()
+        .anyMatch(line -> line.matches("capstan_" + metric + " [1-9].*"));
   }
 
   /** What a disk, or a bug, may do. */

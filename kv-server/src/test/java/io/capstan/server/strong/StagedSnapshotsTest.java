@@ -91,8 +91,10 @@ class StagedSnapshotsTest {
     byte[] other = new ShardKeys(1).row(1, ByteString.copyFromUtf8("k")).toBytes();
     store.write(new RowStore.Batch().put(other, NEW_VALUE));
     corrupt();
-    install(2);
     for (int i = 0; i < 8; i++) {
+      if (i == 3) {
+        install(2); // Its flush fills level 0.
+      }
       store.write(new RowStore.Batch().put(key(i), NEW_VALUE));
       store.flush();
     }

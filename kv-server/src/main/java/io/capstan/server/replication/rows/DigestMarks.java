@@ -1,17 +1,22 @@
 package io.capstan.server.replication.rows;
 
+import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Mark;
 import io.capstan.server.replication.LogPosition;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ShardKeys;
+import io.capstan.server.storage.StoreClosedException;
+import io.capstan.server.storage.StoreUnreadableException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The digest requests of one replica, each waiting for its mark in the log so that all replicas are
@@ -22,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  * is completed while holding the lock.
  */
 public final class DigestMarks implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(DigestMarks.class);
+
   /** The maximum number of digests per shard that are waiting or being computed. */
   public static final int ARMED_MAX = 4;
 
@@ -38,8 +45,12 @@ public final class DigestMarks implements AutoCloseable {
   // The digest at the last mark of a replica comparison.
   private volatile @Nullable Compared compared;
 
-  /** This replica's digest at a mark at which all replicas compute one for comparison. */
-  public record Compared(long nonce, Digest digest) {}
+  /**
+   * This replica's result at a mark at which all replicas compute a digest for comparison.
+   *
+   * @param sha256 the digest, or empty if the replica could not be read
+   */
+  public record Compared(long nonce, LogPosition position, Optional<ByteString> sha256) {}
 
   private record Armed(long nonce, CompletableFuture<Digest> digest) {}
 
@@ -95,7 +106,15 @@ public final class DigestMarks implements AutoCloseable {
     List<CompletableFuture<Digest>> digests = takeWaiting(mark.getNonce());
     if (mark.getCompared()) {
       CompletableFuture<Digest> own = new CompletableFuture<>();
-      var unused = own.thenAccept(digest -> compared = new Compared(mark.getNonce(), digest));
+      var unused =
+          own.whenComplete(
+              (digest, failure) -> {
+                if (failure == null) {
+                  compared = new Compared(mark.getNonce(), position, Optional.of(digest.sha256()));
+                } else {
+                  comparisonFailed(mark, position, failure);
+                }
+              });
       digests.add(own);
     }
     if (digests.isEmpty()) {
@@ -106,6 +125,18 @@ public final class DigestMarks implements AutoCloseable {
       hashLater(view, position, digests);
     } catch (RuntimeException e) {
       digests.forEach(digest -> digest.completeExceptionally(e));
+    }
+  }
+
+  private void comparisonFailed(Mark mark, LogPosition position, Throwable failure) {
+    if (failure instanceof StoreUnreadableException) {
+      LOG.error(
+          "REPLICA_UNREADABLE: the local replica of shard {} cannot be read. Check the disk",
+          keys.shard(),
+          failure);
+      compared = new Compared(mark.getNonce(), position, Optional.empty());
+    } else if (!(failure instanceof StoreClosedException)) {
+      LOG.warn("The consistency check of shard {} did not finish", keys.shard(), failure);
     }
   }
 
