@@ -48,8 +48,13 @@ final class OfflineShards {
    * and time.
    */
   void copy(ClusterState cluster, int source, Shard target) {
-    for (Keyspace keyspace : unpinned(cluster)) {
-      for (Kind kind : List.of(Kind.ROW, Kind.EXPIRY, Kind.IDEMPOTENCY)) {
+    for (Keyspace keyspace : cluster.metadata().getKeyspacesList()) {
+      // Even a pinned keyspace can have copies of idempotency records that follow the slices.
+      List<Kind> kinds =
+          isUnpinned(keyspace)
+              ? List.of(Kind.ROW, Kind.EXPIRY, Kind.IDEMPOTENCY)
+              : List.of(Kind.IDEMPOTENCY);
+      for (Kind kind : kinds) {
         rewrite(
             prefix(kind, keyspace, source),
             (entry, batch) -> {
@@ -86,7 +91,9 @@ final class OfflineShards {
     BitSet kept = new BitSet();
     kept.set(shard.getFirstSlice(), shard.getFirstSlice() + shard.getSlices());
     lost.forEach(range -> kept.clear(range.getFirst(), SliceRanges.end(range)));
-    unpinned(cluster).forEach(keyspace -> retain(keyspace, shard.getId(), kept));
+    cluster.metadata().getKeyspacesList().stream()
+        .filter(OfflineShards::isUnpinned)
+        .forEach(keyspace -> retain(keyspace, shard.getId(), kept));
     // The sessions may name shard ids that the recovered cluster will issue again.
     rewrite(new ShardKeys(shard.getId()).sessions(), (entry, batch) -> batch.delete(entry.key()));
     var ownership = OwnershipRecord.newBuilder().setServed(SliceRanges.of(shard));
@@ -126,11 +133,8 @@ final class OfflineShards {
     store.write(new RowStore.Batch().put(key, RecordCodec.encode(key, record)));
   }
 
-  private static List<Keyspace> unpinned(ClusterState cluster) {
-    return cluster.metadata().getKeyspacesList().stream()
-        .filter(
-            keyspace -> keyspace.getMode() == Mode.MODE_STRONG && !ShardLayout.isPinned(keyspace))
-        .toList();
+  private static boolean isUnpinned(Keyspace keyspace) {
+    return keyspace.getMode() == Mode.MODE_STRONG && !ShardLayout.isPinned(keyspace);
   }
 
   private static RowKey prefix(Kind kind, Keyspace keyspace, int shard) {

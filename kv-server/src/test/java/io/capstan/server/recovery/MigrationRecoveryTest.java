@@ -1,5 +1,6 @@
 package io.capstan.server.recovery;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -7,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.capstan.log.v1.AppliedRecord;
 import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.log.v1.IdempotencyRecord;
 import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.log.v1.OwnershipRecord.Phase;
 import io.capstan.log.v1.RowCursor;
@@ -17,6 +19,7 @@ import io.capstan.server.membership.ClusterState;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RecordCodec;
 import io.capstan.server.storage.RowCodec;
+import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ShardKeys;
 import io.capstan.v1.Mode;
@@ -124,6 +127,21 @@ class MigrationRecoveryTest {
     assertEquals(List.of(0, 4, 5), after.shards().stream().map(Shard::getId).toList());
     assertRows(after, PLAIN, slice -> SliceRanges.contains(middle, slice) ? "4" : "0");
     assertRecordsMatch(after);
+  }
+
+  @Test
+  void aNewShardGetsTheIdempotencyCopiesInPinnedKeyspaces() {
+    SliceRange middle = SliceRanges.between(64, 128);
+    storeSource(Source.SERVING);
+    replica(4, serving(middle).setMigration(2).setAcquired(2), middle);
+    var copy = IdempotencyRecord.newBuilder().setCopy(true).setSlice(200).build();
+    byte[] stored = new RowKey(RowKey.Kind.IDEMPOTENCY, PINNED, 0, KEYS.get(0)).toBytes();
+    store.write(new RowStore.Batch().put(stored, RecordCodec.encode(stored, copy)));
+
+    assertRows(recover(metadata(Metadata.SWITCHED, true)), PINNED, slice -> "0");
+
+    byte[] moved = new RowKey(RowKey.Kind.IDEMPOTENCY, PINNED, 5, KEYS.get(0)).toBytes();
+    assertArrayEquals(RecordCodec.encode(moved, copy), store.get(moved));
   }
 
   @Test
