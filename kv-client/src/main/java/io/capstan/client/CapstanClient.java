@@ -58,7 +58,12 @@ public final class CapstanClient implements AutoCloseable {
     this.fresh = new FreshViews(wiring.views(), wiring.later(), wiring.ticker());
     this.watchCalls = new WatchCalls(wiring.adminCalls(), fresh);
     this.expiries =
-        new ExpiryCalls(fresh, wiring.newClusterTime(), wiring.clock(), wiring.ticker());
+        new ExpiryCalls(
+            fresh,
+            wiring.time(),
+            new ExpiryCorrection(wiring.clock(), wiring.ticker()),
+            wiring.clock(),
+            wiring.ticker());
     this.admin =
         new Admin(
             wiring.adminCalls(),

@@ -20,7 +20,7 @@ final class ClockSurvey {
 
   private final LongSupplier localMillis;
   private final int nodes;
-  private final CompletableFuture<Long> result = new CompletableFuture<>();
+  private final CompletableFuture<OptionalLong> result = new CompletableFuture<>();
 
   // Guarded by this.
   private final List<Long> offsets = new ArrayList<>();
@@ -39,10 +39,10 @@ final class ClockSurvey {
   }
 
   /**
-   * Returns the offset in milliseconds, which is 0 if no node reports its time. Fails with
+   * Returns the offset in milliseconds, or empty if no node reports its time. Fails with
    * UNAVAILABLE if no node responds.
    */
-  static CompletableFuture<Long> offset(List<NodeClock> clocks, LongSupplier localMillis) {
+  static CompletableFuture<OptionalLong> offset(List<NodeClock> clocks, LongSupplier localMillis) {
     ClockSurvey survey = new ClockSurvey(localMillis, clocks.size());
     for (NodeClock clock : clocks) {
       var unused =
@@ -80,7 +80,7 @@ final class ClockSurvey {
 
   /** Records a node's offset, which is null if the node did not respond. */
   private void finish(@Nullable OptionalLong offset) {
-    Long median;
+    OptionalLong median;
     synchronized (this) {
       if (offset != null) {
         anyResponded = true;
@@ -99,13 +99,16 @@ final class ClockSurvey {
   }
 
   /** Returns the median. The local clock breaks a tie. */
-  private static long median(List<Long> offsets) {
+  private static OptionalLong median(List<Long> offsets) {
+    if (offsets.isEmpty()) {
+      return OptionalLong.empty();
+    }
     List<Long> votes = new ArrayList<>(offsets);
     if (votes.size() % 2 == 0) {
       votes.add(0L);
     }
     Collections.sort(votes);
-    return votes.get(votes.size() / 2);
+    return OptionalLong.of(votes.get(votes.size() / 2));
   }
 
   static CapstanException unanswered() {

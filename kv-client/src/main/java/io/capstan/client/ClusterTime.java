@@ -1,6 +1,7 @@
 package io.capstan.client;
 
 import io.capstan.client.ClockSurvey.NodeClock;
+import io.capstan.client.retry.StampLag;
 import io.capstan.runtime.Ticker;
 import java.time.Duration;
 import java.time.Instant;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * A client's estimate of the cluster's wall clock, by which rows expire. It is measured on first
  * use, and advances with the monotonic clock. Thread-safe.
  */
-final class ClusterTime {
+final class ClusterTime implements StampLag {
   private static final long REFRESH_NANOS = Duration.ofMinutes(1).toNanos();
   private static final long AGE_MAX_NANOS = Duration.ofMinutes(10).toNanos();
 
@@ -28,15 +29,26 @@ final class ClusterTime {
   private final InstantSource wall;
   private final Ticker ticker;
   private final Executor delayed;
-  private final AtomicReference<@Nullable CompletableFuture<InstantSource>> inFlight =
+  private final AtomicReference<@Nullable CompletableFuture<Estimate>> inFlight =
       new AtomicReference<>();
   private volatile @Nullable Estimate latest;
 
-  /** A reading of both local clocks, and how far the cluster was ahead of the wall clock. */
-  private record Estimate(Ticker ticker, long nanos, Instant wall, long offsetMillis)
+  /**
+   * A reading of both local clocks, and how far the cluster was ahead of the wall clock.
+   *
+   * @param reported false if no node reported its time, so that this is the local clock
+   */
+  record Estimate(Ticker ticker, long nanos, Instant wall, long offsetMillis, boolean reported)
       implements InstantSource {
     long ageNanos() {
       return ticker.nanos() - nanos;
+    }
+
+    @Override
+    public long millis() {
+      return wall.getEpochSecond() * 1000
+          + TimeUnit.NANOSECONDS.toMillis(wall.getNano() + ageNanos())
+          + offsetMillis;
     }
 
     @Override
@@ -56,18 +68,39 @@ final class ClusterTime {
   /**
    * Returns the clock, or fails with UNAVAILABLE if it is unknown at the ticker's {@code endNanos}.
    */
-  CompletableFuture<InstantSource> clock(long endNanos) {
-    Estimate known = latest;
-    if (known == null || !isUsable(known)) {
+  CompletableFuture<Estimate> clock(long endNanos) {
+    Estimate known = usable();
+    if (known == null) {
       return measureUntil(endNanos)
           .orTimeout(endNanos - ticker.nanos(), TimeUnit.NANOSECONDS)
           .exceptionallyCompose(
               failure -> CompletableFuture.failedFuture(ClockSurvey.unanswered()));
     }
+    return CompletableFuture.completedFuture(known);
+  }
+
+  @Override
+  public boolean isKnown() {
+    return usable() != null;
+  }
+
+  @Override
+  public long lagMillis(long stampMillis) {
+    Estimate known = latest;
+    // A stamp can be ahead of the local clock, because it follows those that its session has seen.
+    return known == null || known.offsetMillis <= 0 ? 0 : Math.max(0, known.millis() - stampMillis);
+  }
+
+  /** Returns the latest estimate unless it is outdated, and refreshes it in the background. */
+  private @Nullable Estimate usable() {
+    Estimate known = latest;
+    if (known == null || !isUsable(known)) {
+      return null;
+    }
     if (known.ageNanos() > REFRESH_NANOS) {
       var unused = measure(); // after a failure, the next use tries again
     }
-    return CompletableFuture.completedFuture(known);
+    return known;
   }
 
   private boolean isUsable(Estimate known) {
@@ -75,7 +108,7 @@ final class ClusterTime {
     return known.ageNanos() < AGE_MAX_NANOS && Math.abs(jump) <= JUMP_MAX_MILLIS;
   }
 
-  private CompletableFuture<InstantSource> measureUntil(long endNanos) {
+  private CompletableFuture<Estimate> measureUntil(long endNanos) {
     return measure()
         .exceptionallyComposeAsync(
             failure ->
@@ -85,14 +118,14 @@ final class ClusterTime {
             delayed);
   }
 
-  /** Starts a survey, or joins the one in flight. */
-  private CompletableFuture<InstantSource> measure() {
-    CompletableFuture<InstantSource> started = new CompletableFuture<>();
-    CompletableFuture<InstantSource> running = inFlight.compareAndExchange(null, started);
+  @Override
+  public CompletableFuture<Estimate> measure() {
+    CompletableFuture<Estimate> started = new CompletableFuture<>();
+    CompletableFuture<Estimate> running = inFlight.compareAndExchange(null, started);
     if (running != null) {
       return running;
     }
-    Estimate local = new Estimate(ticker, ticker.nanos(), wall.instant(), 0);
+    Estimate local = new Estimate(ticker, ticker.nanos(), wall.instant(), 0, false);
     var unused =
         ClockSurvey.offset(nodes.get(), local::millis)
             .whenComplete(
@@ -102,7 +135,9 @@ final class ClusterTime {
                     started.completeExceptionally(failure);
                     return;
                   }
-                  Estimate measured = new Estimate(ticker, local.nanos, local.wall, offset);
+                  Estimate measured =
+                      new Estimate(
+                          ticker, local.nanos, local.wall, offset.orElse(0), offset.isPresent());
                   latest = measured;
                   started.complete(measured);
                 });

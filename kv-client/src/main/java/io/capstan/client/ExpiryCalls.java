@@ -2,14 +2,12 @@ package io.capstan.client;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.routing.ClusterView;
-import io.capstan.limits.Limits;
 import io.capstan.protocol.Feature;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.Operation;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -19,13 +17,19 @@ import java.util.function.Function;
  * Callers must not modify the arrays that they pass. Thread-safe.
  *
  * @param stampClock the clock of the client's stamps, from which a TTL counts in EVENTUAL keyspaces
+ *     if it is ahead of the cluster's
  */
-record ExpiryCalls(FreshViews fresh, ClusterTime time, InstantSource stampClock, Ticker ticker) {
+record ExpiryCalls(
+    FreshViews fresh,
+    ClusterTime time,
+    ExpiryCorrection correction,
+    InstantSource stampClock,
+    Ticker ticker) {
   private static final Duration SHORTEST = Duration.ofMillis(1);
 
   CompletionStage<InstantSource> clusterClock(AsyncKeyspace rows) {
     long end = end(rows);
-    return rows.view().thenCompose(view -> time.clock(end));
+    return rows.view().thenCompose(view -> time.clock(end)).thenApply(InstantSource.class::cast);
   }
 
   CompletionStage<Answer<WriteResult.Put>> putUntil(
@@ -34,13 +38,19 @@ record ExpiryCalls(FreshViews fresh, ClusterTime time, InstantSource stampClock,
     return rows.view()
         .thenCompose(
             view ->
-                view.isEventual(rows.name())
-                    ? CompletableFuture.completedFuture(stampClock)
-                    : time.clock(end))
+                time.clock(end)
+                    .thenApply(
+                        clock ->
+                            view.isEventual(rows.name())
+                                ? Math.max(clock.millis(), stampClock.millis())
+                                : clock.millis()))
         .thenCompose(
-            clock ->
+            start ->
                 until(end, rows)
-                    .put(key, value, positive(Duration.between(clock.instant(), expiry))));
+                    .put(
+                        key,
+                        value,
+                        positive(Duration.between(Instant.ofEpochMilli(start), expiry))));
   }
 
   CompletionStage<Answer<WriteResult.Put>> putKeeping(
@@ -77,19 +87,23 @@ record ExpiryCalls(FreshViews fresh, ClusterTime time, InstantSource stampClock,
             view ->
                 isSupported(view)
                     ? compareAndSetKeeping(until(end, rows), key, unchanged, value, Duration.ZERO)
-                    : remainingTtl(current.expiresAt(), end)
-                        .thenCompose(
-                            ttl ->
-                                until(end, rows)
-                                    .compareAndSetOrGet(key, unchanged, value.toByteArray(), ttl)));
+                    : replaceWithTtl(
+                        new TtlReplacement(() -> until(end, rows), ByteString.copyFrom(key), value),
+                        current,
+                        end));
   }
 
-  private CompletionStage<Duration> remainingTtl(Optional<Instant> expiry, long endNanos) {
-    return expiry.isEmpty()
-        ? CompletableFuture.completedFuture(Duration.ZERO)
-        : time.clock(endNanos)
-            .thenApply(clock -> expiry.get().toEpochMilli() - clock.millis())
-            .thenApply(left -> positive(Duration.ofMillis(Math.min(left, Limits.TTL_MILLIS_MAX))));
+  private CompletionStage<Answer<CasOutcome>> replaceWithTtl(
+      TtlReplacement write, Value current, long endNanos) {
+    if (current.expiresAt().isEmpty()) {
+      return write.send(current, 0);
+    }
+    return time.clock(endNanos)
+        .thenCompose(
+            clock ->
+                clock.reported()
+                    ? write.send(current, TtlReplacement.remainingMillis(current, clock.millis()))
+                    : correction.replace(write, current));
   }
 
   /** Runs a write unless a node might ignore its {@code keep_expiry}, and so remove the expiry. */

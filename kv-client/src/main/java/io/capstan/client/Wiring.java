@@ -74,6 +74,7 @@ final class Wiring implements AutoCloseable {
 
   private final Leaders leaders = new Leaders();
   private final ClusterViews views;
+  private final ClusterTime time;
   private final Requests requests;
   private final CrdtWriter crdts;
   private final ConflictBackoff conflictBackoff;
@@ -117,11 +118,13 @@ final class Wiring implements AutoCloseable {
                 : shuffled(settings.seeds(), random),
             this::fetchView,
             this::viewArrived);
+    this.time = newClusterTime();
     this.requests =
         new Requests(
             new Cluster(views, leaders, healths, router, nodes),
             token,
             new Stamps(new Stamper(random), clock),
+            time,
             ticker,
             random,
             settings.callsUnderWayMax());
@@ -165,8 +168,12 @@ final class Wiring implements AutoCloseable {
     return adminCalls;
   }
 
+  ClusterTime time() {
+    return time;
+  }
+
   /** Creates an estimate of the cluster's time, which may be used once there is a view. */
-  ClusterTime newClusterTime() {
+  private ClusterTime newClusterTime() {
     TimeCalls calls = new TimeCalls(nodes);
     return new ClusterTime(
         () -> {

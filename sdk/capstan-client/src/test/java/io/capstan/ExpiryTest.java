@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.client.CapstanClient;
 import io.capstan.server.Seams;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -130,6 +131,27 @@ class ExpiryTest {
             rows.async(), "api", 10, HOUR, () -> CompletableFuture.completedFuture(NODE_CLOCK));
     assertTrue(accurate.tryAcquire(9));
     assertFalse(accurate.tryAcquire());
+  }
+
+  @Test
+  void anEventualRowOfAClientWhoseClockIsBehindGetsItsWholeTtl() {
+    byte[] key = {1};
+    Duration ttl = Duration.ofMinutes(10);
+    InstantSource behind = InstantSource.offset(NODE_CLOCK, Duration.ofMinutes(-30));
+    try (CapstanClient late = CapstanClient.builder().seeds(node.address).clock(behind).build();
+        CapstanClient exact =
+            CapstanClient.builder().seeds(node.address).clock(NODE_CLOCK).build()) {
+      // In the second round, the session's stamps have caught up with the row that it read.
+      for (int round = 0; round < 2; round++) {
+        late.keyspace("eventual").put(key, key, ttl);
+        Instant expiry =
+            late.keyspace("eventual").get(key).value().orElseThrow().expiresAt().orElseThrow();
+        assertEquals(600, Duration.between(NODE_CLOCK.instant(), expiry).toMillis() / 1000.0, 120);
+
+        exact.keyspace("eventual").put(key, key);
+        assertTrue(late.keyspace("eventual").get(key).value().isPresent());
+      }
+    }
   }
 
   private static Optional<Instant> expiry(String key) {

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -293,15 +294,43 @@ final class Call implements Exchange.Listener, IdWaiter {
     } else if (target.eventual() && FirstPhase.isNeeded(view, request)) {
       park(deadline.endNanos(), () -> readLatestStamp(view));
     } else if (target.eventual()) {
-      stamp(view, false);
-      attempt(target, view);
+      if (stamp(view, false)) {
+        attempt(target, view);
+      }
     } else {
       park(deadline.endNanos(), () -> context.ids.acquire(target.number(), this));
     }
   }
 
-  private void stamp(ClusterView view, boolean isLater) {
+  /** Stamps the write, and returns false if the call is now parked. */
+  private boolean stamp(ClusterView view, boolean isLater) {
     write.identify(context.envelope.stamped(view, request, context.stamps, isLater));
+    if (request.putTtlMillis() == 0) {
+      return true;
+    }
+    if (context.lag.isKnown()) {
+      write.extendTtl(context.lag);
+      return true;
+    }
+    park(deadline.endNanos(), this::measureLag);
+    return false;
+  }
+
+  /** Waits for at most half of the deadline, because the write may need fewer nodes. */
+  private void measureLag() {
+    var unused =
+        context
+            .lag
+            .measure()
+            .copy()
+            .orTimeout(deadline.leftNanos() / 2, TimeUnit.NANOSECONDS)
+            .whenComplete(
+                (measured, failure) -> {
+                  if (ownership.resume()) {
+                    write.extendTtl(context.lag);
+                    proceed();
+                  }
+                });
   }
 
   /** Runs a register write's first phase. */
@@ -315,11 +344,10 @@ final class Call implements Exchange.Listener, IdWaiter {
 
   private void latestStampSeen(ClusterView view, @Nullable Throwable failure) {
     if (ownership.resume()) {
-      if (failure == null) {
-        stamp(view, true);
-        proceed();
-      } else {
+      if (failure != null) {
         identityFailed(GrpcErrors.fromStatus(failure));
+      } else if (stamp(view, true)) {
+        proceed();
       }
     }
   }
@@ -389,7 +417,8 @@ final class Call implements Exchange.Listener, IdWaiter {
     NodeStream stream = context.nodes.stream(to.getAddress());
     OperationHeader header = context.envelope.header(view, target, request, write, limit);
     levelRaised = header.getLevel() != request.header().getLevel();
-    Exchange exchange = new Exchange(header, request.operation(), view.replicaSetOf(target), this);
+    Exchange exchange =
+        new Exchange(header, write.toSend().operation(), view.replicaSetOf(target), this);
     if (hedge) {
       hedgeNodeId = to.getId();
     }

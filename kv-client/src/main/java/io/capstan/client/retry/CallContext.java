@@ -23,6 +23,7 @@ final class CallContext {
   final HeldToken token;
   final WriteIds ids;
   final Stamps stamps;
+  final StampLag lag;
   final Envelope envelope;
   final Settler settler;
   final Backoff backoff;
@@ -43,6 +44,7 @@ final class CallContext {
       HeldToken token,
       WriteIds ids,
       Stamps stamps,
+      StampLag lag,
       Backoff backoff,
       CallLimit limit,
       Ticker ticker) {
@@ -54,6 +56,7 @@ final class CallContext {
     this.token = token;
     this.ids = ids;
     this.stamps = stamps;
+    this.lag = lag;
     this.envelope = new Envelope(token, ticker);
     this.backoff = backoff;
     this.limit = limit;

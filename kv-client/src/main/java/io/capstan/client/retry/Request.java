@@ -45,6 +45,17 @@ public record Request(
     this(operation, header, target, deadlineNanos, Optional.empty());
   }
 
+  /** Returns the TTL of a put, or 0 for other operations. */
+  long putTtlMillis() {
+    return operation.getPut().getTtlMillis();
+  }
+
+  Request withPutTtl(long millis) {
+    Operation.Builder put = operation.toBuilder();
+    put.getPutBuilder().setTtlMillis(millis);
+    return new Request(put.build(), header, target, deadlineNanos, session, leaderFirst);
+  }
+
   /** Returns a request that completes once a cluster view is available, and contacts no shard. */
   static Request forTheView(long deadlineNanos) {
     return new Request(

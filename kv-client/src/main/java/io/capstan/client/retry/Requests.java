@@ -46,6 +46,7 @@ public final class Requests implements AutoCloseable {
       Cluster cluster,
       HeldToken token,
       Stamps stamps,
+      StampLag lag,
       Ticker ticker,
       RandomGenerator random,
       int callsMax) {
@@ -55,6 +56,7 @@ public final class Requests implements AutoCloseable {
             token,
             new WriteIds(this::openSession),
             stamps,
+            lag,
             new Backoff(random),
             new CallLimit(callsMax, ticker.nanos()),
             ticker);

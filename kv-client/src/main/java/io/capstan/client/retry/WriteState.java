@@ -3,6 +3,7 @@ package io.capstan.client.retry;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.limits.Limits;
 import io.capstan.ring.BatchKeys;
 import io.capstan.v1.Mode;
 import java.util.function.Function;
@@ -21,6 +22,7 @@ final class WriteState {
   private final Request request;
   private final @Nullable UnknownWrite held;
   private @Nullable Identity identity;
+  private @Nullable Request extended;
   private boolean mayHaveHappened;
   private boolean hasOpenAttempts;
   private boolean singleShard;
@@ -52,6 +54,23 @@ final class WriteState {
 
   void identify(Identity given) {
     identity = given;
+  }
+
+  /** Adds the stamp's lag to a put's TTL. Must precede the first attempt with that stamp. */
+  void extendTtl(StampLag lag) {
+    long millis =
+        identity instanceof Identity.Stamped stamped
+            ? lag.lagMillis(stamped.parsed().time().millis())
+            : 0;
+    if (millis > 0) {
+      extended =
+          request.withPutTtl(Math.min(request.putTtlMillis() + millis, Limits.TTL_MILLIS_MAX));
+    }
+  }
+
+  /** Returns the request that all attempts under the current identity send. */
+  Request toSend() {
+    return extended == null ? request : extended;
   }
 
   boolean mayHaveHappened() {
@@ -124,6 +143,7 @@ final class WriteState {
       identity.release();
     }
     identity = null;
+    extended = null;
   }
 
   /**
@@ -143,7 +163,7 @@ final class WriteState {
     }
     UnknownWrite write = held;
     if (write == null) {
-      write = new UnknownWrite(request, sentUnder, requestId.apply(sentUnder));
+      write = new UnknownWrite(toSend(), sentUnder, requestId.apply(sentUnder));
     }
     write.hold(singleShard);
     return new UnknownWriteException(unknown.error(), write);

@@ -118,6 +118,14 @@ public final class FakeCluster implements AutoCloseable {
     clock.source = () -> now;
   }
 
+  public void refusesTimeRequests() {
+    clock.secured = true;
+  }
+
+  public void ignoresTimeRequests() {
+    clock.silent = true;
+  }
+
   public void leaderIs(String nodeId) {
     leader = nodeId;
   }

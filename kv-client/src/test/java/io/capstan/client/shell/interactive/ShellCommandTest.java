@@ -8,6 +8,7 @@ import io.capstan.client.fake.Behaviour;
 import io.capstan.client.fake.FakeCluster;
 import io.capstan.client.shell.CapturedTerminal;
 import io.capstan.error.Failure;
+import io.capstan.v1.Outcome;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -261,6 +262,21 @@ final class ShellCommandTest {
     assertEquals("started\nqueued\n", ran.out());
     assertTrue(ran.err().contains("the transaction was rolled back"), ran.err());
     assertEquals(0, cluster.node(1).receivedCount());
+  }
+
+  @Test
+  void aPutInATransactionCanKeepTheExpiry() throws InterruptedException {
+    cluster.formatIs(10);
+    Outcome.Builder committed = Outcome.newBuilder();
+    committed.getTransactBuilder().setApplied(true).addResultsBuilder();
+    cluster.node(1).next(Behaviour.answer(committed.build()));
+
+    Ran ran = run(List.of(), "begin", "put a 1 --keep-expiry --ttl 5s", "commit");
+
+    assertEquals(0, ran.exit(), ran.err());
+    var put = cluster.node(1).received().getOperation().getTransact().getSteps(0).getPut();
+    assertTrue(put.getKeepExpiry());
+    assertEquals(5000, put.getTtlMillis());
   }
 
   @ParameterizedTest
