@@ -63,7 +63,7 @@ class ExtremeRequestsTest {
           seed++) {
         callEveryMethod(node, seed);
         requestEveryRoute(node, seed);
-        if (seed % BURST_CYCLE == 2) {
+        if (seed % BURST_CYCLE == 2 && ONLY.matcher("all ports").find()) {
           run(
               node,
               "seed " + seed + ", bursts on all ports at once",
@@ -95,6 +95,9 @@ class ExtremeRequestsTest {
       Random random = random(seed, name);
       var messages = new ExtremeMessages(random, node.address());
       boolean burst = rpc.carriesValues() && turn++ % BURST_CYCLE == 0;
+      if (!ONLY.matcher(name).find()) {
+        continue;
+      }
       for (int round = 0; round < rpc.rounds() + (rpc.carriesValues() ? 1 : 0); round++) {
         boolean extreme = round < rpc.rounds();
         ByteString request = messages.next(rpc.requestType(), extreme);
@@ -154,6 +157,9 @@ class ExtremeRequestsTest {
                   .matches(
                       ".*/(keys|keys/.*|batch|transact|watch|range|put|txn|leader|observe|playground)")
               && turn++ % BURST_CYCLE == 0;
+      if (!ONLY.matcher(route.template()).find()) {
+        continue;
+      }
       for (int copies : burst ? List.of(1, 150) : List.of(1)) {
         String request = requests.next(route, copies == 1);
         String start = request.substring(0, Math.min(260, request.length())).replace("\r\n", " ");
@@ -172,9 +178,6 @@ class ExtremeRequestsTest {
 
   private void run(SmallNode node, String description, Callable<Set<String>> exchange)
       throws Exception {
-    if (!ONLY.matcher(description).find()) {
-      return;
-    }
     current = description;
     long start = Ticker.system().nanos();
     exchange.call().forEach(this::report);
