@@ -1,5 +1,5 @@
 /**
- * Additions to Ratis's elections: early elections when the leader's process is gone, and votes
+ * Additions to Ratis's elections: a precise timer, early elections when the leader's process is gone, and votes
  * during a membership change.
  */
 @NullMarked
