@@ -54,7 +54,9 @@ public final class Logging {
     configure(context, config, directory, SIZE_CHECK_INTERVAL);
     context
         .getLogger(Logger.ROOT_LOGGER_NAME)
-        .addAppender(console(context, "System.err", Encoders.consoleText(context)));
+        .addAppender(
+            new StallTolerantAppender(
+                console(context, "System.err", Encoders.consoleText(context))));
     java.util.logging.Logger.getLogger("").setLevel(java.util.logging.Level.WARNING);
     TELEMETRY.setLevel(java.util.logging.Level.OFF);
     CHANNELS.setLevel(java.util.logging.Level.SEVERE);
@@ -71,11 +73,13 @@ public final class Logging {
     // without a stack trace.
     context.getLogger(HANDOVER).setLevel(Level.ERROR);
     context.getLogger(OWN_LOGGERS).setLevel(Level.toLevel(config.level().name()));
-    root.addAppender(files(context, config, directory, sizeCheckInterval, "capstan"));
+    root.addAppender(
+        new StallTolerantAppender(files(context, config, directory, sizeCheckInterval, "capstan")));
     configureAudit(context, config, directory, sizeCheckInterval);
     var slow = context.getLogger(SLOW_REQUESTS);
     slow.setAdditive(false);
-    slow.addAppender(files(context, config, directory, sizeCheckInterval, "slow"));
+    slow.addAppender(
+        new StallTolerantAppender(files(context, config, directory, sizeCheckInterval, "slow")));
   }
 
   private static void configureAudit(

@@ -1,6 +1,6 @@
 /**
- * Additions to Ratis's elections: a precise timer, early elections when the leader's process is gone, and votes
- * during a membership change.
+ * Additions to Ratis's elections: a precise timer, early elections when the leader's process is
+ * gone, and votes during a membership change.
  */
 @NullMarked
 package io.capstan.server.replication.ratis.election;
