@@ -101,11 +101,22 @@ final class ReplicaAnswerStream
           CapstanException.of(
               Failure.MALFORMED_FRAME,
               "a frame has more than %d requests".formatted(FRAME_REQUESTS_MAX)));
+    } else if (isProbe(frame)) {
+      // A probe tests the connection, so it does not wait for a worker. Unsent responses serve too.
+      if (out.isReady()) {
+        answer(ReplicaAnswer.getDefaultInstance());
+      }
     } else if (frame.getFragment().isEmpty()) {
       enqueue(frame.getRequestsList(), operations(frame), memory.messageBytes());
     } else {
       onFragment(frame);
     }
+  }
+
+  private static boolean isProbe(ReplicaFrame frame) {
+    return frame.getRequestsCount() == 1
+        && frame.getRequests(0).getId() == 0
+        && frame.getRequests(0).getSerializedSize() == 0;
   }
 
   private static int operations(ReplicaFrame frame) {

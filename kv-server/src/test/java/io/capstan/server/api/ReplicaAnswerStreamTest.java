@@ -89,6 +89,21 @@ class ReplicaAnswerStreamTest {
   }
 
   @Test
+  void aProbeIsAnsweredWhileAllWorkersAreBusy() {
+    var busy = new ReplicaAnswerStream("demo", this::read, task -> {}, peer, gone -> {});
+    peer.read();
+
+    busy.onNext(
+        ReplicaFrame.newBuilder()
+            .setFormat(1)
+            .setClusterId("demo")
+            .addRequests(ReplicaRequest.getDefaultInstance())
+            .build());
+
+    assertEquals(1, peer.answers.size());
+  }
+
+  @Test
   void fragmentsAreJoinedIntoOneRequestEach() {
     List<ReplicaRequest> requests = List.of(page().setId(1).build(), page().setId(2).build());
     for (ReplicaRequest request : requests) {

@@ -20,6 +20,7 @@ import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ScanOrder;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -282,5 +283,35 @@ class QuorumOperationsTest {
     assertEquals(Set.of("a"), Await.result(present.toCompletableFuture()).stored());
     assertEquals(Set.of("a", "b"), Await.result(next.toCompletableFuture()).stored());
     assertEquals(1, c.unanswered());
+  }
+
+  @Test
+  void aSilentReplicaDoesNotKeepTheLargeRowOfAFinishedRead() {
+    replicas.values().forEach(replica -> replica.with(KEY, row(1, "v".repeat(100_000))));
+    b.mute(true);
+
+    var returned =
+        new WeakReference<>(
+            Await.result(after(HEDGE_AFTER, read(2, SessionFloor.NONE))).row().orElseThrow());
+    nanos.addAndGet(2 * DEADLINE.toNanos());
+
+    Await.until(
+        "the row is collected",
+        () -> {
+          System.gc();
+          return returned.get() == null;
+        });
+  }
+
+  @Test
+  void aReadWhoseRowDoesNotFitItsBudgetIsRefused() {
+    a.with(KEY, row(1, "v"));
+
+    assertEquals(
+        Failure.OVERLOADED,
+        failure(
+            quorum
+                .charging(bytes -> false)
+                .read(KEY, NODES, 2, SessionFloor.NONE, DEADLINE.toNanos())));
   }
 }

@@ -46,6 +46,9 @@ final class MergedBatch {
   /** The size of old and new rows at which a batch leaves further keys to the next batch. */
   private static final long HELD_BYTES_MAX = 4 << 20;
 
+  /** What each keyspace may add to a full batch, so that small writes overtake a large backlog. */
+  private static final long EXTRA_BYTES_MAX = 256 << 10;
+
   private final RowStore store;
   private final IntPredicate isDropped;
   private final ClosedStamps closed;
@@ -56,6 +59,7 @@ final class MergedBatch {
   private final RowStore.Batch changes = new RowStore.Batch();
   private final Map<ByteBuffer, Optional<EncodedRow>> changed = new HashMap<>();
   private long heldBytes;
+  private final Map<Integer, Long> extraBytes = new HashMap<>();
 
   /** The updates of each CRDT, so that a batch rewrites a large state only once. */
   private final Map<ByteBuffer, List<Task>> updates = new LinkedHashMap<>();
@@ -132,8 +136,8 @@ final class MergedBatch {
     boolean written = false;
     try {
       for (int i = 0; i < tasks.size(); i++) {
-        if (done.get(i) == null && batch.hasRoomFor(tasks.get(i))) {
-          done.set(i, batch.add(tasks.get(i)));
+        if (done.get(i) == null) {
+          done.set(i, batch.addIfRoom(tasks.get(i)));
         }
       }
       batch.updates.values().forEach(batch::applyUpdates);
@@ -151,9 +155,19 @@ final class MergedBatch {
     return !done.contains(null);
   }
 
-  /** Returns true if the task fits. Once a task does not, no later task of its key does. */
-  private boolean hasRoomFor(Task task) {
-    return heldBytes < HELD_BYTES_MAX || updates.containsKey(ByteBuffer.wrap(task.key()));
+  /** Returns null if the task does not fit. No later task of its key then does. */
+  private @Nullable Stored addIfRoom(Task task) {
+    if (heldBytes < HELD_BYTES_MAX || updates.containsKey(ByteBuffer.wrap(task.key()))) {
+      return add(task);
+    }
+    int keyspace = RowKey.parse(task.key()).keyspaceIncarnation();
+    if (extraBytes.getOrDefault(keyspace, 0L) >= EXTRA_BYTES_MAX) {
+      return null;
+    }
+    long before = heldBytes;
+    Stored result = add(task);
+    extraBytes.merge(keyspace, heldBytes - before, Long::sum);
+    return result;
   }
 
   private Stored add(Task task) {

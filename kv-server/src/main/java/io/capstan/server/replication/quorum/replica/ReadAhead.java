@@ -20,6 +20,9 @@ final class ReadAhead {
   private static final int PROBES = 2;
   private static final int ROWS_MIN = 8;
 
+  /** The most that one thread prefetches, because more would leave the cache before its use. */
+  private static final long BYTES_MAX = 2 << 20;
+
   /**
    * The latency above which a read counts as a cache miss. A hit takes a few microseconds, or a few
    * dozen on a busy machine.
@@ -59,16 +62,20 @@ final class ReadAhead {
   }
 
   private void readFrom(int first, List<Task> batch) {
-    for (int i = first; i < batch.size(); i += THREADS) {
-      read(batch.get(i));
+    long bytes = 0;
+    for (int i = first; i < batch.size() && bytes < BYTES_MAX; i += THREADS) {
+      bytes += read(batch.get(i));
     }
   }
 
-  private void read(Task task) {
+  /** Reads a row and returns its size. */
+  private int read(Task task) {
     try {
-      var unused = store.get(task.key());
+      byte[] value = store.get(task.key());
+      return value == null ? 0 : value.length;
     } catch (StoreException | IllegalStateException e) {
       // The writer's own read reports the failure, unless the store is closed.
+      return 0;
     }
   }
 }

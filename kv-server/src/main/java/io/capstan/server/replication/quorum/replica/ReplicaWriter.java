@@ -1,7 +1,5 @@
 package io.capstan.server.replication.quorum.replica;
 
-import static java.util.Objects.requireNonNull;
-
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Threads;
@@ -51,6 +49,9 @@ public final class ReplicaWriter implements AutoCloseable {
   private static final long CLOSE_TIMEOUT_MILLIS = 2000;
   private static final long RETRY_NANOS = 1_000_000_000;
 
+  /** A turn starts no batch after this time, or after half the last sync's duration if longer. */
+  private static final long TURN_NANOS = 20_000_000;
+
   private final RowStore store;
   private final Ticker ticker;
   private final DiskStalls stalls;
@@ -72,6 +73,10 @@ public final class ReplicaWriter implements AutoCloseable {
   private final StampConflicts stampConflicts = new StampConflicts();
 
   private volatile @Nullable Throwable failure;
+
+  // Confined to the writer's thread.
+  private long syncNanos;
+  private boolean hasBacklog;
 
   /**
    * Creates a writer.
@@ -296,13 +301,16 @@ public final class ReplicaWriter implements AutoCloseable {
     try {
       disk.begin();
       deletes.runQueued();
-      readAhead.begin(batch);
-      List<Stored> done = write(batch);
+      if (!hasBacklog) {
+        readAhead.begin(batch);
+      }
+      List<@Nullable Stored> done = write(batch);
       sync(batch, !flushes.isEmpty());
       disk.end();
       unsynced.synced();
       flushes.forEach(flush -> replies.execute(() -> flush.complete(null)));
       replies.execute(() -> complete(batch, done));
+      putBackUnwritten(batch, done);
       // LinkageError: a library was replaced while running
     } catch (RuntimeException | LinkageError e) {
       disk.end();
@@ -321,24 +329,33 @@ public final class ReplicaWriter implements AutoCloseable {
     unsynced.failed(refusal(cause));
   }
 
-  /** Writes a turn's tasks. If a failure leaves nothing written, reads are unblocked. */
-  private List<Stored> write(List<Task> batch) {
+  private void putBackUnwritten(List<Task> batch, List<@Nullable Stored> done) {
+    for (int i = batch.size() - 1; hasBacklog && i >= 0; i--) {
+      if (done.get(i) == null) {
+        queue.putBack(batch.get(i));
+      }
+    }
+  }
+
+  /**
+   * Writes tasks, and returns their results, with null for those that are left to the next turn. If
+   * a failure leaves nothing written, reads are unblocked.
+   */
+  private List<@Nullable Stored> write(List<Task> batch) {
+    long endNanos = ticker.nanos() + Math.max(TURN_NANOS, syncNanos / 2);
     boolean written = false;
     unsynced.begin(batch);
     try {
       List<@Nullable Stored> results = new ArrayList<>(Collections.nCopies(batch.size(), null));
-      boolean finished = false;
-      while (!finished) {
+      do {
         disk.begin();
-        finished =
-            MergedBatch.write(
+        hasBacklog =
+            !MergedBatch.write(
                 store, isDropped, closedStamps, hints, conflicts, trees, feeds, batch, results);
         written = true;
-      }
-      List<Stored> done = new ArrayList<>(results.size());
-      results.forEach(result -> done.add(requireNonNull(result)));
-      stampConflicts.note(done);
-      return done;
+      } while (hasBacklog && ticker.nanos() - endNanos < 0);
+      stampConflicts.note(results);
+      return results;
     } finally {
       if (!written) {
         unsynced.synced();
@@ -390,13 +407,17 @@ public final class ReplicaWriter implements AutoCloseable {
     if (forced || deadline.hasPassed(now)) {
       disk.begin();
       store.flush();
+      syncNanos = ticker.nanos() - now;
       deadline.clear();
     }
   }
 
-  private static void complete(List<Task> batch, List<Stored> done) {
+  private static void complete(List<Task> batch, List<@Nullable Stored> done) {
     for (int i = 0; i < batch.size(); i++) {
-      batch.get(i).promise().complete(done.get(i));
+      Stored result = done.get(i);
+      if (result != null) {
+        batch.get(i).promise().complete(result);
+      }
     }
   }
 

@@ -189,6 +189,17 @@ final class WriterQueue {
     }
   }
 
+  /** Returns a task of the current turn to the front of the queue. */
+  void putBack(Task task) {
+    lock.lock();
+    try {
+      tasks.addFirst(task);
+      takenBytes -= task.bytes();
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** Returns and clears the flag that requests the removal of dropped keyspaces. */
   boolean takeRemoval() {
     lock.lock();

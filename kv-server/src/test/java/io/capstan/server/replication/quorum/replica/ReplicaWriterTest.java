@@ -46,6 +46,7 @@ class ReplicaWriterTest {
   private final CountDownLatch heldUp = new CountDownLatch(1);
   private final CountDownLatch goOn = new CountDownLatch(1);
   private final AtomicLong looksAtTheTime = new AtomicLong();
+  private volatile long nanosPerLook;
   private final MemoryRowStore disk = new MemoryRowStore();
   private final FaultyRowStore store = new FaultyRowStore(disk);
   private final ReplicaWriter writer =
@@ -71,8 +72,7 @@ class ReplicaWriterTest {
   }
 
   private long nanos() {
-    looksAtTheTime.incrementAndGet();
-    return Ticker.system().nanos();
+    return Ticker.system().nanos() + looksAtTheTime.incrementAndGet() * nanosPerLook;
   }
 
   private boolean isDropped(int incarnation) {
@@ -330,12 +330,18 @@ class ReplicaWriterTest {
     for (int i = 0; i < 80; i++) {
       deletes.add(replica.store(key("k" + i % 40), Row.tombstone(stampAt(2 + i))));
     }
+    var overtook =
+        replica
+            .store(new ReplicaKey(4, 7, ByteString.copyFromUtf8("small")), row(1, "v"))
+            .thenApply(stored -> !deletes.get(39).toCompletableFuture().isDone());
+    nanosPerLook = LATE.toNanos(); // Every batch uses up its turn.
     int before = store.written().size();
     goOn.countDown();
 
     for (int i = 0; i < 80; i++) {
       assertEquals(i < 40, Await.result(deletes.get(i)).hadValue());
     }
+    assertTrue(Await.result(overtook), "another keyspace does not wait for all deletes");
     assertTrue(store.written().size() - before > 4, "16 MB of old values need four batches");
     assertEquals(Optional.of(Row.tombstone(stampAt(81))), afterCrash("k39"));
   }
