@@ -39,6 +39,7 @@ class Release2BackupTest {
   @Test
   void overlappingBackupsEachGetTheStateAtTheirStartEvenIfANodeFails() throws IOException {
     try (var first = new Release2Tool(bank, root.resolve("first"))) {
+      bank.run(0, "keyspace", "create", "other"); // ends the epoch, as tombstone GC does
       String node = first.copy(0, "");
       transfer(); // the cluster's first write across shards
       try (var second = new Release2Tool(bank, root.resolve("second"))) {
@@ -76,6 +77,24 @@ class Release2BackupTest {
       tool.copy(2, node);
     }
     assertEquals(List.of(-3L, 1L, 2L), restored("copy"));
+  }
+
+  @Test
+  void aRestartOfAllNodesFailsTheRunningBackupButNotTheNext() throws IOException {
+    List<String> nodes = List.of("n0", "n1", "n2");
+    try (var tool = new Release2Tool(bank, root.resolve("first"))) {
+      tool.copy(0, "");
+      nodes.forEach(bank::stop);
+      for (String node : nodes) {
+        bank.restart(node);
+      }
+      transfer();
+
+      assertThrows(CapstanException.class, () -> tool.copy(1, ""));
+    }
+    try (var tool = new Release2Tool(bank, root.resolve("second"))) {
+      tool.copy(1, "");
+    }
   }
 
   private void transfer() {

@@ -123,7 +123,7 @@ final class CheckpointRound {
    * Returns true if a node may have given the backup a checkpoint from outside this round. Release
    * 3, which lacks the call, does so.
    */
-  private static boolean endsRound(Throwable failure) {
+  static boolean endsRound(Throwable failure) {
     Failure kind = CapstanException.from(failure).failure();
     return kind == Failure.VERSION_UNSUPPORTED || kind == Failure.EPOCH_STALE;
   }

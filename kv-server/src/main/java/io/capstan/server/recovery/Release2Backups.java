@@ -34,8 +34,9 @@ import java.util.stream.Collectors;
  * transactions (protocols.md R24). Other callers' requests go straight to the store. Thread-safe.
  *
  * <p>That tool copies one node after another, and its requests have only the metadata epoch in
- * common. The node that advances this epoch runs the epoch's only {@link CheckpointRound}. A backup
- * that starts later reads a later epoch, and so never gets outdated checkpoints.
+ * common. The first node that it asks ends this epoch, claims it, and runs its only {@link
+ * CheckpointRound}. A backup that starts later reads a later epoch, and so never gets outdated
+ * checkpoints.
  */
 public final class Release2Backups implements BackupService.Checkpoints, AutoCloseable {
   private final String self;
@@ -118,21 +119,41 @@ public final class Release2Backups implements BackupService.Checkpoints, AutoClo
             blocking);
   }
 
-  /** Runs the epoch's round unless the epoch has ended. Fails if the epoch may still be current. */
+  /** Runs the epoch's round unless a member refuses the claim. Fails if one could start later. */
   private CompletionStage<String> runIfFirst(ClusterState state, long epoch) {
-    // An empty plan is a compare-and-set that changes only the epoch.
+    return endEpoch(state, epoch)
+        .thenCompose(ended -> EpochClaim.request(state, (node, step) -> send(node, epoch, step)))
+        .exceptionally(
+            failure -> {
+              throw unavailable(reason(failure));
+            })
+        .thenCompose(
+            granted ->
+                granted
+                    ? takeAndKeep(state, epoch)
+                    : CompletableFuture.completedFuture(
+                        "this node missed or lost it, or a node still runs release 3"));
+  }
+
+  private CompletionStage<?> endEpoch(ClusterState state, long epoch) {
+    if (epoch > state.epoch()) {
+      throw CapstanException.of(
+          Failure.INVALID_ARGUMENT,
+          "the request has epoch %d, but the cluster is in epoch %d"
+              .formatted(epoch, state.epoch()));
+    }
+    // An empty plan changes only the epoch, and is refused if the epoch has already ended.
     var advance = MetadataCommand.newBuilder();
     advance.getChangeShardsBuilder().getPlanBuilder().setEpoch(epoch);
     return metadata
         .propose(advance.build())
-        .thenCompose(first -> takeAndKeep(state, epoch))
-        .exceptionally(
-            failure -> {
-              CapstanException cause = CapstanException.from(failure);
-              if (cause.failure() != Failure.EPOCH_STALE) {
-                throw unavailable(cause.error().getMessage());
+        .handle(
+            (done, failure) -> {
+              if (failure != null
+                  && CapstanException.from(failure).failure() != Failure.EPOCH_STALE) {
+                throw CapstanException.from(failure);
               }
-              return "the cluster changed as the backup started, or this node was unavailable since";
+              return true;
             });
   }
 
@@ -144,10 +165,7 @@ public final class Release2Backups implements BackupService.Checkpoints, AutoClo
   }
 
   private static String reason(Throwable failure) {
-    CapstanException cause = CapstanException.from(failure);
-    return cause.failure() == Failure.VERSION_UNSUPPORTED
-        ? "a node still runs release 3, or a split has started"
-        : cause.error().getMessage();
+    return CapstanException.from(failure).error().getMessage();
   }
 
   private CompletionStage<Void> keep(long epoch, Map<String, BeginCheckpointResponse> taken) {

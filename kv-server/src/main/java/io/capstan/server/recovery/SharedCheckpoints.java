@@ -40,6 +40,7 @@ final class SharedCheckpoints {
   BeginCheckpointResponse answer(ShareCheckpointRequest request) {
     long epoch = request.getEpoch();
     switch (request.getStepCase()) {
+      case CLAIM -> store.claimedEpoch().raise(epoch);
       case TAKE -> {
         return take(epoch, request.getTake());
       }

@@ -64,6 +64,7 @@ public final class StoreCheckpoints implements AutoCloseable {
   private final BooleanSupplier diskHasRoom;
   private final Ticker ticker;
   private final RandomGenerator random;
+  private final ClaimedEpoch claimed;
   private final Map<Long, Open> open = new ConcurrentHashMap<>();
 
   private static final class Open {
@@ -101,7 +102,11 @@ public final class StoreCheckpoints implements AutoCloseable {
     this.diskHasRoom = diskHasRoom;
     this.ticker = ticker;
     this.random = random;
-    StagedRows.delete(directory);
+    this.claimed = new ClaimedEpoch(directory);
+  }
+
+  ClaimedEpoch claimedEpoch() {
+    return claimed;
   }
 
   BeginCheckpointResponse begin(BeginCheckpointRequest request) {

@@ -50,7 +50,7 @@ public final class EarlierClientDetector {
 
   /**
    * Returns the latest state, once it records the request's sender. No automatic split can then
-   * follow a backup's start, and the record does not end the epoch that the backup has read.
+   * follow a backup's start.
    */
   public CompletionStage<ClusterState> inspectLatest(
       GetClusterRequest request, Supplier<CompletionStage<ClusterState>> latest) {
