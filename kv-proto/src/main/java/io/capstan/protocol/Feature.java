@@ -101,6 +101,10 @@ public enum Feature {
       10,
       "copying a transaction's idempotency key",
       "A transaction's idempotency key is forgotten when the keyspace of its first step is dropped or replaced, even if it wrote to other keyspaces."),
+  SHARED_CHECKPOINTS(
+      10,
+      "sharing checkpoints while a node is down",
+      "If no node holds all shards, [release 2's `kv backup create`](backup.md#earlier-tools) needs all nodes after a write across shards."),
   UNSETTLED_SCAN_TIMES(
       10,
       "a session token that records unsettled rows of scans",

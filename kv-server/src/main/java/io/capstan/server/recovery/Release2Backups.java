@@ -8,6 +8,7 @@ import io.capstan.protocol.Feature;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.api.BackupService;
 import io.capstan.server.membership.ClusterState;
+import io.capstan.server.membership.MembershipView;
 import io.capstan.server.membership.MetadataGroup;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.BeginCheckpointRequest;
@@ -25,7 +26,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
@@ -42,7 +42,8 @@ public final class Release2Backups implements BackupService.Checkpoints, AutoClo
   private final String self;
   private final StoreCheckpoints store;
   private final SharedCheckpoints shared;
-  private final Supplier<ClusterState> cluster;
+  private final EpochClaim claim;
+  private final MembershipView cluster;
   private final MetadataGroup metadata;
   private final PeerClient peers;
   private final BackupService.Pauses pauses;
@@ -58,7 +59,7 @@ public final class Release2Backups implements BackupService.Checkpoints, AutoClo
   public Release2Backups(
       String self,
       StoreCheckpoints store,
-      Supplier<ClusterState> cluster,
+      MembershipView cluster,
       MetadataGroup metadata,
       PeerClient peers,
       BackupService.Pauses pauses,
@@ -68,6 +69,7 @@ public final class Release2Backups implements BackupService.Checkpoints, AutoClo
     this.self = self;
     this.store = store;
     this.shared = new SharedCheckpoints(store, ticker);
+    this.claim = new EpochClaim(cluster);
     this.cluster = cluster;
     this.metadata = metadata;
     this.peers = peers;
@@ -122,7 +124,7 @@ public final class Release2Backups implements BackupService.Checkpoints, AutoClo
   /** Runs the epoch's round unless a member refuses the claim. Fails if one could start later. */
   private CompletionStage<String> runIfFirst(ClusterState state, long epoch) {
     return endEpoch(state, epoch)
-        .thenCompose(ended -> EpochClaim.request(state, (node, step) -> send(node, epoch, step)))
+        .thenCompose(ended -> claim.request(state, epoch, (node, step) -> send(node, epoch, step)))
         .exceptionally(
             failure -> {
               throw unavailable(reason(failure));
@@ -132,7 +134,7 @@ public final class Release2Backups implements BackupService.Checkpoints, AutoClo
                 granted
                     ? takeAndKeep(state, epoch)
                     : CompletableFuture.completedFuture(
-                        "this node missed or lost it, or a node still runs release 3"));
+                        "this node missed or lost it, or an upgrade is unfinished and a node is down or runs release 3"));
   }
 
   private CompletionStage<?> endEpoch(ClusterState state, long epoch) {
