@@ -1,7 +1,5 @@
 package io.capstan.backup;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.capstan.backup.storage.BackupStorage;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.client.CapstanClient;
@@ -15,11 +13,9 @@ import io.capstan.client.shell.bulk.RowLoad.Loaded;
 import io.capstan.client.shell.data.ConnectionFlags;
 import io.capstan.client.shell.output.Durations;
 import io.capstan.client.shell.output.Json;
-import io.capstan.error.CapstanException;
 import io.capstan.protocol.Feature;
 import io.capstan.runtime.Clocks;
 import io.capstan.server.storage.StoreException;
-import io.capstan.util.Sha256;
 import io.capstan.v1.ExportedUser;
 import io.capstan.v1.Keyspace;
 import java.io.IOException;
@@ -34,7 +30,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -157,16 +152,16 @@ final class RestoreCommand implements Callable<Integer> {
       } else {
         names.forEach((keyspace, name) -> requireUsableTarget(client, keyspace, name));
       }
-      requirePins(settings, names);
       requireIntact(backups, backup, stop);
-      requirePins(settings, names); // the cluster may have split during the download
       boolean sameCluster = Manifests.cluster(backup).equals(Manifests.cluster(cluster));
       try (OpenBackup open = new OpenBackup(backups.storage(), backup)) {
         if (!sameCluster) {
           settings.applyToCluster(names.keySet(), wanted.isEmpty() && as == null);
         }
         if (!replace) {
-          names.forEach(settings::applyToExisting);
+          // The backup's own cluster has running clients, and --overwrite promises to keep rows.
+          boolean mayRecreate = !sameCluster && !overwrite;
+          names.forEach((keyspace, name) -> settings.applyToExisting(keyspace, name, mayRecreate));
         }
         if (!(replace ? replace(client, open, names) : merge(client, open, names, sameCluster))) {
           return Exit.UNAVAILABLE.code();
@@ -180,12 +175,6 @@ final class RestoreCommand implements Callable<Integer> {
           "the backup cannot be opened in %s: %s"
               .formatted(System.getProperty("java.io.tmpdir"), e.getMessage()),
           "free up space there, or choose another directory: KV_JAVA_OPTS=-Djava.io.tmpdir=DIR");
-    }
-  }
-
-  private void requirePins(SettingsRestore settings, Map<Keyspace, String> names) {
-    if (!replace && !overwrite) {
-      names.forEach(settings::requirePinnable);
     }
   }
 
@@ -343,14 +332,14 @@ final class RestoreCommand implements Callable<Integer> {
    */
   private boolean replace(CapstanClient client, OpenBackup open, Map<Keyspace, String> names)
       throws IOException, InterruptedException {
-    List<String> temporary = names.values().stream().map(RestoreCommand::temporaryName).toList();
-    drop(client, temporary); // left by a restore that was killed
+    List<String> temporary = names.values().stream().map(TargetKeyspaces::temporaryName).toList();
+    TargetKeyspaces.dropTemporary(client, temporary, terminal); // left by a restore that was killed
     VersionRestore versions = new VersionRestore(client, open, terminal);
     try {
       Map<String, Restored> loaded = new LinkedHashMap<>();
       Map<String, Keyspace> replacements = new LinkedHashMap<>();
       for (Map.Entry<Keyspace, String> each : names.entrySet()) {
-        String staging = temporaryName(each.getValue());
+        String staging = TargetKeyspaces.temporaryName(each.getValue());
         terminal.say("restoring %s as %s".formatted(each.getValue(), staging));
         TargetKeyspaces.makeReplacement(client, each.getKey(), staging, each.getValue());
         versions.raiseReplacement(each.getKey(), staging, each.getValue());
@@ -374,7 +363,7 @@ final class RestoreCommand implements Callable<Integer> {
       names.forEach(
           (keyspace, name) -> {
             // Raise the versions again, above any that the live keyspace issued during the load.
-            versions.raiseReplacement(keyspace, temporaryName(name), name);
+            versions.raiseReplacement(keyspace, TargetKeyspaces.temporaryName(name), name);
             var unused =
                 client
                     .admin()
@@ -386,24 +375,7 @@ final class RestoreCommand implements Callable<Integer> {
           });
       return true;
     } finally {
-      drop(client, temporary);
-    }
-  }
-
-  private static String temporaryName(String name) {
-    return "restoring-" + Sha256.hex(name.getBytes(UTF_8)).substring(0, 16);
-  }
-
-  private void drop(CapstanClient client, List<String> names) {
-    try {
-      ClusterView cluster = client.admin().latestCluster().toCompletableFuture().join();
-      names.stream()
-          .filter(name -> cluster.keyspace(name).isPresent())
-          .forEach(name -> client.admin().dropKeyspace(name).toCompletableFuture().join());
-    } catch (CompletionException e) {
-      terminal.warn(
-          "temporary keyspaces may be left: %s (%s)"
-              .formatted(String.join(", ", names), CapstanException.from(e).getMessage()));
+      TargetKeyspaces.dropTemporary(client, temporary, terminal);
     }
   }
 

@@ -4,7 +4,6 @@ import static io.capstan.backup.Calls.await;
 
 import io.capstan.client.CapstanClient;
 import io.capstan.client.routing.ClusterView;
-import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Terminal;
 import io.capstan.error.CapstanException;
 import io.capstan.protocol.Feature;
@@ -13,11 +12,13 @@ import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.GetClusterResponse;
 import io.capstan.v1.Keyspace;
+import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Mode;
 import io.capstan.v1.ShardPolicyState;
 import io.capstan.v1.ShardPolicyState.Activation;
 import io.capstan.v1.ShardPolicyState.EarlierClients;
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.ToIntFunction;
@@ -40,39 +41,30 @@ final class SettingsRestore {
     this.terminal = terminal;
   }
 
-  /** Refuses an existing keyspace that lacks the backup's pin and can no longer get it. */
-  void requirePinnable(Keyspace keyspace, String name) {
-    ClusterView target = await(client.admin().latestCluster());
-    boolean inPlace =
-        target.toProto().getMigrationsCount() == 0
-            && target.shards().equals(target.layout().initialShards());
-    if (!inPlace && lacksPin(target, keyspace, name)) {
-      throw CommandFailed.usage(
-          "keyspace \"%s\" is pinned in the backup, but cannot be pinned after this cluster's split or merge"
-              .formatted(name),
-          "to recreate it, add --replace (and --users in a new cluster); to restore it unpinned, add --overwrite");
-    }
-  }
-
   private static boolean lacksPin(ClusterView target, Keyspace keyspace, String name) {
     return keyspace.getPinned()
         && target.keyspace(name).filter(present -> !ShardLayout.isPinned(present)).isPresent();
   }
 
-  /** Handles the settings that a keyspace gets at its creation, if the target already exists. */
-  void applyToExisting(Keyspace keyspace, String name) {
+  /**
+   * Handles the settings that a keyspace gets at its creation, if the target already exists.
+   *
+   * @param mayRecreate whether to replace an empty target that can no longer be pinned
+   */
+  void applyToExisting(Keyspace keyspace, String name, boolean mayRecreate) {
     ClusterView target = await(client.admin().latestCluster());
     if (lacksPin(target, keyspace, name)) {
       var pin = AlterKeyspaceRequest.newBuilder().setName(name).setPin(true).build();
       // Release 2 would ignore the field.
+      boolean supported = Feature.PINS.isIn(target.toProto());
       Optional<String> refusal =
-          !Feature.PINS.isIn(target.toProto())
-              ? Optional.of("the upgrade from release 2 is not finished")
-              : refusalOf(client.admin().alterKeyspace(pin));
-      refusal.ifPresent(
-          reason ->
-              terminal.warn(
-                  "keyspace \"%s\" is restored without its pin: %s".formatted(name, reason)));
+          supported
+              ? refusalOf(client.admin().alterKeyspace(pin))
+              : Optional.of("the upgrade from release 2 is not finished");
+      if (refusal.isPresent() && !(supported && mayRecreate && recreateIfEmpty(keyspace, name))) {
+        terminal.warn(
+            "keyspace \"%s\" is restored without its pin: %s".formatted(name, refusal.get()));
+      }
     }
     if (target
         .keyspace(name)
@@ -81,6 +73,28 @@ final class SettingsRestore {
       terminal.warn(
           "keyspace \"%s\" keeps its history retention, which differs from the backup's; --replace restores that too"
               .formatted(name));
+    }
+  }
+
+  /** Swaps in a pinned keyspace, which keeps the grants. Returns false if the target remains. */
+  private boolean recreateIfEmpty(Keyspace keyspace, String name) {
+    String staging = TargetKeyspaces.temporaryName(name);
+    TargetKeyspaces.dropTemporary(client, List.of(staging), terminal);
+    try {
+      var created =
+          client
+              .admin()
+              .createPinnedKeyspace(
+                  staging, keyspace.getHashTags(), KeyspaceOptions.getDefaultInstance());
+      // The swap is unconditional, so the check for rows comes immediately before it.
+      if (refusalOf(created).isPresent() || TargetKeyspaces.hasRows(client, name)) {
+        return false;
+      }
+      var unused = await(client.admin().replaceKeyspace(name, await(created)));
+      terminal.say("recreated the empty keyspace \"%s\" to pin it".formatted(name));
+      return true;
+    } finally {
+      TargetKeyspaces.dropTemporary(client, List.of(staging), terminal);
     }
   }
 
@@ -173,7 +187,7 @@ final class SettingsRestore {
       return Optional.empty();
     } catch (CapstanException e) {
       return switch (e.failure()) {
-        case INVALID_ARGUMENT, PERMISSION_DENIED, VERSION_UNSUPPORTED ->
+        case INVALID_ARGUMENT, LIMIT_EXCEEDED, PERMISSION_DENIED, VERSION_UNSUPPORTED ->
             Optional.of(e.error().getMessage());
         default -> throw e;
       };

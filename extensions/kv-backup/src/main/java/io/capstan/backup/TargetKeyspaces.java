@@ -1,15 +1,22 @@
 package io.capstan.backup;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.capstan.client.Admin;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.ScanPage;
 import io.capstan.client.ScanRange;
 import io.capstan.client.Scanner;
 import io.capstan.client.routing.ClusterView;
+import io.capstan.client.shell.Terminal;
+import io.capstan.error.CapstanException;
+import io.capstan.util.Sha256;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Mode;
+import java.util.List;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
 /** Administrative operations on the keyspaces that a restore writes to. All methods block. */
@@ -59,6 +66,23 @@ final class TargetKeyspaces {
         keyspace.getMode() == Mode.MODE_STRONG
             && cluster.keyspace(live).filter(Keyspace::getPinned).isPresent();
     make(client, pin ? keyspace.toBuilder().setPinned(true).build() : keyspace, name);
+  }
+
+  static String temporaryName(String name) {
+    return "restoring-" + Sha256.hex(name.getBytes(UTF_8)).substring(0, 16);
+  }
+
+  static void dropTemporary(CapstanClient client, List<String> names, Terminal terminal) {
+    try {
+      ClusterView cluster = client.admin().latestCluster().toCompletableFuture().join();
+      names.stream()
+          .filter(name -> cluster.keyspace(name).isPresent())
+          .forEach(name -> client.admin().dropKeyspace(name).toCompletableFuture().join());
+    } catch (CompletionException e) {
+      terminal.warn(
+          "temporary keyspaces may be left: %s (%s)"
+              .formatted(String.join(", ", names), CapstanException.from(e).getMessage()));
+    }
   }
 
   private static CompletionStage<Keyspace> create(

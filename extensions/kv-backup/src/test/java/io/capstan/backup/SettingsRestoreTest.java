@@ -56,7 +56,6 @@ class SettingsRestoreTest {
       bank.split(0);
       bank.awaitShards(3);
 
-      assertTrue(restore(bank, 2).contains("--replace"));
       String output = restore(bank, 0, "--overwrite");
       for (String part :
           List.of(
@@ -65,6 +64,20 @@ class SettingsRestoreTest {
       }
       restore(bank, 0, "--replace");
       assertTrue(isPinned(bank));
+    }
+  }
+
+  @Test
+  void anEmptyKeyspaceIsRecreatedWithThePinAfterASplit() throws IOException {
+    try (Bank bank = new Bank(root, 1, Seams.system())) {
+      bank.split(0);
+      bank.awaitShards(2);
+
+      String output = restore(bank, 0);
+
+      assertTrue(isPinned(bank), output);
+      assertEquals(5, bank.balance("strong", 1));
+      assertFalse(bank.run(0, "keyspace", "list").contains("restoring"));
     }
   }
 
