@@ -251,6 +251,11 @@ public interface RowStore extends AutoCloseable {
       return this;
     }
 
+    /** Returns true if {@link #delete} was called. */
+    public boolean hasDeletes() {
+      return changes.stream().anyMatch(Change.Delete.class::isInstance);
+    }
+
     boolean hasGenerators() {
       return !generators.isEmpty();
     }
@@ -261,7 +266,7 @@ public interface RowStore extends AutoCloseable {
       generators.forEach(generator -> generator.accept(action));
     }
 
-    /** Returns all changes, including generated ones. */
+    /** Returns all changes. It runs the generators, which may fail once the batch is written. */
     public List<Change> changes() {
       if (generators.isEmpty()) {
         return Collections.unmodifiableList(changes);

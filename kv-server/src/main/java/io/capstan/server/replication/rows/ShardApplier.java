@@ -149,9 +149,7 @@ public final class ShardApplier implements LogApplier {
     position = at;
     sessions = state.sessionCount();
     publishTimes();
-    expiryBacklog =
-        expiryMillis <= timeMillis
-            && written.changes().stream().anyMatch(RowStore.Change.Delete.class::isInstance);
+    expiryBacklog = expiryMillis <= timeMillis && written.hasDeletes();
     entries.increment();
     passMarks(commands, at);
     state.added().values().forEach(added -> expiredLeases.add(added.expiredLeases()));

@@ -102,6 +102,20 @@ class HistoryLimitsTest {
   }
 
   @Test
+  void aLargeDeletionIsAppliedWhileOtherRowsAwaitExpiry() {
+    put(LONG, 700, 0);
+    for (int i = 0; i < 300; i++) {
+      history.apply(Commands.in(KEYSPACE + 1, Commands.withTtl(Commands.put("k" + i, "v"), 1)));
+    }
+    history.nowMillis++;
+
+    WriteOutcome outcome = history.write(delete("k").setLarge(true));
+
+    assertEquals(List.of(700), outcome.getHistory().getChangesList());
+    assertTrue(history.replica.applier.hasExpiryBacklog());
+  }
+
+  @Test
   void aLargeTransactionDeletesAnyNumberOfRowsInOrderAndPostponesLaterWrites() {
     put(LONG, 700, 0);
     var waiter =
