@@ -193,11 +193,6 @@ final class OpenRocks implements AutoCloseable {
     return tables.of(db);
   }
 
-  /** Returns true if an error message names an SST file that is still part of the database. */
-  boolean mentionsLiveFile(String error) {
-    return db.getLiveFilesMetaData().stream().anyMatch(file -> error.contains(file.fileName()));
-  }
-
   /** Returns true if a snapshot from before the sequence number is open. */
   boolean hasSnapshotBefore(long sequence) throws RocksDBException {
     long oldest = db.getLongProperty("rocksdb.oldest-snapshot-sequence"); // 0 if there is none

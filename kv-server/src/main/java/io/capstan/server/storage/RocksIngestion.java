@@ -23,24 +23,21 @@ import org.slf4j.LoggerFactory;
  * because a file that overlaps older data goes to level 0, and too many files there stop all writes
  * to the store.
  */
-record RocksIngestion(OpenRocks open, List<RowKey> prefixes) {
+record RocksIngestion(OpenRocks open, List<RowKey> prefixes, CorruptFiles corruptFiles) {
   private static final Logger LOG = LoggerFactory.getLogger(RocksIngestion.class);
 
   /** Less than half of the 20 files in level 0 at which RocksDB slows writes. */
   private static final int FILES_PER_STEP = 8;
 
-  /**
-   * Moves the files into the store. Returns the read error of an old file that had to remain, if
-   * any.
-   */
-  Optional<String> run(List<String> files, Optional<String> knownReadError)
-      throws RocksDBException, IOException {
+  /** Moves the files into the store in the given order, a few at a time. */
+  void run(List<String> files) throws RocksDBException, IOException {
     // After a compaction has reached a corrupt file, RocksDB rejects all writes.
-    setAutoCompaction(knownReadError.isEmpty());
+    setAutoCompaction(corruptFiles.isEmpty());
     open.makeDurable();
     deleteCoveredFiles();
-    Optional<String> unreadable =
-        knownReadError.filter(open::mentionsLiveFile).or(this::verifyRemainingFiles);
+    corruptFiles.retain(db().getLiveFilesMetaData());
+    verifyRemainingFiles();
+    Optional<String> unreadable = corruptFiles.anyError();
     setAutoCompaction(unreadable.isEmpty());
     if (unreadable.isPresent()) {
       LOG.error(
@@ -58,7 +55,6 @@ record RocksIngestion(OpenRocks open, List<RowKey> prefixes) {
         compact();
       }
     }
-    return unreadable;
   }
 
   /** Deletes the files that have no other keys, without reading them. */
@@ -71,11 +67,11 @@ record RocksIngestion(OpenRocks open, List<RowKey> prefixes) {
     db().deleteFilesInRanges(db().getDefaultColumnFamily(), ends, false);
   }
 
-  private Optional<String> verifyRemainingFiles() {
-    return db().getLiveFilesMetaData().stream()
+  private void verifyRemainingFiles() {
+    db().getLiveFilesMetaData().stream()
         .filter(this::overlaps)
         .flatMap(file -> readError(file).stream())
-        .findFirst();
+        .forEach(corruptFiles::add);
   }
 
   private boolean overlaps(LiveFileMetaData file) {

@@ -40,11 +40,11 @@ public final class RocksRowStore implements RowStore {
   private final Set<RocksView> views = ConcurrentHashMap.newKeySet();
   private final ManualCompaction compaction = new ManualCompaction();
   private final RocksSpace space;
+  private final CorruptFiles corruptFiles = new CorruptFiles();
   // Written under the exclusive lock. Null if closed, or not yet reopened after a failure.
   private @Nullable OpenRocks rocks;
   private volatile boolean closed;
   private volatile boolean hasUnreadableFile;
-  private volatile @Nullable String corruption;
 
   static {
     RocksLibrary.load();
@@ -177,7 +177,7 @@ public final class RocksRowStore implements RowStore {
 
   /** Returns false if a compaction could reach a corrupt file, which would stop all writes. */
   boolean isCompactable() {
-    return !hasUnreadableFile && corruption == null;
+    return !hasUnreadableFile && corruptFiles.isEmpty();
   }
 
   @Override
@@ -189,7 +189,7 @@ public final class RocksRowStore implements RowStore {
         open -> {
           // Ingest hard links: RocksDB consumes the files, and a retry needs the originals.
           List<String> links = StagedRows.links(staged);
-          corruption = new RocksIngestion(open, prefixes).run(links, damage()).orElse(null);
+          new RocksIngestion(open, prefixes, corruptFiles).run(links);
           space.forget(prefixes);
           open.makeDurable();
         });
@@ -231,7 +231,7 @@ public final class RocksRowStore implements RowStore {
 
   @Override
   public Optional<String> damage() {
-    return Optional.ofNullable(corruption);
+    return corruptFiles.anyError();
   }
 
   /** Copies readable entries to a new store, as RocksDB cannot drop or compact a corrupt file. */
@@ -249,7 +249,7 @@ public final class RocksRowStore implements RowStore {
       }
       exclusively(files::replace);
       hasUnreadableFile = false;
-      corruption = null;
+      corruptFiles.clear();
     } catch (IOException e) {
       throw failure(directory, e);
     }
@@ -315,7 +315,7 @@ public final class RocksRowStore implements RowStore {
     } catch (RocksDBException | IOException e) {
       StoreException failure = failure(directory, e);
       if (failure instanceof StoreCorruptException corrupt) {
-        corruption = corrupt.found();
+        corruptFiles.add(corrupt.found());
       }
       throw failure;
     } finally {

@@ -35,10 +35,19 @@ public final class StagedRows implements AutoCloseable {
     this.directory = directory;
   }
 
-  /** Adds an entry. Keys must be added in strictly ascending order. */
+  /**
+   * Adds an entry. Keys must be added in strictly ascending order.
+   *
+   * <p>An applied record starts a file that is ingested last. Ingestion is not atomic, and a node
+   * that copies the shard takes this record as proof that the shard is complete.
+   */
   public void add(byte[] key, byte[] value) {
     try {
-      SstFileWriter writer = file == null ? open() : file;
+      boolean isAppliedRecord = RowKey.Kind.APPLIED.isKindOf(key);
+      if (isAppliedRecord) {
+        finish();
+      }
+      SstFileWriter writer = file == null ? open(isAppliedRecord ? "last-" : "") : file;
       writer.put(key, value);
       fileBytes += key.length + value.length;
       if (fileBytes >= FILE_BYTES) {
@@ -49,12 +58,12 @@ public final class StagedRows implements AutoCloseable {
     }
   }
 
-  private SstFileWriter open() throws RocksDBException {
+  private SstFileWriter open(String namePrefix) throws RocksDBException {
     SstFileWriter opened = new SstFileWriter(environment, settings.options());
     file = opened;
     fileBytes = 0;
     files++;
-    opened.open(directory.resolve("%06d%s".formatted(files, SUFFIX)).toString());
+    opened.open(directory.resolve("%s%06d%s".formatted(namePrefix, files, SUFFIX)).toString());
     return opened;
   }
 
@@ -94,7 +103,7 @@ public final class StagedRows implements AutoCloseable {
     }
   }
 
-  /** Creates hard links to the staged files and returns their paths in key order. */
+  /** Creates hard links to the staged files and returns their paths in ingestion order. */
   static List<String> links(Path directory) throws IOException {
     Path links = directory.resolve("links");
     Files.createDirectories(links);

@@ -3,6 +3,7 @@ package io.capstan.server.strong;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -12,12 +13,14 @@ import io.capstan.server.storage.CrashedRocks;
 import io.capstan.server.storage.RocksOptions;
 import io.capstan.server.storage.RocksProbe;
 import io.capstan.server.storage.RocksRowStore;
+import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.RowStore.KeyRange;
 import io.capstan.server.storage.RowStore.PageLimit;
 import io.capstan.server.storage.ShardKeys;
 import io.capstan.server.storage.StagedRows;
 import io.capstan.server.storage.StoreCorruptException;
+import io.capstan.server.storage.StoreException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -25,6 +28,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -101,6 +105,54 @@ class StagedSnapshotsTest {
     assertEquals(ROWS, countRows());
     assertArrayEquals(NEW_VALUE, store.get(other));
     assertTrue(store.damage().isPresent());
+  }
+
+  @Test
+  void removingOneCorruptFileDoesNotHideAnother() throws IOException {
+    corrupt();
+    RowKey other = new ShardKeys(1).row(1, ByteString.EMPTY);
+    byte[] value = new byte[2000 * ROWS];
+    new Random(1).nextBytes(value);
+    store.write(new RowStore.Batch().put(other.toBytes(), value));
+    store.flush();
+    CrashedRocks.damageLargestTable(directory.resolve("rows"));
+    assertThrows(StoreCorruptException.class, () -> store.get(other.toBytes()));
+    assertThrows(
+        StoreCorruptException.class,
+        () -> IntStream.range(0, ROWS).forEach(row -> store.get(key(row))));
+
+    Path empty = Files.createDirectory(directory.resolve("empty"));
+    store.replace(List.of(KEYS.row(1, ByteString.EMPTY), KEYS.applied()), empty);
+
+    assertTrue(store.damage().isPresent());
+    store.write(new RowStore.Batch().put(key(0), NEW_VALUE));
+    store.flush();
+  }
+
+  @Test
+  void aPartlyInstalledSnapshotHasNoAppliedRecordAndIsInstalledAgain() throws IOException {
+    Path staging = Files.createDirectory(directory.resolve("shard-0"));
+    try (var staged = new StagedRows(staging)) {
+      staged.add(key(0), NEW_VALUE);
+      staged.add(KEYS.applied().toBytes(), NEW_VALUE);
+      for (int keyspace = 1; keyspace <= 12; keyspace++) {
+        staged.add(KEYS.history(keyspace, ByteString.EMPTY).toBytes(), NEW_VALUE);
+        staged.finish();
+      }
+    }
+    Path late = staging.resolve("000012.sst");
+    byte[] content = Files.readAllBytes(late);
+    Files.write(late, new byte[0]);
+    var snapshots = new StagedSnapshots(FileOps.system(), directory);
+
+    assertThrows(StoreException.class, () -> snapshots.install(0, store));
+    assertNull(store.get(KEYS.applied().toBytes()));
+
+    Files.write(late, content);
+    snapshots.install(0, store);
+    assertEquals(1, countRows());
+    assertArrayEquals(NEW_VALUE, store.get(KEYS.applied().toBytes()));
+    assertArrayEquals(NEW_VALUE, store.get(KEYS.history(12, ByteString.EMPTY).toBytes()));
   }
 
   private void corrupt() throws IOException {
