@@ -21,12 +21,19 @@ final class KeyspaceLabels {
   /** Returns the label of a keyspace, whose name is empty for a request without one. */
   String of(String keyspace) {
     String label = labels.get(keyspace);
-    return label == null ? admit(keyspace) : label;
+    if (label != null) {
+      return label;
+    }
+    return isFull() ? labels.getOrDefault(keyspace, OTHER) : admit(keyspace);
+  }
+
+  private boolean isFull() {
+    // The extra entry is the label for requests without a keyspace.
+    return labels.size() >= KEYSPACES_MAX + 1;
   }
 
   private synchronized String admit(String keyspace) {
-    // The extra entry is the label for requests without a keyspace.
-    if (labels.size() < KEYSPACES_MAX + 1) {
+    if (!isFull()) {
       labels.put(keyspace, keyspace);
     }
     return labels.getOrDefault(keyspace, OTHER);
