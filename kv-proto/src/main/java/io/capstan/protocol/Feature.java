@@ -97,6 +97,10 @@ public enum Feature {
       10,
       "a write that keeps the expiry",
       "Writes that [keep the expiry](../expiry.md) are refused. `Keyspace.update` sends the remaining TTL instead, so each update can delay the expiry by its own latency, and detaches the row's lease."),
+  REPEATED_EXPIRY(
+      10,
+      "expiring a row again",
+      "If a transaction, split or merge stores a row just as it expires, a restarted replica can delete it earlier than the others, and the consistency check can report a difference."),
   IDEMPOTENCY_COPIES(
       10,
       "copying a transaction's idempotency key",

@@ -20,7 +20,10 @@ public final class EntryCodec {
    */
   private static final int FORMAT_2 = 2;
 
-  /** The format that adds kept expiries and copies of idempotency records. It stops release 3. */
+  /**
+   * The format that adds kept and repeated expiries, and copies of idempotency records. It stops
+   * release 3.
+   */
   public static final int FORMAT_MAX = 3;
 
   private EntryCodec() {}
@@ -31,6 +34,9 @@ public final class EntryCodec {
   }
 
   private static int formatOf(ShardEntry entry) {
+    if (entry.getRepeatsExpiry()) {
+      return FORMAT_MAX;
+    }
     for (int i = 0; i < entry.getCommandsCount(); i++) {
       if (needsFormat3(entry.getCommands(i))) {
         return FORMAT_MAX;

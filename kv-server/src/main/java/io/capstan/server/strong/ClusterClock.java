@@ -69,5 +69,6 @@ public final class ClusterClock implements ShardClock {
     if (cluster.get().supports(Feature.LEADER_AGE)) {
       entry.setLeaderAgeMillis(leaderAge.get().toMillis());
     }
+    entry.setRepeatsExpiry(cluster.get().supports(Feature.REPEATED_EXPIRY));
   }
 }

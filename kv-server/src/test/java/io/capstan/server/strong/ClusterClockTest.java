@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.log.v1.ShardEntry;
 import io.capstan.runtime.Threads;
 import io.capstan.server.ThreeHolders;
+import io.capstan.server.core.EntryCodec;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.replication.Await;
 import io.capstan.server.replication.clock.PeerClocks;
@@ -21,6 +22,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ClusterClockTest {
   private static final long NOW = 1_800_000_000_000L;
@@ -80,6 +83,21 @@ class ClusterClockTest {
     clock.stamp(ShardEntry.newBuilder(), () -> Duration.ZERO);
 
     assertEquals(before, nanos.get());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 1", "9, 2", "10, 3"})
+  void entriesHaveTheLatestFormatThatTheClusterAllows(int metadataFormat, int entryFormat) {
+    InstantSource local = () -> Instant.ofEpochMilli(NOW);
+    var peers = new PeerClocks(List::of, node -> new CompletableFuture<>(), local, () -> 0, timers);
+    var three = ThreeHolders.metadata();
+    var one = three.toBuilder().clearNodes().addNodes(three.getNodes(0)).setFormat(metadataFormat);
+    ShardEntry.Builder entry = ShardEntry.newBuilder();
+
+    new ClusterClock(local, peers, () -> new ClusterState(one.build()), () -> 0)
+        .stamp(entry, () -> Duration.ZERO);
+
+    assertEquals(entryFormat, EntryCodec.encode(entry.build())[0]);
   }
 
   /** Returns n1's clock once it has read the peers that answer. Elapsed time stands still. */

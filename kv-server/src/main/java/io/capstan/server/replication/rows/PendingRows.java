@@ -39,6 +39,7 @@ final class PendingRows implements Rows {
   private final RowStore store;
   private final ShardKeys keys;
   private final ExpiryIndex index;
+  private final boolean repeatsExpiry;
   // Never contains Effect.None.
   private final Map<RowKey, Effect> effects = new LinkedHashMap<>();
   // The stored expiry of each row read so far; 0 if the row is absent or never expires.
@@ -47,10 +48,11 @@ final class PendingRows implements Rows {
   // Histories and idempotency keys, by key prefix.
   private final Map<RowKey, PendingRecords> records = new HashMap<>();
 
-  PendingRows(RowStore store, ShardKeys keys, ExpiryIndex index) {
+  PendingRows(RowStore store, ShardKeys keys, ExpiryIndex index, boolean repeatsExpiry) {
     this.store = store;
     this.keys = keys;
     this.index = index;
+    this.repeatsExpiry = repeatsExpiry;
   }
 
   @Override
@@ -239,6 +241,9 @@ final class PendingRows implements Rows {
     int keyspace = rowKey.keyspaceIncarnation();
     long before = index.has(keyspace) ? storedExpiry(rowKey) : 0;
     if (before == after) {
+      if (after != 0 && repeatsExpiry) {
+        index.add(keyspace, after); // A commit or an import can store a row that has just expired.
+      }
       return;
     }
     if (before != 0) {

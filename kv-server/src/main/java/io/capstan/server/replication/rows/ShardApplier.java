@@ -130,7 +130,7 @@ public final class ShardApplier implements LogApplier {
       flushedSinceRestore = true;
     }
     ShardEntry commands = EntryCodec.decode(entry);
-    PendingRows rows = new PendingRows(store, keys, expiries);
+    PendingRows rows = new PendingRows(store, keys, expiries, commands.getRepeatsExpiry());
     List<WriteOutcome> outcomes = state.apply(commands, at.index(), rows);
     if (commands.getCommandsList().stream().anyMatch(Command::hasDropKeyspace)) {
       // publish first, so that readers see the drop rather than missing rows

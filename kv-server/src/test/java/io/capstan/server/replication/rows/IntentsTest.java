@@ -97,6 +97,22 @@ class IntentsTest {
     assertEquals(0, replica.digest().rows());
   }
 
+  @ParameterizedTest
+  @CsvSource({"true, false, 1", "true, true, 1", "false, false, 2", "false, true, 1"})
+  void aRowCommittedAsItExpiresIsDeletedRegardlessOfRestartsFromFormat3(
+      boolean format3, boolean restart, int rowsLeft) {
+    replica.one(Commands.in(Replica.KEYSPACE, Commands.withTtl(Commands.put("k", "1"), 10)));
+    replica.one(Commands.in(Replica.KEYSPACE, Commands.withTtl(Commands.put("later", "1"), 99)));
+    var commit = message().setResolve(prepare("0+")).setVersion(Commands.version(100, 5));
+
+    replica.apply(
+        Commands.entry(20, Command.newBuilder().setTransaction(commit).build()).toBuilder()
+            .setRepeatsExpiry(format3)
+            .build());
+
+    assertEquals(rowsLeft, (restart ? new Replica(store) : replica).digest().rows());
+  }
+
   @Test
   void aCommitWritesNothingToADroppedKeyspace() {
     long index = prepare("0+");
