@@ -145,7 +145,10 @@ public final class Handover {
               } else {
                 // Often the successor is shutting down too.
                 LOG.info(
-                    "{} did not take over leadership of {}: {}", to, group, reply.getException());
+                    "{} did not take over leadership of {}: {}",
+                    to,
+                    group,
+                    String.valueOf(reply.getException()));
               }
             });
   }

@@ -21,6 +21,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -166,13 +167,30 @@ final class RatisRpc implements RaftServerRpc, ServerFactory {
         request.getPreVote()
             ? group.division().properties().maxRpcTimeout().toLong(TimeUnit.NANOSECONDS)
             : group.campaigns().voteTimeout().toNanos();
-    var reply = send(header, RaftMethod.REQUEST_VOTE, request);
+    var reply =
+        request.getPreVote()
+            ? sendPreVote(request)
+            : send(header, RaftMethod.REQUEST_VOTE, request);
     links.loop().execute(() -> supervise(group, request, reply, links.loop().nanos() + timeout));
     RequestVoteReplyProto vote = await(reply);
     if (request.getPreVote() && vote.getServerReply().getSuccess()) {
       RatisInternals.awaitAllVotes(group.division());
     }
     return vote;
+  }
+
+  /**
+   * Repeats the request once if a silent connection is replaced, which saves an election timeout.
+   */
+  private CompletableFuture<RaftReply<RequestVoteReplyProto>> sendPreVote(
+      RequestVoteRequestProto request) {
+    RaftRpcRequestProto header = request.getServerRequest();
+    return send(header, RaftMethod.REQUEST_VOTE, request)
+        .exceptionallyCompose(
+            failure ->
+                failure instanceof TimeoutException
+                    ? send(header, RaftMethod.REQUEST_VOTE, request)
+                    : CompletableFuture.failedFuture(failure));
   }
 
   private void supervise(
