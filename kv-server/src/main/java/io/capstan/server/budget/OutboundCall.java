@@ -55,7 +55,8 @@ final class OutboundCall<Q, R> extends ServerCall<Q, R> {
 
   @Override
   public synchronized void sendMessage(R response) {
-    if (closed || call.isCancelled()) {
+    closed |= call.isCancelled(); // gRPC would log a status that follows no response.
+    if (closed) {
       return;
     }
     if (method.getType().serverSendsOneMessage()) {
