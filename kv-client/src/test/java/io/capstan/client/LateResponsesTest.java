@@ -13,6 +13,7 @@ import io.capstan.error.Failure;
 import io.capstan.runtime.Poll;
 import io.capstan.runtime.Ticker;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
@@ -148,6 +149,51 @@ final class LateResponsesTest {
     for (int node = 1; node <= 3; node++) {
       assertTrue(cluster.node(node).receivedCount() <= 1);
     }
+  }
+
+  @Test
+  void aLateRefusalToStayInOneShardDoesNotEndABatchThatMayNowSpanShards() throws Exception {
+    cluster.node(2).next(Behaviour.refuse(Failure.CROSS_SHARD));
+    List<WriteOp> deletes = List.of(WriteOp.delete(bytes("a")), WriteOp.delete(bytes("b")));
+    var write = client.keyspaceAsync("k").batchWrite(deletes).toCompletableFuture();
+    advanceUntil(() -> cluster.node(3).receivedCount() > 0);
+    lateResponse.complete(Behaviour.refuse(Failure.CROSS_SHARD));
+    advanceUntil(write::isDone);
+    done(write);
+  }
+
+  @Test
+  void aWriteThatTheLeaderLostIsSentAgainAfterHalfOfTheDeadline() throws Exception {
+    var write = overduePut();
+    ticker.advance(DEADLINE.dividedBy(2));
+    done(write);
+  }
+
+  @Test
+  void aLargeWriteIsRarelyRepeatedWhileTheLeaderHoldsIt() throws Exception {
+    cluster.node(1).always(Behaviour.silent());
+    var write = putWithin(Duration.ofSeconds(8), new byte[1 << 20]);
+    advanceUntil(write::isDone);
+    assertEquals(Failure.OUTCOME_UNKNOWN, failed(write).failure());
+    assertTrue(cluster.node(1).receivedCount() <= 2);
+    assertTrue(cluster.node(2).receivedCount() <= 3, cluster.node(2).receivedCount() + " hedges");
+  }
+
+  @Test
+  void aLateRefusalLetsAWriteChangeItsExpiredSession() throws Exception {
+    cluster.node(2).next(Behaviour.refuse(Failure.SESSION_EXPIRED));
+    var write = overduePut();
+    assertEquals(1, cluster.index(), "no new session while the first attempt may apply");
+    cluster.forgetSessions();
+    lateResponse.complete(Behaviour.honest());
+    advanceUntil(write::isDone);
+    done(write);
+    assertEquals(3, cluster.index(), "two sessions and one write");
+  }
+
+  private CompletableFuture<?> putWithin(Duration deadline, byte[] value) {
+    var options = RequestOptions.DEFAULT.withDeadline(deadline);
+    return client.keyspaceAsync("k").with(options).put(bytes("a"), value).toCompletableFuture();
   }
 
   /** Starts a put, and returns when it has been hedged. */

@@ -24,8 +24,9 @@ final class Backoff {
 
   static final long PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** The minimum delay while a node holds an attempt, since further rounds are then only hedges. */
-  static final long OVERDUE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final long OVERDUE_MILLIS_MIN = 200;
+  private static final long OVERDUE_MILLIS_MAX = 2_000;
+  private static final int HEDGED_BYTES_PER_MILLI = 64;
 
   /** The delay, outside the budget, while a migration may have frozen the request's slices. */
   static final long FROZEN_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -46,6 +47,15 @@ final class Backoff {
 
   Backoff(RandomGenerator random) {
     this.random = random;
+  }
+
+  /**
+   * Returns the minimum delay while a node holds an attempt, when further rounds are only hedges.
+   * It grows with the request, whose copies compete with that attempt for bandwidth.
+   */
+  static long overdueNanos(int requestBytes) {
+    return TimeUnit.MILLISECONDS.toNanos(
+        Math.min(OVERDUE_MILLIS_MIN + requestBytes / HEDGED_BYTES_PER_MILLI, OVERDUE_MILLIS_MAX));
   }
 
   /** Credits the retry budget for a new request. */

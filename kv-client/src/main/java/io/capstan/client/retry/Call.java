@@ -59,6 +59,7 @@ final class Call implements Exchange.Listener, IdWaiter {
   private final Reason reason = new Reason();
   private int attempts;
   private boolean levelRaised;
+  private boolean resentToHolder;
   private int rounds;
   private int probes;
   private int frozenRounds;
@@ -390,7 +391,9 @@ final class Call implements Exchange.Listener, IdWaiter {
   }
 
   private void attempt(Target target, ClusterView view) {
-    overdue.skipIn(callRoute);
+    if (!overdue.isEmpty()) {
+      skipHolders();
+    }
     Call second = hedgeCall;
     String hedgedAt = second == null || second.hasEnded() ? null : second.hedgeNodeId;
     if (hedgedAt != null) {
@@ -399,6 +402,18 @@ final class Call implements Exchange.Listener, IdWaiter {
     callRoute
         .next(view, target)
         .ifPresentOrElse(to -> send(view, target, to), () -> endRound(view));
+  }
+
+  /**
+   * Skips the nodes that hold an attempt. Once per call, a node that has held one for half of the
+   * deadline is asked again, in case the request or its response was lost within a live stream.
+   */
+  private void skipHolders() {
+    for (OverdueAttempts.Attempt open : overdue.all()) {
+      if (resentToHolder || !deadline.isHalfSpentSince(open.sentNanos())) {
+        callRoute.skip(open.node().getId());
+      }
+    }
   }
 
   private void endRound(ClusterView view) {
@@ -411,6 +426,7 @@ final class Call implements Exchange.Listener, IdWaiter {
 
   private void send(ClusterView view, Target target, Node to) {
     attempts++;
+    resentToHolder |= overdue.isHeldBy(to);
     write.routedBy(view);
     sentNanos = context.ticker.nanos();
     long limit = deadline.nodeTimeoutNanos(sentNanos);
@@ -473,8 +489,7 @@ final class Call implements Exchange.Listener, IdWaiter {
     boolean sent = state == Exchange.Cancelled.AFTER_IT_WAS_SENT;
     if (sent) {
       setOverdue(
-          overdue.with(
-              new OverdueAttempts.Attempt(callRoute.node(), exchange, levelRaised, answer)));
+          overdue.with(new OverdueAttempts.Attempt(callRoute.node(), exchange, sentNanos, answer)));
       context.limit.overdue();
     }
     if (timedOut) {
@@ -488,12 +503,19 @@ final class Call implements Exchange.Listener, IdWaiter {
   private void endedLate(OverdueAttempts.Attempt attempt) {
     setOverdue(overdue.without(attempt));
     callRoute.returnTo(attempt.node());
-    levelRaised = attempt.levelRaised();
+    OperationHeader sent = attempt.exchange().header();
+    levelRaised = sent.getLevel() != request.header().getLevel();
     ResponseFrame.Item answer;
     try {
       answer = attempt.answer().join();
     } catch (CompletionException broken) {
       lost(true, GrpcErrors.fromStatus(broken));
+      return;
+    }
+    if (sent.getSingleShard()
+        && !write.isSingleShard()
+        && answer.getOutcome().getError().getCode() == Failure.CROSS_SHARD.proto()) {
+      proceed(); // later attempts are no longer restricted to one shard
       return;
     }
     if (attempt.hasSucceeded()) {
@@ -544,8 +566,10 @@ final class Call implements Exchange.Listener, IdWaiter {
     }
     BooleanSupplier newLeader = callRoute.newRoundLater();
     backoffEndsEarly = () -> hasLateResult() || (atLeastMillis == 0 && newLeader.getAsBoolean());
-    long wait =
-        Math.max(backoffNanos(atLeastMillis), overdue.isEmpty() ? 0 : Backoff.OVERDUE_NANOS);
+    long wait = backoffNanos(atLeastMillis);
+    if (!overdue.isEmpty()) {
+      wait = Math.max(wait, Backoff.overdueNanos(request.operation().getSerializedSize()));
+    }
     context.live.backsOff(this);
     boolean refusedWrite = atLeastMillis > 0 && request.isWrite() && !write.mayHaveHappened();
     long until =

@@ -75,6 +75,11 @@ record Deadline(Ticker ticker, long startNanos, long retryEndNanos, long endNano
     return rounded < step ? endNanos - nowNanos : rounded;
   }
 
+  /** Returns true if half of the call's total time has passed since {@code sinceNanos}. */
+  boolean isHalfSpentSince(long sinceNanos) {
+    return ticker.nanos() - sinceNanos >= (endNanos - startNanos) / 2;
+  }
+
   long totalMillis() {
     return TimeUnit.NANOSECONDS.toMillis(retryEndNanos - startNanos);
   }

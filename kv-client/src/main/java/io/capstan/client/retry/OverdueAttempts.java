@@ -9,8 +9,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
- * The attempts of one call that have outlasted their hedge delay, at most one per node. They stay
- * open, so that a late response counts. Immutable.
+ * The attempts of one call that have outlasted their hedge delay. They stay open, so that a late
+ * response counts. Immutable.
  */
 record OverdueAttempts(List<Attempt> all) {
   static final OverdueAttempts NONE = new OverdueAttempts(List.of());
@@ -18,14 +18,10 @@ record OverdueAttempts(List<Attempt> all) {
   /**
    * A detached exchange.
    *
-   * @param levelRaised whether a SESSION read was sent at level STRONG
    * @param answer fails if the stream breaks
    */
   record Attempt(
-      Node node,
-      Exchange exchange,
-      boolean levelRaised,
-      CompletableFuture<ResponseFrame.Item> answer) {
+      Node node, Exchange exchange, long sentNanos, CompletableFuture<ResponseFrame.Item> answer) {
     boolean hasSucceeded() {
       return answer.isDone()
           && !answer.isCompletedExceptionally()
@@ -58,11 +54,9 @@ record OverdueAttempts(List<Attempt> all) {
             .reduce((first, next) -> first.hasSucceeded() ? first : next);
   }
 
-  /** Keeps the current round from sending the request to a node that already holds it. */
-  void skipIn(CallRoute route) {
-    if (!isEmpty()) {
-      all.forEach(attempt -> route.skip(attempt.node().getId()));
-    }
+  boolean isHeldBy(Node node) {
+    return !isEmpty()
+        && all.stream().anyMatch(attempt -> attempt.node().getId().equals(node.getId()));
   }
 
   void cancel() {

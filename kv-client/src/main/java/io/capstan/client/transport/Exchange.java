@@ -128,7 +128,7 @@ public final class Exchange {
     }
   }
 
-  OperationHeader header() {
+  public OperationHeader header() {
     return header;
   }
 
