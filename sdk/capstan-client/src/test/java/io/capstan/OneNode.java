@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** A cluster of one node in this process, with four shards. */
 final class OneNode implements AutoCloseable {
@@ -28,6 +29,15 @@ final class OneNode implements AutoCloseable {
   }
 
   static OneNode start(Path directory, Seams seams) throws IOException {
+    OneNode node = launch(directory, seams);
+    try (Capstan client = Capstan.open(node.address)) {
+      client.connect(Duration.ofSeconds(30));
+    }
+    return node;
+  }
+
+  /** Starts the node without waiting until it serves. */
+  static OneNode launch(Path directory, Seams seams, String... extraFlags) throws IOException {
     int port = UnusedPorts.one();
     String address = "127.0.0.1:" + port;
     List<String> flags =
@@ -43,11 +53,11 @@ final class OneNode implements AutoCloseable {
             "--eventual-clock-skew-max=1h",
             "--raft-first-election-timeout-min=50ms",
             "--raft-first-election-timeout-max=100ms");
-    Node node = new Node(ServerConfig.ofFlags(flags), seams);
+    Node node =
+        new Node(
+            ServerConfig.ofFlags(Stream.concat(flags.stream(), Stream.of(extraFlags)).toList()),
+            seams);
     node.start();
-    try (Capstan client = Capstan.open(address)) {
-      client.connect(Duration.ofSeconds(30));
-    }
     return new OneNode(node, address);
   }
 
@@ -64,7 +74,11 @@ final class OneNode implements AutoCloseable {
 
   /** Makes a keyspace that keeps all its history, at any cluster. */
   static void createWithHistory(String address, String keyspace, boolean hashTags) {
-    try (CapstanClient operator = CapstanClient.builder().seeds(address).build()) {
+    createWithHistory(CapstanClient.builder().seeds(address), keyspace, hashTags);
+  }
+
+  static void createWithHistory(CapstanClient.Builder client, String keyspace, boolean hashTags) {
+    try (CapstanClient operator = client.build()) {
       Retention all = Retention.getDefaultInstance();
       Await.until(
           "all members know of histories",

@@ -1,5 +1,7 @@
 package io.capstan;
 
+import io.capstan.runtime.Poll;
+import io.capstan.runtime.Ticker;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.transport.PlaintextChannels;
 import io.grpc.ManagedChannel;
@@ -10,21 +12,31 @@ import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Stands between a client and a node, and can lose what is asked, or the answers. */
 final class Proxy implements ChannelFactory {
   private final ServerSocket listener;
   private final int nodePort;
-  private final PlaintextChannels channels = new PlaintextChannels(1);
+  private final ChannelFactory channels;
   private final List<Closeable> open = new CopyOnWriteArrayList<>();
   private volatile boolean mute;
   private volatile boolean drop;
+  private volatile boolean throttled;
+  private volatile int lastDropped;
+  private final AtomicInteger connections = new AtomicInteger();
 
   Proxy(String address) throws IOException {
+    this(address, new PlaintextChannels(1));
+  }
+
+  Proxy(String address, ChannelFactory channels) throws IOException {
+    this.channels = channels;
     this.nodePort = Integer.parseInt(address.substring(address.indexOf(':') + 1));
-    this.listener = new ServerSocket(0);
+    this.listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     start(this::accept);
   }
 
@@ -36,6 +48,20 @@ final class Proxy implements ChannelFactory {
   /** From now on nothing arrives. */
   void drop() {
     drop = true;
+  }
+
+  /** Silently drops the established connections, but not later ones. */
+  void dropEstablished() {
+    lastDropped = connections.get();
+  }
+
+  /** Limits the requests of each connection to 80 KiB per second. */
+  void throttle() {
+    throttled = true;
+  }
+
+  int connections() {
+    return connections.get();
   }
 
   /** Connections begin anew, and answers arrive. */
@@ -52,17 +78,22 @@ final class Proxy implements ChannelFactory {
     while (true) {
       Socket client = listener.accept();
       Socket node = new Socket(InetAddress.getLoopbackAddress(), nodePort);
+      int number = connections.incrementAndGet();
       open.add(client);
       open.add(node);
-      start(() -> copy(client.getInputStream(), node.getOutputStream(), false));
-      start(() -> copy(node.getInputStream(), client.getOutputStream(), true));
+      start(() -> copy(client.getInputStream(), node.getOutputStream(), false, number));
+      start(() -> copy(node.getInputStream(), client.getOutputStream(), true, number));
     }
   }
 
-  private void copy(InputStream from, OutputStream to, boolean answers) throws IOException {
+  private void copy(InputStream from, OutputStream to, boolean answers, int number)
+      throws IOException {
     byte[] bytes = new byte[8192];
     for (int read = from.read(bytes); read >= 0; read = from.read(bytes)) {
-      if (answers ? !mute : !drop) {
+      if (throttled && !answers) {
+        var unused = new Poll(Ticker.system(), Duration.ofMillis(100)).pause();
+      }
+      if (number > lastDropped && (answers ? !mute : !drop)) {
         to.write(bytes, 0, read);
         to.flush();
       }

@@ -2,6 +2,7 @@ package io.capstan.server.transport;
 
 import io.capstan.limits.Limits;
 import io.capstan.runtime.Threads;
+import io.capstan.runtime.Ticker;
 import io.capstan.server.budget.BudgetedPort;
 import io.capstan.server.budget.GrpcMemory;
 import io.capstan.server.config.HostPort;
@@ -113,6 +114,7 @@ public final class NettyServers implements ServerFactory {
   private void accept(ChannelHandlerContext listening, Channel connection) {
     accepted.accept(connection);
     budget.accepted(connection);
+    connection.pipeline().addFirst(new UploadHeartbeat(Ticker.system()));
     listening.fireChannelRead(connection);
   }
 
