@@ -103,8 +103,12 @@ public final class GrpcPeerClient implements PeerClient {
 
   @Override
   public CompletionStage<Long> clock(String nodeId) {
+    return clock(nodeId, timeouts.termCheck());
+  }
+
+  private CompletionStage<Long> clock(String nodeId, Duration timeout) {
     ClockRequest request = ClockRequest.newBuilder().setClusterId(greeting.clusterId()).build();
-    return member(nodeId, PeerGrpc.getClockMethod(), request, timeouts.termCheck())
+    return member(nodeId, PeerGrpc.getClockMethod(), request, timeout)
         .thenApply(ClockResponse::getMillis);
   }
 
@@ -159,7 +163,41 @@ public final class GrpcPeerClient implements PeerClient {
 
   @Override
   public CompletionStage<ProposeResponse> propose(String nodeId, ProposeRequest request) {
-    return member(nodeId, PeerGrpc.getProposeMethod(), request, timeouts.peerCall());
+    if (request.getCommand().isEmpty()
+        || timeouts.requestDeadlineMax().compareTo(timeouts.peerCall()) <= 0) {
+      return member(nodeId, PeerGrpc.getProposeMethod(), request, timeouts.peerCall());
+    }
+    // Unlike a poll, a change needs several syncs, which may be slow.
+    CompletableFuture<ProposeResponse> result = new CompletableFuture<>();
+    forward(
+        member(nodeId, PeerGrpc.getProposeMethod(), request, timeouts.requestDeadlineMax()),
+        result);
+    failWhenSilent(nodeId, result);
+    return result;
+  }
+
+  /** Probes a node while a call is open, and fails the call if a probe goes unanswered. */
+  private void failWhenSilent(String nodeId, CompletableFuture<?> call) {
+    Duration interval = timeouts.peerCall().dividedBy(2);
+    CompletableFuture.delayedExecutor(interval.toNanos(), TimeUnit.NANOSECONDS, Runnable::run)
+        .execute(() -> probe(nodeId, call, interval));
+  }
+
+  private void probe(String nodeId, CompletableFuture<?> call, Duration timeout) {
+    if (call.isDone()) {
+      return;
+    }
+    clock(nodeId, timeout)
+        .whenComplete(
+            (millis, failure) -> {
+              if (failure != null && CapstanException.from(failure).failure().mayPass()) {
+                call.completeExceptionally(
+                    CapstanException.of(
+                        Failure.DEADLINE_EXCEEDED, "node " + nodeId + " has stopped responding"));
+              } else {
+                failWhenSilent(nodeId, call);
+              }
+            });
   }
 
   @Override

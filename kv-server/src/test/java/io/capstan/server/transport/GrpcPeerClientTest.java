@@ -29,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -215,6 +216,21 @@ class GrpcPeerClientTest {
   }
 
   @Test
+  @Tag("slow")
+  void aSlowProposalWaitsForAsLongAsTheLeaderResponds() throws Exception {
+    client = client(Duration.ofSeconds(3), Duration.ofMinutes(10));
+    FakePeer peer = new FakePeer(greeting("demo", "n2"));
+    members.put("n2", start(peer, 0));
+    awaitAnswer();
+    peer.silent(true);
+    var slow = client.propose("n2", PROPOSAL).toCompletableFuture();
+    failure(client.propose("n2", ProposeRequest.getDefaultInstance())); // a poll times out
+    assertFalse(slow.isDone());
+    peer.onClock = () -> {};
+    assertEquals(Failure.DEADLINE_EXCEEDED, failure(slow).failure());
+  }
+
+  @Test
   void aCallThatTimesOutGivesTheConnectionUp() throws Exception {
     client = client(Duration.ofMillis(500));
     FakePeer peer = new FakePeer(greeting("demo", "n2"));
@@ -237,9 +253,13 @@ class GrpcPeerClientTest {
   }
 
   private PeerClient client(Duration timeout) {
+    return client(timeout, timeout);
+  }
+
+  private PeerClient client(Duration timeout, Duration requestMax) {
     Timeouts timeouts =
         new Timeouts(
-            timeout, timeout, timeout, timeout, false, timeout, timeout, timeout, timeout, LONG);
+            requestMax, timeout, timeout, timeout, false, timeout, timeout, timeout, timeout, LONG);
     return new GrpcPeerClient(
         channels,
         () -> Map.copyOf(members),
