@@ -40,6 +40,7 @@ public final class GrpcMemory {
     this.streamBuffers =
         pool("partly received stream messages", directBytes / 3, /* heapWeight= */ 0);
     this.responses = pool("unsent responses", either / 4, /* heapWeight= */ 1);
+    HeapCeiling.reclaimFrom(this);
   }
 
   public static GrpcMemory ofThisProcess() {
@@ -57,7 +58,7 @@ public final class GrpcMemory {
     return calls.used() + requests.used() + streamBuffers.used() + responses.used();
   }
 
-  private void evictStalledCalls() {
+  void evictStalledCalls() {
     long now = ticker.nanos();
     long last = lastEvictionNanos.get();
     if (now - last >= EVICTION_INTERVAL_NANOS && lastEvictionNanos.compareAndSet(last, now)) {

@@ -1,5 +1,9 @@
 package io.capstan.server.budget;
 
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -10,11 +14,25 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class HeapCeiling {
   private static final long LIMIT = Math.max(48 << 20, Runtime.getRuntime().maxMemory() / 2);
   private static final AtomicLong USED = new AtomicLong();
+  private static final Set<GrpcMemory> RECLAIMABLE =
+      Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
   private HeapCeiling() {}
 
+  /** Registers pools whose stalled calls have no deadline, and could hold the whole limit. */
+  static void reclaimFrom(GrpcMemory memory) {
+    RECLAIMABLE.add(memory);
+  }
+
+  /**
+   * Returns true if the bytes fit. Otherwise, it ends stalled gRPC calls to make room for a retry.
+   */
   public static boolean hasRoom(long bytes) {
-    return USED.get() + bytes <= LIMIT;
+    boolean fits = USED.get() + bytes <= LIMIT;
+    if (!fits) {
+      new ArrayList<>(RECLAIMABLE).forEach(GrpcMemory::evictStalledCalls);
+    }
+    return fits;
   }
 
   /** Counts memory that a budget has granted or, if {@code bytes} is negative, taken back. */

@@ -1,6 +1,7 @@
 package io.capstan.server.budget;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -181,10 +182,26 @@ class GrpcMemoryTest {
     refusedUntilTheStallTimeout(KeyValueGrpc.getGetMethod(), GetRequest.getDefaultInstance());
   }
 
+  @Test
+  void stalledCallsLoseTheirMemoryToOtherFrontEnds() throws IOException {
+    stall("Get", 8, 0);
+    Await.until("all gets are answered", () -> gets.get() == 8);
+    nanos.addAndGet(TimeUnit.SECONDS.toNanos(6));
+
+    assertFalse(HeapCeiling.hasRoom(Runtime.getRuntime().maxMemory()));
+
+    Await.until("the responses are discarded", () -> memory.responses.used() == 0);
+    assertEquals(1, memory.connections.size(), "connections that the keepalive has not closed");
+  }
+
   private <Q> void refusedUntilTheStallTimeout(MethodDescriptor<Q, ?> method, Q request) {
     assertEquals("OVERLOADED", Await.result(call(method, request)));
     nanos.addAndGet(TimeUnit.SECONDS.toNanos(6));
     Await.until("a retry succeeds", () -> Await.result(call(method, request)).equals("OK"));
+    assertEquals(
+        sockets.size() + 1,
+        memory.connections.size(),
+        "connections that the keepalive has not closed");
   }
 
   @Test
