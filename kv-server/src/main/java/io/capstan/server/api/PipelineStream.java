@@ -361,7 +361,11 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
 
     @Override
     public ResponseFrame frame(List<ResponseFrame.Item> items, int bytes) {
-      items.forEach(item -> intake.sent(PackedItems.operations(item)));
+      int operations = 0;
+      for (ResponseFrame.Item item : items) {
+        operations += PackedItems.operations(item);
+      }
+      intake.sent(operations);
       backlog.sent(items.size(), bytes);
       intake.releaseMemory(); // before the client learns that it may send more
       return ResponseFrame.newBuilder()
