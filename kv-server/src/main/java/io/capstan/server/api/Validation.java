@@ -43,9 +43,9 @@ final class Validation {
     }
   }
 
-  /** Rejects an overlong name. Other invalid names are reported as unknown, with a suggestion. */
+  /** Rejects a name that is too long to quote. Other invalid names are reported as unknown. */
   private static void keyspace(String name) {
-    if (name.length() > Limits.KEYSPACE_NAME_MAX) {
+    if (name.length() > NAME_MAX) {
       Limits.checkKeyspaceName(name);
     }
   }

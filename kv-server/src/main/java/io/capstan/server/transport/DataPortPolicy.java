@@ -12,7 +12,6 @@ import io.capstan.v1.GetResponse;
 import io.capstan.v1.KeyValueGrpc;
 import io.capstan.v1.ListConflictsResponse;
 import io.capstan.v1.ListUsersResponse;
-import io.capstan.v1.ReadCheckpointResponse;
 import io.capstan.v1.ReadMergesResponse;
 import io.capstan.v1.ScanResponse;
 import io.capstan.v1.TransactResponse;
@@ -28,6 +27,10 @@ final class DataPortPolicy implements PortPolicy {
    */
   private static final long CONTROL_BYTES_MAX = 1 << 20;
 
+  /** Room for a list of about 40,000 files. */
+  private static final long CHECKPOINT_BYTES_MAX = 4 << 20;
+
+  /** The reads that are cheap to retry. A refused ReadCheckpoint would restart a backup's copy. */
   private static final Set<Class<?>> READS =
       Set.of(
           GetResponse.class,
@@ -38,7 +41,6 @@ final class DataPortPolicy implements PortPolicy {
           ListUsersResponse.class,
           ListConflictsResponse.class,
           ReadMergesResponse.class,
-          ReadCheckpointResponse.class,
           CopyMetadataResponse.class);
 
   @Override
@@ -58,6 +60,9 @@ final class DataPortPolicy implements PortPolicy {
 
   @Override
   public long parsedBytesMax(MethodDescriptor<?, ?> method) {
+    if (method.equals(PeerGrpc.getShareCheckpointMethod())) {
+      return CHECKPOINT_BYTES_MAX;
+    }
     return KeyValueGrpc.SERVICE_NAME.equals(method.getServiceName())
             || method.equals(PeerGrpc.getReplicateMethod())
         ? Long.MAX_VALUE

@@ -586,6 +586,22 @@ class DataServiceTest {
         client.frames.element().getItems(0).getOutcome().getError().getMessage());
   }
 
+  @Test
+  void aSlightlyOverlongKeyspaceNameIsUnknown() {
+    var frame = frame(0);
+    frame.getItemsBuilder(0).getHeaderBuilder().setKeyspace("k".repeat(65));
+    Client client = new Client();
+    ClientCall<RequestFrame, ResponseFrame> call = open(client);
+    call.request(FRAME_ITEMS);
+    call.sendMessage(frame.build());
+    call.halfClose();
+
+    assertEquals(Status.Code.OK, Await.result(client.closed).getCode());
+    assertEquals(
+        Failure.KEYSPACE_UNKNOWN,
+        Failure.of(client.frames.element().getItems(0).getOutcome().getError().getCode()));
+  }
+
   /** Returns a channel to the service on a real port, with the smallest memory budget. */
   private ManagedChannel overNetty() {
     var memory = new GrpcMemory(0, 0, () -> 0);

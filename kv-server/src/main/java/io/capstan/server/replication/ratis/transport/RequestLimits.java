@@ -16,18 +16,22 @@ import java.io.IOException;
 import java.io.InputStream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 
-/** The limits on the memory of a parsed Raft request, which are far above what any peer sends. */
+/** The limits on the memory of a parsed Raft request, which are above what any peer sends. */
 final class RequestLimits {
-  private static final long PARSED_BYTES_MAX = 24 << 20;
+  private static final long FRAME_BYTES_MAX = 24 << 20;
+
+  /** Leaders of releases 1 and 2 send 5 MiB at once, and the smallest entries grow sevenfold. */
+  private static final long APPEND_BYTES_MAX = 40 << 20;
+
   private static final int FRAME_MESSAGES_MAX = 1 << 15;
 
   /** The size up to which a body is parsed unchecked. Only log entries make a larger one. */
   private static final int SMALL_BODY_BYTES = 64 << 10;
 
   private static final BoundedParser<RaftFrame> FRAMES =
-      new BoundedParser<>(RaftGrpc.getExchangeMethod(), PARSED_BYTES_MAX);
+      new BoundedParser<>(RaftGrpc.getExchangeMethod(), FRAME_BYTES_MAX);
   private static final ParsedSize APPEND_ENTRIES =
-      new ParsedSize(appendEntriesType(), PARSED_BYTES_MAX);
+      new ParsedSize(appendEntriesType(), APPEND_BYTES_MAX);
 
   private RequestLimits() {}
 
