@@ -89,7 +89,9 @@ public final class Logging {
     // Keep entries that unauthenticated callers can trigger out of the main log.
     audit.setAdditive(false);
     if (config.audit() != LogConfig.AuditOutput.STDOUT) {
-      audit.addAppender(files(context, config, directory, sizeCheckInterval, "audit"));
+      // Event loops log refusals and must not hang with the disk. Actions wait for their copy.
+      audit.addAppender(
+          new StallTolerantAppender(files(context, config, directory, sizeCheckInterval, "audit")));
       // A copy that rotates separately, so that no number of refusals can displace an action.
       var actions = files(context, config, directory, sizeCheckInterval, "audit-actions");
       actions.addFilter(withoutRefusals());

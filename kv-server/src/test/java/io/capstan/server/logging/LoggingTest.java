@@ -16,9 +16,11 @@ import io.capstan.server.config.LogConfig;
 import io.capstan.server.config.LogConfig.AuditOutput;
 import io.capstan.server.config.LogConfig.Format;
 import io.capstan.server.config.LogConfig.Level;
+import io.capstan.server.replication.Await;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,9 +30,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -66,6 +70,23 @@ class LoggingTest {
     assertEquals("node n1 says \"hello\"\nand more", event.get("formattedMessage"));
     assertEquals("INFO", event.get("level"));
     assertEquals("io.capstan.server.Example", event.get("loggerName"));
+  }
+
+  @Test
+  @Tag("slow")
+  void aRefusalDoesNotWaitForAHungAuditLog() throws IOException, InterruptedException {
+    String file = directory.resolve("audit.log").toString();
+    assertEquals(0, new ProcessBuilder("mkfifo", file).start().waitFor());
+    try (var unusedReader = new RandomAccessFile(file, "rw")) {
+      configure(Level.INFO, Format.JSON);
+      String moreThanAPipeHolds = "x".repeat(2 << 20);
+
+      var logged =
+          CompletableFuture.runAsync(
+              () -> context.getLogger(Audit.LOGGER).warn(moreThanAPipeHolds));
+
+      Await.until("the caller continues", logged::isDone);
+    }
   }
 
   @Test
