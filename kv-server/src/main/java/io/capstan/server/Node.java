@@ -93,8 +93,8 @@ public final class Node implements AutoCloseable {
   /** Submits the tasks together, so that each thread wakes once. They fail independently. */
   private void submitPeriodicTasks() {
     if (parts.runtime.diskStalls().isStalled()) {
-      parts.liveness
-          .beat(); // The tasks may be waiting for the disk, which a restart would not fix.
+      // The tasks may be waiting for the disk, which a restart would not fix.
+      parts.liveness.beat();
     }
     List.<Runnable>of(
             this::runHousekeeping,

@@ -34,7 +34,7 @@ public final class Candidacy {
   /**
    * Returns true if the replica has held its role for at least the minimum election timeout. Until
    * then it must not start an early election or transfer leadership, because Ratis may still be
-   * finishing an earlier election (protocols.md R3, open risk).
+   * finishing an earlier election.
    */
   public static boolean hasStableRole(RaftServer.Division replica) {
     return role(replica).getRoleElapsedTimeMs() >= replica.properties().minRpcTimeoutMs();

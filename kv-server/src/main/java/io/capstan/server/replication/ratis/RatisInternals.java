@@ -63,6 +63,11 @@ public final class RatisInternals {
     return Optional.ofNullable(follower).map(state -> (Timestamp) get(state, "lastRpcTime"));
   }
 
+  /** Returns a candidate's election, or null. Every change of role ends the election. */
+  static @Nullable Object election(RaftServer.Division replica) {
+    return ((AtomicReference<?>) get(get(replica, "role"), "leaderElection")).get();
+  }
+
   static Object get(Object target, String name) {
     try {
       return field(target, name).get(target);
@@ -71,9 +76,9 @@ public final class RatisInternals {
     }
   }
 
-  static void set(Object target, String name, long value) {
+  static void set(Object target, String name, Object value) {
     try {
-      field(target, name).setLong(target, value);
+      field(target, name).set(target, value);
     } catch (ReflectiveOperationException e) {
       throw unusable(name, e);
     }

@@ -61,8 +61,7 @@ final class RatisProperties {
     RaftServerConfigKeys.setStagingTimeout(properties, duration(timeouts.max().multipliedBy(5)));
     // A leader that can send but not receive steps down, and its vote requests would then disrupt
     // the others, so it waits out their longest election delay. ElectionTimer ends the wait as soon
-    // as
-    // a majority answers the former leader. A leader also steps down after a JVM pause
+    // as a majority answers the former leader. A leader also steps down after a JVM pause
     // longer than this (handleJvmPause in Ratis). Safety does not depend on that: there are no
     // leader leases, and STRONG reads confirm leadership.
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(

@@ -1,5 +1,6 @@
 package io.capstan.server.replication.ratis.host;
 
+import io.capstan.server.replication.ratis.ElectionGuard;
 import io.capstan.server.replication.ratis.Handover;
 import io.capstan.server.replication.ratis.RaftGroup;
 import io.capstan.server.replication.ratis.RatisInternals;
@@ -161,8 +162,11 @@ final class RatisRpc implements RaftServerRpc, ServerFactory {
     RaftGroup group =
         requests
             .group(header.getRaftGroupId())
-            .filter(open -> !request.getPreVote() || open.campaigns().mayCampaign())
-            .orElseThrow(() -> new IOException("the replica does not campaign now"));
+            .orElseThrow(() -> new IOException("the group is not open"));
+    ElectionGuard.install(group.division());
+    if (request.getPreVote() && !group.campaigns().mayCampaign()) {
+      throw new IOException("the replica does not campaign now");
+    }
     long timeout =
         request.getPreVote()
             ? group.division().properties().maxRpcTimeout().toLong(TimeUnit.NANOSECONDS)
