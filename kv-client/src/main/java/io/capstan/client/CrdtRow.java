@@ -132,6 +132,10 @@ public final class CrdtRow {
         result);
   }
 
+  CrdtRow withDeadline(Duration deadline) {
+    return new CrdtRow(rows.with(rows.options().withDeadline(deadline)), writer, key);
+  }
+
   AsyncKeyspace rows() {
     return rows;
   }

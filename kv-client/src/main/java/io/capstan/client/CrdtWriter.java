@@ -1,7 +1,9 @@
 package io.capstan.client;
 
 import io.capstan.runtime.Randoms;
+import io.capstan.runtime.Ticker;
 import java.time.InstantSource;
+import java.util.concurrent.ScheduledExecutorService;
 
 /**
  * The state that one client keeps about its own updates to CRDTs (protocols.md Q10). Thread-safe.
@@ -10,8 +12,8 @@ record CrdtWriter(EntryIds ids, RunningTotals totals) {
   /** The number of CRDTs of each kind that a client remembers. Others get a new writer identity. */
   static final int REMEMBERED_MAX = 65_536;
 
-  CrdtWriter(InstantSource clock) {
-    this(new EntryIds(), new RunningTotals(clock));
+  CrdtWriter(InstantSource clock, Ticker ticker, ScheduledExecutorService timers) {
+    this(new EntryIds(), new RunningTotals(clock, ticker, timers));
   }
 
   /** Returns a random start for a sequence of ids, far from both ends of the range. */

@@ -9,6 +9,7 @@ import io.capstan.error.Failure;
 import io.capstan.ring.PartKey;
 import io.capstan.v1.CrdtUpdate;
 import java.time.Duration;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -67,14 +68,18 @@ final class RunningTotal {
     return total;
   }
 
-  CompletionStage<?> write(CrdtRow counter, long sum, long nowMillis, Duration lease) {
+  CompletionStage<?> write(
+      CrdtRow counter, long sum, CounterBatch batch, long nowMillis, Duration lease) {
     long until = Math.max(requestedUntilMillis, nowMillis + lease.toMillis());
     return send(counter, sum, until)
         .whenComplete(
             (settled, thrown) -> {
               Failure failure = thrown == null ? null : CapstanException.from(thrown).failure();
-              if (failure == null || !failure.definite()) {
-                total = sum; // even if unknown, so that the next write includes it
+              OptionalLong timedOut = batch.stopTimeouts();
+              boolean refused = failure != null && failure.definite();
+              if (!refused || timedOut.isPresent()) {
+                // The next write includes every addition whose caller got an unknown outcome.
+                total = refused ? timedOut.orElseThrow() : sum;
                 isUncertain = failure != null;
                 requestedUntilMillis = until;
                 // A renewal that replicas may lose would let them fold a total that is still in

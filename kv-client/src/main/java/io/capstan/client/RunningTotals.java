@@ -2,8 +2,11 @@ package io.capstan.client;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
-import io.capstan.error.CapstanException;
+import io.capstan.client.CounterBatch.Addition;
+import io.capstan.client.routing.ClusterView;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Sweeper;
+import io.capstan.runtime.Ticker;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -11,25 +14,34 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledExecutorService;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A client's running totals for CRDT counters. Each total has one write in flight, which covers all
  * additions that waited for it. Additions in different sessions or with different quorums use
  * separate totals while they overlap. Thread-safe.
+ *
+ * <p>A waiting addition needs no timer: the write ahead of it has the same timeout, counted from an
+ * earlier call.
  */
 final class RunningTotals {
+  private static final long SWEEP_MILLIS = 10;
+  private static final long WRITE_NANOS_MIN = Duration.ofMillis(1).toNanos();
+
   private final InstantSource clock;
+  private final Ticker ticker;
+  private final Set<CounterBatch> sharedWrites = ConcurrentHashMap.newKeySet();
+  private final Sweeper sweeper;
 
   @GuardedBy("this")
   private final Map<Counter, List<Lane>> lanes = new LinkedHashMap<>(16, 0.75f, true);
 
   private record Counter(String keyspace, ByteString key) {}
-
-  private record Addition(
-      CrdtRow counter, long delta, Duration lease, CompletableFuture<Void> promise) {}
 
   /** A running total and the additions that wait for it. Guarded by the enclosing instance. */
   private static final class Lane {
@@ -44,14 +56,23 @@ final class RunningTotals {
     }
   }
 
-  RunningTotals(InstantSource clock) {
+  RunningTotals(InstantSource clock, Ticker ticker, ScheduledExecutorService timers) {
     this.clock = clock;
+    this.ticker = ticker;
+    this.sweeper =
+        new Sweeper(
+            timers,
+            SWEEP_MILLIS,
+            () -> !sharedWrites.isEmpty(),
+            () -> sharedWrites.forEach(batch -> batch.expire(ticker.nanos())));
   }
 
   CompletionStage<Void> add(CrdtRow counter, long delta, Duration lease) {
-    Addition addition = new Addition(counter, delta, lease, new CompletableFuture<>());
+    Addition addition;
     Lane lane;
     synchronized (this) {
+      long deadline = ticker.nanos() + counter.rows().deadline().toNanos();
+      addition = new Addition(counter, delta, lease, deadline, new CompletableFuture<>());
       lane = lane(counter);
       lane.waiting.add(addition);
       if (lane.isSending) {
@@ -114,44 +135,58 @@ final class RunningTotals {
 
   /** Writes the new total. Failures go to the additions' futures, not the returned stage. */
   private CompletionStage<Void> write(RunningTotal total, List<Addition> additions) {
-    Addition first = additions.get(0);
-    return first
+    return additions
+        .get(0)
         .counter()
         .rows()
         .view()
-        .thenCompose(
-            view -> {
-              long now = clock.millis();
-              long sum = total.resume(first.counter(), view, now);
-              for (Addition addition : additions) {
-                try {
-                  sum = Math.addExact(sum, addition.delta());
-                } catch (ArithmeticException e) {
-                  end(
-                      addition,
-                      CapstanException.of(
-                          Failure.LIMIT_EXCEEDED,
-                          "the counter would overflow the range -2^63 to 2^63-1"));
-                }
-              }
-              return total.write(first.counter(), sum, now, first.lease());
-            })
-        .handle(
-            (done, failure) -> {
-              additions.forEach(addition -> end(addition, failure));
+        .thenCompose(view -> write(total, additions, view))
+        .exceptionally(
+            failure -> {
+              additions.forEach(addition -> addition.complete(failure));
               return null;
             });
   }
 
-  /** Completes an addition. A failure has no retry handle, as later writes replace the total. */
-  private static void end(Addition addition, @Nullable Throwable failure) {
-    if (failure == null) {
-      addition.promise().complete(null);
-    } else {
-      CapstanException cause = CapstanException.from(failure);
-      addition
-          .promise()
-          .completeExceptionally(CapstanException.of(cause.failure(), cause.error().getMessage()));
+  private CompletionStage<Void> write(
+      RunningTotal total, List<Addition> additions, ClusterView view) {
+    Addition first = additions.get(0);
+    long nowMillis = clock.millis();
+    long nowNanos = ticker.nanos();
+    long sum = total.resume(first.counter(), view, nowMillis);
+    long timeoutNanos = 0;
+    CounterBatch batch = new CounterBatch();
+    for (Addition addition : additions) {
+      if (addition.deadlineNanos() - nowNanos <= 0) {
+        addition.fail(
+            Failure.UNAVAILABLE,
+            "the addition was not sent, because an earlier write of the counter lasted until its deadline; try again");
+        continue;
+      }
+      try {
+        sum = Math.addExact(sum, addition.delta());
+        batch.add(addition, sum);
+        timeoutNanos = Math.max(WRITE_NANOS_MIN, addition.deadlineNanos() - nowNanos);
+      } catch (ArithmeticException e) {
+        addition.fail(
+            Failure.LIMIT_EXCEEDED, "the counter would overflow the range -2^63 to 2^63-1");
+      }
     }
+    if (timeoutNanos == 0) {
+      return CompletableFuture.completedFuture(null);
+    }
+
+    CrdtRow counter = first.counter().withDeadline(Duration.ofNanos(timeoutNanos));
+    CompletionStage<?> written = total.write(counter, sum, batch, nowMillis, first.lease());
+    if (additions.size() > 1) {
+      sharedWrites.add(batch);
+      sweeper.soon();
+    }
+    return written.handle(
+        (done, failure) -> {
+          sharedWrites.remove(batch);
+          batch.complete(failure);
+          return null;
+        });
   }
 }

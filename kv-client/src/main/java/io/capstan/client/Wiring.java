@@ -105,7 +105,7 @@ final class Wiring implements AutoCloseable {
     this.token = new HeldToken(settings.session());
     this.ticker = ticker;
     this.clock = clock;
-    this.crdts = new CrdtWriter(clock);
+    this.crdts = new CrdtWriter(clock, ticker, scheduler);
     this.conflictBackoff = new ConflictBackoff(random);
     this.healths = new NodeHealths(ticker, settings.nodes());
     this.nodes = new Nodes(channels, Events::new);

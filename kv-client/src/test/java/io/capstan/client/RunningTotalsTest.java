@@ -30,6 +30,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The running totals that a client sends for a counter, to a node that answers as told. */
 @Timeout(120)
@@ -41,6 +43,7 @@ class RunningTotalsTest {
   private final AtomicLong nowMillis =
       new AtomicLong(Instant.parse("2030-01-01T00:00:00Z").toEpochMilli());
   private final BlockingQueue<Received> received = new LinkedBlockingQueue<>();
+  private final FakeTicker ticker = new FakeTicker();
   private FakeCluster cluster;
   private CapstanClient client;
   private AsyncKeyspace rows;
@@ -58,8 +61,8 @@ class RunningTotalsTest {
     cluster = new FakeCluster(1);
     cluster.formatIs(9);
     client =
-        new FakeTicker()
-            .open(cluster.client().prefer("n1").clock(() -> Instant.ofEpochMilli(nowMillis.get())));
+        ticker.open(
+            cluster.client().prefer("n1").clock(() -> Instant.ofEpochMilli(nowMillis.get())));
     var unused =
         done(client.admin().createSiblingsKeyspace("s", KeyspaceOptions.getDefaultInstance()));
     for (int node = 1; node <= 3; node++) {
@@ -138,6 +141,46 @@ class RunningTotalsTest {
     done(first);
     done(second);
     done(third);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void additionsThatShareAWriteKeepTheirOwnDeadlines(boolean stored) throws Exception {
+    counters = new AsyncCounters(rows.with(rows.options().withDeadline(Duration.ofSeconds(6))));
+    CompletionStage<Void> first = counters.add(KEY, 1);
+    Received inFlight = received.take();
+    CompletionStage<Void> early = counters.add(KEY, 10);
+    ticker.advance(Duration.ofSeconds(5));
+    Received hedge = received.take();
+    CompletionStage<Void> late = counters.add(KEY, 100);
+    assertEquals(store(inFlight), store(hedge));
+    done(first);
+    Received shared = received.take();
+
+    ticker.advance(Duration.ofSeconds(1));
+
+    assertEquals(Failure.OUTCOME_UNKNOWN, failed(early).failure());
+    if (stored) {
+      assertEquals(111, store(shared).getTotal());
+      done(late);
+    } else {
+      shared.answer(Behaviour.refuse(Failure.LIMIT_EXCEEDED));
+      assertEquals(Failure.LIMIT_EXCEEDED, failed(late).failure());
+    }
+    assertEquals(stored ? 111 : 11, add(counters, 0).getTotal());
+  }
+
+  @Test
+  void anAdditionThatWaitsUntilItsDeadlineIsNotSent() throws Exception {
+    CompletionStage<Void> first = counters.add(KEY, 1);
+    received.take();
+    CompletionStage<Void> waiting = counters.add(KEY, 10);
+
+    ticker.advance(rows.deadline());
+
+    assertEquals(Failure.OUTCOME_UNKNOWN, failed(first).failure());
+    assertEquals(Failure.UNAVAILABLE, failed(waiting).failure());
+    assertEquals(1, add(counters, 0).getTotal());
   }
 
   @Test
