@@ -5,8 +5,6 @@ import io.capstan.error.Failure;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.Operation;
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 
@@ -32,13 +30,14 @@ public final class InFlight {
    */
   private static final int SLOTS = 1024;
 
+  /** A load packs an operation count above this many bits of bytes, to update both at once. */
+  private static final int BYTES_BITS = 38;
+
   private final long bytesMax;
   private final AdaptiveLimit limit;
   private final Ticker ticker;
-  private final AtomicLong bytes = new AtomicLong();
-  private final AtomicInteger operations = new AtomicInteger();
-  private final AtomicLongArray keyspaceBytes = new AtomicLongArray(SLOTS);
-  private final AtomicIntegerArray keyspaceOperations = new AtomicIntegerArray(SLOTS);
+  private final AtomicLong nodeLoad = new AtomicLong();
+  private final AtomicLongArray keyspaceLoads = new AtomicLongArray(SLOTS);
 
   /** Creates the limiter. A {@code latencyTarget} of zero never lowers the count limit. */
   public InFlight(long bytesMax, Duration latencyTarget, Ticker ticker) {
@@ -55,11 +54,13 @@ public final class InFlight {
   /** Admits {@code count} operations of {@code size} bytes in total, or throws OVERLOADED. */
   void enter(String keyspace, int count, long size, long nowNanos) {
     int slot = slot(keyspace);
-    long total = bytes.addAndGet(size);
-    long ownBytes = keyspaceBytes.getAndAdd(slot, size);
+    long load = load(count, size);
+    long node = nodeLoad.getAndAdd(load);
+    long own = keyspaceLoads.getAndAdd(slot, load);
+    long total = bytesOf(node) + size;
     long reserve = bytesMax / RESERVE_DIVISOR;
-    if (total > bytesMax || (ownBytes > reserve && total - size >= bytesMax - reserve)) {
-      release(slot, 0, size);
+    if (total > bytesMax || (bytesOf(own) > reserve && bytesOf(node) >= bytesMax - reserve)) {
+      release(slot, count, size);
       throw overloaded(
           "request bytes in flight on this node: %d, limit-in-flight-bytes = %d, of which an eighth is reserved for keyspaces with little in flight"
               .formatted(total, bytesMax));
@@ -68,11 +69,11 @@ public final class InFlight {
       return;
     }
     int operationsMax = limit.get(nowNanos);
-    boolean isLight = keyspaceOperations.getAndAdd(slot, count) < operationsMax / RESERVE_DIVISOR;
+    boolean isLight = operationsOf(own) < operationsMax / RESERVE_DIVISOR;
     // The limit may have dropped far below what other keyspaces still have in flight.
     int allowed =
         isLight ? AdaptiveLimit.OPERATIONS_MAX + operationsMax / RESERVE_DIVISOR : operationsMax;
-    if (operations.getAndAdd(count) >= allowed) {
+    if (operationsOf(node) >= allowed) {
       release(slot, count, size);
       limit.refused(nowNanos);
       throw overloaded(
@@ -104,10 +105,21 @@ public final class InFlight {
 
   /** Subtracts operations, and returns how many were in flight before. */
   private int release(int slot, int count, long size) {
-    bytes.addAndGet(-size);
-    keyspaceBytes.addAndGet(slot, -size);
-    keyspaceOperations.addAndGet(slot, -count);
-    return operations.getAndAdd(-count);
+    long load = load(count, size);
+    keyspaceLoads.addAndGet(slot, -load);
+    return operationsOf(nodeLoad.getAndAdd(-load));
+  }
+
+  private static long load(int operations, long bytes) {
+    return ((long) operations << BYTES_BITS) + bytes;
+  }
+
+  private static int operationsOf(long load) {
+    return (int) (load >>> BYTES_BITS);
+  }
+
+  private static long bytesOf(long load) {
+    return load & ((1L << BYTES_BITS) - 1);
   }
 
   private static int slot(String keyspace) {
@@ -115,7 +127,7 @@ public final class InFlight {
   }
 
   public long bytes() {
-    return bytes.get();
+    return bytesOf(nodeLoad.get());
   }
 
   public int operationsMax() {

@@ -38,6 +38,16 @@ class InFlightTest {
   }
 
   @Test
+  void theLargestConfigurableByteLimitIsCountedExactly() {
+    long limit = 64L << 30;
+    InFlight inFlight = new InFlight(limit, TARGET, () -> now);
+    inFlight.enter("busy", AdaptiveLimit.OPERATIONS_MAX, limit, now);
+
+    assertTrue(refusal(inFlight, GET).contains("limit-in-flight-bytes"));
+    assertEquals(limit, inFlight.bytes());
+  }
+
+  @Test
   void anAnsweredOperationMakesRoom() {
     InFlight inFlight = new InFlight(BYTES, TARGET, () -> now);
     inFlight.enter("busy", GET, now);
