@@ -140,7 +140,7 @@ final class MergedBatch {
           done.set(i, batch.addIfRoom(tasks.get(i)));
         }
       }
-      batch.updates.values().forEach(batch::applyUpdates);
+      batch.applyUpdates();
       hints.addTo(batch.changes);
       conflicts.trim(batch.changes);
       if (!batch.changes.changes().isEmpty()) {
@@ -216,6 +216,7 @@ final class MergedBatch {
 
   /** Deletes hints by range without reading them, so that corrupt ones are deleted too. */
   private Stored removeHints(RowKey prefix) {
+    applyUpdates(); // otherwise they would be written after the deletion
     changes.deleteRange(prefix.toBytes(), prefix.toPrefixEndBytes());
     hints.removed(prefix);
     return new Stored(LastWriteWins.Fate.STORED, false);
@@ -255,6 +256,11 @@ final class MergedBatch {
         ? tasks.get(0).row()
         : LastWriteWins.later(
             combined(tasks.subList(0, half)), combined(tasks.subList(half, tasks.size())));
+  }
+
+  private void applyUpdates() {
+    updates.values().forEach(this::applyUpdates);
+    updates.clear();
   }
 
   private void applyUpdates(List<Task> tasks) {

@@ -185,8 +185,8 @@ public final class ReplicaWriter implements AutoCloseable {
   }
 
   /**
-   * Syncs all rows accepted before this call. Rows written afterward are checked against the
-   * current {@link ClosedStamps}.
+   * Syncs all rows written before this call. Rows written afterward, including those still queued,
+   * are checked against the current {@link ClosedStamps}.
    */
   public CompletionStage<Void> flush() {
     Throwable cause = failure;

@@ -2,12 +2,15 @@ package io.capstan.server.replication.quorum.replica;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.crdt.CrdtRows;
+import io.capstan.server.core.crdt.Entries;
 import io.capstan.server.replication.Await;
 import io.capstan.server.replication.quorum.FakeReplica;
 import io.capstan.server.replication.quorum.ReplicaKey;
@@ -15,6 +18,7 @@ import io.capstan.server.replication.quorum.Stored;
 import io.capstan.server.replication.quorum.merkle.SliceSum;
 import io.capstan.server.storage.FaultyRowStore;
 import io.capstan.server.storage.MemoryRowStore;
+import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
@@ -344,6 +348,20 @@ class ReplicaWriterTest {
     assertTrue(Await.result(overtook), "another keyspace does not wait for all deletes");
     assertTrue(store.written().size() - before > 4, "16 MB of old values need four batches");
     assertEquals(Optional.of(Row.tombstone(stampAt(81))), afterCrash("k39"));
+  }
+
+  @Test
+  void discardingHintsAlsoDiscardsQueuedCrdtUpdates() throws Exception {
+    byte[] prefix = new RowKey(RowKey.Kind.HINT, 0, 0, ByteString.copyFromUtf8("\2n2")).toBytes();
+    byte[] hint = new RowKey(RowKey.Kind.HINT, 0, 0, ByteString.copyFromUtf8("\2n2k")).toBytes();
+    hang();
+    var unused = writer.store(hint, CrdtRows.encode(Entries.removal(List.of(1L), 1)), AT_ONCE);
+    var discarded = writer.removeHints(prefix, AT_ONCE);
+    goOn.countDown();
+    Await.result(discarded);
+
+    assertEquals(new HintTotals.Total(0, 0), writer.hints().of("n2"));
+    assertNull(store.get(hint));
   }
 
   /** Blocks the writer in the middle of a write until {@code goOn} is released. */
