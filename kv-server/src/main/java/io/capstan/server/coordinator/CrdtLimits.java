@@ -12,6 +12,7 @@ import io.capstan.server.replication.quorum.ReplicaKey;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
@@ -20,23 +21,31 @@ import java.util.function.Supplier;
  * and an update that does not grow the CRDT is always admitted. Thread-safe.
  */
 final class CrdtLimits {
+  /** The size of admitted updates that a check may overlook. */
+  private static final long UNSEEN_BYTES_MAX = Limits.CRDT_BYTES_MAX / 2;
+
   /** The size of the admitted updates that may not be in the local state yet. */
   private final Map<ReplicaKey, Long> inFlightBytes = new ConcurrentHashMap<>();
+
+  /** A stored state, and the size of the updates that were admitted against it, which it lacks. */
+  record Baseline(CrdtState state, AtomicLong admittedBytes) {}
 
   /** Runs a write if its update is within the limits, or throws LIMIT_EXCEEDED or OVERLOADED. */
   <T> CompletionStage<T> admit(
       ReplicaKey key,
       PartKey.Kind kind,
-      CrdtState stored,
+      Baseline baseline,
       CrdtState update,
       Supplier<CompletionStage<T>> write) {
+    CrdtState stored = baseline.state();
     if (isNearLimit(kind, stored, update)) {
       checkMerged(kind, stored, update);
     }
 
     long own = update.getSerializedSize();
     try {
-      if (inFlightBytes.merge(key, own, Long::sum) - own > Limits.CRDT_BYTES_MAX / 2) {
+      if (inFlightBytes.merge(key, own, Long::sum) - own > UNSEEN_BYTES_MAX
+          || baseline.admittedBytes().getAndAdd(own) > UNSEEN_BYTES_MAX) {
         throw CapstanException.of(
             Failure.OVERLOADED, "too many large updates of this key are in flight");
       }

@@ -26,6 +26,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Quorum reads of a CRDT's state row and part rows. A read from a majority writes back what fewer
@@ -57,7 +58,8 @@ final class CrdtSnapshots {
       int needed,
       Guarantee guarantee) {}
 
-  private record State(PartView view, Set<String> answered, boolean settled) {}
+  private record State(
+      PartView view, Set<String> answered, boolean settled, AtomicLong admittedBytes) {}
 
   /**
    * The result of a read.
@@ -118,10 +120,11 @@ final class CrdtSnapshots {
   }
 
   /** Reads the state from the first node that responds. Clients must not see the result. */
-  CompletionStage<PartView> peek(EventualContext context, CrdtKey crdt, List<String> nodes) {
+  CompletionStage<CrdtLimits.Baseline> peek(
+      EventualContext context, CrdtKey crdt, List<String> nodes) {
     return states
         .read(stateRead(context, crdt, nodes, 1, Guarantee.NONE), context, NOW)
-        .thenApply(State::view);
+        .thenApply(read -> new CrdtLimits.Baseline(read.view().state(), read.admittedBytes()));
   }
 
   /** Reads one row from {@code needed} replicas, with read repair but without waiting for it. */
@@ -160,7 +163,8 @@ final class CrdtSnapshots {
                 new State(
                     new PartView(read.crdt(), result.row().orElse(null)),
                     result.answered(),
-                    result.settled()),
+                    result.settled(),
+                    new AtomicLong()),
             workers.of(read.keyspace()));
   }
 

@@ -29,7 +29,6 @@ final class CrdtWrites {
   private final EventualWrites writes;
   private final CrdtSnapshots states;
   private final RequestAdditions requests;
-
   private final CrdtLimits limits = new CrdtLimits();
 
   /** Whether this node missed the last update, as on a full disk, and so cannot judge limits. */
@@ -80,9 +79,9 @@ final class CrdtWrites {
     return states
         .peek(context, crdt, nodes)
         .thenCompose(
-            view ->
+            baseline ->
                 limits.admit(
-                    key, crdt.kind(), view.state(), update, () -> merge(context, key, update)));
+                    key, crdt.kind(), baseline, update, () -> merge(context, key, update)));
   }
 
   /** Sends an update to the replicas, regardless of limits. */

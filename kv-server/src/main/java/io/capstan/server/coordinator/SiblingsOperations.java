@@ -14,7 +14,6 @@ import java.util.concurrent.Executor;
 /** Gets, puts and deletes in keyspaces with siblings, whose keys name CRDTs or their parts. */
 final class SiblingsOperations {
   private final EventualReads plainReads;
-
   private final CrdtReads reads;
   private final CrdtWrites updates;
   private final PartWrites parts;
@@ -26,7 +25,6 @@ final class SiblingsOperations {
       EventualWrites plainWrites,
       Executor workers) {
     this.plainReads = plainReads;
-
     RequestAdditions requests = new RequestAdditions(plainWrites, snapshots, workers);
     this.reads = new CrdtReads(snapshots, skew);
     this.updates = new CrdtWrites(plainWrites, snapshots, requests);

@@ -9,8 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
+import io.capstan.limits.Limits;
 import io.capstan.ring.CrdtKey;
 import io.capstan.ring.PartKey;
+import io.capstan.server.core.Row;
 import io.capstan.server.replication.Await;
 import io.capstan.v1.BatchGet;
 import io.capstan.v1.Level;
@@ -61,7 +63,6 @@ class EventualBurstsTest {
   @ParameterizedTest
   @ValueSource(strings = {"get", "batch", "scan", "put"})
   void largeRequestsWaitForMemoryWithoutDelayingOtherKeyspaces(String kind) {
-
     nodes.n2.mute(true);
     var burst = burst(40, "eventual", i -> large(kind));
 
@@ -74,7 +75,6 @@ class EventualBurstsTest {
 
   @Test
   void aWaitingWriteFailsDefinitelyAtItsDeadlineAndMemoryIsReleased() {
-
     nodes.n2.mute(true);
     var burst = burst(20, "eventual", i -> large("put"));
 
@@ -95,6 +95,29 @@ class EventualBurstsTest {
 
     assertEquals(2, nodes.n1.reads() - before);
     assertEquals(201, values(burst(1, "carts", i -> get(MAP.row()))).size());
+  }
+
+  @Test
+  void updatesThatShareAStateCannotAllClaimItsFreeSpace() {
+    ByteString value = LARGE.substring(0, 256 << 10);
+    // Slow workers: the replicas finish each update before the next is checked.
+    Row barrier = nodes.stateRow(nodes.n1, MAP);
+    nodes.workers =
+        task ->
+            tasks.add(
+                () -> {
+                  task.run();
+                  Await.result(nodes.n1.store(nodes.key(MAP.row()), barrier));
+                  Await.result(nodes.n2.store(nodes.key(MAP.row()), barrier));
+                });
+
+    var updates = burst(30, "carts", i -> nodes.add(MAP, "f" + i, value, List.of()));
+
+    int bytes = nodes.stateRow(nodes.n1, MAP).payload().size();
+    assertTrue(bytes <= Limits.CRDT_BYTES_MAX, bytes + " bytes");
+    var refused = updates.stream().filter(CompletableFuture::isCompletedExceptionally).toList();
+    assertEquals(22, refused.size());
+    refused.forEach(update -> assertEquals(Failure.OVERLOADED, Await.code(update)));
   }
 
   @Test
