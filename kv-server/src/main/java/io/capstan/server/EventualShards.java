@@ -134,7 +134,7 @@ final class EventualShards implements AutoCloseable {
     this.threads = threads;
     PeerTimeout timeout =
         new PeerTimeout(config.timeouts().requestDeadlineMax(), threads.waiting());
-    placements = new Placements(view, runtime.replies(), runtime.timers());
+    placements = new Placements(view, runtime.replies(), runtime.diskStalls(), runtime.timers());
     remotes = new RemoteReplicas(links, view, placements, runtime.ticker(), runtime.replies());
     writer =
         new ReplicaWriter(

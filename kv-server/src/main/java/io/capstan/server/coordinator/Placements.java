@@ -2,6 +2,7 @@ package io.capstan.server.coordinator;
 
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.MembershipView;
+import io.capstan.server.replication.DiskStalls;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -13,12 +14,17 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * The source of newer cluster metadata for a coordinator whose slice placement is stale. An
  * operation that a replica rejected with EPOCH_STALE waits here, for at most 100 ms, before it is
- * retried. Thread-safe.
+ * retried. A node syncs a state before adopting it, so the wait is longer on a slow disk: a retry
+ * would otherwise arrive with a still later epoch. Thread-safe.
  */
 public final class Placements {
   private static final Duration WAIT_TIMEOUT = Duration.ofMillis(100);
 
+  /** The number of timeouts that an operation may wait while the disk is slow. */
+  private static final int SLOW_DISK_WAITS = 100;
+
   private final MembershipView view;
+  private final DiskStalls disk;
   private final Executor workers;
   private final Executor afterTimeout;
   private final AtomicLong refusals = new AtomicLong();
@@ -28,21 +34,25 @@ public final class Placements {
     this(
         view,
         workers,
+        new DiskStalls(),
         CompletableFuture.delayedExecutor(WAIT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
   }
 
   /** Times out on {@code timers}, and resumes waiting operations on {@code workers}. */
-  public Placements(MembershipView view, Executor workers, ScheduledExecutorService timers) {
+  public Placements(
+      MembershipView view, Executor workers, DiskStalls disk, ScheduledExecutorService timers) {
     this(
         view,
         workers,
+        disk,
         task -> {
           var unused = timers.schedule(task, WAIT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         });
   }
 
-  private Placements(MembershipView view, Executor workers, Executor afterTimeout) {
+  Placements(MembershipView view, Executor workers, DiskStalls disk, Executor afterTimeout) {
     this.view = view;
+    this.disk = disk;
     this.workers = workers;
     this.afterTimeout = afterTimeout;
   }
@@ -63,19 +73,32 @@ public final class Placements {
   /** Returns a state newer than the given epoch, or the current state after a short timeout. */
   CompletionStage<ClusterState> after(long epoch) {
     var unused = view.fetched(epoch + 1);
-    return withTimeout(view.reached(epoch + 1));
+    return withTimeout(view.reached(epoch + 1), epoch + 1);
   }
 
   /** Fetches the epoch from other members, or returns the current state after a short timeout. */
   CompletionStage<ClusterState> fetched(long epoch) {
-    return withTimeout(view.fetched(epoch));
+    return withTimeout(view.fetched(epoch), epoch);
   }
 
-  private CompletionStage<ClusterState> withTimeout(CompletionStage<ClusterState> later) {
+  private CompletionStage<ClusterState> withTimeout(
+      CompletionStage<ClusterState> later, long epoch) {
     CompletableFuture<ClusterState> result = later.toCompletableFuture().copy();
     if (!result.isDone()) {
-      afterTimeout.execute(() -> result.complete(view.get()));
+      expire(result, epoch, SLOW_DISK_WAITS);
     }
     return result.thenApplyAsync(state -> state, workers);
+  }
+
+  private void expire(CompletableFuture<ClusterState> result, long epoch, int waitsLeft) {
+    afterTimeout.execute(
+        () -> {
+          boolean servesSlowly = !disk.latency().isZero() && !disk.hasSteppedAside();
+          if (servesSlowly && waitsLeft > 1 && !result.isDone() && view.get().epoch() < epoch) {
+            expire(result, epoch, waitsLeft - 1);
+          } else {
+            result.complete(view.get());
+          }
+        });
   }
 }

@@ -10,6 +10,7 @@ import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.Node;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -41,6 +42,8 @@ public final class MetadataFollower {
   private final Supplier<RowStore> store;
   private final RandomGenerator random;
   private final Executor background;
+  private final AtomicReference<ClusterMetadata> latest =
+      new AtomicReference<>(ClusterMetadata.getDefaultInstance());
   private final AtomicReference<@Nullable Fetch> lastFetch = new AtomicReference<>();
 
   /**
@@ -82,7 +85,8 @@ public final class MetadataFollower {
   /** Adopts a state received from a member. The disk write happens on the background executor. */
   public void tell(ClusterMetadata metadata) {
     if (metadata.getEpoch() > view.get().epoch()) {
-      background.execute(() -> accept(metadata));
+      receive(metadata);
+      background.execute(this::adoptLatest);
     }
   }
 
@@ -116,8 +120,16 @@ public final class MetadataFollower {
     }
   }
 
-  /** Adopts a newer state, and persists it on a best-effort basis. */
-  private void accept(ClusterMetadata metadata) {
+  private void receive(ClusterMetadata metadata) {
+    latest.accumulateAndGet(metadata, (a, b) -> a.getEpoch() >= b.getEpoch() ? a : b);
+  }
+
+  /**
+   * Adopts the latest state received, and persists it on a best-effort basis. Skipping the earlier
+   * ones saves a sync each.
+   */
+  private void adoptLatest() {
+    ClusterMetadata metadata = Objects.requireNonNull(latest.get());
     if (metadata.getEpoch() > view.get().epoch()) {
       try {
         MetadataApplier.storeReceived(store.get(), metadata);
@@ -147,7 +159,8 @@ public final class MetadataFollower {
             .build();
     return peers
         .propose(member, emptyProposal)
-        .thenAcceptAsync(answer -> accept(metadata(answer.getResult())), background)
+        .thenAccept(answer -> receive(metadata(answer.getResult())))
+        .thenRunAsync(this::adoptLatest, background)
         .exceptionally(
             failure -> {
               LOG.debug("Cannot fetch the metadata from {}", member, failure);
