@@ -50,17 +50,14 @@ record FaultPhases(Set<String> nodes, boolean failsOver, Duration timeout) {
       long injected = Math.max(from, fault.injectedNanos());
       phases.add(new Phase(calm, from, injected, nodes, Liveness.BOUND));
       String name = "%s (%s)".formatted(fault.fault(), fault.what());
-      from = Math.max(injected, fault.healedNanos().orElse(fault.endedNanos()));
-      phases.add(
-          new Phase(
-              "during " + name,
-              injected,
-              from,
-              rebuilding ? Set.of() : served(fault),
-              bound(fault.fault())));
+      Set<String> served = rebuilding ? Set.of() : served(fault);
+      long ended = Math.max(injected, fault.endedNanos());
+      phases.add(new Phase("during " + name, injected, ended, served, bound(fault.fault())));
       if (fault.healedNanos().isEmpty()) {
         return phases;
       }
+      from = Math.max(ended, fault.healedNanos().getAsLong());
+      phases.add(new Phase("during " + name, ended, from, served, bound(fault.fault())));
       calm = "after " + name;
       // A node that lost data may not count toward a majority yet when the next fault begins.
       rebuilding = Faults.isDataLossFault(fault.fault());

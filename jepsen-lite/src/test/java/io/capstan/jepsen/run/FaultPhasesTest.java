@@ -33,8 +33,9 @@ class FaultPhasesTest {
             Optional.empty(),
             "");
     List<Phase> found = phases.of(List.of(injection), 0, 40);
-    assertEquals(List.of(10L, 25L, 40L), found.stream().map(Phase::untilNanos).toList());
-    assertEquals(ALL, found.get(2).nodes());
+    assertEquals(List.of(10L, 20L, 25L, 40L), found.stream().map(Phase::untilNanos).toList());
+    assertEquals(found.get(1).nodes(), found.get(2).nodes());
+    assertEquals(ALL, found.get(3).nodes());
     return found.get(1).nodes();
   }
 

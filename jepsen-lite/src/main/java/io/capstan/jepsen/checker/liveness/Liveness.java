@@ -8,17 +8,19 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 
 /**
  * The liveness checker of one lane. While the clients beside a node can reach a healthy majority,
- * each kind of their requests must satisfy two rules:
+ * each kind of their requests must satisfy three rules:
  *
  * <ul>
  *   <li>No outage is longer than the bound. An outage is the wait of one request, or a series of
  *       failures without a success.
  *   <li>Once a phase has lasted for its bound, at most a tenth of the requests fail. This detects a
- *       partial outage, such as that of one shard.
+ *       partial outage, such as that of one shard. A brief burst is subject only to the first rule.
+ *   <li>If requests keep losing conflicts or waiting for locks, some client wins within the bound.
  * </ul>
  */
 public final class Liveness {
@@ -29,6 +31,12 @@ public final class Liveness {
 
   /** Fewer failures than this are too few to estimate a rate. */
   private static final int FAILURES_MIN = 5;
+
+  /** The longest series of failures that is a burst rather than a partial outage. */
+  private static final Duration BURST_MAX = BOUND.dividedBy(2);
+
+  /** The most that a pause between two failed requests adds to an outage. */
+  private static final Duration PAUSE_MAX = BOUND.dividedBy(2);
 
   private final List<String> violations = new ArrayList<>();
   private long longestOutageNanos;
@@ -58,7 +66,14 @@ public final class Liveness {
           if (!check.judgeKind(kind, requests, phases)) {
             unjudged.add(kind);
           }
+          // One operation can show a violation, but may be too rare to require evidence of.
+          Map<String, List<Operation>> parts = RequestKinds.byOperation(requests);
+          if (parts.size() > 1) {
+            parts.forEach((operation, part) -> check.judgeKind(operation, part, phases));
+          }
         });
+    RequestKinds.byOperation(operations)
+        .forEach((kind, requests) -> check.judgeContention(kind, requests, phases));
     return new Result(check.verdict(unjudged), Duration.ofNanos(check.longestOutageNanos));
   }
 
@@ -79,8 +94,7 @@ public final class Liveness {
   /** Returns true if the requests of some window spanned more than its bound. */
   private boolean judgeKind(String kind, List<Operation> requests, List<Phase> phases) {
     boolean judged = false;
-    for (String node :
-        requests.stream().map(one -> one.invoke().node()).distinct().sorted().toList()) {
+    for (String node : nodesOf(requests)) {
       for (Window window : Window.of(node, phases)) {
         List<Operation> inside =
             requests.stream()
@@ -95,6 +109,46 @@ public final class Liveness {
     return judged;
   }
 
+  private static List<String> nodesOf(List<Operation> requests) {
+    return requests.stream().map(one -> one.invoke().node()).distinct().sorted().toList();
+  }
+
+  private void judgeContention(String kind, List<Operation> requests, List<Phase> phases) {
+    for (String node : nodesOf(requests)) {
+      for (Window window : Window.of(node, phases)) {
+        List<Operation> winsAndLosses =
+            requests.stream()
+                .filter(window::overlaps)
+                .filter(
+                    one ->
+                        one.acknowledged()
+                            || (one.invoke().node().equals(node) && RequestKinds.isContended(one)))
+                .sorted(Comparator.comparingLong(one -> one.end().nanos()))
+                .toList();
+        if (lacksWinner(winsAndLosses, window)) {
+          violations.add(
+              "%s beside %s kept losing conflicts or locks, and no client won within the bound"
+                  .formatted(kind, node));
+        }
+      }
+    }
+  }
+
+  private static boolean lacksWinner(List<Operation> byCompletion, Window window) {
+    int losses = 0;
+    long firstLoss = 0;
+    for (Operation request : byCompletion) {
+      long end = Math.min(request.end().nanos(), window.untilNanos());
+      losses = request.acknowledged() ? 0 : losses + 1;
+      if (losses == 1) {
+        firstLoss = end;
+      } else if (losses >= FAILURES_MIN && window.exceedsBound(firstLoss, end)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** Returns the outage up to the completion of each request, clipped to the window. */
   private static List<Outage> outages(List<Operation> byCompletion, Window window) {
     List<Outage> outages = new ArrayList<>();
@@ -106,7 +160,11 @@ public final class Liveness {
       outages.add(new Outage(from, until));
       if (!request.acknowledged()) {
         long since = Math.max(from, lastSuccess);
-        failing = new Outage(failing == null ? since : Math.min(since, failing.fromNanos()), until);
+        if (failing != null) {
+          long uncounted = Math.max(0, since - failing.untilNanos() - PAUSE_MAX.toNanos());
+          since = Math.min(since, failing.fromNanos() + uncounted);
+        }
+        failing = new Outage(since, until);
         outages.add(failing);
         continue;
       }
@@ -149,8 +207,15 @@ public final class Liveness {
             .filter(
                 one -> one.invoke().nanos() >= recovered && one.end().nanos() <= phase.untilNanos())
             .toList();
-    long failed = late.stream().filter(one -> !one.acknowledged()).count();
-    if (failed >= FAILURES_MIN && 100 * failed > (long) FAILED_PERCENT_MAX * late.size()) {
+    LongSummaryStatistics starts =
+        late.stream()
+            .filter(one -> !one.acknowledged())
+            .mapToLong(one -> one.invoke().nanos())
+            .summaryStatistics();
+    long failed = starts.getCount();
+    if (failed >= FAILURES_MIN
+        && starts.getMax() - starts.getMin() > BURST_MAX.toNanos()
+        && 100 * failed > (long) FAILED_PERCENT_MAX * late.size()) {
       violations.add(
           "%d of %d %s failed %s, after the first %d s: %s"
               .formatted(

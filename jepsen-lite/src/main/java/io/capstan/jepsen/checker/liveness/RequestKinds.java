@@ -4,22 +4,22 @@ import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.Operation;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** The grouping of requests into kinds, so that one that works cannot hide one that fails. */
 final class RequestKinds {
-  /** Operations that wait for other clients or for a timer by design. */
-  private static final Set<String> WAITING = Set.of("lock", "stall");
+  private static final String WRITES = "writes";
 
-  /** Prefixes of the errors that a workload provokes in a healthy store. */
-  private static final List<String> EXPECTED_ERRORS =
+  /** Prefixes of the errors that the data causes in a healthy store. */
+  private static final List<String> FAILED_CONDITIONS =
+      List.of("CONDITION_FAILED", "INSUFFICIENT_FUNDS", "NOT_HELD");
+
+  /** Prefixes of the errors that other clients cause in a healthy store. */
+  private static final List<String> CONFLICTS =
       List.of(
           "TRANSACTION_CONFLICT",
-          "CONDITION_FAILED",
-          "INSUFFICIENT_FUNDS",
-          "NOT_HELD",
           "lost to concurrent writes",
           "every attempt lost to a concurrent write");
 
@@ -27,17 +27,38 @@ final class RequestKinds {
 
   /** Returns the requests by kind, without those that show neither progress nor failure. */
   static Map<String, List<Operation>> group(List<Operation> operations) {
+    return groupBy(
+        operations.stream().filter(RequestKinds::isEvidence).toList(), RequestKinds::kind);
+  }
+
+  /** Returns the requests by kind, with a separate group for each operation that writes. */
+  static Map<String, List<Operation>> byOperation(List<Operation> operations) {
+    return groupBy(
+        operations,
+        invoke -> kind(invoke).equals(WRITES) ? invoke.operation() + " requests" : kind(invoke));
+  }
+
+  /** Returns true if other clients can explain the request's failure or wait. */
+  static boolean isContended(Operation request) {
+    return request.invoke().operation().equals("lock") || failedWith(CONFLICTS, request);
+  }
+
+  private static Map<String, List<Operation>> groupBy(
+      List<Operation> operations, Function<Event, String> name) {
     return operations.stream()
-        .filter(RequestKinds::isEvidence)
         .collect(
             Collectors.groupingBy(
-                request -> kind(request.invoke()), TreeMap::new, Collectors.toList()));
+                request -> name.apply(request.invoke()), TreeMap::new, Collectors.toList()));
   }
 
   private static boolean isEvidence(Operation request) {
-    return !WAITING.contains(request.invoke().operation())
-        && (request.acknowledged()
-            || EXPECTED_ERRORS.stream().noneMatch(request.end().receipt()::startsWith));
+    return !request.invoke().operation().equals("stall")
+        && !isContended(request)
+        && !failedWith(FAILED_CONDITIONS, request);
+  }
+
+  private static boolean failedWith(List<String> errors, Operation request) {
+    return !request.acknowledged() && errors.stream().anyMatch(request.end().receipt()::startsWith);
   }
 
   private static String kind(Event invoke) {
@@ -48,6 +69,6 @@ final class RequestKinds {
     } else if (operation.equals("txn") && value != null && !value.contains("[append ")) {
       return "read-txn requests";
     }
-    return operation.startsWith("read") ? operation + " requests" : "writes";
+    return operation.startsWith("read") ? operation + " requests" : WRITES;
   }
 }

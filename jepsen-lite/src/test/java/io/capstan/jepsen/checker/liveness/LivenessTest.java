@@ -122,11 +122,69 @@ class LivenessTest {
   @Test
   void conflictsAreNeitherFailuresNorProgress() {
     for (int second = 0; second < 60; second++) {
-      add("n1", "write", second, second + 1, "TRANSACTION_CONFLICT: aborted");
+      add("n1", "write", second, second + 1, second < 20 ? "" : "TRANSACTION_CONFLICT: aborted");
+    }
+    assertVerdict(Verdict.Kind.INVALID, "no client won", MINUTE);
+    failing("n2", "write", 0, 0);
+    assertVerdict(Verdict.Kind.VALID, "1.0 s", MINUTE);
+  }
+
+  @Test
+  void failedConditionsProveNothing() {
+    for (int second = 0; second < 60; second++) {
+      add("n1", "cas", second, second + 1, "CONDITION_FAILED");
     }
     assertVerdict(Verdict.Kind.UNKNOWN, "to judge requests", MINUTE);
-    failing("n1", "write", 0, 0);
+  }
+
+  @Test
+  void someClientMustGetALock() {
+    failing("n1", "read-holder", 0, 0);
+    failing("n1", "renew", 0, 0);
+    failing("n1", "lock", 0, 60);
+    assertVerdict(Verdict.Kind.INVALID, "no client won", MINUTE);
+    failing("n2", "lock", 0, 0);
+    add("n1", "lock", 20, 35, "");
     assertVerdict(Verdict.Kind.VALID, "1.0 s", MINUTE);
+  }
+
+  @Test
+  void renewalsDoNotHideFailingWrites() {
+    failing("n1", "renew", 0, 0);
+    failing("n1", "publish", 0, 15);
+    assertVerdict(Verdict.Kind.INVALID, "publish requests beside n1 were not served", MINUTE);
+  }
+
+  @Test
+  void aRareOperationNeedsNoEvidenceOfItsOwn() {
+    failing("n1", "renew", 0, 0);
+    add("n1", "revoke", 3, 4, "");
+    assertVerdict(Verdict.Kind.VALID, "1.0 s", MINUTE);
+  }
+
+  @Test
+  void twoDistantFailuresAreNotALongOutage() {
+    add("n1", "write", 4, 6, "UNAVAILABLE");
+    add("n1", "write", 17, 19, "UNAVAILABLE");
+    add("n1", "write", 25, 25.5, "");
+    assertVerdict(Verdict.Kind.VALID, "", MINUTE);
+    add("n1", "write", 11, 12, "UNAVAILABLE");
+    assertVerdict(Verdict.Kind.INVALID, "not served for 15.5 s", MINUTE);
+  }
+
+  @Test
+  void aBriefBurstOfFailuresIsJudgedByItsLength() {
+    for (int client = 0; client < 3; client++) {
+      failing("n1", "write", 10, 12);
+    }
+    assertVerdict(Verdict.Kind.VALID, "3.0 s", List.of(phase(0, 13, ALL), phase(13, 60, ALL)));
+  }
+
+  @Test
+  void aPartialOutageDuringTheShortestStallFaultIsInvalid() {
+    failing("n1", "write", 0, 0);
+    failing("n1", "write", 0, 17);
+    assertVerdict(Verdict.Kind.INVALID, "7 of 14", List.of(phase(0, 17, ALL), phase(17, 60, ALL)));
   }
 
   @Test
