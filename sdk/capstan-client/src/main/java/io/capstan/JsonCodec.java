@@ -70,7 +70,7 @@ public final class JsonCodec<T> implements Codec<T> {
     }
   }
 
-  /** Also returns true for equal values whose JSON differs only in order, as with sets and maps. */
+  /** Compares values, ignoring the order in which JSON lists a set's or a map's entries. */
   @Override
   public boolean isSameValue(T first, T second) {
     return Codec.super.isSameValue(first, second)

@@ -24,7 +24,7 @@ record Throughput(Planner planner, List<Long> samples) {
   /** A total number of clients that is too small to overload even a cold store. */
   static final int CLIENTS_SAFE = 24;
 
-  /** No client is added at a higher mean latency. An attempt times out after 667 ms by default. */
+  /** No client is added at a higher mean latency. A request is hedged after 667 ms by default. */
   private static final double LATENCY_MAX_SECONDS = 0.2;
 
   Throughput {

@@ -75,7 +75,7 @@ final class Call implements Exchange.Listener, IdWaiter {
   /** The node that this call, if it is a hedge, has tried last. Read by the original call. */
   private volatile @Nullable String hedgeNodeId;
 
-  /** Also read by the sweep, which resumes the call when a late response has arrived. */
+  /** The overdue attempts. The sweep also reads them, to resume the call on a late response. */
   private volatile OverdueAttempts overdue = OverdueAttempts.NONE;
 
   /** Returns true if the current backoff should end early. */

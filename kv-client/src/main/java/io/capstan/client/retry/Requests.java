@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The entry point for requests, each of which runs as a {@link Call}. Thread-safe. */
 public final class Requests implements AutoCloseable {
-  /** How long opening a session is retried before the waiting writes learn why it fails. */
+  /** The retry period for opening a session, after which waiting writes learn why it fails. */
   private static final long OPEN_SESSION_RETRY_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   /** The longest wait for a slow node to open a session, during which no other is opened. */

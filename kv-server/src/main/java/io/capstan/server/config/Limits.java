@@ -58,7 +58,7 @@ public record Limits(
           "1s",
           "while operations take longer than this, the node lowers its concurrency limit, down to"
               + " 1,024; 0: never",
-          "below the time of one attempt, which is a third of a client's deadline and at most 2 s;"
+          "below a client's hedge delay, which is a third of its deadline and at most 2 s;"
               + " lower it if your deadlines are short");
 
   static final Setting<Integer> SHARD_QUEUE_OPERATIONS =

@@ -27,7 +27,7 @@ import java.util.function.LongPredicate;
 final class SharedReads<K, V> {
   private static final long PAUSE_NANOS_PER_READ = Duration.ofMillis(100).toNanos();
 
-  /** How long a read may wait for memory. Its requests have their own, earlier deadlines. */
+  /** A read's maximum wait for memory. Its requests have their own, earlier deadlines. */
   private static final long ADMISSION_NANOS = Duration.ofDays(1).toNanos();
 
   private final BiFunction<K, EventualContext, CompletionStage<V>> reader;

@@ -64,7 +64,7 @@ public final class CampaignPolicy {
             || now - leaderKnownNanos > LAST_RESORT_TIMEOUTS * electionTimeout.toNanos());
   }
 
-  /** Gives another candidate time to persist its term, assuming that its disk is like this one. */
+  /** Defers campaigns while the candidate persists its term, assuming a disk like this one. */
   public void preVoteGranted() {
     deferredUntilNanos = ticker.nanos() + syncAllowance().toNanos();
   }

@@ -46,7 +46,7 @@ final class MergedBatch {
   /** The size of old and new rows at which a batch leaves further keys to the next batch. */
   private static final long HELD_BYTES_MAX = 4 << 20;
 
-  /** What each keyspace may add to a full batch, so that small writes overtake a large backlog. */
+  /** The bytes that a keyspace may add to a full batch, so small writes overtake a backlog. */
   private static final long EXTRA_BYTES_MAX = 256 << 10;
 
   private final RowStore store;

@@ -19,7 +19,7 @@ final class PeerDisks {
 
   private static final long EXPIRY_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  /** How many times faster a disk must be to become healthier, and to remain so. */
+  /** The factors by which a disk must be faster to become healthier, and to remain so. */
   private static final int FACTOR_TO_ENTER = 4;
 
   private static final int FACTOR_TO_STAY = 2;
