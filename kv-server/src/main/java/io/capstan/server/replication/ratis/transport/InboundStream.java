@@ -25,9 +25,13 @@ final class InboundStream extends ServerCall.Listener<InputStream> {
   /** The time for which the replies to periodic heartbeats are collected into one frame. */
   private static final long BACKGROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
+  /** The number of frames that are still read once the replies have backed up. */
+  private static final int FRAMES_AHEAD = 4;
+
   private final ServerCall<?, RaftFrame> call;
   private final RaftHandler handler;
   private final RaftLoop loop;
+  private final ReadCredits credits;
   private final Outbox outbox;
 
   // Filled by any thread, without waking the loop, while collecting is true.
@@ -41,9 +45,10 @@ final class InboundStream extends ServerCall.Listener<InputStream> {
     this.call = call;
     this.handler = handler;
     this.loop = loop;
+    this.credits = new ReadCredits(call);
     this.outbox = new Outbox(loop, call::sendMessage);
     call.sendHeaders(ReceiveProgress.report(outbox::sendEmptyFrame));
-    call.request(Outbox.FRAMES_AHEAD);
+    call.request(FRAMES_AHEAD);
   }
 
   @Override
@@ -61,7 +66,7 @@ final class InboundStream extends ServerCall.Listener<InputStream> {
   }
 
   private void onFrame(RaftFrame frame) {
-    call.request(1);
+    credits.add();
     for (RaftMessage message : frame.getMessagesList()) {
       if (message.getBackground() && !collecting) {
         collecting = true;
@@ -117,6 +122,11 @@ final class InboundStream extends ServerCall.Listener<InputStream> {
     for (RaftMessage reply = collected.poll(); reply != null; reply = collected.poll()) {
       outbox.send(reply);
     }
+  }
+
+  @Override
+  public void onReady() {
+    loop.execute(credits::grantIfWritable);
   }
 
   @Override

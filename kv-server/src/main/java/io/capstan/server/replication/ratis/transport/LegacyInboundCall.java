@@ -26,6 +26,7 @@ final class LegacyInboundCall extends ServerCall.Listener<ByteString> {
   private final ServerCall<ByteString, ByteString> call;
   private final RaftHandler handler;
   private final RaftLoop loop;
+  private final ReadCredits credits;
   private final Deque<CompletableFuture<ByteString>> replies = new ArrayDeque<>();
   private @Nullable RaftPeerId leader;
   private boolean halfClosed;
@@ -37,6 +38,7 @@ final class LegacyInboundCall extends ServerCall.Listener<ByteString> {
     this.call = call;
     this.handler = handler;
     this.loop = loop;
+    this.credits = new ReadCredits(call);
     call.sendHeaders(new Metadata());
     call.request(REQUESTS_MAX);
   }
@@ -67,7 +69,7 @@ final class LegacyInboundCall extends ServerCall.Listener<ByteString> {
   private void sendReplies(@Nullable Throwable failure) {
     while (!ended && !replies.isEmpty() && JavaUtils.isCompletedNormally(replies.getFirst())) {
       call.sendMessage(replies.removeFirst().join());
-      loop.execute(() -> call.request(1));
+      loop.execute(credits::add);
     }
     if (failure != null) {
       Status status = Status.fromThrowable(failure);
@@ -82,6 +84,11 @@ final class LegacyInboundCall extends ServerCall.Listener<ByteString> {
       ended = true;
       call.close(status, new Metadata());
     }
+  }
+
+  @Override
+  public void onReady() {
+    loop.execute(credits::grantIfWritable);
   }
 
   @Override

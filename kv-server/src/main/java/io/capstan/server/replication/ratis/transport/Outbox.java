@@ -13,7 +13,7 @@ final class Outbox {
   /** The size at which a frame is sent. Its last message can take it beyond this size. */
   private static final int FRAME_BYTES = 1 << 20;
 
-  /** The number of frames that a receiver requests from gRPC in advance. */
+  /** The number of frames of replies that a client requests from gRPC in advance. */
   static final int FRAMES_AHEAD = 64;
 
   private final Executor loop;

@@ -46,6 +46,11 @@ public record RaftTransport(
   /** The limit on unread bytes per connection. A fixed window needs no pings to size it. */
   private static final int WINDOW_BYTES = 8 << 20;
 
+  /**
+   * The limit per connection. The {@link LegacyProtocol} needs a few calls for each of 65 groups.
+   */
+  private static final int CALLS_MAX = 1024;
+
   /** Shorter than a request's timeout, so that a host's second address is tried too. */
   private static final int CONNECT_MILLIS = 1500;
 
@@ -105,6 +110,7 @@ public record RaftTransport(
         .directExecutor()
         .maxInboundMessageSize(MESSAGE_BYTES_MAX)
         .flowControlWindow(WINDOW_BYTES)
+        .maxConcurrentCallsPerConnection(CALLS_MAX)
         .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
         .addStreamTracerFactory(ReceiveProgress.factory(loop))
         .intercept(new PeersOnly(!(inbound instanceof InsecureServerCredentials)))

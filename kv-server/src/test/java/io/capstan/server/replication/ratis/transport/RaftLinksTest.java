@@ -18,6 +18,7 @@ import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionHandler;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.net.InetSocketAddress;
@@ -203,6 +204,36 @@ class RaftLinksTest {
 
     assertInstanceOf(IOException.class, failure(pending));
     assertEquals(PEER, hungUp.join());
+  }
+
+  @Test
+  void aPeerIsNotReadWhileItsRepliesBackUp() throws IOException {
+    listen(logged, 7);
+    assertEquals(7, answeringTerm());
+    Channel connection = accepted.get(0);
+    var http2 = connection.pipeline().get(Http2ConnectionHandler.class).connection();
+    connection.unsafe().outboundBuffer().setUserDefinedWritability(1, false);
+    var stream =
+        CompletableFuture.supplyAsync(() -> http2.stream(http2.remote().lastStreamCreated()), loop)
+            .join();
+
+    List<CompletableFuture<?>> replies = new ArrayList<>();
+    while (CompletableFuture.supplyAsync(
+            () -> http2.local().flowController().unconsumedBytes(stream) < 10_000, loop)
+        .join()) {
+      assertTrue(replies.size() < 30_000, "the server keeps reading");
+      var request = AppendEntriesRequestProto.newBuilder();
+      request
+          .getServerRequestBuilder()
+          .setCallId(Script.ANSWER)
+          .setRequestorId(PEER.toByteString());
+      for (int i = 0; i < 10; i++) {
+        replies.add(links.call(PEER, RaftMethod.APPEND_ENTRIES, request.build(), Priority.NORMAL));
+      }
+    }
+
+    connection.unsafe().outboundBuffer().setUserDefinedWritability(1, true);
+    replies.forEach(CompletableFuture::join);
   }
 
   @Test
