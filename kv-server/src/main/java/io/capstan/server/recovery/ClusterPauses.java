@@ -30,8 +30,8 @@ public final class ClusterPauses implements BackupService.Pauses {
   /** A shard's pause grows by this percentage for each shard that is paused after it. */
   private static final int PERCENT_PER_LATER_SHARD = 5;
 
-  /** The time to reach one shard, which covers the recovery of an abandoned intent. */
-  private static final Duration TIMEOUT = Duration.ofSeconds(4);
+  /** The time to pause one shard, whose intents may need four syncs of a slow disk to resolve. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private final Supplier<ClusterState> cluster;
   private final ShardCalls leaders;

@@ -23,6 +23,18 @@ class ClusterPausesTest {
   private long nanos;
 
   @Test
+  void aShardHasTimeToResolveAnIntentOnASlowDisk() {
+    ShardCalls slow =
+        (shard, command, deadline) -> {
+          nanos += 4 * 2100 * MILLI;
+          assertTrue(nanos < deadline, "deadline of shard " + shard);
+          return CompletableFuture.completedFuture(WriteOutcome.getDefaultInstance());
+        };
+
+    assertEquals(SHARDS, pause(slow, 5000).join().getShardsCount());
+  }
+
+  @Test
   void manyDistantShardsAreAllPausedForTheRequestedTime() {
     List<Long> ends = new ArrayList<>();
     ShardCalls distant =
