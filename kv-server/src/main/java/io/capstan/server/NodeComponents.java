@@ -13,6 +13,7 @@ import io.capstan.server.eventual.KnownEpochs;
 import io.capstan.server.eventual.MetadataDecisions;
 import io.capstan.server.files.DiskGuard;
 import io.capstan.server.files.NodeDirectory;
+import io.capstan.server.logging.Audit;
 import io.capstan.server.membership.AddressChanges;
 import io.capstan.server.membership.Hellos;
 import io.capstan.server.membership.MemberChanges;
@@ -367,7 +368,7 @@ final class NodeComponents {
             runtime.ticker(),
             runtime.random());
     liveness = new LivenessCheck(seams.ticker());
-    access = new Access(view, seams.clock());
+    access = new Access(view, seams.clock(), Audit.writer());
     watch();
   }
 

@@ -66,7 +66,10 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
         answer,
         completedFuture(Caller.current())
             .thenCompose(
-                caller -> backend.access().perform(caller, need, () -> localRevision(caller)))
+                caller ->
+                    backend
+                        .access()
+                        .perform(caller, need, backend.workers(), () -> localRevision(caller)))
             .thenApplyAsync(
                 revision ->
                     response.apply(
@@ -225,7 +228,10 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
                 .backend()
                 .access()
                 .perform(
-                    caller, need, () -> new SnapshotCall(store, answers, readiness).run(account)));
+                    caller,
+                    need,
+                    store.workers(),
+                    () -> new SnapshotCall(store, answers, readiness).run(account)));
   }
 
   @Override

@@ -530,6 +530,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   private <R> void onWorker(
       Need need, Supplier<CompletionStage<R>> work, StreamObserver<R> answer) {
     Caller caller = Caller.current();
-    workers.execute(() -> Responses.send(() -> access.perform(caller, need, work), answer));
+    workers.execute(
+        () -> Responses.send(() -> access.perform(caller, need, workers, work), answer));
   }
 }

@@ -114,6 +114,7 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
   private <R> void runAsync(
       Need need, Supplier<CompletionStage<R>> work, StreamObserver<R> answer) {
     Caller caller = Caller.current();
-    blocking.execute(() -> Responses.send(() -> access.perform(caller, need, work), answer));
+    blocking.execute(
+        () -> Responses.send(() -> access.perform(caller, need, blocking, work), answer));
   }
 }

@@ -2,6 +2,9 @@ package io.capstan.server.logging;
 
 import io.capstan.error.CapstanException;
 import io.capstan.runtime.Threads;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
@@ -39,7 +42,21 @@ public final class Audit {
   private static final RefusalLimiter UNAUTHENTICATED = new RefusalLimiter(200, LOG::warn);
   private static final AtomicBoolean REPORTING = new AtomicBoolean();
 
+  private static final Executor WRITER =
+      new ThreadPoolExecutor(
+          0,
+          1,
+          1,
+          TimeUnit.SECONDS,
+          new LinkedBlockingQueue<>(),
+          Threads.daemon("capstan-audit-writer"));
+
   private Audit() {}
+
+  /** Returns the thread for recording actions, which waits for the disk. It exits when idle. */
+  public static Executor writer() {
+    return WRITER;
+  }
 
   /** An authorized action whose outcome has yet to be recorded. */
   public static final class Action {

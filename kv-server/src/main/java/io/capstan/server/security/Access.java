@@ -13,6 +13,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
@@ -23,9 +24,17 @@ public final class Access {
 
   private final Supplier<ClusterState> cluster;
   private final InstantSource clock;
+  private final AuditQueue audited;
   private final LongAdder refusals = new LongAdder();
 
+  /** Creates an instance that writes the audit log on the calling thread. */
   public Access(Supplier<ClusterState> cluster, InstantSource clock) {
+    this(cluster, clock, Runnable::run);
+  }
+
+  /** Creates an instance that blocks only {@code auditWriter} while the audit log's disk hangs. */
+  public Access(Supplier<ClusterState> cluster, InstantSource clock, Executor auditWriter) {
+    this.audited = new AuditQueue(auditWriter);
     this.cluster = cluster;
     this.clock = clock;
   }
@@ -86,25 +95,24 @@ public final class Access {
   /**
    * Runs the work if {@link #check} permits it. If the requirement names an action, the audit log
    * records the action before the work starts, and its outcome before the returned stage completes.
+   *
+   * @param executor starts audited work; other work starts on the calling thread
    */
   public <R> CompletionStage<R> perform(
-      Caller caller, Need need, Supplier<CompletionStage<R>> work) {
-    if (need.action().isEmpty()) {
-      check(caller, need);
-      return work.get();
-    }
-    Audit.Action action = begin(caller, need);
-    try {
-      return work.get().whenComplete((result, failure) -> action.ended(failure));
-    } catch (RuntimeException failure) {
-      action.ended(failure);
-      throw failure;
-    }
+      Caller caller, Need need, Executor executor, Supplier<CompletionStage<R>> work) {
+    check(caller, need);
+    return need.action().isEmpty()
+        ? work.get()
+        : audited.run(() -> record(caller, need), executor, work);
   }
 
-  /** Authorizes and audits an action. The calling code must record the outcome. */
+  /** Authorizes and audits an action, and may block. The calling code must record the outcome. */
   public Audit.Action begin(Caller caller, Need need) {
     check(caller, need);
+    return record(caller, need);
+  }
+
+  private static Audit.Action record(Caller caller, Need need) {
     return Audit.allowed(caller.describe(), caller.address(), need.action(), need.details());
   }
 

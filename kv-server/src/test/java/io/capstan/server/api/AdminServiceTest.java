@@ -281,7 +281,9 @@ class AdminServiceTest {
     var request = RaiseVersionsRequest.newBuilder().setKeyspace("orders").setAbove(above).build();
     Told<AdjustedShards> told = new Told<>();
     user.context().run(() -> service().raiseVersions(request, told));
-    work.remove().run();
+    while (!work.isEmpty()) {
+      work.remove().run();
+    }
     return Await.code(told.end);
   }
 
@@ -297,8 +299,10 @@ class AdminServiceTest {
 
   private void runWork() {
     Await.until("the call has arrived", () -> !work.isEmpty());
-    work.forEach(Runnable::run);
     assertTrue(work.size() == 1, () -> work.size() + " calls");
+    while (!work.isEmpty()) {
+      work.remove().run();
+    }
   }
 
   private static ShardDigest digest(int shard) {

@@ -15,9 +15,14 @@ import io.capstan.v1.Grant;
 import io.capstan.v1.Role;
 import io.capstan.v1.User;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
@@ -32,6 +37,36 @@ class AccessTest {
 
   AccessTest() {
     have(shop(token, Role.ROLE_READ));
+  }
+
+  @Test
+  void actionsWaitForAStalledAuditLogWithoutAThreadAndUpToALimit() {
+    Queue<Runnable> writer = new ArrayDeque<>();
+    var stalled = new Access(cluster::get, () -> Instant.EPOCH, writer::add);
+    Caller shop = access.holder(token, "");
+    var started = new AtomicLong();
+    Supplier<CompletableFuture<Long>> action =
+        () ->
+            stalled
+                .perform(
+                    shop,
+                    new Need(Role.ROLE_READ, "orders", "count"),
+                    Runnable::run,
+                    () -> CompletableFuture.completedFuture(started.incrementAndGet()))
+                .toCompletableFuture();
+
+    var waiting = Stream.generate(action).limit(AuditQueue.WAITING_MAX).toList();
+    assertEquals(0, started.get());
+    assertRefused(Failure.OVERLOADED, () -> action.get().getNow(0L));
+
+    writer.remove().run();
+    assertEquals(1, started.get());
+    assertEquals(0, waiting.get(0).getNow(0L), "the outcome is not recorded yet");
+    var last = action.get();
+    while (!writer.isEmpty()) {
+      writer.remove().run();
+    }
+    assertEquals(AuditQueue.WAITING_MAX + 1, last.getNow(0L));
   }
 
   @Test

@@ -172,7 +172,8 @@ public final class Stores {
       creation =
           completedFuture(need)
               .thenComposeAsync(
-                  audited -> backend.access().perform(caller, audited, () -> create(1)),
+                  audited ->
+                      backend.access().perform(caller, audited, backend.workers(), () -> create(1)),
                   backend.workers())
               .orTimeout(CREATION_SECONDS, TimeUnit.SECONDS)
               .exceptionally(
