@@ -133,6 +133,7 @@ record EtcdListener(
         new Authenticator(parts.access, parts.config.security()),
         calls,
         clients,
+        port.memory(),
         port::execute,
         () ->
             new NodeHealth(

@@ -1,6 +1,7 @@
 package io.capstan.server;
 
 import io.capstan.server.api.AdminService;
+import io.capstan.server.budget.GrpcMemory;
 import io.capstan.server.budget.PortPolicy;
 import io.capstan.server.coordinator.Response;
 import io.capstan.server.etcd.NodeHealth;
@@ -85,6 +86,7 @@ public interface EtcdProvider {
       Authenticator authenticator,
       ServerInterceptor tracker,
       ClientMeters clients,
+      GrpcMemory memory,
       Executor eventLoop,
       Supplier<NodeHealth> health) {}
 

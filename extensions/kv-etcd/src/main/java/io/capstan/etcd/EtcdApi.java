@@ -43,7 +43,7 @@ public final class EtcdApi implements EtcdProvider {
             watch,
             LeaseList.addedTo(new LeaseService(stores), stores),
             new LockService(stores),
-            new ElectionService(stores),
+            new ElectionService(stores, port.memory()),
             new MaintenanceService(stores),
             new ClusterService(stores, settings, port.tls()),
             new AuthService(port.authenticator(), stores));
@@ -61,7 +61,12 @@ public final class EtcdApi implements EtcdProvider {
         outcomes.tracer(),
         new EtcdPortPolicy(),
         new JsonGateway(
-            tracked, callers, outcomes, new Probes(VERSION, port.health()), port.eventLoop()),
+            tracked,
+            callers,
+            outcomes,
+            new Probes(VERSION, port.health()),
+            port.memory(),
+            port.eventLoop()),
         watch::watchers,
         watching::shutdown);
   }

@@ -8,6 +8,7 @@ import io.capstan.server.EtcdProvider.Backend;
 import io.capstan.server.EtcdProvider.Settings;
 import io.capstan.server.Node;
 import io.capstan.server.Seams;
+import io.capstan.server.budget.GrpcMemory;
 import io.capstan.server.config.ServerConfig;
 import io.capstan.transport.UnusedPorts;
 import io.grpc.Grpc;
@@ -28,6 +29,7 @@ final class EtcdNode implements AutoCloseable {
   final ManagedChannel channel;
   final Settings settings;
   final Backend backend;
+  final GrpcMemory memory;
 
   EtcdNode(Path directory, String... moreFlags) throws IOException {
 
@@ -47,7 +49,9 @@ final class EtcdNode implements AutoCloseable {
             Seams.system());
     node.start();
     settings = new Settings("n1", "127.0.0.1:" + port, etcdPort, "etcd");
-    backend = RecordingProvider.take(etcdPort);
+    var parts = RecordingProvider.take(etcdPort);
+    backend = parts.backend();
+    memory = parts.port().memory();
     try (CapstanClient client = CapstanClient.builder().seeds("127.0.0.1:" + port).build()) {
       client.connect(Duration.ofSeconds(30));
     }

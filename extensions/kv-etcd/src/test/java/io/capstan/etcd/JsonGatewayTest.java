@@ -115,6 +115,26 @@ class JsonGatewayTest {
   }
 
   @Test
+  void watchersAreChargedUntilTheirClientLeaves() {
+    assertCharged("/v3/watch", "{'create_request':{'key':'CQAA'}}");
+  }
+
+  @Test
+  void theCandidatesOfAnObservedElectionAreChargedUntilTheClientLeaves() {
+    json.post("/v3/election/campaign", "{'name':'CgAA'}");
+    assertCharged("/v3/election/observe", "{'name':'CgAA'}");
+  }
+
+  private static void assertCharged(String path, String body) {
+    await(() -> node.memory.usedBytes() == 0);
+    try (Stream<String> lines = json.lines(path, body)) {
+      assertContains("'result'", lines.iterator().next());
+      assertTrue(node.memory.usedBytes() > 0);
+    }
+    await(() -> node.memory.usedBytes() == 0);
+  }
+
+  @Test
   void aWatchCannotHoldALargeBody() {
     assertEquals(
         error(400, 3, "etcdserver: request is too large"),

@@ -9,17 +9,19 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** The provider that nodes find in tests. It lets a test build its own services on a node. */
 public final class RecordingProvider implements EtcdProvider {
-  private static final Map<Integer, Backend> BY_PORT = new ConcurrentHashMap<>();
+  private static final Map<Integer, Parts> BY_PORT = new ConcurrentHashMap<>();
+
+  record Parts(Backend backend, Port port) {}
 
   public RecordingProvider() {}
 
-  static Backend take(int port) {
+  static Parts take(int port) {
     return Objects.requireNonNull(BY_PORT.remove(port));
   }
 
   @Override
   public Services open(Settings settings, Backend backend, Port port) {
-    BY_PORT.put(settings.port(), backend);
+    BY_PORT.put(settings.port(), new Parts(backend, port));
     return new EtcdApi().open(settings, backend, port);
   }
 }

@@ -27,6 +27,7 @@ public final class GrpcMemory {
   final Ticker ticker;
   final Set<BudgetedConnection> connections = ConcurrentHashMap.newKeySet();
 
+  private final MemoryPool.Share detachedCalls;
   private final AtomicLong lastEvictionNanos;
 
   /** Creates the pools for a JVM with these limits on its heap and its direct memory. */
@@ -35,6 +36,7 @@ public final class GrpcMemory {
     this.lastEvictionNanos = new AtomicLong(ticker.nanos());
     long either = Math.min(heapBytes, directBytes);
     this.calls = pool("open calls", heapBytes / 4, /* heapWeight= */ 0);
+    this.detachedCalls = calls.new Share();
     // A write is also copied into a log entry.
     this.requests = pool("requests", either / 6, /* heapWeight= */ 2);
     this.streamBuffers =
@@ -51,6 +53,15 @@ public final class GrpcMemory {
   private MemoryPool pool(String contents, long bytes, int heapWeight) {
     return new MemoryPool(
         contents, Math.max(POOL_BYTES_MIN, bytes), heapWeight, this::evictStalledCalls);
+  }
+
+  /**
+   * Opens memory for a stream that gets none from a gRPC port. The state of all such streams counts
+   * as that of one connection. The caller must close it.
+   */
+  public StreamMemory openStream() {
+    return new StreamMemory(
+        new Reservation(detachedCalls), requests.new Share(), responses.new Share(), () -> {});
   }
 
   /** Returns the bytes in use in all pools. */

@@ -30,7 +30,7 @@ public final class StreamMemory {
     this.backlogGrew = backlogGrew;
   }
 
-  /** Returns the memory of the stream that is starting. Only gRPC ports limit it. */
+  /** Returns the memory of the stream that is starting. It is unlimited in process. */
   public static StreamMemory current() {
     StreamMemory current = CURRENT.get();
     if (current != null) {
@@ -41,7 +41,8 @@ public final class StreamMemory {
         new Reservation(own.new Share()), own.new Share(), own.new Share(), () -> {});
   }
 
-  <T> T asCurrent(Supplier<T> start) {
+  /** Starts a stream whose service finds this memory as {@link #current}. */
+  public <T> T asCurrent(Supplier<T> start) {
     Context context = Context.current().withValue(CURRENT, this);
     Context previous = context.attach();
     try {
@@ -93,7 +94,9 @@ public final class StreamMemory {
     return 2 * serializedBytes;
   }
 
-  void close() {
+  /** Releases all reservations. Idempotent. */
+  public void close() {
+    state.close();
     requests.close();
     backlog.close();
   }

@@ -61,6 +61,10 @@ public final class SharedPort {
     this.memory = memory;
   }
 
+  public GrpcMemory memory() {
+    return memory;
+  }
+
   /** Runs a task on the event loop, or discards the task if the server is closed. */
   public void execute(Runnable task) {
     try {

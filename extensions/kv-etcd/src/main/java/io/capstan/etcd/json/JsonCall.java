@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
+import io.capstan.server.budget.StreamMemory;
 import io.capstan.server.config.Listener;
 import io.capstan.server.etcd.CallAbort;
 import io.capstan.server.http.Response;
@@ -34,6 +35,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements JsonReply.Progres
 
   private final ServerMethodDefinition<Q, A> method;
   private final String name;
+  private final StreamMemory memory;
   private final Executor eventLoop;
   private final JsonReply reply;
   private final Context.CancellableContext context;
@@ -44,10 +46,12 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements JsonReply.Progres
   private volatile boolean closed;
   private volatile boolean canceled;
 
-  JsonCall(ServerMethodDefinition<Q, A> method, Caller caller, Executor eventLoop) {
+  JsonCall(
+      ServerMethodDefinition<Q, A> method, Caller caller, StreamMemory memory, Executor eventLoop) {
     this.method = method;
     this.name = String.valueOf(method.getMethodDescriptor().getBareMethodName());
     this.context = CallAbort.with(caller.asCurrent(), this::discard).withCancellation();
+    this.memory = memory;
     this.eventLoop = eventLoop;
     this.reply =
         new JsonReply(method.getMethodDescriptor().getType().serverSendsOneMessage(), this);
@@ -57,7 +61,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements JsonReply.Progres
   CompletableFuture<Response> start(Metadata headers, ByteString body) {
     run(
         () -> {
-          listener = method.getServerCallHandler().startCall(this, headers);
+          listener = memory.asCurrent(() -> method.getServerCallHandler().startCall(this, headers));
           if (!closed) {
             parse(body);
             listener.onReady();
@@ -131,6 +135,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements JsonReply.Progres
   public void ended(boolean complete) {
     closed = true;
     canceled |= !complete;
+    memory.close();
     context.close();
     run(canceled ? listener::onCancel : listener::onComplete);
   }

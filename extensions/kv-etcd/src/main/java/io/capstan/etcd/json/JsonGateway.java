@@ -6,6 +6,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.etcd.auth.EtcdCallers;
 import io.capstan.etcd.store.EtcdError;
 import io.capstan.etcd.store.EtcdOutcomes;
+import io.capstan.server.budget.GrpcMemory;
 import io.capstan.server.http.Admission;
 import io.capstan.server.http.HttpServer;
 import io.capstan.server.http.Request;
@@ -41,6 +42,7 @@ public final class JsonGateway implements HttpServer.Handler {
   private final EtcdCallers callers;
   private final EtcdOutcomes outcomes;
   private final Probes probes;
+  private final GrpcMemory memory;
   private final Executor eventLoop;
 
   /**
@@ -51,6 +53,7 @@ public final class JsonGateway implements HttpServer.Handler {
       EtcdCallers callers,
       EtcdOutcomes outcomes,
       Probes probes,
+      GrpcMemory memory,
       Executor eventLoop) {
     for (ServerServiceDefinition service : services) {
       service
@@ -60,6 +63,7 @@ public final class JsonGateway implements HttpServer.Handler {
     this.callers = callers;
     this.outcomes = outcomes;
     this.probes = probes;
+    this.memory = memory;
     this.eventLoop = eventLoop;
   }
 
@@ -105,7 +109,7 @@ public final class JsonGateway implements HttpServer.Handler {
         request ->
             request.body().size() > limit
                 ? completedFuture(JsonResponses.error(EtcdError.REQUEST_TOO_LARGE.status()))
-                : new JsonCall<>(method, caller, eventLoop)
+                : new JsonCall<>(method, caller, memory.openStream(), eventLoop)
                     .start(metadata(request), request.body()));
   }
 

@@ -9,6 +9,9 @@ import io.capstan.etcd.store.MemoryAccount;
 import io.capstan.etcd.store.Store;
 import io.capstan.etcd.store.Stores;
 import io.capstan.ring.KeyRanges;
+import io.capstan.server.budget.GrpcMemory;
+import io.capstan.server.budget.Reservation;
+import io.capstan.server.budget.StreamMemory;
 import io.capstan.server.etcd.CallAbort;
 import io.capstan.v1.Change;
 import io.capstan.v1.ChangesResult;
@@ -46,9 +49,11 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
   private static final int RESTARTS_MAX = 3;
 
   private final Stores stores;
+  private final GrpcMemory memory;
 
-  public ElectionService(Stores stores) {
+  public ElectionService(Stores stores, GrpcMemory memory) {
     this.stores = stores;
+    this.memory = memory;
   }
 
   @Override
@@ -180,6 +185,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
   public void observe(LeaderRequest request, StreamObserver<LeaderResponse> answers) {
     CompletableFuture<?> cancelled = Calls.cancelled(answers);
     Runnable abort = CallAbort.ofCurrentCall();
+    StreamMemory stream = memory.openStream();
     var unused =
         stores
             .with(
@@ -191,9 +197,11 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                           queue,
                           (ServerCallStreamObserver<LeaderResponse>) answers,
                           cancelled,
+                          stream.state(),
                           () -> stores.budget().open(abort));
                   return queue.members().thenCompose(observer::begin);
                 })
+            .whenComplete((done, failure) -> stream.close())
             .exceptionally(
                 failure -> {
                   Calls.fail(answers, failure);
@@ -209,6 +217,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     private final CompletableFuture<?> cancelled;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private final Map<ByteString, RowRevision> members = new HashMap<>();
+    private final Reservation memberMemory;
     private final Supplier<MemoryAccount> accounts;
     private volatile MemoryAccount unsent;
     private @Nullable RowRevision lastSent;
@@ -221,16 +230,19 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         WaitQueue queue,
         ServerCallStreamObserver<LeaderResponse> answers,
         CompletableFuture<?> cancelled,
+        Reservation memberMemory,
         Supplier<MemoryAccount> accounts) {
       this.store = store;
       this.queue = queue;
       this.answers = answers;
       this.cancelled = cancelled;
+      this.memberMemory = memberMemory;
       this.accounts = accounts;
       this.unsent = accounts.get();
     }
 
     CompletionStage<Void> begin(WaitQueue.Members now) {
+      charge(now.rows().stream().mapToLong(Observer::heapBytes).sum());
       now.rows().forEach(row -> members.put(row.getKey(), row));
       sendLeader(now.revision());
       read(Position.newBuilder().setRevision(now.revision() + 1).build());
@@ -264,9 +276,11 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
       for (int i = 0; i < page.getChangesCount(); i++) {
         Change change = page.getChanges(i);
         if (change.hasAfter()) {
-          members.put(change.getKey(), change.getAfter().toBuilder().clearValue().build());
+          RowRevision row = change.getAfter().toBuilder().clearValue().build();
+          charge(heapBytes(row));
+          memberMemory.release(heapBytes(members.put(change.getKey(), row)));
         } else {
-          members.remove(change.getKey());
+          memberMemory.release(heapBytes(members.remove(change.getKey())));
         }
         if (i + 1 < page.getChangesCount()
             && page.getChanges(i + 1).getRevision() > change.getRevision()) {
@@ -277,6 +291,16 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         sendLeader(page.getNext().getRevision() - 1);
       }
       read(page.getNext());
+    }
+
+    private void charge(long bytes) {
+      if (!memberMemory.tryAdd(bytes)) {
+        throw memberMemory.shortage();
+      }
+    }
+
+    private static long heapBytes(@Nullable RowRevision member) {
+      return member == null ? 0 : MemoryAccount.ROW_BYTES + 2L * member.getSerializedSize();
     }
 
     private void sendLeader(long revision) {

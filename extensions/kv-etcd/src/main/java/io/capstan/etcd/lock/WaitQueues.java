@@ -18,7 +18,7 @@ final class WaitQueues {
 
   static WaitQueue queue(Store store, ByteString name) {
     return new WaitQueue(
-        new QueueHistory(store.coordination()), store.keys().prefix().concat(name));
+        new QueueHistory(store.coordination(), store.budget()), store.keys().prefix().concat(name));
   }
 
   /**

@@ -53,6 +53,10 @@ public final class Store {
     return new GatewayHistory(new Store(stores, binding, caller, null), binding.strong(), true);
   }
 
+  public MemoryBudget budget() {
+    return stores.budget();
+  }
+
   public Keys keys() {
     return binding.keys();
   }
