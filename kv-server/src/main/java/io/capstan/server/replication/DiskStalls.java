@@ -138,6 +138,11 @@ public final class DiskStalls {
     return Duration.ofNanos(Math.max(latencyNanos, stalled ? LIMIT.toNanos() : 0));
   }
 
+  /** Returns true if recent operations were quick, even if the stall has not ended yet. */
+  public boolean isQuick() {
+    return latencyNanos < LIMIT.toNanos() / 2;
+  }
+
   public boolean isStalled() {
     return stalled;
   }

@@ -383,16 +383,31 @@ public final class CapstanTarget implements Target {
     return plan.settings().getOrDefault(FAULTS, "").contains(fault);
   }
 
-  /** Returns true if no intent remains and all replicas report the same digests. */
+  /**
+   * Returns true if no intent remains, no disk is stalled, and all replicas report the same
+   * digests.
+   */
   @Override
   public boolean isSettled() {
     try {
       return transactions.areIntentsResolved(
               cluster.nodes().stream().map(node -> new NodeMetrics(node.plan(), http)))
+          && cluster.nodes().stream().noneMatch(this::isStalled)
           && Digests.areEqual(adminClient, DIGEST_MAX);
     } catch (CompletionException e) {
       return false;
     }
+  }
+
+  /** A stall outlasts its fault by some seconds, in which the node would refuse the final reads. */
+  private boolean isStalled(ServerProcess node) {
+    return node.isAlive()
+        && adminClient
+            .admin()
+            .nodeStatus(node.id())
+            .handle((status, failure) -> status != null && status.getDiskStalled())
+            .toCompletableFuture()
+            .join();
   }
 
   @Override

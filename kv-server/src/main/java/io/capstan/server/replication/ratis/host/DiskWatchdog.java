@@ -87,7 +87,7 @@ final class DiskWatchdog implements AutoCloseable {
       watchLogs();
       sample(now);
       probeIfDue(now);
-      decide(peers.healthierThan(disk.isStalled() ? disk.latency() : Duration.ZERO, now));
+      decide(peers.healthierThan(disk, now));
     } catch (RuntimeException e) {
       LOG.warn("Cannot check the disk for a stall", e);
     }

@@ -1,5 +1,6 @@
 package io.capstan.server.replication.ratis.host;
 
+import io.capstan.server.replication.DiskStalls;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -32,6 +33,15 @@ final class PeerDisks {
   synchronized void report(String node, Duration latency, long now) {
     Report last = reports.get(node);
     reports.put(node, new Report(latency, last == null ? now : last.firstNanos(), now));
+  }
+
+  /**
+   * Returns the nodes for which a stalled disk's node should step aside. It stays aside until the
+   * stall ends, but does not step aside once it is quick again.
+   */
+  synchronized Set<String> healthierThan(DiskStalls own, long now) {
+    boolean slow = own.isStalled() && !(own.isQuick() && healthier.isEmpty());
+    return healthierThan(slow ? own.latency() : Duration.ZERO, now);
   }
 
   /** Returns the responsive nodes whose disks are much faster than one with the given latency. */

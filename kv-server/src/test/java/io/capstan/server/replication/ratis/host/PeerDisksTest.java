@@ -4,8 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.server.replication.DiskStalls;
 import java.time.Duration;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class PeerDisksTest {
@@ -35,6 +37,25 @@ class PeerDisksTest {
     assertFalse(isHealthier(2100, SLOW, 4));
     assertTrue(isHealthier(2100, HUNG, 5));
     assertFalse(isHealthier(20_000, HUNG, 6));
+  }
+
+  @Test
+  void aDiskThatIsQuickAgainStaysAsideButDoesNotStepAside() {
+    DiskStalls own = new DiskStalls();
+    DiskStalls.Writer writer = own.writer();
+    PeerDisks recoveredLater = new PeerDisks();
+    for (int second = 0; second <= 1; second++) {
+      peers.report("n2", Duration.ZERO, second * SECOND);
+      recoveredLater.report("n2", Duration.ZERO, second * SECOND);
+    }
+    writer.begin();
+    IntStream.range(0, 6).forEach(i -> own.sample(SECOND / 2));
+    assertEquals(Set.of("n2"), peers.healthierThan(own, SECOND));
+    writer.end();
+    IntStream.range(0, 8).forEach(i -> own.sample(SECOND / 2));
+
+    assertEquals(Set.of("n2"), peers.healthierThan(own, SECOND));
+    assertEquals(Set.of(), recoveredLater.healthierThan(own, SECOND));
   }
 
   @Test
