@@ -78,8 +78,8 @@ final class Call implements Exchange.Listener, IdWaiter {
   /** The overdue attempts. The sweep also reads them, to resume the call on a late response. */
   private volatile OverdueAttempts overdue = OverdueAttempts.NONE;
 
-  /** Returns true if the current backoff should end early. */
-  private volatile BooleanSupplier backoffEndsEarly = Call::never;
+  /** Returns true if the current backoff should end early. Null outside a backoff. */
+  private volatile @Nullable BooleanSupplier backoffEndsEarly;
 
   Call(CallContext context, Request request) {
     this(
@@ -190,9 +190,7 @@ final class Call implements Exchange.Listener, IdWaiter {
         succeeded ? ownership.exchangeInFlight() : ownership.timedOutExchange(nowNanos);
     if (exchange != null) {
       detach(exchange, !succeeded);
-    } else if (succeeded
-        || ownership.isParkedTooLong(nowNanos)
-        || backoffEndsEarly.getAsBoolean()) {
+    } else if (succeeded || ownership.isParkedTooLong(nowNanos) || endsBackoffEarly()) {
       stopWaiting();
     } else if (mayHedge) {
       hedge(nowNanos);
@@ -235,7 +233,9 @@ final class Call implements Exchange.Listener, IdWaiter {
   }
 
   private void step() {
-    backoffEndsEarly = Call::never; // ending another wait early could grant the write a second id
+    if (backoffEndsEarly != null) { // a volatile write costs far more than a read
+      backoffEndsEarly = null; // ending another wait early could grant the write a second id
+    }
     ClusterView view = context.views.current();
     Optional<OverdueAttempts.Attempt> late = overdue.ended();
     if (future.isDone()) { // completed by the other call of a hedged get
@@ -612,8 +612,9 @@ final class Call implements Exchange.Listener, IdWaiter {
   // Call completion.
 
   private void succeed(ResponseFrame.Item answer) {
+    long now = context.ticker.nanos();
     if (request.isGet() && attempts == 1) {
-      context.hedges.answered(context.ticker.nanos() - sentNanos);
+      context.hedges.answered(now - sentNanos);
     }
     if (future.isDone()) { // the response is discarded
       end();
@@ -630,7 +631,7 @@ final class Call implements Exchange.Listener, IdWaiter {
     end();
     skew.callSucceeded();
     write.releaseIdentity();
-    long elapsed = deadline.elapsedNanos();
+    long elapsed = now - deadline.startNanos();
     Completion completion =
         new Completion(
             answer.getOutcome(),
@@ -696,7 +697,8 @@ final class Call implements Exchange.Listener, IdWaiter {
     context.ended(this);
   }
 
-  private static boolean never() {
-    return false;
+  private boolean endsBackoffEarly() {
+    BooleanSupplier condition = backoffEndsEarly;
+    return condition != null && condition.getAsBoolean();
   }
 }

@@ -84,10 +84,6 @@ record Deadline(Ticker ticker, long startNanos, long retryEndNanos, long endNano
     return TimeUnit.NANOSECONDS.toMillis(retryEndNanos - startNanos);
   }
 
-  long elapsedNanos() {
-    return ticker.nanos() - startNanos;
-  }
-
   long leftNanos() {
     return endNanos - ticker.nanos();
   }
