@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Logs only problems. Used in tests, and until io.capstan.server.logging.Logging.configure replaces it. -->
+<!-- Logs only problems. Used in tests, and until io.capstan.server.observability.logging.Logging.configure replaces it. -->
 <configuration>
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
   <appender name="console" class="ch.qos.logback.core.ConsoleAppender">

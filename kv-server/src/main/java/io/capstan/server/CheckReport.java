@@ -2,7 +2,7 @@ package io.capstan.server;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.capstan.server.config.LoadedConfig.Effective;
+import io.capstan.server.node.config.LoadedConfig.Effective;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;

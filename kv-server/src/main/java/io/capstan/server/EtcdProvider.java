@@ -1,18 +1,18 @@
 package io.capstan.server;
 
-import io.capstan.server.api.AdminService;
-import io.capstan.server.budget.GrpcMemory;
-import io.capstan.server.budget.PortPolicy;
+import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.cluster.metadata.MetadataGroup;
 import io.capstan.server.coordinator.Response;
-import io.capstan.server.etcd.NodeHealth;
-import io.capstan.server.http.HttpServer;
-import io.capstan.server.membership.MembershipView;
-import io.capstan.server.membership.MetadataGroup;
-import io.capstan.server.metrics.CallOutcomes;
-import io.capstan.server.metrics.ClientMeters;
+import io.capstan.server.frontend.etcd.NodeHealth;
+import io.capstan.server.frontend.grpc.AdminService;
+import io.capstan.server.frontend.http.HttpServer;
+import io.capstan.server.observability.metrics.CallOutcomes;
+import io.capstan.server.observability.metrics.ClientMeters;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.Authenticator;
 import io.capstan.server.security.Caller;
+import io.capstan.server.transport.budget.GrpcMemory;
+import io.capstan.server.transport.budget.PortPolicy;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.grpc.BindableService;
@@ -54,7 +54,7 @@ public interface EtcdProvider {
       IntSupplier watchers,
       Runnable close) {}
 
-  /** The signature of {@link io.capstan.server.gateway.Gateway#execute}. */
+  /** The signature of {@link io.capstan.server.coordinator.gateway.Gateway#execute}. */
   @FunctionalInterface
   interface Operations {
     CompletionStage<Response> execute(

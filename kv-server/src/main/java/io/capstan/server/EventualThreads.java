@@ -1,10 +1,10 @@
 package io.capstan.server;
 
 import io.capstan.runtime.Threads;
-import io.capstan.server.rebalance.SliceTransfers;
-import io.capstan.server.replication.quorum.PeerTimeout;
-import io.capstan.server.replication.quorum.antientropy.Rebuild;
-import io.capstan.server.replication.quorum.replica.ReplicaWriter;
+import io.capstan.server.cluster.placement.SliceTransfers;
+import io.capstan.server.eventual.antientropy.Rebuild;
+import io.capstan.server.eventual.quorum.PeerTimeout;
+import io.capstan.server.eventual.replica.ReplicaWriter;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;

@@ -1,7 +1,7 @@
 package io.capstan.server;
 
-import io.capstan.server.config.ConfigException;
-import io.capstan.server.config.Fault;
+import io.capstan.server.node.config.ConfigException;
+import io.capstan.server.node.config.Fault;
 import java.util.List;
 import java.util.Optional;
 

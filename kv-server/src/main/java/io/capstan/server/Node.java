@@ -1,12 +1,12 @@
 package io.capstan.server;
 
 import io.capstan.error.CapstanException;
-import io.capstan.server.config.ServerConfig;
-import io.capstan.server.config.Timeouts;
-import io.capstan.server.membership.ClusterState;
-import io.capstan.server.membership.MetadataApplier;
-import io.capstan.server.membership.MetadataFollower;
-import io.capstan.server.strong.StaleDiskCheck;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.cluster.metadata.MetadataApplier;
+import io.capstan.server.cluster.metadata.MetadataFollower;
+import io.capstan.server.node.config.ServerConfig;
+import io.capstan.server.node.config.Timeouts;
+import io.capstan.server.strong.shard.StaleDiskCheck;
 import io.capstan.server.transport.RunningServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -44,7 +44,7 @@ public final class Node implements AutoCloseable {
   /**
    * Opens the data directory and the row stores, without binding any port.
    *
-   * @throws io.capstan.server.files.IdentityException if the directory does not belong to this node
+   * @throws io.capstan.server.storage.files.IdentityException if the directory does not belong to this node
    * @throws io.capstan.server.storage.StoreException if a row store cannot be opened
    */
   public Node(ServerConfig config, Seams seams) throws IOException {
@@ -56,7 +56,7 @@ public final class Node implements AutoCloseable {
    * Binds the ports and starts serving.
    *
    * @throws IOException if the Raft groups cannot be opened
-   * @throws io.capstan.server.config.ConfigException if a port cannot be bound
+   * @throws io.capstan.server.node.config.ConfigException if a port cannot be bound
    */
   public void start() throws IOException {
     listeners.startAdmin();

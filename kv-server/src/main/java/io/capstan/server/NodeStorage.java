@@ -1,16 +1,10 @@
 package io.capstan.server;
 
-import io.capstan.server.config.ServerConfig;
-import io.capstan.server.eventual.EventualRows;
-import io.capstan.server.files.DiskGuard;
-import io.capstan.server.files.DiskReserve;
-import io.capstan.server.files.DowngradeGuard;
-import io.capstan.server.files.FileOps;
-import io.capstan.server.files.Identity;
-import io.capstan.server.files.NodeDirectory;
-import io.capstan.server.replication.quorum.hints.HintStore;
-import io.capstan.server.replication.quorum.replica.ClosedStamps;
-import io.capstan.server.replication.quorum.replica.Completeness;
+import io.capstan.server.eventual.hints.HintStore;
+import io.capstan.server.eventual.replica.ClosedStamps;
+import io.capstan.server.eventual.replica.Completeness;
+import io.capstan.server.eventual.slice.EventualRows;
+import io.capstan.server.node.config.ServerConfig;
 import io.capstan.server.storage.BoundedRowCache;
 import io.capstan.server.storage.CachedRowStore;
 import io.capstan.server.storage.RocksLibrary;
@@ -18,7 +12,13 @@ import io.capstan.server.storage.RocksOptions;
 import io.capstan.server.storage.RocksRowStore;
 import io.capstan.server.storage.RowCache;
 import io.capstan.server.storage.RowStore;
-import io.capstan.server.strong.StrongRows;
+import io.capstan.server.storage.files.DiskGuard;
+import io.capstan.server.storage.files.DiskReserve;
+import io.capstan.server.storage.files.DowngradeGuard;
+import io.capstan.server.storage.files.FileOps;
+import io.capstan.server.storage.files.Identity;
+import io.capstan.server.storage.files.NodeDirectory;
+import io.capstan.server.strong.shard.StrongRows;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.ScheduledExecutorService;
@@ -45,7 +45,7 @@ record NodeStorage(
   /**
    * Opens the directory and the stores. On failure, closes the parts already opened.
    *
-   * @throws io.capstan.server.files.IdentityException if the directory does not belong to this node
+   * @throws io.capstan.server.storage.files.IdentityException if the directory does not belong to this node
    * @throws io.capstan.server.storage.StoreException if a row store cannot be opened
    */
   static NodeStorage open(ServerConfig config, Seams seams, ScheduledExecutorService scheduler)

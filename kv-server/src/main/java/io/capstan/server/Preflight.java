@@ -1,9 +1,9 @@
 package io.capstan.server;
 
-import io.capstan.server.config.ConfigException;
-import io.capstan.server.config.ServerConfig;
-import io.capstan.server.files.FileOps;
-import io.capstan.server.files.NodeDirectory;
+import io.capstan.server.node.config.ConfigException;
+import io.capstan.server.node.config.ServerConfig;
+import io.capstan.server.storage.files.FileOps;
+import io.capstan.server.storage.files.NodeDirectory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

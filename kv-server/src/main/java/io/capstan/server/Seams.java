@@ -3,7 +3,7 @@ package io.capstan.server;
 import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.files.FileOps;
+import io.capstan.server.storage.files.FileOps;
 import java.time.InstantSource;
 import java.util.random.RandomGenerator;
 

@@ -1,15 +1,15 @@
 package io.capstan.server;
 
-import io.capstan.server.config.HostPort;
-import io.capstan.server.config.ListenConfig;
-import io.capstan.server.config.RaftConfig;
-import io.capstan.server.config.ServerConfig;
-import io.capstan.server.config.StorageConfig;
-import io.capstan.server.files.DiskReserve;
-import io.capstan.server.replication.RaftSettings;
-import io.capstan.server.replication.ReadMode;
-import io.capstan.server.replication.ShardSettings;
+import io.capstan.server.node.config.HostPort;
+import io.capstan.server.node.config.ListenConfig;
+import io.capstan.server.node.config.RaftConfig;
+import io.capstan.server.node.config.ServerConfig;
+import io.capstan.server.node.config.StorageConfig;
 import io.capstan.server.storage.RocksOptions;
+import io.capstan.server.storage.files.DiskReserve;
+import io.capstan.server.strong.log.RaftSettings;
+import io.capstan.server.strong.log.ReadMode;
+import io.capstan.server.strong.log.ShardSettings;
 import io.capstan.v1.Node;
 import java.time.Duration;
 import java.util.List;

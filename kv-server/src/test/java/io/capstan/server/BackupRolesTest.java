@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
-import io.capstan.server.replication.Await;
 import io.capstan.server.security.CompanyCa;
+import io.capstan.server.strong.log.Await;
 import io.capstan.transport.TlsChannels;
 import io.capstan.transport.TlsFiles;
 import io.capstan.v1.AdminGrpc;

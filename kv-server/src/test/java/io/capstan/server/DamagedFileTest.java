@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.runtime.Poll;
-import io.capstan.server.replication.Await;
 import io.capstan.server.storage.CrashedRocks;
+import io.capstan.server.strong.log.Await;
 import io.capstan.v1.Get;
 import io.capstan.v1.GetRequest;
 import io.capstan.v1.Level;

@@ -2,9 +2,9 @@ package io.capstan.server;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.capstan.server.replication.LogApplier;
-import io.capstan.server.replication.LogAppliers;
-import io.capstan.server.replication.LogPosition;
+import io.capstan.server.strong.log.LogApplier;
+import io.capstan.server.strong.log.LogAppliers;
+import io.capstan.server.strong.log.LogPosition;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

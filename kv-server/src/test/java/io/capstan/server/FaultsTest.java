@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.capstan.server.config.ConfigException;
-import io.capstan.server.config.Fault;
+import io.capstan.server.node.config.ConfigException;
+import io.capstan.server.node.config.Fault;
 import java.util.List;
 import java.util.Optional;
 import java.util.ServiceLoader;

@@ -3,10 +3,10 @@ package io.capstan.server;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.capstan.server.replication.Await;
-import io.capstan.server.rest.ApiClient;
+import io.capstan.server.frontend.rest.ApiClient;
 import io.capstan.server.security.CapturedLog;
 import io.capstan.server.security.CompanyCa;
+import io.capstan.server.strong.log.Await;
 import io.capstan.transport.CertificateStore;
 import io.capstan.transport.TlsChannels;
 import io.capstan.transport.TlsFiles;

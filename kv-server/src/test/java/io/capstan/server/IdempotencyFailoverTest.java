@@ -9,7 +9,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
-import io.capstan.server.replication.Await;
+import io.capstan.server.strong.log.Await;
 import io.capstan.v1.IncrementRequest;
 import io.capstan.v1.IncrementResponse;
 import io.grpc.StatusRuntimeException;

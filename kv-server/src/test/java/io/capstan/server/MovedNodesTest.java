@@ -2,7 +2,7 @@ package io.capstan.server;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
 
-import io.capstan.server.replication.Await;
+import io.capstan.server.strong.log.Await;
 import io.capstan.v1.Get;
 import io.capstan.v1.GetClusterRequest;
 import io.capstan.v1.GetRequest;

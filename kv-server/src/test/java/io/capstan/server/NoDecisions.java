@@ -3,7 +3,7 @@ package io.capstan.server;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.MetadataCommand;
-import io.capstan.server.eventual.Decisions;
+import io.capstan.server.eventual.slice.Decisions;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 

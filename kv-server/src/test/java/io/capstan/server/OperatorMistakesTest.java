@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.capstan.server.config.HostPort;
-import io.capstan.server.config.Listener;
-import io.capstan.server.files.Identity;
-import io.capstan.server.files.IdentityException;
-import io.capstan.server.files.NodeDirectory;
+import io.capstan.server.node.config.HostPort;
+import io.capstan.server.node.config.Listener;
 import io.capstan.server.security.CompanyCa;
+import io.capstan.server.storage.files.Identity;
+import io.capstan.server.storage.files.IdentityException;
+import io.capstan.server.storage.files.NodeDirectory;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;

@@ -3,7 +3,7 @@ package io.capstan.server;
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.capstan.server.replication.Await;
+import io.capstan.server.strong.log.Await;
 import io.capstan.v1.Delete;
 import io.capstan.v1.DeleteRequest;
 import io.capstan.v1.Get;

@@ -9,7 +9,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
-import io.capstan.server.config.Help;
+import io.capstan.server.node.config.Help;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -46,7 +46,7 @@ class ServerArchitectureTest {
   void onlyReplicationRatisKnowsRatis() {
     noClasses()
         .that()
-        .resideOutsideOfPackage(SERVER + ".replication.ratis..")
+        .resideOutsideOfPackage(SERVER + ".strong.raft..")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("org.apache.ratis..")
@@ -68,7 +68,7 @@ class ServerArchitectureTest {
   void onlyTracingKnowsOpenTelemetry() {
     noClasses()
         .that()
-        .resideOutsideOfPackage(SERVER + ".tracing")
+        .resideOutsideOfPackage(SERVER + ".observability.tracing")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("io.opentelemetry..")
@@ -121,72 +121,72 @@ class ServerArchitectureTest {
   @Test
   void theApiHandsOverAndDoesNotReachBehindTheCoordinatorAndTheMembership() {
     check(
-        SERVER + ".api",
-        SERVER + ".budget",
-        SERVER + ".config",
+        SERVER + ".frontend.grpc",
+        SERVER + ".transport.budget",
+        SERVER + ".node.config",
         SERVER + ".coordinator",
-        SERVER + ".gateway",
-        SERVER + ".membership",
-        SERVER + ".metrics",
+        SERVER + ".coordinator.gateway",
+        SERVER + ".cluster.metadata",
+        SERVER + ".observability.metrics",
         SERVER + ".security",
-        SERVER + ".sharding");
+        SERVER + ".cluster.resharding");
   }
 
   @Test
   void theCoordinatorKnowsNeitherTheApiNorTheTransport() {
-    checkNot(SERVER + ".coordinator", SERVER + ".api..", SERVER + ".transport..");
+    checkNot(SERVER + ".coordinator", SERVER + ".frontend.grpc..", SERVER + ".transport..");
   }
 
   @Test
   void theMembershipKnowsNeitherTheApiNorTheCoordinatorNorRaft() {
     checkNot(
-        SERVER + ".membership",
-        SERVER + ".api..",
-        SERVER + ".coordinator..",
-        SERVER + ".replication.ratis..",
-        SERVER + ".replication.log..");
+        SERVER + ".cluster.metadata",
+        SERVER + ".frontend.grpc..",
+        SERVER + ".coordinator",
+        SERVER + ".strong.raft..",
+        SERVER + ".strong.request..");
   }
 
   @Test
   void replicationKnowsNothingOfWhoUsesIt() {
     noClasses()
         .that()
-        .resideInAPackage(SERVER + ".replication..")
+        .resideInAnyPackage(SERVER + ".strong..", SERVER + ".eventual..", SERVER + ".cluster.clock", SERVER + ".node.scheduling").and().resideOutsideOfPackages(SERVER + ".strong.shard", SERVER + ".strong.migration", SERVER + ".eventual.slice")
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage(
-            SERVER + ".api..",
-            SERVER + ".coordinator..",
-            SERVER + ".membership..",
+            SERVER + ".frontend.grpc..",
+            SERVER + ".coordinator",
+            SERVER + ".cluster.metadata..",
             SERVER + ".transport..",
-            SERVER + ".config..",
-            SERVER + ".strong..",
-            SERVER + ".eventual..",
-            SERVER + ".rebalance..",
-            SERVER + ".recovery..")
+            SERVER + ".node.config..",
+            SERVER + ".strong.shard..",
+            SERVER + ".eventual.slice..",
+            SERVER + ".cluster.placement..",
+            SERVER + ".cluster.recovery..")
         .check(CLASSES);
   }
 
   @Test
   void raftAndQuorumReplicationAreIndependent() {
-    checkNot(SERVER + ".replication.ratis..", SERVER + ".replication.quorum..");
-    checkNot(SERVER + ".replication.log..", SERVER + ".replication.quorum..");
+    checkNot(SERVER + ".strong.raft..", SERVER + ".eventual..");
+    checkNot(SERVER + ".strong.request..", SERVER + ".eventual..");
     checkNot(
-        SERVER + ".replication.quorum..",
-        SERVER + ".replication.ratis..",
-        SERVER + ".replication.log..");
+        SERVER + ".eventual.[quorum|antientropy|crdt|feed|hints|merkle|purge|remote|replica]",
+        SERVER + ".strong.raft..",
+        SERVER + ".strong.request..");
   }
 
   @Test
   void strongAndEventualKeyspacesAreIndependent() {
-    checkNot(SERVER + ".strong..", SERVER + ".eventual..", SERVER + ".replication.quorum..");
-    checkNot(SERVER + ".eventual..", SERVER + ".strong..");
+    checkNot(SERVER + ".strong.shard..", SERVER + ".eventual.slice..", SERVER + ".eventual..");
+    checkNot(SERVER + ".eventual.slice..", SERVER + ".strong.shard..");
   }
 
   @Test
   void servingRequestsDoesNotDependOnRebalancingOrRecovery() {
-    for (String user : Set.of(".api..", ".coordinator..", ".strong..", ".eventual..")) {
-      checkNot(SERVER + user, SERVER + ".rebalance..", SERVER + ".recovery..");
+    for (String user : Set.of(".frontend.grpc..", ".coordinator", ".strong.shard..", ".eventual.slice..")) {
+      checkNot(SERVER + user, SERVER + ".cluster.placement..", SERVER + ".cluster.recovery..");
     }
   }
 
@@ -225,7 +225,7 @@ class ServerArchitectureTest {
   void onlyTheLoggingKnowsOtherKindsOfIt() {
     noClasses()
         .that()
-        .resideOutsideOfPackage(SERVER + ".logging")
+        .resideOutsideOfPackage(SERVER + ".observability.logging")
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage("java.util.logging..", "org.apache.logging..", "org.apache.commons..")

@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.capstan.server.coordinator.ShardReplica;
 import io.capstan.server.coordinator.WriteStamps;
-import io.capstan.server.replication.LogDisk;
-import io.capstan.server.replication.quorum.HintKeeper;
-import io.capstan.server.replication.quorum.SliceQuorums;
-import io.capstan.server.replication.quorum.merkle.KeyspaceSlice;
+import io.capstan.server.eventual.merkle.KeyspaceSlice;
+import io.capstan.server.eventual.quorum.HintKeeper;
+import io.capstan.server.eventual.quorum.SliceQuorums;
 import io.capstan.server.storage.RocksOptions;
 import io.capstan.server.storage.RowStore;
+import io.capstan.server.strong.log.LogDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;

@@ -1,8 +1,8 @@
 package io.capstan.server;
 
-import io.capstan.server.config.ServerConfig;
-import io.capstan.server.files.FileOps;
-import io.capstan.server.replication.Await;
+import io.capstan.server.node.config.ServerConfig;
+import io.capstan.server.storage.files.FileOps;
+import io.capstan.server.strong.log.Await;
 import io.capstan.transport.PlaintextChannels;
 import io.capstan.transport.UnusedPorts;
 import io.capstan.v1.AdminGrpc;

@@ -3,7 +3,7 @@ package io.capstan.server;
 import io.capstan.log.v1.Bootstrap;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
-import io.capstan.server.membership.MetadataTransition;
+import io.capstan.server.cluster.metadata.MetadataTransition;
 import io.capstan.v1.Node;
 import java.util.List;
 

@@ -1,6 +1,6 @@
 package io.capstan.server;
 
-import io.capstan.server.replication.Await;
+import io.capstan.server.strong.log.Await;
 import io.capstan.v1.KeyValueGrpc.KeyValueBlockingStub;
 import java.io.IOException;
 import java.nio.file.Files;

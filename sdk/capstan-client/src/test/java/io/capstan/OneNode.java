@@ -3,7 +3,7 @@ package io.capstan;
 import io.capstan.client.CapstanClient;
 import io.capstan.server.Node;
 import io.capstan.server.Seams;
-import io.capstan.server.config.ServerConfig;
+import io.capstan.server.node.config.ServerConfig;
 import io.capstan.transport.UnusedPorts;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Retention;

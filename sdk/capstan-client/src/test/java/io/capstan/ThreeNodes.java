@@ -2,7 +2,7 @@ package io.capstan;
 
 import io.capstan.server.Node;
 import io.capstan.server.Seams;
-import io.capstan.server.config.ServerConfig;
+import io.capstan.server.node.config.ServerConfig;
 import io.capstan.transport.UnusedPorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -15,7 +15,7 @@ import io.capstan.runtime.Poll;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.Node;
 import io.capstan.server.Seams;
-import io.capstan.server.config.ServerConfig;
+import io.capstan.server.node.config.ServerConfig;
 import io.capstan.transport.UnusedPorts;
 import io.capstan.v1.Grant;
 import io.capstan.v1.KeyspaceOptions;

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.Seams;
-import io.capstan.server.recovery.StoreCheckpoints;
+import io.capstan.server.cluster.recovery.StoreCheckpoints;
 import io.capstan.v1.ShardMark;
 import java.io.IOException;
 import java.nio.file.Path;

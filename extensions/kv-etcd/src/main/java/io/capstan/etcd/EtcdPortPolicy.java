@@ -3,7 +3,7 @@ package io.capstan.etcd;
 import com.google.protobuf.Message;
 import io.capstan.error.CapstanException;
 import io.capstan.etcd.store.EtcdError;
-import io.capstan.server.budget.PortPolicy;
+import io.capstan.server.transport.budget.PortPolicy;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 

@@ -10,7 +10,7 @@ import io.capstan.etcd.store.MemoryAccount;
 import io.capstan.etcd.store.Store;
 import io.capstan.etcd.store.Stores;
 import io.capstan.server.EtcdProvider.Backend;
-import io.capstan.server.etcd.CallAbort;
+import io.capstan.server.frontend.etcd.CallAbort;
 import io.capstan.server.security.Caller;
 import io.capstan.server.security.Need;
 import io.capstan.v1.GetNodeStatusRequest;

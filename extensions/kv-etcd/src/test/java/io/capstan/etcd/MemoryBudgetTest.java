@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.etcd.store.MemoryAccount;
 import io.capstan.etcd.store.MemoryBudget;
-import io.capstan.server.budget.HeapCeiling;
+import io.capstan.server.transport.budget.HeapCeiling;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,8 +2,8 @@ package io.capstan.server.coordinator;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.server.cluster.clock.PeerClocks;
 import io.capstan.server.core.Row;
-import io.capstan.server.replication.clock.PeerClocks;
 import io.capstan.version.Stamp;
 import java.time.Duration;
 import java.util.OptionalLong;

@@ -8,7 +8,7 @@ import io.capstan.log.v1.CrdtState;
 import io.capstan.ring.PartKey;
 import io.capstan.server.core.crdt.CrdtRows;
 import io.capstan.server.core.crdt.Entries;
-import io.capstan.server.replication.quorum.ReplicaKey;
+import io.capstan.server.eventual.quorum.ReplicaKey;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;

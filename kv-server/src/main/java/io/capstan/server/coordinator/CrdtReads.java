@@ -12,7 +12,7 @@ import io.capstan.server.core.crdt.Part;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.core.quorum.Quorums;
 import io.capstan.server.core.quorum.SessionFloor;
-import io.capstan.server.replication.quorum.ReplicaKey;
+import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.CrdtRead;
 import io.capstan.v1.CrdtValue;

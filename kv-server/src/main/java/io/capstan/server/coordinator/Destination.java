@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.ring.Token;
-import io.capstan.server.membership.ClusterState;
+import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
 import io.capstan.v1.Mode;

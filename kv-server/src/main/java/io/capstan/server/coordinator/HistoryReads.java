@@ -10,7 +10,7 @@ import io.capstan.server.core.history.HistoryView;
 import io.capstan.server.core.history.LeaseReads;
 import io.capstan.server.core.history.RangeReads;
 import io.capstan.server.core.history.TransactionResults;
-import io.capstan.server.replication.rows.HistoryReader;
+import io.capstan.server.strong.apply.HistoryReader;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.HistoryRead;
 import io.capstan.v1.HistoryResult;

@@ -1,8 +1,8 @@
 package io.capstan.server.coordinator;
 
-import io.capstan.server.membership.ClusterState;
-import io.capstan.server.membership.MembershipView;
-import io.capstan.server.replication.DiskStalls;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.node.scheduling.DiskStalls;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -1,8 +1,8 @@
 package io.capstan.server.coordinator;
 
 import io.capstan.runtime.Ticker;
-import io.capstan.server.replication.KeyspaceScheduler;
-import io.capstan.server.replication.quorum.InFlightRuns;
+import io.capstan.server.eventual.quorum.InFlightRuns;
+import io.capstan.server.node.scheduling.KeyspaceScheduler;
 
 /** The memory, threads and timers that a coordinator's EVENTUAL reads share. */
 record ReadResources(

@@ -1,6 +1,6 @@
 package io.capstan.server.coordinator;
 
-import io.capstan.server.tracing.Span;
+import io.capstan.server.observability.tracing.Span;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.RequestContext;

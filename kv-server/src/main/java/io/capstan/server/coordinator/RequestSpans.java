@@ -1,8 +1,8 @@
 package io.capstan.server.coordinator;
 
 import io.capstan.error.Failure;
-import io.capstan.server.tracing.Span;
-import io.capstan.server.tracing.Tracing;
+import io.capstan.server.observability.tracing.Span;
+import io.capstan.server.observability.tracing.Tracing;
 import io.capstan.v1.Level;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Quorum;

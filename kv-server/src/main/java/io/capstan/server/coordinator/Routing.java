@@ -5,7 +5,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.TransactSteps;
 import io.capstan.ring.BatchKeys;
-import io.capstan.server.membership.ClusterState;
+import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.session.ClusterIncarnation;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;

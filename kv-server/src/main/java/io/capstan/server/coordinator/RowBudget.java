@@ -2,8 +2,8 @@ package io.capstan.server.coordinator;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.replication.KeyspaceScheduler;
-import io.capstan.server.replication.quorum.InFlightRuns;
+import io.capstan.server.eventual.quorum.InFlightRuns;
+import io.capstan.server.node.scheduling.KeyspaceScheduler;
 import java.util.ArrayDeque;
 import java.util.Map;
 import java.util.Queue;

@@ -7,7 +7,7 @@ import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.ShardLayout.Part;
 import io.capstan.ring.SliceRanges;
-import io.capstan.server.replication.rows.RowReader;
+import io.capstan.server.strong.apply.RowReader;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Operation;
 import io.capstan.v1.SliceRange;

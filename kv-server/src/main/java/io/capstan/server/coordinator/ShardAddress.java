@@ -8,7 +8,7 @@ import io.capstan.ring.KeyRanges;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.ShardLayout.Part;
 import io.capstan.ring.SliceRanges;
-import io.capstan.server.membership.ClusterState;
+import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.v1.DeleteRange;
 import io.capstan.v1.KeyRange;
 import io.capstan.v1.Keyspace;

@@ -1,7 +1,7 @@
 package io.capstan.server.coordinator;
 
-import io.capstan.server.replication.log.ShardLog;
-import io.capstan.server.replication.rows.RowReader;
+import io.capstan.server.strong.apply.RowReader;
+import io.capstan.server.strong.request.ShardLog;
 import io.capstan.v1.Shard;
 
 /** This node's replica of one STRONG shard: its log and its rows. */

@@ -2,7 +2,7 @@ package io.capstan.server.coordinator;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.replication.quorum.InFlightRuns;
+import io.capstan.server.eventual.quorum.InFlightRuns;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,12 +1,12 @@
 package io.capstan.server.coordinator;
 
 import io.capstan.runtime.Ticker;
+import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.core.quorum.SessionFloor;
-import io.capstan.server.membership.ClusterState;
-import io.capstan.server.replication.quorum.ReplicaKey;
-import io.capstan.server.replication.quorum.SliceQuorums;
+import io.capstan.server.eventual.quorum.ReplicaKey;
+import io.capstan.server.eventual.quorum.SliceQuorums;
 import io.capstan.version.Stamp;
 import java.time.Duration;
 import java.util.ArrayDeque;

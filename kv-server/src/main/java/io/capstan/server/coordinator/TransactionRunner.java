@@ -2,7 +2,7 @@ package io.capstan.server.coordinator;
 
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.server.core.transaction.Plan;
-import io.capstan.server.replication.log.Written;
+import io.capstan.server.strong.request.Written;
 import java.util.concurrent.CompletionStage;
 
 /** The executor of transactions whose primary has a replica on this node. Thread-safe. */

@@ -5,7 +5,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
 import io.capstan.ring.Token;
-import io.capstan.server.membership.ClusterState;
+import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.Get;
 import io.capstan.v1.Keyspace;

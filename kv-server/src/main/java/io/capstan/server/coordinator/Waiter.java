@@ -1,7 +1,7 @@
 package io.capstan.server.coordinator;
 
 import io.capstan.error.CapstanException;
-import io.capstan.server.replication.quorum.InFlightRuns;
+import io.capstan.server.eventual.quorum.InFlightRuns;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 

@@ -2,7 +2,7 @@ package io.capstan.server.security;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.logging.Audit;
+import io.capstan.server.observability.logging.Audit;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;

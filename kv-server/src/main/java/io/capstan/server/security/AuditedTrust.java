@@ -1,6 +1,6 @@
 package io.capstan.server.security;
 
-import io.capstan.server.logging.Audit;
+import io.capstan.server.observability.logging.Audit;
 import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;

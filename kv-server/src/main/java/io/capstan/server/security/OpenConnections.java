@@ -1,6 +1,6 @@
 package io.capstan.server.security;
 
-import io.capstan.server.logging.Audit;
+import io.capstan.server.observability.logging.Audit;
 import io.capstan.transport.CertificateStore;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;

@@ -3,7 +3,7 @@ package io.capstan.server.transport;
 import com.google.protobuf.Message;
 import io.capstan.peer.v1.CopyMetadataResponse;
 import io.capstan.peer.v1.PeerGrpc;
-import io.capstan.server.budget.PortPolicy;
+import io.capstan.server.transport.budget.PortPolicy;
 import io.capstan.v1.BatchGetResponse;
 import io.capstan.v1.CompareAndSetResponse;
 import io.capstan.v1.GetClusterResponse;

@@ -24,7 +24,7 @@ import io.capstan.peer.v1.ShareCheckpointRequest;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.config.Timeouts;
+import io.capstan.server.node.config.Timeouts;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.v1.AdminGrpc;
 import io.capstan.v1.BeginCheckpointResponse;

@@ -12,7 +12,7 @@ import io.capstan.ring.Token;
 import io.capstan.runtime.Randoms;
 import io.capstan.server.coordinator.PackedPutsResponse.Answered;
 import io.capstan.server.coordinator.PackedPutsResponse.Deferred;
-import io.capstan.server.replication.quorum.ReplicaKey;
+import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.Keyspace;

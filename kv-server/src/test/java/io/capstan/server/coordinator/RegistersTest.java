@@ -14,7 +14,7 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.ring.Token;
 import io.capstan.server.core.Row;
-import io.capstan.server.replication.quorum.ReplicaKey;
+import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.GetResult;

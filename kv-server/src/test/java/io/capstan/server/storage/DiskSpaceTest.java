@@ -9,9 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import io.capstan.server.replication.Await;
 import io.capstan.server.storage.RowStore.Batch;
 import io.capstan.server.storage.RowStore.KeyRange;
+import io.capstan.server.strong.log.Await;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

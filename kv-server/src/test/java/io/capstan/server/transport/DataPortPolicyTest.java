@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.capstan.peer.v1.PeerGrpc;
 import io.capstan.peer.v1.ShareCheckpointRequest;
-import io.capstan.server.budget.BoundedParser;
-import io.capstan.server.budget.PortPolicy;
+import io.capstan.server.transport.budget.BoundedParser;
+import io.capstan.server.transport.budget.PortPolicy;
 import io.capstan.v1.ReadCheckpointResponse;
 import org.junit.jupiter.api.Test;
 

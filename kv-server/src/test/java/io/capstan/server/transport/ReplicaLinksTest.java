@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.config.HostPort;
-import io.capstan.server.config.Timeouts;
-import io.capstan.server.replication.Await;
+import io.capstan.server.node.config.HostPort;
+import io.capstan.server.node.config.Timeouts;
+import io.capstan.server.strong.log.Await;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.transport.PlaintextChannels;
 import io.capstan.v1.Node;

@@ -2,8 +2,8 @@ package io.capstan.faults;
 
 import io.capstan.server.FaultProvider;
 import io.capstan.server.Seams;
-import io.capstan.server.config.ConfigException;
-import io.capstan.server.config.Fault;
+import io.capstan.server.node.config.ConfigException;
+import io.capstan.server.node.config.Fault;
 import java.nio.file.Path;
 import java.util.Optional;
 

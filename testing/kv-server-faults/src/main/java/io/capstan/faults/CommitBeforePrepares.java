@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.log.v1.TransactionCommand;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.server.core.transaction.Steps;
-import io.capstan.server.strong.ShardCalls;
+import io.capstan.server.strong.shard.ShardCalls;
 import io.capstan.version.LogVersion;
 import java.util.Collections;
 import java.util.concurrent.CompletionStage;

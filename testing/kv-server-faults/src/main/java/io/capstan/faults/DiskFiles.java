@@ -1,6 +1,6 @@
 package io.capstan.faults;
 
-import io.capstan.server.files.FileOps;
+import io.capstan.server.storage.files.FileOps;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

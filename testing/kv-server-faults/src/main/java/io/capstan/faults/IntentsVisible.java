@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.log.v1.Intent;
 import io.capstan.server.coordinator.ShardReplica;
 import io.capstan.server.core.Row;
-import io.capstan.server.replication.rows.RowReader;
+import io.capstan.server.strong.apply.RowReader;
 import io.capstan.version.LogVersion;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package io.capstan.faults;
 
-import io.capstan.server.replication.quorum.HintKeeper;
-import io.capstan.server.replication.quorum.merkle.KeyspaceSlice;
+import io.capstan.server.eventual.merkle.KeyspaceSlice;
+import io.capstan.server.eventual.quorum.HintKeeper;
 import java.util.List;
 
 /**

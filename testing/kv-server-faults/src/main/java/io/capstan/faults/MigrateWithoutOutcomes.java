@@ -3,7 +3,7 @@ package io.capstan.faults;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.MigrationStep;
 import io.capstan.log.v1.SessionRecord;
-import io.capstan.server.migration.ShardWriter;
+import io.capstan.server.strong.migration.ShardWriter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 

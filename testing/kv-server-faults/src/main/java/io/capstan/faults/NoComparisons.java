@@ -1,6 +1,6 @@
 package io.capstan.faults;
 
-import io.capstan.server.replication.quorum.merkle.KeyspaceSlice;
+import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import java.util.List;
 
 /**

@@ -3,9 +3,9 @@ package io.capstan.faults;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.Write;
 import io.capstan.server.coordinator.ShardReplica;
-import io.capstan.server.replication.log.ForwardingShardLog;
-import io.capstan.server.replication.log.ShardLog;
-import io.capstan.server.replication.log.Written;
+import io.capstan.server.strong.request.ForwardingShardLog;
+import io.capstan.server.strong.request.ShardLog;
+import io.capstan.server.strong.request.Written;
 import java.util.concurrent.CompletionStage;
 
 /**

@@ -2,9 +2,9 @@ package io.capstan.faults;
 
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.core.quorum.SessionFloor;
-import io.capstan.server.replication.quorum.ReadResult;
-import io.capstan.server.replication.quorum.ReplicaKey;
-import io.capstan.server.replication.quorum.SliceQuorums;
+import io.capstan.server.eventual.quorum.ReadResult;
+import io.capstan.server.eventual.quorum.ReplicaKey;
+import io.capstan.server.eventual.quorum.SliceQuorums;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;

@@ -2,7 +2,7 @@ package io.capstan.faults;
 
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.MigrationStep;
-import io.capstan.server.migration.ShardWriter;
+import io.capstan.server.strong.migration.ShardWriter;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 

@@ -2,12 +2,12 @@ package io.capstan.faults;
 
 import io.capstan.server.coordinator.ShardReplica;
 import io.capstan.server.core.quorum.SessionFloor;
-import io.capstan.server.replication.log.ForwardingShardLog;
-import io.capstan.server.replication.log.ReadPoint;
-import io.capstan.server.replication.log.ShardLog;
-import io.capstan.server.replication.quorum.ReadResult;
-import io.capstan.server.replication.quorum.ReplicaKey;
-import io.capstan.server.replication.quorum.SliceQuorums;
+import io.capstan.server.eventual.quorum.ReadResult;
+import io.capstan.server.eventual.quorum.ReplicaKey;
+import io.capstan.server.eventual.quorum.SliceQuorums;
+import io.capstan.server.strong.request.ForwardingShardLog;
+import io.capstan.server.strong.request.ReadPoint;
+import io.capstan.server.strong.request.ShardLog;
 import io.capstan.v1.Level;
 import java.util.List;
 import java.util.concurrent.CompletionStage;

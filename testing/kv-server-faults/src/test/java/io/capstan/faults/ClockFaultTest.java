@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.capstan.server.FaultProvider;
 import io.capstan.server.Seams;
-import io.capstan.server.config.ConfigException;
-import io.capstan.server.config.Fault;
+import io.capstan.server.node.config.ConfigException;
+import io.capstan.server.node.config.Fault;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;

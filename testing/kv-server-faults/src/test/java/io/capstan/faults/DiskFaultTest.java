@@ -10,13 +10,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.server.FaultProvider;
 import io.capstan.server.Seams;
-import io.capstan.server.config.ConfigException;
-import io.capstan.server.config.Fault;
-import io.capstan.server.replication.LogDisk;
+import io.capstan.server.node.config.ConfigException;
+import io.capstan.server.node.config.Fault;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RocksOptions;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.StoreException;
+import io.capstan.server.strong.log.LogDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.error.Failure;
 import io.capstan.server.coordinator.ShardReplica;
-import io.capstan.server.replication.log.ReadPoint;
+import io.capstan.server.strong.request.ReadPoint;
 import io.capstan.v1.Level;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;

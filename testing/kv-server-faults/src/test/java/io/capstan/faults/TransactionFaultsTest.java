@@ -7,7 +7,7 @@ import io.capstan.log.v1.Command;
 import io.capstan.log.v1.TransactionCommand;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.server.core.transaction.Steps;
-import io.capstan.server.strong.ShardCalls;
+import io.capstan.server.strong.shard.ShardCalls;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 

@@ -10,7 +10,7 @@ import io.capstan.server.Substitutes;
 import io.capstan.server.coordinator.WriteStamps;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.SessionFloor;
-import io.capstan.server.replication.quorum.WriteResult;
+import io.capstan.server.eventual.quorum.WriteResult;
 import io.capstan.version.Stamp;
 import io.capstan.version.Version;
 import java.time.Instant;

@@ -1,8 +1,8 @@
 package io.capstan.sim;
 
+import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
-import io.capstan.server.membership.ClusterState;
 import io.capstan.server.storage.RowCodec;
 import java.util.Collection;
 import java.util.LinkedHashMap;

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.client.session.HeldToken;
 import io.capstan.client.session.Stamps;
 import io.capstan.runtime.Stamper;
-import io.capstan.server.membership.ClusterState;
+import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.session.SessionToken;
 import io.capstan.session.UnsettledFloors;
 import io.capstan.sim.ClientWrite.Fate;

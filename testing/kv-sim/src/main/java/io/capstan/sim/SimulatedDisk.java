@@ -1,9 +1,9 @@
 package io.capstan.sim;
 
-import io.capstan.server.files.FileOps;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.StoreException;
+import io.capstan.server.storage.files.FileOps;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.capstan.sim;
 
-import io.capstan.server.eventual.KnownEpochs;
+import io.capstan.server.eventual.slice.KnownEpochs;
 import io.capstan.v1.Node;
 import java.util.Collection;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.capstan.sim;
 
-import io.capstan.server.replication.quorum.PeerTimeout;
+import io.capstan.server.eventual.quorum.PeerTimeout;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.AbstractExecutorService;

@@ -12,7 +12,7 @@ import io.capstan.client.shell.Terminal;
 import io.capstan.runtime.Poll;
 import io.capstan.server.Node;
 import io.capstan.server.Seams;
-import io.capstan.server.config.ServerConfig;
+import io.capstan.server.node.config.ServerConfig;
 import io.capstan.transport.UnusedPorts;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

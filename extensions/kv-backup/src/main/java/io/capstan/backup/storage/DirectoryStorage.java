@@ -2,7 +2,7 @@ package io.capstan.backup.storage;
 
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.output.FileErrors;
-import io.capstan.server.files.PrivateFiles;
+import io.capstan.server.storage.files.PrivateFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;

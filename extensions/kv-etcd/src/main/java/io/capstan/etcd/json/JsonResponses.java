@@ -4,7 +4,7 @@ import static com.google.protobuf.ByteString.copyFromUtf8;
 
 import com.google.protobuf.ByteString;
 import io.capstan.etcd.store.EtcdError;
-import io.capstan.server.http.Response;
+import io.capstan.server.frontend.http.Response;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.capstan.etcd.json;
 
-import io.capstan.server.etcd.NodeHealth;
-import io.capstan.server.http.Response;
+import io.capstan.server.frontend.etcd.NodeHealth;
+import io.capstan.server.frontend.http.Response;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;

@@ -2,7 +2,7 @@ package io.capstan.etcd.store;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.metrics.CallOutcomes;
+import io.capstan.server.observability.metrics.CallOutcomes;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.Objects;

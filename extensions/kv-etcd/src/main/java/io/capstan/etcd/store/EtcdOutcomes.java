@@ -1,10 +1,10 @@
 package io.capstan.etcd.store;
 
-import io.capstan.server.metrics.CallOutcomes;
-import io.capstan.server.metrics.ClientMeters;
-import io.capstan.server.metrics.ClientRequest;
-import io.capstan.server.metrics.ClientRequest.Kind;
-import io.capstan.server.metrics.FrontEnd;
+import io.capstan.server.observability.metrics.CallOutcomes;
+import io.capstan.server.observability.metrics.ClientMeters;
+import io.capstan.server.observability.metrics.ClientRequest;
+import io.capstan.server.observability.metrics.ClientRequest.Kind;
+import io.capstan.server.observability.metrics.FrontEnd;
 import io.capstan.v1.Operation.KindCase;
 import io.capstan.v1.OperationHeader;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;

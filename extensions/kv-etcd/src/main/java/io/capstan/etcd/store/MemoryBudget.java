@@ -1,6 +1,6 @@
 package io.capstan.etcd.store;
 
-import io.capstan.server.budget.HeapCeiling;
+import io.capstan.server.transport.budget.HeapCeiling;
 import io.grpc.netty.shaded.io.netty.util.internal.PlatformDependent;
 import java.time.Duration;
 import java.util.Collections;

@@ -5,7 +5,7 @@ import io.capstan.log.v1.Command;
 import io.capstan.log.v1.TransactionStep;
 import io.capstan.log.v1.Write;
 import io.capstan.server.core.SessionTable;
-import io.capstan.server.replication.rows.Replica;
+import io.capstan.server.strong.apply.Replica;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;

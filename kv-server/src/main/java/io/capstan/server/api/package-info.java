@@ -1,8 +1,0 @@
-/**
- * The gRPC services, which decode, validate and dispatch requests and encode the responses. They
- * make no replication or consistency decisions.
- */
-@NullMarked
-package io.capstan.server.api;
-
-import org.jspecify.annotations.NullMarked;

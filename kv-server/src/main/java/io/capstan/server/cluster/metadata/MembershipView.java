@@ -1,0 +1,138 @@
+package io.capstan.server.cluster.metadata;
+
+import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.v1.Node;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/**
+ * The holder of this node's current cluster state. The epoch only increases. Thread-safe. Each
+ * state carries a future for its successor, so listeners see states in order.
+ */
+public final class MembershipView implements Supplier<ClusterState> {
+  private record Known(ClusterState state, CompletableFuture<Known> next) {
+    Known(ClusterMetadata metadata) {
+      this(new ClusterState(metadata), new CompletableFuture<>());
+    }
+  }
+
+  private final Object lock = new Object();
+  private volatile Known current = new Known(ClusterMetadata.getDefaultInstance());
+
+  private volatile List<Node> introduced = List.of();
+
+  /** Members whose current addresses differ from those in the state, by ID. */
+  private final Map<String, Node> moved = new ConcurrentHashMap<>();
+
+  private volatile LongFunction<CompletionStage<?>> fetch =
+      epoch -> CompletableFuture.completedFuture(null);
+
+  /** Sets the members to use until the first state is known: the initial ones, or a seed's. */
+  public void introduce(List<Node> members) {
+    introduced = List.copyOf(members);
+  }
+
+  /** Returns the current members, or the introduced ones if no cluster state is known yet. */
+  public List<Node> members() {
+    ClusterState state = get();
+    List<Node> known = state.formed() ? state.nodes() : introduced;
+    return moved.isEmpty() ? known : known.stream().map(this::withCurrentAddresses).toList();
+  }
+
+  public List<String> others(String self) {
+    return members().stream().map(Node::getId).filter(node -> !node.equals(self)).toList();
+  }
+
+  /** Returns the member with its most recently learned addresses. */
+  public Node withCurrentAddresses(Node member) {
+    Node now = moved.get(member.getId());
+    return now == null || !now.getIncarnation().equals(member.getIncarnation())
+        ? member
+        : IdentityChecks.withAddressesOf(member, now);
+  }
+
+  /** Records a member's new addresses, until a later state changes them. */
+  void moved(Node member) {
+    moved.put(member.getId(), member);
+  }
+
+  /** Sets the function that fetches the metadata of a given epoch from other members. */
+  public void fetchBy(LongFunction<CompletionStage<?>> fetcher) {
+    fetch = fetcher;
+  }
+
+  /** Returns each member's address as {@code host:port}, by node ID. */
+  public Map<String, String> addresses() {
+    return members().stream().collect(Collectors.toMap(Node::getId, Node::getAddress));
+  }
+
+  @Override
+  public ClusterState get() {
+    return current.state();
+  }
+
+  /** Adopts the metadata if its epoch is later than the current one. */
+  public void advance(ClusterMetadata metadata) {
+    Known next = new Known(metadata);
+    Known before;
+    synchronized (lock) {
+      before = current;
+      if (next.state().epoch() <= before.state().epoch()) {
+        return;
+      }
+      current = next;
+    }
+    for (Node node : next.state().nodes()) {
+      boolean changed =
+          before
+              .state()
+              .node(node.getId())
+              .filter(known -> !IdentityChecks.sameAddresses(known, node))
+              .isPresent();
+      if (changed) {
+        moved.remove(node.getId());
+      }
+    }
+    before.next().complete(next);
+  }
+
+  /**
+   * Calls the listener with the current state, if the cluster has formed, and then with every later
+   * state in order, on the thread that advances the view.
+   */
+  public void listen(Consumer<ClusterState> listener) {
+    follow(current, listener);
+  }
+
+  private static void follow(Known known, Consumer<ClusterState> listener) {
+    if (known.state().formed()) {
+      listener.accept(known.state());
+    }
+    var unused = known.next().thenAccept(next -> follow(next, listener));
+  }
+
+  /** Returns a stage that completes once this node knows {@code epoch} or a later one. */
+  public CompletionStage<ClusterState> reached(long epoch) {
+    return reached(current, epoch);
+  }
+
+  /** Fetches an epoch from other members, and returns the state, which may still be older. */
+  public CompletionStage<ClusterState> fetched(long epoch) {
+    return get().epoch() >= epoch
+        ? CompletableFuture.completedFuture(get())
+        : fetch.apply(epoch).thenApply(done -> get());
+  }
+
+  private static CompletionStage<ClusterState> reached(Known known, long epoch) {
+    return known.state().epoch() >= epoch
+        ? CompletableFuture.completedFuture(known.state())
+        : known.next().thenCompose(next -> reached(next, epoch));
+  }
+}

@@ -1,0 +1,319 @@
+package io.capstan.server.cluster.metadata;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.log.v1.MetadataCommand;
+import io.capstan.log.v1.PlanReplicas;
+import io.capstan.ring.Member;
+import io.capstan.ring.PreferenceList;
+import io.capstan.ring.Rebalance;
+import io.capstan.v1.ChangeNodesRequest.Change;
+import io.capstan.v1.Migration;
+import io.capstan.v1.Node;
+import io.capstan.v1.ReplicaMove;
+import io.capstan.v1.Shard;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * The target placement of all replicas after a change of the members or the replication factor.
+ *
+ * @param state the cluster state on which the plan is based
+ * @param nodes the changed members, with their new attributes
+ * @param replication the replication factor after the change
+ * @param shards the target replicas of each shard, in the order of {@link ClusterState#shards}
+ * @param metadata the target replicas of the metadata group
+ * @param slices the target replicas of each slice of the EVENTUAL keyspaces
+ */
+public record MovePlan(
+    ClusterState state,
+    List<Node> nodes,
+    int replication,
+    List<PreferenceList> shards,
+    PreferenceList metadata,
+    List<PreferenceList> slices) {
+  /**
+   * Plans the moves.
+   *
+   * @throws CapstanException INVALID_ARGUMENT if a node is not a member, or if fewer nodes would
+   *     remain than each shard has replicas
+   */
+  public static MovePlan of(ClusterState state, List<Change> changes) {
+    Map<String, Node> members = new TreeMap<>();
+    state.nodes().forEach(node -> members.put(node.getId(), node));
+    List<Node> changed = new ArrayList<>();
+    for (Change change : changes) {
+      Node before = members.get(change.getId());
+      if (before == null) {
+        throw CapstanException.of(
+            Failure.INVALID_ARGUMENT, ClusterState.unknownNode(change.getId(), state.nodes()));
+      }
+      Node after = after(state, before, change);
+      members.put(after.getId(), after);
+      changed.add(after);
+    }
+    List<Member> holders = holders(state, members.values());
+    int replication = state.metadata().getReplication();
+    requireEnough(state, holders.size(), replication);
+    return plan(state, changed, holders, holders, replication);
+  }
+
+  /**
+   * Plans a change of the replication factor. A reduction keeps no replica on an unreachable node,
+   * where it might be needed for every quorum.
+   *
+   * @throws CapstanException INVALID_ARGUMENT if the nodes or a keyspace rule out the factor, or
+   *     UNAVAILABLE if too few nodes are reachable
+   */
+  public static MovePlan ofReplication(
+      ClusterState state, int replication, Predicate<String> reachable) {
+    List<Member> holders = holders(state, state.nodes());
+    ReplicationChecks.requireValid(state, replication, holders.size());
+    List<Member> usable = ReplicationChecks.usable(state, replication, holders, reachable);
+    List<Node> skipped =
+        state.nodes().stream()
+            .filter(node -> state.holdsShare(node) && !reachable.test(node.getId()))
+            .map(node -> after(state, node, Change.getDefaultInstance()))
+            .toList();
+    return plan(state, skipped, holders, usable, replication);
+  }
+
+  private static List<Member> holders(ClusterState state, Collection<Node> members) {
+    return members.stream()
+        .filter(state::holdsShare)
+        .map(node -> new Member(node.getId(), node.getZone(), node.getWeight()))
+        .toList();
+  }
+
+  private static MovePlan plan(
+      ClusterState state,
+      List<Node> changed,
+      List<Member> metadataHolders,
+      List<Member> dataHolders,
+      int replication) {
+    List<PreferenceList> metadata = groups(List.of(state.metadataGroup()));
+    return new MovePlan(
+        state,
+        changed,
+        replication,
+        placeShards(state, dataHolders, replication),
+        place(metadataHolders, metadata, MetadataGroup.replicas(metadataHolders.size())).get(0),
+        place(dataHolders, slices(state), replication));
+  }
+
+  /** Places the shards that end up without slices separately, so that they do not count as load. */
+  private static List<PreferenceList> placeShards(
+      ClusterState state, List<Member> holders, int replication) {
+    Map<Integer, PreferenceList> placed = new TreeMap<>();
+    for (List<Shard> shards :
+        state.shards().stream()
+            .collect(Collectors.groupingBy(shard -> finalSlices(state, shard) > 0))
+            .values()) {
+      List<PreferenceList> lists = place(holders, groups(shards), replication);
+      for (int i = 0; i < shards.size(); i++) {
+        placed.put(shards.get(i).getId(), lists.get(i));
+      }
+    }
+    return List.copyOf(placed.values());
+  }
+
+  /** Returns the number of slices that a shard will have after the queued migrations. */
+  private static int finalSlices(ClusterState state, Shard shard) {
+    int slices = shard.getSlices();
+    for (Migration migration : state.migrations()) {
+      if (!migration.getSwitched() && !migration.getCanceled()) {
+        int moved = migration.getSlices().getCount();
+        slices += migration.getTarget() == shard.getId() ? moved : 0;
+        slices -= migration.getSource() == shard.getId() ? moved : 0;
+      }
+    }
+    return slices;
+  }
+
+  private static Node after(ClusterState state, Node before, Change change) {
+    Node.Builder after = before.toBuilder();
+    // Set the duty explicitly, so that it persists even if the node loses all its replicas.
+    after.setDuty(
+        change.hasDuty()
+            ? change.getDuty()
+            : state.holdsShare(before) ? io.capstan.v1.Duty.DUTY_HOLDS : before.getDuty());
+    if (change.hasWeight()) {
+      after.setWeight(change.getWeight());
+    }
+    if (change.hasZone()) {
+      after.setZone(change.getZone());
+    }
+    return after.build();
+  }
+
+  /** Rejects a plan that would reduce the number of replicas, and with it the fault tolerance. */
+  private static void requireEnough(ClusterState state, int holders, int replication) {
+    int present =
+        state.shards().stream()
+            .mapToInt(shard -> shard.getReplicasCount() + rejoining(state, shard))
+            .max()
+            .orElse(0);
+    if (holders < Math.min(replication, present)) {
+      throw CapstanException.of(
+          Failure.INVALID_ARGUMENT,
+          "%d nodes would be left, but every shard has %d replicas; add a node first, or lower the factor with kv admin replication"
+              .formatted(holders, Math.min(replication, present)));
+    }
+  }
+
+  /** Counts the rejoined nodes that are still waiting for their replica of the shard. */
+  private static int rejoining(ClusterState state, Shard shard) {
+    return (int)
+        shard.getPlannedReplicasList().stream()
+            .filter(not(shard.getReplicasList()))
+            .filter(id -> state.node(id).filter(Node::getRejoined).isPresent())
+            .count();
+  }
+
+  private static List<PreferenceList> place(
+      List<Member> holders, List<PreferenceList> now, int replication) {
+    return Rebalance.plan(holders, now, replication).placement();
+  }
+
+  private static List<PreferenceList> groups(List<Shard> groups) {
+    return groups.stream()
+        .map(group -> now(group.getReplicasList(), group.getNextReplicasList()))
+        .toList();
+  }
+
+  private static List<PreferenceList> slices(ClusterState state) {
+    return state.metadata().getSlicesList().stream()
+        .map(slice -> now(slice.getReplicasList(), slice.getNextReplicasList()))
+        .toList();
+  }
+
+  /** Returns the starting point for planning: the destination of a move in progress, if any. */
+  private static PreferenceList now(List<String> replicas, List<String> next) {
+    return new PreferenceList(next.isEmpty() ? replicas : next);
+  }
+
+  /** Returns the metadata command that starts the plan. */
+  public MetadataCommand command() {
+    PlanReplicas.Builder plan =
+        PlanReplicas.newBuilder().setEpoch(state.epoch()).addAllNodes(nodes);
+    if (replication != state.metadata().getReplication()) {
+      plan.setReplication(replication);
+    }
+    for (int i = 0; i < shards.size(); i++) {
+      plan.addGroups(group(state.shards().get(i), shards.get(i)));
+    }
+    plan.addGroups(group(state.metadataGroup(), metadata));
+    List<PreferenceList> present = slices(state);
+    for (int slice = 0; slice < slices.size(); slice++) {
+      List<String> planned = slices.get(slice).nodes();
+      if (!GroupTransition.isSame(present.get(slice).nodes(), planned)) {
+        plan.addSlicesBuilder().setSlice(slice).addAllReplicas(planned);
+      }
+    }
+    return MetadataCommand.newBuilder().setPlanReplicas(plan).build();
+  }
+
+  private static PlanReplicas.Group group(Shard present, PreferenceList to) {
+    return PlanReplicas.Group.newBuilder()
+        .setLineage(present.getLineage())
+        .addAllReplicas(to.nodes())
+        .build();
+  }
+
+  /** Returns the moves from the current placement to the planned one. */
+  public List<ReplicaMove> moves() {
+    List<ReplicaMove> moves = new ArrayList<>();
+    for (int i = 0; i < shards.size(); i++) {
+      Shard shard = state.shards().get(i);
+      ReplicaMove what = ReplicaMove.newBuilder().setShard(shard.getId()).build();
+      moves.addAll(moves(what, shard.getReplicasList(), shards.get(i).nodes()));
+    }
+    ReplicaMove group = ReplicaMove.newBuilder().setMetadata(true).build();
+    moves.addAll(moves(group, state.metadataGroup().getReplicasList(), metadata.nodes()));
+    moves.addAll(movesOfSlices());
+    return moves;
+  }
+
+  /** Returns the slice moves, aggregated by source and destination because there are many. */
+  private List<ReplicaMove> movesOfSlices() {
+    Map<List<String>, Integer> counts = new LinkedHashMap<>();
+    for (int slice = 0; slice < slices.size(); slice++) {
+      moves(
+              ReplicaMove.getDefaultInstance(),
+              state.replicasOfSlice(slice),
+              slices.get(slice).nodes())
+          .forEach(move -> counts.merge(List.of(move.getFrom(), move.getTo()), 1, Integer::sum));
+    }
+    return counts.entrySet().stream()
+        .map(
+            each ->
+                ReplicaMove.newBuilder()
+                    .setSlices(each.getValue())
+                    .setFrom(each.getKey().get(0))
+                    .setTo(each.getKey().get(1))
+                    .build())
+        .toList();
+  }
+
+  private static List<ReplicaMove> moves(
+      ReplicaMove what, List<String> present, List<String> planned) {
+    List<String> removed = present.stream().filter(not(planned)).toList();
+    List<String> added = planned.stream().filter(not(present)).toList();
+    List<ReplicaMove> moves = new ArrayList<>();
+    for (int i = 0; i < Math.max(removed.size(), added.size()); i++) {
+      moves.add(
+          what.toBuilder()
+              .setFrom(i < removed.size() ? removed.get(i) : "")
+              .setTo(i < added.size() ? added.get(i) : "")
+              .build());
+    }
+    return moves;
+  }
+
+  private static Predicate<String> not(List<String> nodes) {
+    return node -> !nodes.contains(node);
+  }
+
+  /**
+   * Throws UNAVAILABLE unless each group has a reachable majority among both its current and its
+   * planned replicas, and no slice loses its reachable majority.
+   */
+  public void requireMajorities(Predicate<String> reachable) {
+    for (int i = 0; i < shards.size(); i++) {
+      Shard shard = state.shards().get(i);
+      requireMajorities("shard " + shard.getId(), shard, shards.get(i), reachable);
+    }
+    requireMajorities("the metadata group", state.metadataGroup(), metadata, reachable);
+    for (int slice = 0; slice < slices.size(); slice++) {
+      if (hasMajority(state.replicasOfSlice(slice), reachable)) {
+        requireMajority("slice " + slice, slices.get(slice).nodes(), reachable);
+      }
+    }
+  }
+
+  private static void requireMajorities(
+      String name, Shard present, PreferenceList planned, Predicate<String> reachable) {
+    requireMajority(name, present.getReplicasList(), reachable);
+    requireMajority(name, planned.nodes(), reachable);
+  }
+
+  private static boolean hasMajority(List<String> nodes, Predicate<String> reachable) {
+    return 2 * nodes.stream().filter(reachable).count() > nodes.size();
+  }
+
+  private static void requireMajority(
+      String name, List<String> nodes, Predicate<String> reachable) {
+    if (!hasMajority(nodes, reachable)) {
+      throw CapstanException.of(
+          Failure.UNAVAILABLE,
+          "%s would have no majority: of its replicas on %s, %s cannot be reached. Start or replace those nodes"
+              .formatted(name, nodes, nodes.stream().filter(reachable.negate()).toList()));
+    }
+  }
+}

@@ -1,0 +1,83 @@
+package io.capstan.server.cluster.metadata;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.protocol.Feature;
+import io.capstan.ring.Member;
+import io.capstan.server.core.quorum.Quorums;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.KeyspaceOptions;
+import io.capstan.v1.Quorum;
+import io.capstan.v1.Shard;
+import io.capstan.v1.Slice;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** The preconditions for changing the replication factor. Pure. */
+final class ReplicationChecks {
+  private static final int REPLICATION_MAX = 7;
+
+  private ReplicationChecks() {}
+
+  /** Throws unless the cluster's format, its nodes and its keyspaces allow the factor. */
+  static void requireValid(ClusterState state, int replication, int holders) {
+    state.require(Feature.REPLICATION_CHANGES);
+    if (replication < 1 || replication > REPLICATION_MAX) {
+      throw invalid(
+          "the replication factor must be 1 to %d, not %d".formatted(REPLICATION_MAX, replication));
+    }
+    if (replication > Math.max(holders, state.metadata().getReplication())) {
+      throw invalid(
+          "a replication factor of %d needs as many nodes that hold data, but the cluster has %d; add nodes first (kv admin node add)"
+              .formatted(replication, holders));
+    }
+    state.metadata().getKeyspacesList().forEach(keyspace -> requireWritable(keyspace, replication));
+  }
+
+  private static void requireWritable(Keyspace keyspace, int replication) {
+    KeyspaceOptions options = keyspace.getOptions();
+    int write = Quorums.needed(Quorum.QUORUM_UNSPECIFIED, options.getWriteQuorum(), replication);
+    if (options.getMinWrite() > write) {
+      throw invalid(
+          "keyspace '%s' has min_write %d, but its writes would wait for %d of %d replicas; first run kv keyspace alter %s --min-write %d"
+              .formatted(
+                  keyspace.getName(),
+                  options.getMinWrite(),
+                  write,
+                  replication,
+                  keyspace.getName(),
+                  write));
+    }
+  }
+
+  /**
+   * Returns the nodes on which to place the data. An increase needs every node, because writes to a
+   * slice may have to wait for its new replica. A reduction uses only the reachable nodes.
+   *
+   * @throws CapstanException UNAVAILABLE if too few nodes are reachable
+   */
+  static List<Member> usable(
+      ClusterState state, int replication, List<Member> holders, Predicate<String> reachable) {
+    boolean reduces =
+        replication < state.metadata().getReplication()
+            || Stream.concat(
+                    state.shards().stream().map(Shard::getReplicasCount),
+                    state.metadata().getSlicesList().stream().map(Slice::getReplicasCount))
+                .anyMatch(replicas -> replicas > replication);
+    List<Member> live = holders.stream().filter(node -> reachable.test(node.id())).toList();
+    int needed = reduces ? Math.min(replication, holders.size()) : holders.size();
+    if (live.size() < needed) {
+      throw CapstanException.of(
+          Failure.UNAVAILABLE,
+          "the change needs %d running nodes, but %s cannot be reached. Start or replace those nodes"
+              .formatted(
+                  needed, holders.stream().map(Member::id).filter(reachable.negate()).toList()));
+    }
+    return live;
+  }
+
+  private static CapstanException invalid(String message) {
+    return CapstanException.of(Failure.INVALID_ARGUMENT, message);
+  }
+}

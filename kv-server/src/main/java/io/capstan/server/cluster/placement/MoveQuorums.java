@@ -1,0 +1,98 @@
+package io.capstan.server.cluster.placement;
+
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.core.quorum.Quorums;
+import io.capstan.server.eventual.slice.EventualSlices;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.Mode;
+import io.capstan.v1.Slice;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+
+/**
+ * The conditions under which a moving slice may take its next step (protocols.md Q6). Pure.
+ *
+ * @param keyspaces the EVENTUAL keyspaces, of which the most demanding one decides
+ */
+record MoveQuorums(Slice slice, List<Keyspace> keyspaces) {
+  static MoveQuorums of(ClusterState state, int slice) {
+    return new MoveQuorums(state.metadata().getSlices(slice), eventual(state));
+  }
+
+  static List<Keyspace> eventual(ClusterState state) {
+    return state.metadata().getKeyspacesList().stream()
+        .filter(keyspace -> keyspace.getMode() == Mode.MODE_EVENTUAL)
+        .toList();
+  }
+
+  /** Returns the old replicas that know of the current step, and so refuse earlier placements. */
+  List<String> informed(Map<String, Long> nodeEpochs) {
+    return slice.getReplicasList().stream()
+        .filter(node -> nodeEpochs.getOrDefault(node, -1L) >= slice.getChangedEpoch())
+        .toList();
+  }
+
+  /**
+   * Returns true if the given old replicas together have every write that must be carried over.
+   *
+   * @param lost tests whether the move may give up on a leaving replica
+   */
+  boolean areEnoughSources(Collection<String> merged, Predicate<String> lost) {
+    int replicas = slice.getReplicasCount();
+    List<String> skipped =
+        slice.getReplicasList().stream()
+            .filter(node -> !slice.getNextReplicasList().contains(node) && !merged.contains(node))
+            .toList();
+    // Writes that only lost leavers have are given up, unless those could be a majority.
+    int attainable =
+        Math.max(
+            replicas - skipped.size(), Quorums.overlapping(replicas, Quorums.majority(replicas)));
+    return skipped.stream().allMatch(lost)
+        && keyspaces.stream()
+            .allMatch(
+                keyspace ->
+                    merged.size()
+                        >= Math.min(attainable, EventualSlices.needed(keyspace, replicas)));
+  }
+
+  /** Returns how many replicas of a shrunken set need the writes, so that every read finds them. */
+  int copiesNeeded() {
+    int replicas = slice.getNextReplicasCount();
+    return keyspaces.stream()
+        .mapToInt(keyspace -> minWrite(keyspace, replicas))
+        .reduce(Quorums.majority(replicas), Math::max);
+  }
+
+  /**
+   * Returns true if writes no longer need to reach the old replicas, because those that still
+   * accept reads by the old placement are too few to form a read quorum.
+   *
+   * @param lost tests whether a node that did not report its epoch is presumed dead
+   */
+  boolean canFinish(Map<String, Long> nodeEpochs, Predicate<String> lost) {
+    int replicas = slice.getReplicasCount();
+    List<String> informed = informed(nodeEpochs);
+    if (slice.getNextReplicasCount() != replicas
+        && replicas - informed.size() >= Quorums.majority(replicas)) {
+      return false; // They may still serve reads on the other side of a partition.
+    }
+    long behind =
+        slice.getReplicasList().stream()
+            .filter(
+                node -> nodeEpochs.containsKey(node) ? !informed.contains(node) : !lost.test(node))
+            .count();
+    return keyspaces.stream().allMatch(keyspace -> behind < minReadQuorum(keyspace, replicas));
+  }
+
+  /** Returns the smallest read quorum that is guaranteed to see every write. */
+  private static int minReadQuorum(Keyspace keyspace, int replicas) {
+    return Math.min(
+        Quorums.majority(replicas), Quorums.overlapping(replicas, minWrite(keyspace, replicas)));
+  }
+
+  private static int minWrite(Keyspace keyspace, int replicas) {
+    return Math.max(1, Math.min(replicas, keyspace.getOptions().getMinWrite()));
+  }
+}

@@ -1,0 +1,153 @@
+package io.capstan.server.cluster.placement;
+
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.cluster.metadata.MetadataGroup;
+import io.capstan.server.strong.raft.RaftGroup;
+import io.capstan.server.strong.raft.host.RaftHost;
+import io.capstan.v1.Shard;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.LongConsumer;
+import java.util.function.LongFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The reconciler of this node's Raft groups with the placement in the metadata (protocols.md R16).
+ * It opens a metadata replica that is moving to this node, removes replicas of any group that have
+ * moved away or was merged into another, and connects to the groups' voters. {@code LocalShards}
+ * opens the shards.
+ *
+ * <p>The local membership view may be stale, and a voting replica must never be removed. The latest
+ * metadata is therefore read through the log twice: before closing the replica, because a majority
+ * may need it, and again before deleting it. A replica that is later moved back starts empty.
+ *
+ * <p>Thread safety: {@link #run} is called only on the single thread of {@code background}.
+ */
+public final class PlacedGroups {
+  private static final Logger LOG = LoggerFactory.getLogger(PlacedGroups.class);
+
+  private final String self;
+  private final RaftHost host;
+  private final MetadataGroup metadata;
+  private final LongFunction<Optional<Integer>> shardIds;
+  private final LongConsumer beforeClose;
+  private final Executor background;
+  private final Set<Long> removalsInFlight = ConcurrentHashMap.newKeySet();
+
+  /**
+   * Creates the reconciler. {@code shardIds} maps a lineage to its shard, and {@code beforeClose}
+   * receives a group's lineage just before it closes.
+   */
+  public PlacedGroups(
+      String self,
+      RaftHost host,
+      MetadataGroup metadata,
+      LongFunction<Optional<Integer>> shardIds,
+      LongConsumer beforeClose,
+      Executor background) {
+    this.self = self;
+    this.host = host;
+    this.metadata = metadata;
+    this.shardIds = shardIds;
+    this.beforeClose = beforeClose;
+    this.background = background;
+  }
+
+  /** Opens and removes replicas as needed. Called periodically, so failures are retried. */
+  public void run(ClusterState state) {
+    if (!state.formed()) {
+      return;
+    }
+    openMetadata(state);
+    host.connect();
+    for (RaftGroup group : List.copyOf(host.groups())) {
+      long lineage = group.lineage();
+      if (isRemovable(state, lineage) && removalsInFlight.add(lineage)) {
+        var unused =
+            removeIfStillMoved(lineage)
+                .whenComplete(
+                    (done, failure) -> {
+                      removalsInFlight.remove(lineage);
+                      if (failure != null) {
+                        LOG.info(
+                            "Cannot remove the local replica of group {} yet; will retry",
+                            lineage,
+                            failure);
+                      }
+                    });
+      }
+    }
+  }
+
+  private void openMetadata(ClusterState state) {
+    Shard group = state.metadataGroup();
+    if (ClusterState.takesPart(group, self) && state.hasMoved(group.getLineage())) {
+      try {
+        var unused = host.openToJoin(group.getLineage());
+      } catch (IOException | RuntimeException e) {
+        LOG.warn("Cannot open the metadata group on this node; will retry", e);
+      }
+    }
+  }
+
+  private boolean isRemovable(ClusterState state, long lineage) {
+    boolean movedAway =
+        state.hasMoved(lineage) && !ClusterState.takesPart(state.group(lineage), self);
+    return (movedAway || shardIds.apply(lineage).filter(state::isRetired).isPresent())
+        && host.group(lineage).isPresent();
+  }
+
+  private CompletionStage<Void> removeIfStillMoved(long lineage) {
+    return metadata
+        .latest()
+        .thenComposeAsync(
+            latest ->
+                isRemovable(latest, lineage)
+                    ? closeAndRecheck(lineage)
+                    : CompletableFuture.completedFuture(null),
+            background);
+  }
+
+  private CompletionStage<Void> closeAndRecheck(long lineage) {
+    try {
+      beforeClose.accept(lineage);
+      host.closeToLeave(lineage);
+    } catch (IOException | RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+    return metadata
+        .latest()
+        .thenAcceptAsync(latest -> leave(latest, lineage), background)
+        // A closing host holds its lock while it waits for the thread that fails the read.
+        .whenCompleteAsync(
+            (done, failure) -> {
+              if (failure != null) {
+                host.stay(lineage);
+              }
+            },
+            background);
+  }
+
+  private void leave(ClusterState latest, long lineage) {
+    if (!isRemovable(latest, lineage)) {
+      host.stay(lineage);
+      return;
+    }
+    try {
+      beforeClose.accept(
+          lineage); // Notify again: the shard may have been reattached in the meantime.
+      host.leave(lineage);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    LOG.info("Group {} has left this node", lineage);
+  }
+}

@@ -1,0 +1,148 @@
+package io.capstan.server.cluster.recovery;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Empty;
+import io.capstan.log.v1.AppliedRecord;
+import io.capstan.log.v1.OwnershipRecord;
+import io.capstan.ring.ShardLayout;
+import io.capstan.ring.SliceRanges;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.storage.RecordCodec;
+import io.capstan.server.storage.RowCodec;
+import io.capstan.server.storage.RowKey;
+import io.capstan.server.storage.RowKey.Kind;
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.RowStore.Entry;
+import io.capstan.server.storage.ShardKeys;
+import io.capstan.server.strong.apply.AppliedRecords;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.Mode;
+import io.capstan.v1.Shard;
+import io.capstan.v1.SliceRange;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+
+/**
+ * The stored shards of a stopped node, which a recovery adapts to a {@link RecoveredLayout}. Every
+ * change is idempotent, and the caller must flush the store. Not thread-safe.
+ */
+final class OfflineShards {
+  private static final RowStore.PageLimit PAGE = new RowStore.PageLimit(1000, 4 << 20);
+
+  private final RowStore store;
+
+  OfflineShards(RowStore store) {
+    this.store = store;
+  }
+
+  Optional<AppliedRecord> applied(int shard) {
+    try (RowStore.View view = store.snapshot()) {
+      return AppliedRecords.read(view, new ShardKeys(shard));
+    }
+  }
+
+  /**
+   * Fills a new shard with the rows of its slices, and with the source's idempotency keys, versions
+   * and time.
+   */
+  void copy(ClusterState cluster, int source, Shard target) {
+    for (Keyspace keyspace : cluster.metadata().getKeyspacesList()) {
+      // Even a pinned keyspace can have copies of idempotency records that follow the slices.
+      List<Kind> kinds =
+          isUnpinned(keyspace)
+              ? List.of(Kind.ROW, Kind.EXPIRY, Kind.IDEMPOTENCY)
+              : List.of(Kind.IDEMPOTENCY);
+      for (Kind kind : kinds) {
+        rewrite(
+            prefix(kind, keyspace, source),
+            (entry, batch) -> {
+              RowKey key = RowKey.parse(entry.key());
+              if (kind == Kind.IDEMPOTENCY
+                  || SliceRanges.contains(SliceRanges.of(target), sliceOf(keyspace, key))) {
+                byte[] moved =
+                    new RowKey(kind, keyspace.getIncarnation(), target.getId(), key.rest())
+                        .toBytes();
+                batch.put(moved, encodeFor(moved, kind, entry));
+              }
+            });
+      }
+    }
+    applied(source).ifPresent(record -> write(target.getId(), record));
+  }
+
+  /** Encodes a value again, because its checksum covers its key. */
+  private static byte[] encodeFor(byte[] key, Kind kind, Entry entry) {
+    return switch (kind) {
+      case ROW -> RowCodec.encode(key, RowCodec.decode(entry.key(), entry.value()));
+      case EXPIRY -> entry.value();
+      // Empty preserves the fields of any record as unknown fields.
+      default ->
+          RecordCodec.encode(key, RecordCodec.decode(entry.key(), entry.value(), Empty.parser()));
+    };
+  }
+
+  /**
+   * Makes a shard serve exactly its slices, and deletes its rows in all other slices and in lost
+   * ones.
+   */
+  void conform(ClusterState cluster, Shard shard, List<SliceRange> lost) {
+    BitSet kept = new BitSet();
+    kept.set(shard.getFirstSlice(), shard.getFirstSlice() + shard.getSlices());
+    lost.forEach(range -> kept.clear(range.getFirst(), SliceRanges.end(range)));
+    cluster.metadata().getKeyspacesList().stream()
+        .filter(OfflineShards::isUnpinned)
+        .forEach(keyspace -> retain(keyspace, shard.getId(), kept));
+    // The sessions may name shard ids that the recovered cluster will issue again.
+    rewrite(new ShardKeys(shard.getId()).sessions(), (entry, batch) -> batch.delete(entry.key()));
+    var ownership = OwnershipRecord.newBuilder().setServed(SliceRanges.of(shard));
+    write(
+        shard.getId(),
+        applied(shard.getId()).orElseThrow().toBuilder().setOwnership(ownership).build());
+  }
+
+  private void retain(Keyspace keyspace, int shard, BitSet slices) {
+    for (Kind kind : List.of(Kind.ROW, Kind.EXPIRY)) {
+      rewrite(
+          prefix(kind, keyspace, shard),
+          (entry, batch) -> {
+            if (!slices.get(sliceOf(keyspace, RowKey.parse(entry.key())))) {
+              batch.delete(entry.key());
+            }
+          });
+    }
+  }
+
+  /** Passes each entry under a prefix to {@code change}, and writes one batch per page. */
+  private void rewrite(RowKey prefix, BiConsumer<Entry, RowStore.Batch> change) {
+    try (RowStore.View view = store.uncachedSnapshot()) {
+      byte[] end = prefix.toPrefixEndBytes();
+      List<Entry> page = view.scan(prefix.toBytes(), end, PAGE);
+      while (!page.isEmpty()) {
+        var batch = new RowStore.Batch();
+        page.forEach(entry -> change.accept(entry, batch));
+        store.write(batch);
+        page = view.scan(RowKey.successor(page.get(page.size() - 1).key()), end, PAGE);
+      }
+    }
+  }
+
+  private void write(int shard, AppliedRecord record) {
+    byte[] key = new ShardKeys(shard).applied().toBytes();
+    store.write(new RowStore.Batch().put(key, RecordCodec.encode(key, record)));
+  }
+
+  private static boolean isUnpinned(Keyspace keyspace) {
+    return keyspace.getMode() == Mode.MODE_STRONG && !ShardLayout.isPinned(keyspace);
+  }
+
+  private static RowKey prefix(Kind kind, Keyspace keyspace, int shard) {
+    return new RowKey(kind, keyspace.getIncarnation(), shard, ByteString.EMPTY);
+  }
+
+  private static int sliceOf(Keyspace keyspace, RowKey key) {
+    ByteString userKey = key.kind() == Kind.EXPIRY ? ShardKeys.userKeyOf(key) : key.rest();
+    return ShardLayout.sliceOf(keyspace.getHashTags(), userKey.toByteArray());
+  }
+}

@@ -1,0 +1,147 @@
+package io.capstan.server.cluster.recovery;
+
+import com.google.protobuf.ByteString;
+import io.capstan.log.v1.AppliedRecord;
+import io.capstan.log.v1.AttemptId;
+import io.capstan.log.v1.CommitRecord;
+import io.capstan.log.v1.Intent;
+import io.capstan.server.core.Row;
+import io.capstan.server.storage.RecordCodec;
+import io.capstan.server.storage.RowCodec;
+import io.capstan.server.storage.RowKey;
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.ShardKeys;
+import io.capstan.server.strong.apply.AppliedRecords;
+import io.capstan.server.strong.apply.TransactionRecords;
+import io.capstan.version.LogVersion;
+import io.capstan.version.Version;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The part of a recovery that ends all transactions, after the logs have been applied. An intent is
+ * applied if a surviving commit record names it, and is discarded otherwise.
+ *
+ * <p>This step precedes {@link MigrationRecovery}, which may remove a primary, give an intent's
+ * keys to another shard, or let a shard id be issued again. No record of an attempt outlives it.
+ */
+final class TransactionRecovery {
+  private static final byte[] FIRST = new ShardKeys(0).transaction(ByteString.EMPTY).toBytes();
+  private static final byte[] END =
+      new ShardKeys(RowKey.SHARD_MAX).transaction(ByteString.EMPTY).toPrefixEndBytes();
+  private static final RowStore.PageLimit PAGE = new RowStore.PageLimit(1000, 4 << 20);
+
+  private final RowStore store;
+
+  private record IntentId(AttemptId attempt, int shard, long index) {}
+
+  TransactionRecovery(RowStore store) {
+    this.store = store;
+  }
+
+  /**
+   * Resolves all intents and deletes all records in one atomic write. The caller must flush the
+   * store.
+   */
+  void run() {
+    var batch = new RowStore.Batch();
+    Map<IntentId, Intent> intents = new HashMap<>();
+    Map<IntentId, LogVersion> committed = new HashMap<>();
+    try (RowStore.View view = store.snapshot()) {
+      for (int shard : deleteRecords(view, batch)) {
+        TransactionRecords.read(
+            view,
+            new ShardKeys(shard),
+            intent ->
+                intents.put(new IntentId(intent.getAttempt(), shard, intent.getIndex()), intent),
+            commit -> intentsOf(commit).forEach(id -> committed.put(id, versionOf(commit))));
+      }
+      applyCommitted(view, intents, committed, batch);
+    }
+    store.write(batch);
+  }
+
+  /** Adds the deletion of every record to the batch, and returns the shards that have records. */
+  private static Set<Integer> deleteRecords(RowStore.View view, RowStore.Batch batch) {
+    Set<Integer> shards = new HashSet<>();
+    for (RowStore.Entry entry : view.entries(FIRST, END, PAGE)) {
+      shards.add(RowKey.parse(entry.key()).shard());
+      batch.delete(entry.key());
+    }
+    return shards;
+  }
+
+  private static List<IntentId> intentsOf(CommitRecord commit) {
+    return commit.getIntentsList().stream()
+        .map(named -> new IntentId(commit.getAttempt(), named.getShard(), named.getIndex()))
+        .toList();
+  }
+
+  private static LogVersion versionOf(CommitRecord commit) {
+    return (LogVersion) Version.parse(commit.getVersion().toByteArray());
+  }
+
+  private void applyCommitted(
+      RowStore.View view,
+      Map<IntentId, Intent> intents,
+      Map<IntentId, LogVersion> committed,
+      RowStore.Batch batch) {
+    Map<Integer, Long> highest = new HashMap<>();
+    intents.forEach(
+        (id, intent) -> {
+          LogVersion version = committed.get(id);
+          if (version != null) {
+            apply(view, new ShardKeys(id.shard()), intent, version, batch);
+            highest.merge(id.shard(), version.index(), Math::max);
+          }
+        });
+    highest.forEach((shard, index) -> raiseVersions(view, new ShardKeys(shard), index, batch));
+  }
+
+  /** Makes a shard's later versions exceed a committed one, which may come from another shard. */
+  private static void raiseVersions(
+      RowStore.View view, ShardKeys keys, long versionIndex, RowStore.Batch batch) {
+    AppliedRecord applied = AppliedRecords.read(view, keys).orElseThrow();
+    long offset = Math.max(applied.getVersionOffset(), versionIndex - applied.getIndex());
+    byte[] key = keys.applied().toBytes();
+    batch.put(key, RecordCodec.encode(key, applied.toBuilder().setVersionOffset(offset).build()));
+  }
+
+  private void apply(
+      RowStore.View view, ShardKeys keys, Intent intent, Version version, RowStore.Batch batch) {
+    List<Integer> dropped =
+        AppliedRecords.read(view, keys)
+            .map(AppliedRecord::getDroppedKeyspacesList)
+            .orElse(List.of());
+
+    for (Intent.Lock lock : intent.getLocksList()) {
+      if ((lock.hasPut() || lock.hasDelete()) && !dropped.contains(lock.getKeyspaceIncarnation())) {
+        write(keys, lock, version, batch);
+      }
+    }
+  }
+
+  /** Changes a row together with its entry in the expiry index. */
+  private void write(ShardKeys keys, Intent.Lock lock, Version version, RowStore.Batch batch) {
+    int keyspace = lock.getKeyspaceIncarnation();
+    byte[] key = keys.row(keyspace, lock.getKey()).toBytes();
+    byte[] old = store.get(key);
+    long oldExpiry = old == null ? 0 : RowCodec.decode(key, old).expiryMillis();
+    if (oldExpiry != 0) {
+      batch.delete(keys.expiry(keyspace, oldExpiry, lock.getKey()).toBytes());
+    }
+    if (lock.hasDelete()) {
+      batch.delete(key);
+      return;
+    }
+    batch.put(
+        key, RowCodec.encode(key, new Row(0, lock.getExpiryMillis(), version, lock.getPut())));
+    if (lock.getExpiryMillis() != 0) {
+      batch.put(
+          keys.expiry(keyspace, lock.getExpiryMillis(), lock.getKey()).toBytes(), new byte[0]);
+    }
+  }
+}

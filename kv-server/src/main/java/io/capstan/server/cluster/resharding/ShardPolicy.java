@@ -1,0 +1,183 @@
+package io.capstan.server.cluster.resharding;
+
+import io.capstan.ring.Resharding;
+import io.capstan.ring.ShardLayout;
+import io.capstan.ring.ShardUsages;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.node.config.ShardPolicyConfig;
+import io.capstan.v1.ChangeShardsRequest;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.Mode;
+import io.capstan.v1.Node;
+import io.capstan.v1.Shard;
+import io.capstan.v1.ShardUsage;
+import java.util.Comparator;
+import java.util.DoubleSummaryStatistics;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
+
+/**
+ * The pure decision whether to rebalance, split or merge shards. A condition must hold in every
+ * sample.
+ *
+ * @param samples the usage of each shard by id, measured at least once in the current layout
+ */
+record ShardPolicy(
+    ShardPolicyConfig config, ClusterState state, List<Map<Integer, ShardUsage>> samples) {
+  /**
+   * A merged shard stays below the split thresholds divided by this, which prevents oscillation.
+   */
+  private static final int HYSTERESIS = 4;
+
+  /** With this many shards per node, further splits would shrink batches and add no capacity. */
+  private static final int BUSY_SHARDS_PER_NODE = 2;
+
+  /** The limit for splits by size, which give up some throughput for faster snapshot transfers. */
+  private static final int LARGE_SHARDS_PER_NODE = 4;
+
+  /** The ratio of a shard's share to a node's fair share that justifies copying rows. */
+  private static final double IMBALANCE = 1.5;
+
+  /** A change, and a description for the log. */
+  record Decision(ChangeShardsRequest request, String description) {}
+
+  Optional<Decision> decide() {
+    List<Shard> shards =
+        state.layout().parts(Keyspace.getDefaultInstance()).stream()
+            .map(ShardLayout.Part::shard)
+            .toList();
+    List<Shard> divisible =
+        shards.stream()
+            .filter(shard -> shard.getSlices() > 1 && shards.size() < ShardLayout.SHARDS_MAX)
+            .toList();
+    int nodes = holders().size();
+    // If every node replicates every shard, more shards only make write batches smaller.
+    boolean scalesOut = nodes > state.metadata().getReplication();
+    int largeMax = scalesOut ? LARGE_SHARDS_PER_NODE * nodes : nodes;
+    int busyMax = BUSY_SHARDS_PER_NODE * nodes;
+    // Merges stop where splits by load do, so a daily load cycle cannot alternate between them.
+    int mergedMin = Math.max(scalesOut ? busyMax : nodes, state.layout().initialCount());
+    return (scalesOut ? spread(shards) : Optional.<Decision>empty())
+        .or(() -> shards.size() < largeMax ? splitLargest(divisible) : Optional.empty())
+        .or(() -> scalesOut && shards.size() < busyMax ? splitBusiest(divisible) : Optional.empty())
+        .or(() -> shards.size() > mergedMin ? mergeSmall(shards) : Optional.empty());
+  }
+
+  private List<String> holders() {
+    return state.nodes().stream().filter(state::holdsShare).map(Node::getId).toList();
+  }
+
+  /** Rebalances to one shard per node once the nodes clearly outnumber the shards. */
+  private Optional<Decision> spread(List<Shard> shards) {
+    int wanted = Resharding.defaultShards(holders().size());
+    boolean usesAllNodes =
+        shards.stream()
+            .flatMap(shard -> shard.getReplicasList().stream())
+            .toList()
+            .containsAll(holders());
+    boolean outnumbered =
+        usesAllNodes ? wanted >= IMBALANCE * shards.size() : wanted > shards.size();
+    if (!outnumbered || !hasMovableKeyspace()) {
+      return Optional.empty();
+    }
+    var request = ChangeShardsRequest.newBuilder();
+    request.getRebalanceBuilder().setShards(wanted);
+    return Optional.of(
+        new Decision(
+            request.build(), "rebalancing to %d shards to use all nodes".formatted(wanted)));
+  }
+
+  private boolean hasMovableKeyspace() {
+    return state.metadata().getKeyspacesList().stream()
+        .anyMatch(each -> each.getMode() == Mode.MODE_STRONG && !ShardLayout.isPinned(each));
+  }
+
+  private Optional<Decision> splitLargest(List<Shard> shards) {
+    return highestAbove(config.splitBytes(), shards, ShardUsages::movableBytes)
+        .map(shard -> split(shard, 0, "shard-split-size"));
+  }
+
+  private Optional<Decision> splitBusiest(List<Shard> shards) {
+    // A split gains nothing unless other nodes are less busy.
+    double total =
+        state.shards().stream()
+            .mapToDouble(shard -> over(shard, ShardUsage::getRequestRate).getAverage())
+            .sum();
+    long threshold = Math.max(config.splitRate(), Math.round(IMBALANCE * total / holders().size()));
+    return highestAbove(threshold, shards, ShardPolicy::divisibleRate)
+        .map(shard -> split(shard, medianOfLoad(shard), "shard-split-rate"));
+  }
+
+  /** Returns the unpinned load without the busiest slice, which no split can divide. */
+  private static double divisibleRate(ShardUsage usage) {
+    var rates =
+        usage.getSliceRatesMap().values().stream().mapToDouble(rate -> rate).summaryStatistics();
+    return rates.getCount() == 0 ? 0 : rates.getSum() - rates.getMax();
+  }
+
+  private Optional<Shard> highestAbove(
+      long threshold, List<Shard> shards, ToDoubleFunction<ShardUsage> measure) {
+    return shards.stream()
+        .filter(shard -> over(shard, measure).getMin() > (double) threshold)
+        .max(Comparator.comparingDouble(shard -> over(shard, measure).getMin()));
+  }
+
+  /** Returns the slice at which a split divides the shard's load most evenly. */
+  private int medianOfLoad(Shard shard) {
+    double[] below = new double[shard.getSlices() + 1];
+    for (int i = 0; i < shard.getSlices(); i++) {
+      int slice = shard.getFirstSlice() + i;
+      below[i + 1] =
+          below[i] + over(shard, usage -> usage.getSliceRatesOrDefault(slice, 0)).getSum();
+    }
+    double half = below[shard.getSlices()] / 2;
+    return shard.getFirstSlice()
+        + IntStream.range(1, shard.getSlices())
+            .boxed()
+            .min(Comparator.comparingDouble(i -> Math.abs(below[i] - half)))
+            .orElseThrow();
+  }
+
+  private Optional<Decision> mergeSmall(List<Shard> shards) {
+    return IntStream.range(1, shards.size())
+        .mapToObj(i -> shards.subList(i - 1, i + 1))
+        // Merging two initial shards would not remove a Raft group.
+        .filter(pair -> !pair.stream().allMatch(shard -> state.layout().isInitial(shard.getId())))
+        .filter(pair -> isFarBelow(config.splitBytes(), pair, ShardUsages::movableBytes))
+        .filter(pair -> isFarBelow(config.splitRate(), pair, ShardUsage::getRequestRate))
+        .min(Comparator.comparingInt(pair -> pair.get(0).getSlices() + pair.get(1).getSlices()))
+        .map(pair -> merge(pair.get(0).getId(), pair.get(1).getId()));
+  }
+
+  private boolean isFarBelow(
+      long threshold, List<Shard> pair, ToDoubleFunction<ShardUsage> measure) {
+    return pair.stream().mapToDouble(shard -> over(shard, measure).getMax()).sum()
+        < (double) threshold / HYSTERESIS;
+  }
+
+  /** Summarizes a measure over the samples. A missing report yields NaN, which passes no test. */
+  private DoubleSummaryStatistics over(Shard shard, ToDoubleFunction<ShardUsage> measure) {
+    return samples.stream()
+        .map(sample -> sample.get(shard.getId()))
+        .mapToDouble(usage -> usage == null ? Double.NaN : measure.applyAsDouble(usage))
+        .summaryStatistics();
+  }
+
+  private static Decision split(Shard shard, int atSlice, String setting) {
+    var request = ChangeShardsRequest.newBuilder();
+    request.getSplitBuilder().setShard(shard.getId()).setAtSlice(atSlice);
+    return new Decision(
+        request.build(), "splitting shard %d, which exceeds %s".formatted(shard.getId(), setting));
+  }
+
+  private static Decision merge(int shard, int other) {
+    var request = ChangeShardsRequest.newBuilder();
+    request.getMergeBuilder().setShard(shard).setOther(other);
+    return new Decision(
+        request.build(),
+        "merging shards %d and %d, which are small and idle".formatted(shard, other));
+  }
+}

@@ -1,0 +1,83 @@
+package io.capstan.server.cluster.status;
+
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.observability.metrics.Metric;
+import io.capstan.server.observability.metrics.Metrics;
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.RowStore.KeyRange;
+import io.capstan.server.storage.SpaceUsage;
+import io.capstan.server.storage.StoreClosedException;
+import io.capstan.server.storage.StoreException;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.KeyspaceSpace;
+import io.capstan.v1.Mode;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The disk space that each keyspace occupies in this node's row stores. Thread-safe. */
+public final class NodeSpace {
+  private final Supplier<ClusterState> cluster;
+  private final Supplier<RowStore> strong;
+  private final RowStore eventual;
+
+  /** Key ranges of one store. */
+  record Part(RowStore store, List<KeyRange> ranges) {
+    /** Returns the usage, or zero while the store is being reopened. */
+    SpaceUsage usage() {
+      try {
+        return store.space().usage(ranges);
+      } catch (StoreException | StoreClosedException e) {
+        return SpaceUsage.NONE;
+      }
+    }
+  }
+
+  public NodeSpace(Supplier<ClusterState> cluster, Supplier<RowStore> strong, RowStore eventual) {
+    this.cluster = cluster;
+    this.strong = strong;
+    this.eventual = eventual;
+  }
+
+  /** Returns the parts that hold a keyspace or, for null, everything. */
+  List<Part> parts(@Nullable Keyspace keyspace) {
+    if (keyspace == null) {
+      return List.of(
+          new Part(strong.get(), KeyspaceRanges.all()), new Part(eventual, KeyspaceRanges.all()));
+    }
+    RowStore store = keyspace.getMode() == Mode.MODE_EVENTUAL ? eventual : strong.get();
+    return List.of(new Part(store, KeyspaceRanges.of(keyspace.getIncarnation())));
+  }
+
+  SpaceUsage usage(@Nullable Keyspace keyspace) {
+    return parts(keyspace).stream().map(Part::usage).reduce(SpaceUsage.NONE, SpaceUsage::plus);
+  }
+
+  List<KeyspaceSpace> keyspaces() {
+    return cluster.get().metadata().getKeyspacesList().stream().map(this::space).toList();
+  }
+
+  private KeyspaceSpace space(Keyspace keyspace) {
+    SpaceUsage usage = usage(keyspace);
+    return KeyspaceSpace.newBuilder()
+        .setKeyspace(keyspace.getName())
+        .setLiveBytes(usage.liveBytes())
+        .setReclaimableBytes(usage.reclaimableBytes())
+        .build();
+  }
+
+  public void watch(Metrics metrics) {
+    metrics.watchByKeyspace(Metric.KEYSPACE_LIVE, () -> byName(KeyspaceSpace::getLiveBytes));
+    metrics.watchByKeyspace(
+        Metric.KEYSPACE_RECLAIMABLE, () -> byName(KeyspaceSpace::getReclaimableBytes));
+    metrics.watch(Metric.DISK_RECLAIMABLE, () -> usage(null).reclaimableBytes());
+  }
+
+  private Map<String, Long> byName(ToLongFunction<KeyspaceSpace> bytes) {
+    return keyspaces().stream()
+        .collect(Collectors.toMap(KeyspaceSpace::getKeyspace, bytes::applyAsLong));
+  }
+}

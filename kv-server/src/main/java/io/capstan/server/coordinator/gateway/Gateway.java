@@ -1,0 +1,192 @@
+package io.capstan.server.coordinator.gateway;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.coordinator.Request;
+import io.capstan.server.coordinator.Response;
+import io.capstan.server.node.config.Timeouts;
+import io.capstan.server.security.Caller;
+import io.capstan.server.strong.migration.ShardWriter;
+import io.capstan.session.SessionToken;
+import io.capstan.v1.Operation;
+import io.capstan.v1.OperationHeader;
+import io.capstan.v1.RequestContext;
+import io.capstan.v1.Scan;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The entry point through which unary gRPC, HTTP and etcd requests reach a coordinator, on this
+ * node or one hop away. Requests that arrive together share a worker task or a forwarded frame.
+ *
+ * <p>The returned stages never fail: errors are reported in the outcome. A response carries the
+ * caller's session token, merged with the rows that the request saw.
+ *
+ * <p>Thread-safe; never blocks. Stages may complete on an event loop.
+ */
+public final class Gateway {
+  private static final Logger LOG = LoggerFactory.getLogger(Gateway.class);
+
+  /** The estimated memory of a pending request, apart from its messages. */
+  private static final int OVERHEAD_BYTES = 1 << 10;
+
+  private final RoutedCall.Environment environment;
+  private final Duration timeoutMax;
+  private final PendingBytes pending;
+  private final Relay relay;
+  private final LongAdder relayed = new LongAdder();
+
+  /**
+   * Creates a gateway that rejects requests while more than {@code pendingBytesMax} are pending.
+   */
+  public Gateway(
+      Supplier<ClusterState> cluster,
+      Dispatcher nodes,
+      ShardWriter shards,
+      Timeouts timeouts,
+      long pendingBytesMax,
+      Ticker ticker,
+      ScheduledExecutorService timers) {
+    this.environment =
+        new RoutedCall.Environment(
+            cluster, nodes, timeouts.peerCall().toNanos(), ticker, timers, new HedgeTimer(timers));
+    this.timeoutMax = timeouts.requestDeadlineMax();
+    this.pending = new PendingBytes(pendingBytesMax);
+    this.relay = new Relay(environment, shards, pending);
+  }
+
+  /** Returns this node's metadata, or throws UNAVAILABLE while the node is starting. */
+  public ClusterState cluster() {
+    return environment.cluster().get();
+  }
+
+  /** Validates, authorizes and executes an operation. */
+  public CompletionStage<Response> execute(
+      Caller caller, OperationHeader header, Operation operation, Duration timeout) {
+    return execute(caller, request(caller, header, operation, timeout));
+  }
+
+  /** Executes a request that may state its caller's view of the cluster. */
+  public CompletionStage<Response> execute(Caller caller, Request request) {
+    return admit(
+        caller,
+        request,
+        state -> {
+          if (request.isRouted()) {
+            return relay.execute(caller, request);
+          }
+          Operation operation = request.operation();
+          if (operation.hasBatchGet() && state.isEventual(request.header().getKeyspace())) {
+            return split(
+                state,
+                caller,
+                request,
+                new SplitBatchGet(state, operation.getBatchGet().getKeysList()));
+          }
+          SessionToken session = state.session(request.header().getSession());
+          return relay
+              .execute(caller, request)
+              .thenApply(response -> Sessions.merged(state, session, response));
+        });
+  }
+
+  /** Executes a pipelined request that was routed before a migration. */
+  public CompletionStage<Response> relay(Caller caller, Request request) {
+    relayed.increment();
+    return execute(caller, request);
+  }
+
+  /** Returns the number of calls of {@link #relay}. */
+  public long relayed() {
+    return relayed.sum();
+  }
+
+  /** Executes an operation on this node only. */
+  public CompletionStage<Response> executeLocally(
+      Caller caller, OperationHeader header, Operation operation, Duration timeout) {
+    return execute(caller, header.toBuilder().setNoForwarding(true).build(), operation, timeout);
+  }
+
+  /** Reads a page of a whole keyspace. In either direction, the page is {@code Outcome.scan}. */
+  public CompletionStage<Response> scan(
+      Caller caller, OperationHeader header, Scan scan, boolean reverse, Duration timeout) {
+    Operation operation = Operation.newBuilder().setScan(scan).build();
+    return scan(caller, request(caller, header, operation, timeout), reverse);
+  }
+
+  /** Reads a page of a whole keyspace, as specified by the request's {@code Operation.scan}. */
+  public CompletionStage<Response> scan(Caller caller, Request request, boolean reverse) {
+    String keyspace = request.header().getKeyspace();
+    Scan scan = request.operation().getScan();
+    return admit(
+        caller,
+        request,
+        state -> split(state, caller, request, KeyspaceScan.of(state, keyspace, scan, reverse)));
+  }
+
+  private CompletionStage<Response> split(
+      ClusterState state, Caller caller, Request request, SplitRead read) {
+    OperationHeader header = request.header().toBuilder().clearSlices().build();
+    return relay.read(state, caller, request, read, part -> header);
+  }
+
+  private CompletionStage<Response> admit(
+      Caller caller, Request request, Function<ClusterState, CompletionStage<Response>> work) {
+    long bytes =
+        (long) OVERHEAD_BYTES
+            + request.operation().getSerializedSize()
+            + request.header().getSerializedSize();
+    CompletionStage<Response> started;
+    try {
+      pending.admit(bytes);
+      environment.nodes().check(caller, request);
+      started = work.apply(formedCluster());
+    } catch (RuntimeException failure) {
+      started = CompletableFuture.failedFuture(failure);
+    }
+    return started.handle(
+        (response, failure) -> {
+          pending.release(bytes);
+          return failure == null ? response : refused(failure);
+        });
+  }
+
+  private ClusterState formedCluster() {
+    ClusterState state = cluster();
+    if (!state.formed()) {
+      throw CapstanException.of(
+          Failure.UNAVAILABLE, "this node has not formed or joined a cluster yet; try again");
+    }
+    return state;
+  }
+
+  private Request request(
+      Caller caller, OperationHeader header, Operation operation, Duration timeout) {
+    Duration allowed = timeout.compareTo(timeoutMax) < 0 ? timeout : timeoutMax;
+    long deadlineNanos = environment.ticker().nanos() + allowed.toNanos();
+    return new Request(
+        RequestContext.getDefaultInstance(), header, operation, caller.name(), deadlineNanos);
+  }
+
+  static Request derive(Request request, OperationHeader header, Operation operation) {
+    return new Request(
+        request.context(), header, operation, request.user(), request.deadlineNanos());
+  }
+
+  static Response refused(Throwable thrown) {
+    CapstanException failure = CapstanException.from(thrown);
+    if (failure.failure() == Failure.INTERNAL) {
+      LOG.error("A request failed", thrown);
+    }
+    return Response.refused(failure.error());
+  }
+}

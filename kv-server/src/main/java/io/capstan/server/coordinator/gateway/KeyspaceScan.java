@@ -1,0 +1,122 @@
+package io.capstan.server.coordinator.gateway;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.limits.Limits;
+import io.capstan.ring.Token;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.coordinator.Scans;
+import io.capstan.v1.Operation;
+import io.capstan.v1.Outcome;
+import io.capstan.v1.Scan;
+import io.capstan.v1.ScanResult;
+import java.util.Comparator;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * One page of a whole keyspace, merged from one page per shard or set of replicas.
+ *
+ * <p>The page ends at a boundary up to which every part is complete, so that key is the only state
+ * between pages. Each part moves the boundary closer, and later parts read only up to it. With N
+ * parts, a page of L rows therefore reads about L log N rows rather than L N.
+ */
+final class KeyspaceScan implements SplitRead {
+  private static final Comparator<ByteString> ASCENDING =
+      ByteString.unsignedLexicographicalComparator();
+
+  private final List<Scan> parts;
+  private final boolean reverse;
+  private final int limit;
+  private final Comparator<ByteString> order;
+  private final NavigableMap<ByteString, ScanResult.Row> rows;
+
+  /** The page's exclusive end, or its inclusive start in a reverse scan. Empty if unbounded. */
+  private ByteString boundary = ByteString.EMPTY;
+
+  KeyspaceScan(List<Scan> parts, boolean reverse) {
+    this.parts = parts;
+    this.reverse = reverse;
+    this.limit = parts.get(0).getLimit() == 0 ? Limits.SCAN_ROWS_MAX : parts.get(0).getLimit();
+    this.order = reverse ? ASCENDING.reversed() : ASCENDING;
+    this.rows = new TreeMap<>(order);
+  }
+
+  static KeyspaceScan of(ClusterState state, String keyspace, Scan scan, boolean reverse) {
+    if (scan.getShard() != 0 || scan.getSlicesCount() > 0) {
+      throw CapstanException.of(
+          Failure.INVALID_ARGUMENT, "a scan of a whole keyspace names no shard or slices");
+    }
+    Stream<Scan.Builder> parts =
+        state.isEventual(keyspace)
+            ? SplitRead.groupByReplicas(state, Token.SLICES, slice -> slice).stream()
+                .map(slices -> scan.toBuilder().addAllSlices(slices))
+            : // The relay divides each initial shard among the current ones.
+            state
+                .layout()
+                .initialShardsOf(state.keyspace(keyspace, 0), Scans.keys(scan))
+                .mapToObj(shard -> scan.toBuilder().setShard(shard));
+    return new KeyspaceScan(parts.map(Scan.Builder::build).toList(), reverse);
+  }
+
+  @Override
+  public int parts() {
+    return parts.size();
+  }
+
+  @Override
+  public Operation part(int index) {
+    Scan.Builder part = parts.get(index).toBuilder();
+    if (reverse) {
+      return Operation.newBuilder()
+          .setReverseScan(boundary.isEmpty() ? part : part.setStart(boundary))
+          .build();
+    }
+    return Operation.newBuilder()
+        .setScan(boundary.isEmpty() ? part : part.setEnd(boundary))
+        .build();
+  }
+
+  @Override
+  public void add(int index, Outcome outcome) {
+    ScanResult page = reverse ? outcome.getReverseScan() : outcome.getScan();
+    page.getRowsList().forEach(row -> rows.put(row.getKey(), row));
+    narrow(page.getNext());
+    narrow(sizeBoundary());
+    if (!boundary.isEmpty()) {
+      rows.tailMap(boundary, !reverse).clear();
+    }
+  }
+
+  private void narrow(ByteString key) {
+    if (!key.isEmpty() && (boundary.isEmpty() || order.compare(key, boundary) < 0)) {
+      boundary = key;
+    }
+  }
+
+  /** Returns the boundary that keeps the page within its limits, or empty if all rows fit. */
+  private ByteString sizeBoundary() {
+    int count = 0;
+    long bytes = 0;
+    ByteString previous = ByteString.EMPTY;
+    for (ScanResult.Row row : rows.values()) {
+      if (count == limit || bytes >= Limits.SCAN_BYTES_MAX) {
+        return reverse ? previous : row.getKey();
+      }
+      count++;
+      bytes += row.getKey().size() + row.getValue().size();
+      previous = row.getKey();
+    }
+    return ByteString.EMPTY;
+  }
+
+  @Override
+  public Outcome outcome() {
+    return Outcome.newBuilder()
+        .setScan(ScanResult.newBuilder().addAllRows(rows.values()).setNext(boundary))
+        .build();
+  }
+}

@@ -1,0 +1,158 @@
+package io.capstan.server.coordinator.gateway;
+
+import io.capstan.error.Failure;
+import io.capstan.log.v1.Command;
+import io.capstan.ring.SliceRanges;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.coordinator.Request;
+import io.capstan.server.coordinator.Response;
+import io.capstan.server.coordinator.Scans;
+import io.capstan.server.coordinator.ShardAddress;
+import io.capstan.server.security.Caller;
+import io.capstan.server.strong.migration.ShardWriter;
+import io.capstan.session.SessionToken;
+import io.capstan.v1.Operation;
+import io.capstan.v1.OperationHeader;
+import io.capstan.v1.Outcome;
+import io.capstan.v1.SliceRange;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntFunction;
+
+/**
+ * The execution of a request in the shards that hold its rows now, which may be several if it was
+ * routed before a migration (protocols.md R21). Thread-safe; never blocks.
+ */
+final class Relay {
+  /** The wait for other shards to register a session. One that has not reports it as expired. */
+  private static final long ADOPTION_MILLIS = 1000;
+
+  private final RoutedCall.Environment environment;
+  private final ShardWriter shards;
+  private final PendingBytes pending;
+
+  Relay(RoutedCall.Environment environment, ShardWriter shards, PendingBytes pending) {
+    this.environment = environment;
+    this.shards = shards;
+    this.pending = pending;
+  }
+
+  /** Executes a checked request. The stage never fails. */
+  CompletionStage<Response> execute(Caller caller, Request request) {
+    ClusterState state = environment.cluster().get();
+    ShardAddress address = ShardAddress.ifStale(state, request);
+    if (address != null && request.operation().hasOpenSession()) {
+      return openSession(caller, request, address);
+    }
+    if (address != null && address.parts().size() > 1) {
+      return CompletableFuture.completedFuture(address)
+          .thenCompose(parts -> divide(state, caller, request, parts))
+          .exceptionally(Gateway::refused);
+    }
+    return RoutedCall.start(environment, caller, request)
+        .thenCompose(
+            response ->
+                wasDividedMeanwhile(request, response)
+                    ? execute(caller, request)
+                    : CompletableFuture.completedFuture(response));
+  }
+
+  private boolean wasDividedMeanwhile(Request request, Response response) {
+    if (response.outcome().getError().getCode() != Failure.EPOCH_STALE.proto()) {
+      return false;
+    }
+    ShardAddress address = ShardAddress.ifStale(environment.cluster().get(), request);
+    return address != null && address.parts().size() > 1;
+  }
+
+  /** Executes the parts of a read, each with the header that {@code headers} returns for it. */
+  CompletionStage<Response> read(
+      ClusterState state,
+      Caller caller,
+      Request request,
+      SplitRead read,
+      IntFunction<OperationHeader> headers) {
+    SessionToken session = state.session(request.header().getSession());
+    AtomicLong held = new AtomicLong();
+    IntFunction<CompletionStage<Response>> part =
+        i ->
+            execute(caller, Gateway.derive(request, headers.apply(i), read.part(i)))
+                .thenApply(response -> pending.hold(held, response));
+    return new SplitCall(state, session, read, part)
+        .run()
+        .whenComplete((response, failure) -> pending.release(held.get()));
+  }
+
+  private CompletionStage<Response> divide(
+      ClusterState state, Caller caller, Request request, ShardAddress address) {
+    Operation operation = request.operation();
+
+    List<OperationHeader> headers =
+        address.parts().stream().map(part -> narrow(request, address, part.slices())).toList();
+    if (Scans.isScan(operation)) {
+      boolean reverse = operation.hasReverseScan();
+      SplitRead pages =
+          new KeyspaceScan(Collections.nCopies(headers.size(), Scans.of(operation)), reverse);
+      return read(state, caller, request, pages, headers::get)
+          .thenApply(page -> reverse ? asReverseScan(page) : page);
+    }
+    List<CompletableFuture<Response>> parts =
+        headers.stream()
+            .map(
+                header ->
+                    execute(caller, Gateway.derive(request, header, operation))
+                        .toCompletableFuture())
+            .toList();
+    return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
+        .thenApply(
+            done ->
+                DividedWrites.combine(
+                    state, operation, parts.stream().map(CompletableFuture::join).toList()));
+  }
+
+  private static OperationHeader narrow(Request request, ShardAddress address, SliceRange slices) {
+    return request.header().toBuilder().setShard(address.named()).setSlices(slices).build();
+  }
+
+  private static Response asReverseScan(Response page) {
+    return new Response(
+        page.header(), Outcome.newBuilder().setReverseScan(page.outcome().getScan()).build());
+  }
+
+  private CompletionStage<Response> openSession(
+      Caller caller, Request request, ShardAddress address) {
+    Request inNamedShard =
+        Gateway.derive(request, narrow(request, address, SliceRanges.NONE), request.operation());
+    return RoutedCall.start(environment, caller, inNamedShard)
+        .thenCompose(
+            opened ->
+                opened.outcome().hasError()
+                    ? CompletableFuture.completedFuture(opened)
+                    : adopt(opened, request.user(), address));
+  }
+
+  private CompletionStage<Response> adopt(Response opened, String user, ShardAddress address) {
+    Command.Builder adopt =
+        Command.newBuilder()
+            .setAdoptSession(true)
+            .setSession(opened.outcome().getOpenSession().getSession())
+            .setSessionShard(address.named())
+            .setUser(user);
+    CompletableFuture<?>[] writes =
+        address.parts().stream()
+            .filter(part -> part.shard().getId() != address.named())
+            .map(
+                part ->
+                    shards
+                        .write(part.shard().getId(), adopt.setSlices(part.slices()).build())
+                        .toCompletableFuture())
+            .toArray(CompletableFuture<?>[]::new);
+    return CompletableFuture.allOf(writes)
+        .handle((done, failure) -> opened)
+        .completeOnTimeout(opened, ADOPTION_MILLIS, TimeUnit.MILLISECONDS);
+  }
+}

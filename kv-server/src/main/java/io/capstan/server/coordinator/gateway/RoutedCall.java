@@ -1,0 +1,386 @@
+package io.capstan.server.coordinator.gateway;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.protocol.Feature;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.coordinator.Coordinator;
+import io.capstan.server.coordinator.Destination;
+import io.capstan.server.coordinator.KeptExpiries;
+import io.capstan.server.coordinator.Request;
+import io.capstan.server.coordinator.Response;
+import io.capstan.server.security.Caller;
+import io.capstan.v1.Error;
+import io.capstan.v1.Level;
+import io.capstan.v1.Operation;
+import io.capstan.v1.Shard;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The attempts of one request, until a node serves it or the time for retries ends.
+ *
+ * <p>A round tries each candidate node once. A write is sent again only if every earlier attempt
+ * definitely had no effect, or if it has an idempotency key or a request id. After an attempt with
+ * an unknown outcome, only a recorded error is reported as definite (protocols.md R7).
+ *
+ * <p>A repeatable request that needs the leader is hedged if its node is slow and may no longer
+ * lead. The overdue attempt stays open: its success counts, and a write is not refused before it
+ * ends.
+ *
+ * <p>Thread safety: one thread at a time runs the call. The next one is the thread that clears
+ * {@code current}, which is either the response's or the sweep's.
+ */
+final class RoutedCall {
+  private static final long FIRST_PAUSE_MILLIS = 10;
+  private static final long PAUSE_MILLIS_MAX = 100;
+  private static final long HEDGE_PAUSE_MILLIS = 250;
+  private static final long HEDGE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** The refusals that another node, or the same node after an election, may not repeat. */
+  private static final Set<Failure> TRY_ELSEWHERE =
+      Set.of(
+          Failure.NOT_LEADER,
+          Failure.NOT_A_REPLICA,
+          Failure.EPOCH_STALE,
+          Failure.UNAVAILABLE,
+          Failure.NOT_CAUGHT_UP,
+          Failure.BOUND_NOT_MET,
+          Failure.REPLICA_FAILED);
+
+  /**
+   * The collaborators that all calls share.
+   *
+   * @param retryNanos the maximum time for retries, which should cover an election
+   */
+  record Environment(
+      Supplier<ClusterState> cluster,
+      Dispatcher nodes,
+      long retryNanos,
+      Ticker ticker,
+      ScheduledExecutorService timers,
+      HedgeTimer hedges) {}
+
+  /** An attempt, whose response never fails and arrives by the deadline. */
+  private record Attempt(
+      String node, Destination destination, long sentNanos, CompletableFuture<Response> response) {}
+
+  private final Environment environment;
+  private final Caller caller;
+  private final long retryLimitNanos;
+  private final CompletableFuture<Response> result = new CompletableFuture<>();
+  private final List<String> tried = new ArrayList<>(1);
+  private final List<Attempt> overdue = new ArrayList<>(0);
+  private final AtomicReference<@Nullable Attempt> current = new AtomicReference<>();
+  private volatile Request request;
+  private long retriesSinceNanos;
+  private long pauseMillis = FIRST_PAUSE_MILLIS;
+  private boolean mayHaveHappened;
+  private boolean awaitedKeyspace;
+  private @Nullable Error lastError;
+
+  private RoutedCall(Environment environment, Caller caller, Request request) {
+    this.environment = environment;
+    this.caller = caller;
+    this.request = request;
+    long now = environment.ticker().nanos();
+    // A refusal must reach the caller before its deadline, or the caller could not rely on it.
+    this.retryLimitNanos = now + (request.deadlineNanos() - now) / 4 * 3;
+    this.retriesSinceNanos = now;
+  }
+
+  /** Executes a checked request. The stage never fails. */
+  static CompletionStage<Response> start(Environment environment, Caller caller, Request request) {
+    RoutedCall call = new RoutedCall(environment, caller, request);
+    call.attempt("");
+    return call.result;
+  }
+
+  /** Tries the node that the last refusal suggested, or else the best remaining one. */
+  private void attempt(String suggested) {
+    try {
+      if (!overdue.isEmpty() && resumeOverdue()) {
+        return;
+      }
+      Dispatcher nodes = environment.nodes();
+      ClusterState state = environment.cluster().get();
+      Destination destination = locate(state);
+      if (destination == null || !mayForward(state)) {
+        var unused =
+            send(nodes.self(), destination, environment.ticker().nanos())
+                .thenAccept(this::finishLocal);
+        return;
+      }
+      boolean follow = !suggested.isEmpty() && nodes.isUsable(suggested, tried);
+      String node = follow ? suggested : nodes.choose(destination, tried);
+      if (node == null) {
+        endRound(destination);
+      } else {
+        tried.add(node);
+        long now = environment.ticker().nanos();
+        await(new Attempt(node, destination, now, send(node, destination, now)));
+      }
+    } catch (RuntimeException failure) {
+      finish(Gateway.refused(failure));
+    }
+  }
+
+  /** Handles an overdue attempt that has ended, or else skips their nodes and returns false. */
+  private boolean resumeOverdue() {
+    retriesSinceNanos = environment.ticker().nanos();
+    for (Attempt attempt : List.copyOf(overdue)) {
+      if (attempt.response().isDone()) {
+        overdue.remove(attempt);
+        answered(attempt, attempt.response().join());
+        return true;
+      }
+      tried.add(attempt.node());
+    }
+    return false;
+  }
+
+  private void await(Attempt attempt) {
+    if (mayHedge(attempt)) {
+      environment.hedges().add(this);
+    }
+    current.set(attempt);
+    var unused =
+        attempt
+            .response()
+            .thenAccept(
+                response -> {
+                  if (takeOver(attempt) || !response.outcome().hasError()) {
+                    answered(attempt, response);
+                  }
+                });
+  }
+
+  private boolean mayHedge(Attempt attempt) {
+    return attempt.destination().needsLeader() && isRepeatable();
+  }
+
+  /** Returns true for the one thread that continues the call after the attempt. */
+  private boolean takeOver(Attempt attempt) {
+    boolean won = current.compareAndSet(attempt, null);
+    if (won && mayHedge(attempt)) {
+      environment.hedges().remove(this);
+    }
+    return won;
+  }
+
+  /** Continues without the current attempt if it is slow, and its node is not known to lead. */
+  void hedgeIfDue() {
+    Attempt slow = current.get();
+    long now = environment.ticker().nanos();
+    long pollNanos =
+        TimeUnit.MILLISECONDS.toNanos(request.operation().getReadChanges().getWaitMillis());
+    if (slow != null
+        && now - slow.sentNanos() >= HEDGE_NANOS + pollNanos
+        && retryLimitNanos - now > 0
+        && !environment.nodes().isKnownLeader(slow.node(), slow.destination())
+        && takeOver(slow)) {
+      overdue.add(slow);
+      pinKeyspace(slow.destination());
+      attempt("");
+    }
+  }
+
+  /** Returns null for a request that the local coordinator will reject, and count as rejected. */
+  private @Nullable Destination locate(ClusterState state) {
+    try {
+      return Destination.of(state, request);
+    } catch (CapstanException unroutable) {
+      return null;
+    }
+  }
+
+  private boolean mayForward(ClusterState state) {
+    return !request.header().getNoForwarding()
+        && !KeptExpiries.awaitsUpgrade(state, request.operation())
+        && (state.supports(Feature.FORWARDING) || suitsOlderNodes());
+  }
+
+  /**
+   * Returns true for anonymous reads and etcd writes. Nodes of earlier releases would ignore the
+   * caller's identity, an idempotency key, and a write's session token.
+   */
+  private boolean suitsOlderNodes() {
+    Operation operation = request.operation();
+    return caller.proof() == Caller.Proof.NOT_NEEDED
+        && !operation.hasTransact()
+        && (!Coordinator.isWrite(operation)
+            || operation.hasOpenSession()
+            || (operation.hasHistoryWrite() && !hasKey()));
+  }
+
+  /** Returns true if a second attempt is harmless. A session that is opened twice just expires. */
+  private boolean isRepeatable() {
+    return !Coordinator.isWrite(request.operation())
+        || hasKey()
+        || request.header().getRequestId().getSession() != 0
+        || request.operation().hasOpenSession();
+  }
+
+  private boolean hasKey() {
+    return !request.header().getIdempotencyKey().isEmpty();
+  }
+
+  private CompletableFuture<Response> send(
+      String node, @Nullable Destination destination, long nowNanos) {
+    Request sent =
+        destination == null
+            ? request
+            : Gateway.derive(request, destination.header(), request.operation());
+    return environment
+        .nodes()
+        .send(node, caller, sent, nowNanos)
+        .exceptionally(Gateway::refused)
+        .toCompletableFuture();
+  }
+
+  /** Restores the requested level in the receipt of a read that was relayed as STRONG. */
+  private Response withLevelAsked(Destination destination, Response response) {
+    Level asked = request.header().getLevel();
+    if (!response.header().hasReceipt() || destination.header().getLevel() == asked) {
+      return response;
+    }
+    var header = response.header().toBuilder();
+    header.getReceiptBuilder().setLevelAsked(asked);
+    return new Response(header.build(), response.outcome());
+  }
+
+  /**
+   * Retries once if the keyspace is unknown: it may just have been created through another node.
+   */
+  private void finishLocal(Response response) {
+    boolean unknown = response.outcome().getError().getCode() == Failure.KEYSPACE_UNKNOWN.proto();
+    if (unknown && !awaitedKeyspace && hasTime(PAUSE_MILLIS_MAX)) {
+      awaitedKeyspace = true;
+      nextRoundAfter(PAUSE_MILLIS_MAX);
+    } else {
+      finish(request.header().getNoForwarding() ? response : withUpgradeAdvice(response));
+    }
+  }
+
+  private Response withUpgradeAdvice(Response response) {
+    Error error = response.outcome().getError();
+    if (error.getTryNode().isEmpty() || environment.cluster().get().supports(Feature.FORWARDING)) {
+      return response;
+    }
+    String advice =
+        "; use node %s, or enable forwarding with kv admin upgrade --finish"
+            .formatted(error.getTryNode());
+    return Response.refused(error.toBuilder().setMessage(error.getMessage() + advice).build());
+  }
+
+  /** Handles a response. Any thread may report a success. */
+  private void answered(Attempt attempt, Response response) {
+    Destination destination = attempt.destination();
+    if (!response.outcome().hasError()) {
+      Shard shard = destination.shard();
+      if (shard != null && destination.needsLeader()) {
+        environment.nodes().noteLeader(shard, attempt.node());
+      }
+      result.complete(withLevelAsked(destination, response));
+    } else if (!result.isDone()) {
+      long now = environment.ticker().nanos();
+      if (lastError == null || now - attempt.sentNanos() > environment.retryNanos() / 2) {
+        retriesSinceNanos = now; // an election may only start now
+      }
+      failed(destination, response);
+    }
+  }
+
+  private void failed(Destination destination, Response response) {
+    Error error = response.outcome().getError();
+    Failure failure = Failure.of(error.getCode());
+    boolean isWrite = Coordinator.isWrite(request.operation());
+    boolean repeatable =
+        (failure == Failure.OUTCOME_UNKNOWN && isRepeatable())
+            || (failure == Failure.OVERLOADED && !overdue.isEmpty());
+    if (isWrite && !failure.definite()) {
+      mayHaveHappened = true;
+      pinKeyspace(destination);
+    } else if (failure.recorded() || (!isWrite && !failure.mayPass())) {
+      mayHaveHappened = false;
+      overdue.clear(); // they cannot change the outcome
+    }
+    lastError = error;
+    if (!repeatable && !TRY_ELSEWHERE.contains(failure)) {
+      finish(response);
+    } else if (hasTime(0)) {
+      attempt(error.getTryNode());
+    } else {
+      giveUp(destination);
+    }
+  }
+
+  /** Keeps a retry out of a recreated keyspace, which would not know the idempotency key. */
+  private void pinKeyspace(Destination destination) {
+    var header =
+        request.header().toBuilder()
+            .setKeyspaceIncarnation(destination.keyspace().getIncarnation());
+    request = Gateway.derive(request, header.build(), request.operation());
+  }
+
+  private void endRound(Destination destination) {
+    // EVENTUAL keyspaces have no election to wait for, but at most a reconnect.
+    boolean mayImprove =
+        destination.shard() != null || (tried.isEmpty() && pauseMillis < PAUSE_MILLIS_MAX);
+    long millis = overdue.isEmpty() ? pauseMillis : HEDGE_PAUSE_MILLIS;
+    pauseMillis = Math.min(2 * millis, PAUSE_MILLIS_MAX);
+    if (mayImprove && hasTime(millis)) {
+      nextRoundAfter(millis);
+    } else {
+      giveUp(destination);
+    }
+  }
+
+  private boolean hasTime(long millis) {
+    long then = environment.ticker().nanos() + TimeUnit.MILLISECONDS.toNanos(millis);
+    return retryLimitNanos - then > 0 && then - retriesSinceNanos < environment.retryNanos();
+  }
+
+  private void nextRoundAfter(long millis) {
+    tried.clear();
+    var unused = environment.timers().schedule(() -> attempt(""), millis, TimeUnit.MILLISECONDS);
+  }
+
+  /** Reports the last error, in terms that make sense to a caller that does not route. */
+  private void giveUp(Destination destination) {
+    Error last = lastError;
+    Failure failure = last == null ? Failure.NOT_A_REPLICA : Failure.of(last.getCode());
+    if (last == null || failure == Failure.NOT_LEADER || failure == Failure.NOT_A_REPLICA) {
+      String missing = failure == Failure.NOT_LEADER ? "leader" : "replica";
+      finishUnavailable(
+          "node %s can reach no %s among %s; try again or use another node, and check kv status"
+              .formatted(environment.nodes().self(), missing, destination.replicas()));
+    } else if (failure == Failure.OUTCOME_UNKNOWN && !mayHaveHappened) {
+      finishUnavailable(last.getMessage()); // a read has no effect
+    } else {
+      finish(Response.refused(last));
+    }
+  }
+
+  private void finishUnavailable(String message) {
+    finish(Gateway.refused(CapstanException.of(Failure.UNAVAILABLE, message)));
+  }
+
+  private void finish(Response response) {
+    if (overdue.isEmpty() || !response.outcome().hasError()) {
+      result.complete(mayHaveHappened ? response.afterEarlierAttempt() : response);
+    } else {
+      var responses = overdue.stream().map(Attempt::response).toArray(CompletableFuture<?>[]::new);
+      var unused = CompletableFuture.anyOf(responses).thenRun(() -> attempt(""));
+    }
+  }
+}

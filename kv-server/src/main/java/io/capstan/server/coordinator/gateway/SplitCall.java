@@ -1,0 +1,80 @@
+package io.capstan.server.coordinator.gateway;
+
+import io.capstan.error.CapstanException;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.coordinator.Response;
+import io.capstan.session.SessionToken;
+import io.capstan.v1.OutcomeHeader;
+import io.capstan.v1.Receipt;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+
+/**
+ * The execution of a {@link SplitRead} in waves of concurrent parts. The waves double in size, so
+ * that early parts can narrow the later ones. The first error fails the read.
+ *
+ * <p>Thread safety: each wave starts after the previous one has completed.
+ */
+final class SplitCall {
+  private static final int WAVE_MAX = 8;
+
+  private final ClusterState state;
+  private final SplitRead read;
+  private final IntFunction<CompletionStage<Response>> execute;
+  private SessionToken session;
+
+  /** The header of the part with the highest staleness bound, whose receipt stands for the read. */
+  private OutcomeHeader stalest = OutcomeHeader.getDefaultInstance();
+
+  SplitCall(
+      ClusterState state,
+      SessionToken session,
+      SplitRead read,
+      IntFunction<CompletionStage<Response>> execute) {
+    this.state = state;
+    this.session = session;
+    this.read = read;
+    this.execute = execute;
+  }
+
+  CompletionStage<Response> run() {
+    return runFrom(0);
+  }
+
+  private CompletionStage<Response> runFrom(int first) {
+    if (first == read.parts()) {
+      return CompletableFuture.completedFuture(
+          Sessions.with(session, new Response(stalest, read.outcome())));
+    }
+    int end = Math.min(read.parts(), first + Math.min(Math.max(1, first), WAVE_MAX));
+    List<CompletableFuture<Response>> wave =
+        IntStream.range(first, end).mapToObj(i -> execute.apply(i).toCompletableFuture()).toList();
+    return CompletableFuture.allOf(wave.toArray(CompletableFuture<?>[]::new))
+        .thenCompose(
+            done -> {
+              for (int i = first; i < end; i++) {
+                add(i, wave.get(i - first).join());
+              }
+              return runFrom(end);
+            });
+  }
+
+  private void add(int index, Response part) {
+    if (part.outcome().hasError()) {
+      throw CapstanException.from(part.outcome().getError());
+    }
+    read.add(index, part.outcome());
+    session = Sessions.merge(state, session, part.header());
+    if (index == 0 || staleness(part.header()) > staleness(stalest)) {
+      stalest = part.header();
+    }
+  }
+
+  private static long staleness(OutcomeHeader header) {
+    Receipt receipt = header.getReceipt();
+    return receipt.hasStalenessBoundMillis() ? receipt.getStalenessBoundMillis() : Long.MAX_VALUE;
+  }
+}

@@ -1,0 +1,24 @@
+package io.capstan.server.coordinator.transaction;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import java.util.function.IntFunction;
+
+/**
+ * This node's knowledge of the shards' leaders, which only avoids futile work.
+ *
+ * @param known returns a shard's leader according to the local replica, or an empty string
+ */
+public record Leaders(String self, IntFunction<String> known) {
+  boolean isLeading(int shard) {
+    return known.apply(shard).equals(self);
+  }
+
+  void requireLeading(int shard) {
+    if (!isLeading(shard)) {
+      throw CapstanException.of(
+              Failure.NOT_LEADER, "node %s does not lead shard %d".formatted(self, shard))
+          .withTryNode(known.apply(shard));
+    }
+  }
+}

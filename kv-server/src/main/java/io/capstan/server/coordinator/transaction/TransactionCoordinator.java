@@ -1,0 +1,208 @@
+package io.capstan.server.coordinator.transaction;
+
+import io.capstan.limits.Limits;
+import io.capstan.log.v1.AttemptId;
+import io.capstan.log.v1.Command;
+import io.capstan.log.v1.WriteOutcome;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.coordinator.ShardReplica;
+import io.capstan.server.coordinator.TransactionRunner;
+import io.capstan.server.core.transaction.CommitRun;
+import io.capstan.server.core.transaction.Plan;
+import io.capstan.server.observability.metrics.Metric;
+import io.capstan.server.observability.metrics.Metrics;
+import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.strong.request.LockWaits;
+import io.capstan.server.strong.request.Written;
+import io.capstan.server.strong.shard.ShardCalls;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * The driver of {@link CommitRun}s up to their outcome, on the leader of their primary.
+ * Thread-safe; never blocks.
+ */
+public final class TransactionCoordinator implements TransactionRunner {
+  private final Leaders leaders;
+  private final ShardCalls shards;
+  private final UnreachableShards unreachable;
+  private final RunningAttempts running;
+  private final Resolver resolver;
+  private final LockWaits waits;
+  private final Ticker ticker;
+  private final AtomicLong nonces;
+  private final LongAdder commits = new LongAdder();
+  private final LongAdder conflicts = new LongAdder();
+  private final LongAdder aborts = new LongAdder();
+
+  /** Creates the coordinator. {@code firstNonce} must be random, to make attempt ids unique. */
+  public TransactionCoordinator(
+      Leaders leaders,
+      ShardCalls shards,
+      RunningAttempts running,
+      Resolver resolver,
+      LockWaits waits,
+      Ticker ticker,
+      long firstNonce) {
+    this.leaders = leaders;
+    this.shards = shards;
+    this.unreachable = new UnreachableShards(shards);
+    this.running = running;
+    this.resolver = resolver;
+    this.waits = waits;
+    this.ticker = ticker;
+    this.nonces = new AtomicLong(firstNonce);
+  }
+
+  /** Registers the metrics of transactions. */
+  public void watch(Metrics metrics) {
+    metrics.count(Metric.TRANSACTION_COMMITS, commits::sum);
+    metrics.count(Metric.TRANSACTION_CONFLICTS, conflicts::sum);
+    metrics.count(Metric.TRANSACTION_ABORTS, aborts::sum);
+    metrics.count(Metric.TRANSACTION_LOCK_WAITS, waits::count);
+    metrics.count(Metric.TRANSACTION_RECOVERIES, resolver::recoveries);
+    metrics.watch(Metric.TRANSACTION_INTENTS, resolver::intents);
+  }
+
+  @Override
+  public CompletionStage<Written> commit(Plan plan, ShardReplica primary, long deadlineNanos) {
+    leaders.requireLeading(plan.primary());
+    Execution execution = new Execution(plan, primary, deadlineNanos);
+    CompletionStage<WriteOutcome> outcome =
+        plan.parts().size() == 1
+            ? execution.decide(plan.asOneCommand())
+            : execution.attempt(false).thenCompose(execution::retryIfContended);
+    return outcome.thenApply(done -> new Written(counted(done), execution.decidedAt));
+  }
+
+  @Override
+  public CompletionStage<WriteOutcome> read(Plan plan, ShardReplica primary, long deadlineNanos) {
+    leaders.requireLeading(plan.primary());
+    Execution execution = new Execution(plan, primary, deadlineNanos);
+    return new OptimisticRead(plan, limitingRows(), execution.callDeadline())
+        .run()
+        .thenCompose(execution::retryIfContended)
+        .thenApply(this::counted);
+  }
+
+  /** Returns calls that fail as soon as their rows together exceed the limit of a response. */
+  private ShardCalls limitingRows() {
+    AtomicLong bytes = new AtomicLong();
+    return (shard, command, deadline) ->
+        shards
+            .call(shard, command, deadline)
+            .thenApply(
+                reply -> {
+                  reply
+                      .getPartsList()
+                      .forEach(
+                          part ->
+                              Limits.checkBatchAnswer(
+                                  bytes.addAndGet(part.getRow().getValue().size())));
+                  return reply;
+                });
+  }
+
+  private WriteOutcome counted(WriteOutcome outcome) {
+    if (outcome.getErrorValue() == 0) {
+      (outcome.getApplied() ? commits : conflicts).increment();
+    }
+    return outcome;
+  }
+
+  /** The attempts of one request, whose stages run one after another. */
+  private final class Execution {
+    private final Plan plan;
+    private final ShardReplica primary;
+    private final long deadlineNanos;
+    private final ShardCalls participants = limitingRows();
+    private LogPosition decidedAt = LogPosition.NOTHING;
+    private boolean hasWaited;
+
+    Execution(Plan plan, ShardReplica primary, long deadlineNanos) {
+      this.plan = plan;
+      this.primary = primary;
+      this.deadlineNanos = deadlineNanos;
+    }
+
+    CompletionStage<WriteOutcome> attempt(boolean contended) {
+      return unreachable
+          .awaitReachable(plan, callDeadline())
+          .thenCompose(reached -> begin(contended));
+    }
+
+    private CompletionStage<WriteOutcome> begin(boolean contended) {
+      AttemptId id =
+          AttemptId.newBuilder()
+              .setPrimary(plan.primary())
+              .setBegun(Math.max(0, primary.log().visibleIndex()))
+              .setNonce(nonces.incrementAndGet())
+              .build();
+      CommitRun run = CommitRun.start(id, plan, contended);
+      hasWaited = run.ordered();
+      running.add(id);
+      return CompletableFuture.completedFuture(run)
+          .thenCompose(this::drive)
+          .whenComplete(
+              (outcome, failure) -> {
+                if (failure != null) {
+                  running.remove(id);
+                }
+              });
+    }
+
+    CompletionStage<WriteOutcome> retryIfContended(WriteOutcome outcome) {
+      return outcome.getConflict() && !hasWaited
+          ? attempt(true)
+          : CompletableFuture.completedFuture(outcome);
+    }
+
+    private CompletionStage<WriteOutcome> drive(CommitRun run) {
+      if (!run.hasOutcome()) {
+        return Rounds.send(run.commands(), this::send)
+            .thenApply(run::next)
+            .thenCompose(this::drive);
+      }
+      if (run.outcome().getErrorValue() != 0 && run.stage() == CommitRun.Stage.RESOLVE) {
+        aborts.increment();
+      }
+      if (run.stage() == CommitRun.Stage.INQUIRE
+          || run.outcome().getCommit().getIntentsCount() > 0) {
+        running.remove(run.attempt()); // an inquiry is now needed, or finds the commit record
+      }
+      var unused =
+          resolver.finish(run).whenComplete((done, failure) -> running.remove(run.attempt()));
+      return CompletableFuture.completedFuture(run.outcome());
+    }
+
+    private CompletionStage<WriteOutcome> send(int shard, Command command) {
+      return command.getTransaction().hasDecide()
+          ? decide(command)
+          : unreachable.observe(shard, participants.call(shard, command, callDeadline()));
+    }
+
+    /** Writes to the local log only, because a decision must not be repeated. */
+    CompletionStage<WriteOutcome> decide(Command command) {
+      Command.Builder sent = command.toBuilder();
+      sent.getTransactionBuilder().addAllForget(resolver.takeForgettable(plan.primary()));
+      return waits
+          .write(primary.log(), primary.rows().transactions().locks(), sent.build(), deadlineNanos)
+          .thenApply(
+              written -> {
+                decidedAt = written.position();
+                if (written.outcome().getConflict()) {
+                  resolver.forgetLater(sent.getTransaction().getForgetList());
+                }
+                return written.outcome();
+              });
+    }
+
+    /** Leaves time to tell the client that nothing was written. */
+    long callDeadline() {
+      long now = ticker.nanos();
+      return now + (deadlineNanos - now) / 4 * 3;
+    }
+  }
+}

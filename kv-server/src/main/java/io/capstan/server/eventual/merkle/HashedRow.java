@@ -1,0 +1,35 @@
+package io.capstan.server.eventual.merkle;
+
+import io.capstan.ring.Token;
+import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.Garbage;
+import io.capstan.server.storage.EncodedRow;
+import io.capstan.server.storage.RowKey;
+import java.security.MessageDigest;
+
+/**
+ * One row's contribution to the Merkle tree of its slice.
+ *
+ * @param part the row's part of the slice, at a depth of {@link MerkleTree#BITS_MAX} bits
+ * @param removableFromMillis the time at which the row was deleted, expires or can be folded, or
+ *     {@link Long#MAX_VALUE} for a permanent value
+ * @param expiresMillis the time from which the row's value can be discarded, or {@link
+ *     Long#MAX_VALUE}
+ */
+record HashedRow(
+    int part, SliceSum sum, boolean isDeleted, long removableFromMillis, long expiresMillis) {
+  /** Hashes a row, using a scratch digest that must not be used concurrently. */
+  static HashedRow of(byte[] diskKey, int part, EncodedRow stored, MessageDigest sha256) {
+    Row row = stored.row();
+    return new HashedRow(
+        part,
+        SliceSum.EMPTY.plus(diskKey, stored.value(), sha256),
+        row.isDeleted(),
+        Garbage.collectableFromMillis(row),
+        Garbage.expiresMillis(row));
+  }
+
+  static int partOf(RowKey key) {
+    return Token.partOf(key.rest().toByteArray(), MerkleTree.BITS_MAX);
+  }
+}

@@ -1,0 +1,414 @@
+package io.capstan.server.eventual.purge;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.limits.Limits;
+import io.capstan.ring.CrdtKey;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.core.Row;
+import io.capstan.server.core.crdt.CrdtRows;
+import io.capstan.server.core.crdt.Entries;
+import io.capstan.server.core.quorum.ExpiryMark;
+import io.capstan.server.core.quorum.Garbage;
+import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.server.core.quorum.PurgeHorizon;
+import io.capstan.server.eventual.crdt.CrdtFolder;
+import io.capstan.server.eventual.merkle.KeyspaceSlice;
+import io.capstan.server.eventual.merkle.MerkleTree;
+import io.capstan.server.eventual.quorum.PageRequest;
+import io.capstan.server.eventual.quorum.PeerTimeout;
+import io.capstan.server.eventual.quorum.Replica;
+import io.capstan.server.eventual.quorum.ReplicaKey;
+import io.capstan.server.eventual.quorum.ReplicaLostException;
+import io.capstan.server.eventual.quorum.RowPage;
+import io.capstan.server.eventual.quorum.Stored;
+import io.capstan.server.eventual.replica.ClosedStamps;
+import io.capstan.server.eventual.replica.LocalReplica;
+import io.capstan.server.eventual.replica.ReplicaWriter;
+import io.capstan.server.storage.ScanOrder;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The local side of tombstone GC (protocols.md Q4). It takes part in the cluster's GC rounds, and
+ * removes tombstones and expired rows once a round has established that no replica needs them.
+ * Until then, it replaces expired values with {@link ExpiryMark}s, which needs no round. The same
+ * pass folds CRDTs. Thread-safe.
+ */
+public final class Purge {
+  private static final Logger LOG = LoggerFactory.getLogger(Purge.class);
+
+  /** A run starts no further slice after this much work. */
+  private static final long RUN_NANOS = Duration.ofSeconds(2).toNanos();
+
+  /** The ratio of rest time to work time. GC scans whole slices, so it is throttled. */
+  private static final int REST = 9;
+
+  /** A run waits for its changes once this many are in flight. */
+  private static final int CHANGES_AT_ONCE = 1_000;
+
+  /**
+   * Scanning a slice counts as only 1/{@link #REST} of its time if at least one in this many rows
+   * has expired. Such work is proportional to the writes, and must keep up with them on a busy
+   * node.
+   */
+  private static final int ROWS_PER_EXPIRED_MAX = 8;
+
+  private static final long REST_NANOS_MAX = Duration.ofMinutes(1).toNanos();
+
+  private static final int FOLDS_AT_ONCE = 32;
+
+  /** The size of states at which no further fold starts. A fold holds every replica's copy. */
+  private static final long FOLD_BYTES_MAX = 1 << 20;
+
+  private final ClosedStamps closed;
+  private final BooleanSupplier lacksRows;
+  private final ReplicaWriter writer;
+  private final LocalReplica local;
+  private final Replica repairing;
+  private final CrdtFolder folder;
+  private final LongSupplier youngestMillis;
+  private final LongSupplier expiredMillis;
+  private final Supplier<Optional<CapstanException>> newFeatureRefusal;
+  private final PeerTimeout timeout;
+  private final Executor blocking;
+  private final AtomicLong removed = new AtomicLong();
+  private final Ticker ticker;
+  // Confined to the thread that calls run().
+  private int next;
+  private long restsUntilNanos;
+
+  /**
+   * Creates an instance.
+   *
+   * @param lacksRows tests whether this node has lost rows that are not yet rebuilt
+   * @param repairing a view of the local replica that repairs corrupt rows
+   * @param youngestMillis supplies the latest time, by the local clock, before which no write can
+   *     still be in flight; throws if the clock is unreliable
+   * @param expiredMillis supplies the time before which expired values may be discarded, or 0 if
+   *     none may be
+   * @param newFeatureRefusal supplies the reason why features unknown to release 1 are disallowed,
+   *     or empty if they are allowed
+   * @param blocking a serial executor for blocking work
+   */
+  public Purge(
+      ClosedStamps closed,
+      BooleanSupplier lacksRows,
+      ReplicaWriter writer,
+      LocalReplica local,
+      Replica repairing,
+      CrdtFolder folder,
+      LongSupplier youngestMillis,
+      LongSupplier expiredMillis,
+      Supplier<Optional<CapstanException>> newFeatureRefusal,
+      PeerTimeout timeout,
+      Ticker ticker,
+      Executor blocking) {
+    this.closed = closed;
+    this.lacksRows = lacksRows;
+    this.writer = writer;
+    this.local = local;
+    this.repairing = repairing;
+    this.folder = folder;
+    this.youngestMillis = youngestMillis;
+    this.expiredMillis = expiredMillis;
+    this.newFeatureRefusal = newFeatureRefusal;
+    this.timeout = timeout;
+    this.ticker = ticker;
+    this.blocking = blocking;
+    this.restsUntilNanos = ticker.nanos();
+  }
+
+  /**
+   * Stops accepting rows stamped before the cutoff until the round is decided. When the stage
+   * completes, all rows accepted so far are durable.
+   */
+  public CompletionStage<Void> close(int keyspaceIncarnation, long round, PurgeHorizon through) {
+    return CompletableFuture.supplyAsync(
+            () -> {
+              checkCanClose(through.latestMillis());
+              persist(() -> closed.close(keyspaceIncarnation, round, through));
+              return writer.flush();
+            },
+            blocking)
+        .thenCompose(flushed -> flushed);
+  }
+
+  private void checkCanClose(long throughMillis) {
+    newFeatureRefusal
+        .get()
+        .ifPresent(
+            refusal -> {
+              throw refusal;
+            });
+    if (lacksRows.getAsBoolean()) {
+      throw CapstanException.of(
+          Failure.NOT_CAUGHT_UP, "this node has lost rows and cannot take part in a purge");
+    }
+    long youngest = youngestMillis.getAsLong();
+    if (throughMillis > youngest) {
+      throw CapstanException.of(
+          Failure.CLOCK_SKEW,
+          "by this node's clock, stamps can be closed only up to %d because later writes may be in flight, but %d was requested"
+              .formatted(youngest, throughMillis));
+    }
+  }
+
+  /** Undoes {@link #close} for a failed round. */
+  public CompletionStage<Void> release(int keyspaceIncarnation, long round) {
+    return CompletableFuture.runAsync(
+        () -> persist(() -> closed.release(keyspaceIncarnation, round)), blocking);
+  }
+
+  private interface FileWork {
+    void run() throws IOException;
+  }
+
+  private static void persist(FileWork work) {
+    try {
+      work.run();
+    } catch (IOException e) {
+      throw CapstanException.of(
+          Failure.REPLICA_FAILED, "this node cannot persist its purge state: " + e);
+    }
+  }
+
+  /** Returns a lower bound on when a row becomes removable, for each scanned slice that has one. */
+  public Map<KeyspaceSlice, Long> removableFromMillis() {
+    Map<KeyspaceSlice, Long> slices = new HashMap<>();
+    writer
+        .trees()
+        .present()
+        .forEach(
+            (slice, tree) -> {
+              long from = tree.removableFromMillis();
+              if (from != Long.MAX_VALUE) {
+                slices.put(slice, from);
+              }
+            });
+    return slices;
+  }
+
+  /** Returns the number of tombstones in the slices scanned so far. */
+  public long deletedRows() {
+    return writer.trees().present().values().stream().mapToLong(MerkleTree::deleted).sum();
+  }
+
+  /** Returns the number of rows removed since this node started. */
+  public long removedRows() {
+    return removed.get();
+  }
+
+  /** Returns the number of CRDT folds that have failed since this node started. */
+  public long failedFolds() {
+    return folder.failedFolds();
+  }
+
+  /**
+   * Removes purgeable rows, discards expired values, and scans slices that have not been scanned
+   * since startup. Blocks while it works, and does nothing during the rest period that follows. The
+   * next run resumes with the following slice.
+   *
+   * @param held the slices that this node holds
+   */
+  public void run(List<KeyspaceSlice> held) throws InterruptedException {
+    if (ticker.nanos() - restsUntilNanos < 0) {
+      return;
+    }
+    long expired = expiredMillis.getAsLong();
+    Map<KeyspaceSlice, MerkleTree> trees = writer.trees().present();
+    // Changes of many slices share a sync. Waiting for each slice's would use up the run's time.
+    List<CompletionStage<?>> changes = new ArrayList<>();
+    long workNanos = 0;
+    for (int i = 0; i < held.size() && workNanos < RUN_NANOS; i++) {
+      long sliceStartNanos = ticker.nanos();
+      boolean hadManyExpired = false;
+      next = (next + 1) % held.size();
+      KeyspaceSlice slice = held.get(next);
+      try {
+        hadManyExpired = collect(slice, trees.get(slice), expired, changes);
+      } catch (ReplicaLostException | RuntimeException e) {
+        LOG.debug("Cannot remove the tombstones of {} now; will retry", slice, e);
+      }
+      workNanos += (ticker.nanos() - sliceStartNanos) / (hadManyExpired ? REST : 1);
+    }
+    try {
+      awaitAll(changes);
+    } catch (ReplicaLostException e) {
+      LOG.debug("Tombstone GC is still waiting for the disk", e);
+    }
+    restsUntilNanos = ticker.nanos() + restNanos(workNanos);
+  }
+
+  /**
+   * Returns how long to rest after GC work, which reads many rows under a steady write load. Long
+   * work is often just a wait for a node that has since returned, so the rest is capped at one
+   * minute or the duration of the work, whichever is longer.
+   */
+  public static long restNanos(long workNanos) {
+    return Math.min(REST * workNanos, Math.max(REST_NANOS_MAX, workNanos));
+  }
+
+  /** Reclaims the rows of a slice that are due. Returns true if many of its values had expired. */
+  private boolean collect(
+      KeyspaceSlice slice,
+      @Nullable MerkleTree tree,
+      long expiredMillis,
+      List<CompletionStage<?>> changes)
+      throws ReplicaLostException, InterruptedException {
+    if (tree == null) {
+      var unused = timeout.answer(repairing.sum(slice.keyspaceIncarnation(), slice.slice()));
+      return false;
+    }
+    long removableFrom = tree.removableFromMillis();
+    long expiresFrom = tree.expiresFromMillis();
+    long purgedMillis = closed.removableMillis(slice.keyspaceIncarnation(), slice.slice());
+    if (removableFrom >= purgedMillis && expiresFrom >= expiredMillis) {
+      return false;
+    }
+    try {
+      return sweep(slice, tree, purgedMillis, expiredMillis, changes);
+    } catch (ReplicaLostException | RuntimeException e) {
+      tree.lowerBounds(removableFrom, expiresFrom);
+      throw e;
+    }
+  }
+
+  /**
+   * Scans a slice, reclaims the rows that are due, and recomputes the tree's bounds from the rest.
+   *
+   * @param changes the run's changes that may still be in flight, to which this method adds
+   * @return whether many of the slice's values had expired
+   */
+  private boolean sweep(
+      KeyspaceSlice slice,
+      MerkleTree tree,
+      long purgedMillis,
+      long expiredMillis,
+      List<CompletionStage<?>> changes)
+      throws ReplicaLostException, InterruptedException {
+    tree.resetBounds();
+    ByteString from = ByteString.EMPTY;
+    long rows = 0;
+    long expiredRows = 0;
+    Set<CrdtKey> foldable = new LinkedHashSet<>();
+    while (from != null) {
+      RowPage page = timeout.answer(local.page(page(slice, from)));
+      for (RowPage.Entry entry : page.rows()) {
+        ReplicaKey key = new ReplicaKey(slice.keyspaceIncarnation(), slice.slice(), entry.key());
+        Row row = entry.row();
+        long expires = Garbage.expiresMillis(row);
+        rows++;
+        expiredRows += expires < expiredMillis ? 1 : 0;
+        if (LastWriteWins.removableFromMillis(row) < purgedMillis) {
+          changes.add(
+              retriedLater(
+                  local.remove(key, row.version()).thenAccept(this::countRemoval), row, tree));
+        } else if (expires < expiredMillis) {
+          changes.add(retriedLater(expire(key, row, expiredMillis), row, tree));
+        } else {
+          tree.lowerBounds(Garbage.collectableFromMillis(row), expires);
+        }
+        if (CrdtRows.foldableFromMillis(row) < purgedMillis) {
+          CrdtKey.containing(key.key()).ifPresent(foldable::add);
+        }
+      }
+      if (changes.size() >= CHANGES_AT_ONCE || !foldable.isEmpty()) {
+        awaitAll(changes);
+      }
+      from = page.next();
+    }
+    if (folder.folds(slice.slice())) {
+      fold(slice, foldable, purgedMillis);
+    }
+    return expiredRows > 0 && rows <= ROWS_PER_EXPIRED_MAX * expiredRows;
+  }
+
+  /** Keeps a row within its tree's bounds if the change fails, so that a later run finds it. */
+  private static CompletionStage<?> retriedLater(
+      CompletionStage<?> change, Row row, MerkleTree tree) {
+    return change.exceptionally(
+        failure -> {
+          LOG.debug("Cannot reclaim a row now; will retry", failure);
+          tree.lowerBounds(Garbage.collectableFromMillis(row), Garbage.expiresMillis(row));
+          return null;
+        });
+  }
+
+  private CompletionStage<?> expire(ReplicaKey key, Row row, long expiredMillis) {
+    return row.isCrdt()
+        ? local
+            .read(key)
+            .thenApply(
+                state -> Entries.expiration(CrdtRows.decode(state.orElse(null)), expiredMillis))
+            .thenCompose(removal -> local.takingOldRows().store(key, CrdtRows.encode(removal)))
+        : local.replace(key, row.version(), ExpiryMark.of(row));
+  }
+
+  /** Folds CRDTs a few at a time. One that fails is folded by a later pass. */
+  private void fold(KeyspaceSlice slice, Set<CrdtKey> crdts, long purgedMillis)
+      throws ReplicaLostException, InterruptedException {
+    List<CompletionStage<?>> folds = new ArrayList<>();
+    long bytes = 0;
+    for (CrdtKey crdt : crdts) {
+      ReplicaKey key = new ReplicaKey(slice.keyspaceIncarnation(), slice.slice(), crdt.row());
+      bytes += timeout.answer(local.readUnsynced(key)).map(row -> row.payload().size()).orElse(0);
+      folds.add(
+          folder
+              .fold(slice.keyspaceIncarnation(), crdt, purgedMillis)
+              .exceptionally(
+                  failure -> {
+                    LOG.debug("Cannot fold a CRDT now; will retry", failure);
+                    return null;
+                  }));
+      if (folds.size() == FOLDS_AT_ONCE || bytes >= FOLD_BYTES_MAX) {
+        awaitAll(folds);
+        bytes = 0;
+      }
+    }
+    awaitAll(folds);
+  }
+
+  private void awaitAll(List<CompletionStage<?>> stages)
+      throws ReplicaLostException, InterruptedException {
+    for (CompletionStage<?> stage : stages) {
+      var unused = timeout.answer(stage);
+    }
+    stages.clear();
+  }
+
+  private void countRemoval(Stored result) {
+    removed.addAndGet(result.superseded() ? 0 : 1);
+  }
+
+  private static PageRequest page(KeyspaceSlice slice, ByteString from) {
+    return new PageRequest(
+        slice.keyspaceIncarnation(),
+        List.of(slice.slice()),
+        ByteString.EMPTY,
+        from,
+        ByteString.EMPTY,
+        ScanOrder.FORWARD,
+        Limits.SCAN_ROWS_MAX,
+        Limits.SCAN_BYTES_MAX,
+        true);
+  }
+}

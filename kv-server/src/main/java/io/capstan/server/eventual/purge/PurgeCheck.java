@@ -1,0 +1,197 @@
+package io.capstan.server.eventual.purge;
+
+import com.google.protobuf.ByteString;
+import io.capstan.limits.Limits;
+import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.ExpiryMark;
+import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.server.eventual.antientropy.DifferingParts;
+import io.capstan.server.eventual.merkle.MerkleTree;
+import io.capstan.server.eventual.merkle.SliceParts;
+import io.capstan.server.eventual.merkle.SliceSum;
+import io.capstan.server.eventual.quorum.PageRequest;
+import io.capstan.server.eventual.quorum.PeerTimeout;
+import io.capstan.server.eventual.quorum.Replica;
+import io.capstan.server.eventual.quorum.ReplicaKey;
+import io.capstan.server.eventual.quorum.ReplicaLostException;
+import io.capstan.server.eventual.quorum.RowPage;
+import io.capstan.server.eventual.quorum.Stored;
+import io.capstan.server.storage.ScanOrder;
+import io.capstan.version.Stamp;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.random.RandomGenerator;
+
+/**
+ * The tombstone GC check that all replicas of a slice have the same rows up to a time, once they
+ * have stopped accepting rows that old (protocols.md Q4). Equal Merkle trees prove this. Where the
+ * trees differ, for example because of in-flight writes, the rows are compared individually.
+ * Confined to one thread, which it blocks.
+ *
+ * @param timeout the timeout of each request
+ * @param random the source of unpredictable digest salts
+ */
+public record PurgeCheck(PeerTimeout timeout, RandomGenerator random) {
+  /**
+   * One replica's version of a key.
+   *
+   * @param written the stamp that the other replicas must have reached. Each replica replaces an
+   *     expired value with its mark at its own pace, so the value is as good as the mark
+   */
+  private record Found(Stamp stamp, Stamp written, long removableFromMillis, boolean isCrdt) {}
+
+  /** If more rows than this differ, the replicas are out of date and the check fails for now. */
+  private static final int ROWS_MAX = 10_000;
+
+  /**
+   * Returns true if the replicas agree on all old rows.
+   *
+   * @param replicas all replicas of the slice
+   * @param throughMillis only stamps before this time are considered
+   */
+  public boolean areSame(
+      int keyspaceIncarnation, int slice, List<Replica> replicas, long throughMillis)
+      throws ReplicaLostException, InterruptedException {
+    if (haveSameDigests(keyspaceIncarnation, slice, replicas)) {
+      return true;
+    }
+    SliceParts parts = differing(keyspaceIncarnation, slice, replicas);
+    Map<ByteString, List<Found>> found = new HashMap<>();
+    for (Replica replica : replicas) {
+      if (!read(keyspaceIncarnation, slice, parts, replica, found)) {
+        return false;
+      }
+    }
+    for (Map.Entry<ByteString, List<Found>> each : found.entrySet()) {
+      List<Found> versions = each.getValue();
+      // Rows that would all be purged need not be copied to the replicas that lack them.
+      boolean same =
+          versions.stream().allMatch(version -> version.removableFromMillis() < throughMillis)
+              || (versions.stream().anyMatch(Found::isCrdt)
+                  ? isEqual(versions, replicas.size())
+                      || merge(new ReplicaKey(keyspaceIncarnation, slice, each.getKey()), replicas)
+                  : isSettled(versions, replicas.size(), throughMillis));
+      if (!same) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static boolean isEqual(List<Found> versions, int replicas) {
+    return versions.size() == replicas && Set.copyOf(versions).size() == 1;
+  }
+
+  /**
+   * Gives every replica the merged state of a CRDT, and returns true if all accepted it. Stamps
+   * cannot show that a state has the old updates of another, and a busy CRDT is never equal.
+   */
+  private boolean merge(ReplicaKey key, List<Replica> replicas)
+      throws ReplicaLostException, InterruptedException {
+    Row merged = null;
+    for (CompletionStage<Optional<Row>> read :
+        replicas.stream().map(replica -> replica.read(key)).toList()) {
+      merged = LastWriteWins.later(merged, timeout.answer(read).orElse(null));
+    }
+    Row state = merged;
+    boolean accepted = true;
+    if (state != null) {
+      for (CompletionStage<Stored> store :
+          replicas.stream().map(replica -> replica.store(key, state)).toList()) {
+        accepted &= !timeout.answer(store).superseded();
+      }
+    }
+    return accepted;
+  }
+
+  private boolean haveSameDigests(int keyspaceIncarnation, int slice, List<Replica> replicas)
+      throws ReplicaLostException, InterruptedException {
+    List<CompletionStage<SliceSum>> digests =
+        replicas.stream().map(replica -> replica.sum(keyspaceIncarnation, slice)).toList();
+    SliceSum first = timeout.answer(digests.get(0));
+    boolean same = true;
+    for (CompletionStage<SliceSum> other : digests) {
+      same &= first.equals(timeout.answer(other));
+    }
+    return same;
+  }
+
+  /** Returns the parts in which any replica differs from the first. All others are equal. */
+  private SliceParts differing(int keyspaceIncarnation, int slice, List<Replica> replicas)
+      throws ReplicaLostException, InterruptedException {
+    int bits = MerkleTree.BITS_MAX;
+    BitSet differing = new BitSet();
+    for (Replica other : replicas.subList(1, replicas.size())) {
+      SliceParts parts =
+          new DifferingParts(replicas.get(0), other, timeout, true)
+              .find(keyspaceIncarnation, slice, random.nextLong());
+      // Each pair of trees may have a different depth, so expand to the maximum.
+      int spread = 1 << (bits - parts.bits());
+      parts.numbers().stream().forEach(part -> differing.set(part * spread, (part + 1) * spread));
+    }
+    return new SliceParts(bits, differing);
+  }
+
+  /** Adds a replica's rows in the given parts to {@code found}. Returns false if too many. */
+  private boolean read(
+      int keyspaceIncarnation,
+      int slice,
+      SliceParts parts,
+      Replica replica,
+      Map<ByteString, List<Found>> found)
+      throws ReplicaLostException, InterruptedException {
+    ByteString from = parts.isEmpty() ? null : ByteString.EMPTY;
+    while (from != null && found.size() <= ROWS_MAX) {
+      PageRequest request =
+          new PageRequest(
+                  keyspaceIncarnation,
+                  List.of(slice),
+                  ByteString.EMPTY,
+                  from,
+                  ByteString.EMPTY,
+                  ScanOrder.FORWARD,
+                  Limits.SCAN_ROWS_MAX,
+                  Limits.SCAN_BYTES_MAX,
+                  true)
+              .of(parts);
+      RowPage page = timeout.answer(replica.page(request));
+      for (RowPage.Entry entry : page.rows()) {
+        Row row = entry.row();
+        found
+            .computeIfAbsent(entry.key(), unused -> new ArrayList<>())
+            .add(
+                new Found(
+                    LastWriteWins.stamp(row),
+                    ExpiryMark.stampOfWrite(row),
+                    LastWriteWins.removableFromMillis(row),
+                    row.isCrdt()));
+      }
+      from = page.next();
+    }
+    return from == null;
+  }
+
+  /**
+   * Returns true if every replica has the key's latest old row or a newer one.
+   *
+   * @param found the version from each replica that has the key
+   */
+  private static boolean isSettled(List<Found> found, int replicas, long throughMillis) {
+
+    Stamp old =
+        found.stream()
+            .map(Found::written)
+            .filter(stamp -> stamp.time().millis() < throughMillis)
+            .max(Stamp::compareTo)
+            .orElse(null);
+    return old == null
+        || (found.size() == replicas
+            && found.stream().allMatch(each -> each.stamp().compareTo(old) >= 0));
+  }
+}

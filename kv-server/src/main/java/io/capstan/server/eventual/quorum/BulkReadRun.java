@@ -1,0 +1,131 @@
+package io.capstan.server.eventual.quorum;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.server.core.quorum.PageEffect;
+import io.capstan.server.core.quorum.PageQuorum;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An in-flight quorum read of several rows, such as a scan page. It collects one response per node
+ * and repairs nothing. Thread-safe.
+ */
+final class BulkReadRun<T> extends QuorumRun<PageEffect> {
+  private final Function<Replica, CompletionStage<T>> request;
+  private final ToLongFunction<T> footprint;
+  private final ReadOutcome<Map<String, T>> result = new ReadOutcome<>();
+  // Guarded by this.
+  private final PageQuorum quorum;
+  private final Map<String, T> pages = new TreeMap<>();
+  private @Nullable CapstanException permanentFailure;
+
+  BulkReadRun(
+      QuorumOperations owner,
+      Function<Replica, CompletionStage<T>> request,
+      ToLongFunction<T> footprint,
+      PageQuorum quorum,
+      long deadlineNanos) {
+    super(owner, deadlineNanos);
+    this.request = request;
+    this.footprint = footprint;
+    this.quorum = quorum;
+  }
+
+  CompletionStage<Map<String, T>> result() {
+    return result.stage();
+  }
+
+  void begin() {
+    step(quorum::begin);
+  }
+
+  @Override
+  boolean isOver() {
+    return quorum.isOver();
+  }
+
+  @Override
+  List<PageEffect> expired() {
+    return quorum.expired();
+  }
+
+  @Override
+  List<PageEffect> hedge() {
+    return quorum.hedge();
+  }
+
+  @Override
+  void execute(PageEffect effect) {
+    if (effect instanceof PageEffect.Ask ask) {
+      ask(ask.node());
+    } else if (effect instanceof PageEffect.Answer answer) {
+      result.complete(pages(answer));
+    } else if (effect instanceof PageEffect.Refused refused) {
+      result.completeExceptionally(refusal(refused));
+    }
+  }
+
+  private synchronized Map<String, T> pages(PageEffect.Answer answer) {
+    Map<String, T> answered = new TreeMap<>(pages);
+    answered.keySet().retainAll(answer.nodes());
+    pages.clear();
+    return answered;
+  }
+
+  private synchronized CapstanException refusal(PageEffect.Refused refused) {
+    pages.clear();
+    if (permanentFailure != null) {
+      return permanentFailure;
+    }
+    return CapstanException.of(
+        Failure.UNAVAILABLE,
+        "the page needs %s of its slices, and %s did not answer; scan %swhen they are back"
+            .formatted(
+                refused.need().wanted(),
+                new TreeSet<>(refused.unresponsive()),
+                refused.need().count() == 1
+                    ? ""
+                    : "at level eventual or with a smaller quorum, or "));
+  }
+
+  private void ask(String node) {
+    var unused =
+        owner
+            .ask(node, request)
+            .whenComplete(
+                (page, failure) -> {
+                  if (failure != null) {
+                    step(() -> lost(node, CapstanException.from(failure)));
+                  } else if (result.isDone() || owner.charge(footprint.applyAsLong(page))) {
+                    step(() -> answered(node, page));
+                  } else {
+                    result.completeExceptionally(QuorumOperations.outOfMemory());
+                    step(this::expired);
+                  }
+                });
+  }
+
+  private List<PageEffect> answered(String node, T page) {
+    if (!quorum.isOver()) {
+      pages.put(node, page);
+    }
+    return quorum.answered(node);
+  }
+
+  /**
+   * Records a replica's failure. A non-retryable error is kept for the caller, as it would recur.
+   */
+  private List<PageEffect> lost(String node, CapstanException failure) {
+    if (failure.failure().definite() && !failure.failure().retryable()) {
+      permanentFailure = failure;
+    }
+    return quorum.lost(node);
+  }
+}

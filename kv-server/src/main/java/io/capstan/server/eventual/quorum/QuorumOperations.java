@@ -1,0 +1,274 @@
+package io.capstan.server.eventual.quorum;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.PageQuorum;
+import io.capstan.server.core.quorum.QuorumRead;
+import io.capstan.server.core.quorum.QuorumWrite;
+import io.capstan.server.core.quorum.SessionFloor;
+import io.capstan.server.observability.tracing.Span;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.IntPredicate;
+import java.util.function.LongPredicate;
+import java.util.function.ToLongFunction;
+
+/**
+ * The coordinator of quorum operations on EVENTUAL slices. It drives the {@link QuorumWrite},
+ * {@link QuorumRead} and {@link PageQuorum} state machines by executing their effects and feeding
+ * back the results. Thread-safe.
+ */
+public final class QuorumOperations implements SliceQuorums, AutoCloseable {
+  private final Function<String, Optional<Replica>> replicas;
+  private final HintKeeper hints;
+  private final Ticker ticker;
+  private final ReplicaTimes times;
+  private final HedgeDelay hedgeDelay;
+  private final IntPredicate hasRegisters;
+  private final InFlightRuns runs;
+  private final LongPredicate memory;
+
+  /**
+   * Creates a node's coordinator.
+   *
+   * @param replicas looks up the replica on a node, including this one; returns empty for a
+   *     non-member
+   * @param hedgeAfter the interval after which hedged requests are sent to further replicas,
+   *     repeatedly
+   * @param hasRegisters tests whether a keyspace incarnation holds registers
+   */
+  public QuorumOperations(
+      Function<String, Optional<Replica>> replicas,
+      HintKeeper hints,
+      Ticker ticker,
+      ScheduledExecutorService timers,
+      Duration hedgeAfter,
+      IntPredicate hasRegisters) {
+    this.hasRegisters = hasRegisters;
+    this.replicas = replicas;
+    this.hints = hints;
+    this.ticker = ticker;
+    this.times = new ReplicaTimes(ticker);
+    this.hedgeDelay = new HedgeDelay(hedgeAfter, ticker.nanos());
+    this.runs = new InFlightRuns(ticker, timers);
+    this.memory = bytes -> true;
+  }
+
+  /** Creates a per-request view of a coordinator that wraps each node's replica. */
+  private QuorumOperations(QuorumOperations all, BiFunction<String, Replica, Replica> wrapper) {
+    this(
+        all,
+        node -> all.replicas.apply(node).map(replica -> wrapper.apply(node, replica)),
+        all.memory);
+  }
+
+  private QuorumOperations(
+      QuorumOperations all, Function<String, Optional<Replica>> replicas, LongPredicate memory) {
+    this.replicas = replicas;
+    this.memory = memory;
+    this.hints = all.hints;
+    this.ticker = all.ticker;
+    this.times = all.times;
+    this.hedgeDelay = all.hedgeDelay;
+    this.hasRegisters = all.hasRegisters;
+    this.runs = all.runs;
+  }
+
+  @Override
+  public SliceQuorums under(Span request) {
+    return request.isTraced()
+        ? new QuorumOperations(this, (node, replica) -> TracedReplica.asked(replica, node, request))
+        : this;
+  }
+
+  @Override
+  public SliceQuorums storingOnce() {
+    Map<String, Replica> once = new HashMap<>();
+    return new QuorumOperations(
+        this,
+        (node, replica) -> once.computeIfAbsent(node, unused -> new StoreOnceReplica(replica)));
+  }
+
+  @Override
+  public SliceQuorums charging(LongPredicate memory) {
+    return new QuorumOperations(this, replicas, memory);
+  }
+
+  @Override
+  public SliceQuorums unsynced() {
+    return new QuorumOperations(
+        this,
+        (node, replica) ->
+            new ForwardingReplica(replica) {
+              @Override
+              public CompletionStage<Optional<Row>> read(ReplicaKey key) {
+                return readUnsynced(key);
+              }
+            });
+  }
+
+  /** Charges the request for received rows, and returns false if they must be dropped. */
+  boolean charge(long bytes) {
+    return memory.test(bytes);
+  }
+
+  static CapstanException outOfMemory() {
+    return CapstanException.of(
+        Failure.OVERLOADED,
+        "the rows of the reads in flight fill this node's budget for them; send fewer large reads at once, or give the node a larger heap");
+  }
+
+  /**
+   * Returns the error message fragment that suggests a smaller quorum, or an empty string if none
+   * is possible. Registers always need a majority.
+   */
+  String advice(ReplicaKey key, int needed) {
+    return needed == 1 || hasRegisters.test(key.keyspaceIncarnation())
+        ? ""
+        : "with a smaller quorum, or ";
+  }
+
+  @Override
+  public CompletionStage<WriteResult> write(
+      ReplicaKey key, Row row, List<String> nodes, int needed, long deadlineNanos) {
+    return writeAll(List.of(new ReplicaWrite(key, row)), nodes, needed, deadlineNanos)
+        .thenApply(PackedWriteResult::shared);
+  }
+
+  @Override
+  public CompletionStage<PackedWriteResult> writeAll(
+      List<ReplicaWrite> rows, List<String> nodes, int needed, long deadlineNanos) {
+    WriteRun run = new WriteRun(this, rows, new QuorumWrite(nodes, needed), deadlineNanos);
+    runs.add(run);
+    run.begin(nodes);
+    return run.result();
+  }
+
+  @Override
+  public CompletionStage<ReadResult> read(
+      ReplicaKey key, List<String> nodes, int needed, SessionFloor floor, long deadlineNanos) {
+    QuorumRead read = new QuorumRead(nodes, needed, floor);
+    ReadRun run = new ReadRun(this, key, read, deadlineNanos);
+    var result = run.result();
+    runs.add(run);
+    run.begin();
+    return result;
+  }
+
+  @Override
+  public CompletionStage<Map<String, RowPage>> pages(
+      PageRequest request, Collection<PageQuorum.Need> needs, long deadlineNanos) {
+    long millis = Math.max(1, Duration.ofNanos(deadlineNanos - ticker.nanos()).toMillis());
+    PageRequest limited = request.within(millis);
+    return readInBulk(replica -> replica.page(limited), RowPage::footprint, needs, deadlineNanos);
+  }
+
+  @Override
+  public CompletionStage<AgreedRows> readAgreed(
+      List<ReplicaKey> keys, List<String> nodes, int needed, long deadlineNanos) {
+    Function<Replica, CompletionStage<KeyRows>> request = replica -> replica.readAll(keys);
+    String nearest = nodes.get(0);
+    // The nearest replica is the coordinator's own, which responds at once and needs no hedging.
+    CompletionStage<AgreedRows> agreed =
+        needed == 1
+            ? ask(nearest, request).thenApply(rows -> new AgreedRows(rows, Set.of(nearest)))
+            : readInBulk(
+                    request,
+                    KeyRows::footprint,
+                    List.of(new PageQuorum.Need(nodes, needed)),
+                    deadlineNanos)
+                .thenApply(AgreedRows::of);
+    return agreed.exceptionally(noQuorum -> AgreedRows.none());
+  }
+
+  private <T> CompletionStage<Map<String, T>> readInBulk(
+      Function<Replica, CompletionStage<T>> request,
+      ToLongFunction<T> footprint,
+      Collection<PageQuorum.Need> needs,
+      long deadlineNanos) {
+    BulkReadRun<T> run =
+        new BulkReadRun<>(this, request, footprint, new PageQuorum(needs), deadlineNanos);
+    var result = run.result();
+    runs.add(run);
+    run.begin();
+    return result;
+  }
+
+  public boolean isReachable(String node) {
+    return replicas.apply(node).filter(Replica::isReachable).isPresent();
+  }
+
+  /** Returns true if the node appears reachable and has disk space for the row. */
+  boolean canStore(String node, Row row) {
+    return replicas
+        .apply(node)
+        .filter(replica -> replica.isReachable() && replica.hasRoomFor(row))
+        .isPresent();
+  }
+
+  long hedgeNanos() {
+    return hedgeDelay.nanos(now());
+  }
+
+  long now() {
+    return ticker.nanos();
+  }
+
+  /** Records a node's response time, given the {@link #now} at which the request was sent. */
+  void answered(String node, long askedNanos) {
+    times.note(node, askedNanos);
+  }
+
+  public ReplicaTimes times() {
+    return times;
+  }
+
+  Replica replica(String node) {
+    return replicas
+        .apply(node)
+        .orElseThrow(
+            () -> CapstanException.of(Failure.UNAVAILABLE, "node " + node + " is not a member"));
+  }
+
+  /**
+   * Sends a request to a node's replica. The stage fails immediately if the node is unreachable.
+   */
+  <T> CompletionStage<T> ask(String node, Function<Replica, CompletionStage<T>> call) {
+    try {
+      Replica replica = replica(node);
+      if (replica.isReachable()) {
+        long sentNanos = ticker.nanos();
+        return call.apply(replica)
+            .whenComplete(
+                (answer, failure) -> {
+                  times.note(node, sentNanos);
+                  hedgeDelay.answered(node, sentNanos, now());
+                });
+      }
+      throw CapstanException.of(Failure.UNAVAILABLE, node + " cannot be reached");
+    } catch (RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  void keep(String node, ReplicaKey key, Row row) {
+    hints.keep(node, key, row);
+  }
+
+  @Override
+  public void close() {
+    runs.close();
+  }
+}

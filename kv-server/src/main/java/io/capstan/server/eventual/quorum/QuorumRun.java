@@ -1,0 +1,63 @@
+package io.capstan.server.eventual.quorum;
+
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * The driver of one quorum state machine. It feeds events to the machine under the instance's lock,
+ * and executes the resulting effects of type {@code E} outside the lock. Thread-safe.
+ */
+abstract class QuorumRun<E> implements InFlightRuns.Run {
+  final QuorumOperations owner;
+  private final long deadlineNanos;
+  private volatile boolean ended;
+  // Confined to the sweep.
+  private long hedgeAtNanos;
+
+  QuorumRun(QuorumOperations owner, long deadlineNanos) {
+    this.owner = owner;
+    this.deadlineNanos = deadlineNanos;
+    this.hedgeAtNanos = owner.now() + owner.hedgeNanos();
+  }
+
+  /** Returns true if the machine expects no more events. Called under the lock. */
+  abstract boolean isOver();
+
+  /** Reports the deadline to the machine. Called under the lock. */
+  abstract List<E> expired();
+
+  /** Reports to the machine that another hedge interval has passed. Called under the lock. */
+  List<E> hedge() {
+    return List.of();
+  }
+
+  abstract void execute(E effect);
+
+  @Override
+  public final boolean hasEnded() {
+    return ended;
+  }
+
+  @Override
+  public final void sweep(long nowNanos) {
+    if (deadlineNanos - nowNanos <= 0) {
+      step(this::expired);
+    } else if (hedgeAtNanos - nowNanos <= 0) {
+      hedgeAtNanos = nowNanos + owner.hedgeNanos();
+      step(this::hedge);
+    }
+  }
+
+  final void step(Supplier<List<E>> event) {
+    List<E> effects;
+    boolean finished;
+    synchronized (this) {
+      effects = event.get();
+      finished = isOver();
+    }
+    effects.forEach(this::execute);
+    if (finished) {
+      ended = true;
+    }
+  }
+}

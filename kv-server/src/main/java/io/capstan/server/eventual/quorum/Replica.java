@@ -1,0 +1,85 @@
+package io.capstan.server.eventual.quorum;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.server.core.Row;
+import io.capstan.server.eventual.merkle.MerkleRequest;
+import io.capstan.server.eventual.merkle.MerkleResponse;
+import io.capstan.server.eventual.merkle.SliceSum;
+import io.capstan.server.observability.tracing.Span;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * A coordinator's interface to the slice replicas on one node, local or remote.
+ *
+ * <p>If a stage fails, the row may or may not have been stored. Stages may complete on any thread,
+ * and dependent stages must not block. Thread-safe.
+ */
+public interface Replica {
+  /** Returns true if the replica currently appears able to respond. */
+  boolean isReachable();
+
+  /** Returns true if the replica, reachable or not, appears to have disk space for the row. */
+  default boolean hasRoomFor(Row row) {
+    return true;
+  }
+
+  /** Stores a row unless the replica has a newer one. */
+  CompletionStage<Stored> store(ReplicaKey key, Row row);
+
+  /**
+   * Stores rows of one keyspace like {@link #store}, and returns their results in order. The stage
+   * fails if any row fails.
+   */
+  default CompletionStage<List<Stored>> storeAll(List<ReplicaWrite> rows) {
+    List<CompletableFuture<Stored>> each = new ArrayList<>(rows.size());
+    rows.forEach(write -> each.add(store(write.key(), write.row()).toCompletableFuture()));
+    return each.size() == 1
+        ? each.get(0).thenApply(List::of)
+        : CompletableFuture.allOf(each.toArray(new CompletableFuture<?>[0]))
+            .thenApply(all -> each.stream().map(CompletableFuture::join).toList());
+  }
+
+  /** Returns the row of a key, even if it is a tombstone or has expired. */
+  CompletionStage<Optional<Row>> read(ReplicaKey key);
+
+  /** Reads like {@link #read}, but may return a row that is not yet durable instead of waiting. */
+  default CompletionStage<Optional<Row>> readUnsynced(ReplicaKey key) {
+    return read(key);
+  }
+
+  /**
+   * Returns the rows of keys of one keyspace, skipping those that cannot be returned at once and
+   * those beyond {@link KeyRows#BYTES_MAX}.
+   */
+  default CompletionStage<KeyRows> readAll(List<ReplicaKey> keys) {
+    return CompletableFuture.completedFuture(new KeyRows());
+  }
+
+  /** Returns a page of rows in scan order, including tombstones and expired rows. */
+  CompletionStage<RowPage> page(PageRequest request);
+
+  /** Returns the digest of one slice of a keyspace. */
+  CompletionStage<SliceSum> sum(int keyspaceIncarnation, int slice);
+
+  /** Returns the Merkle tree digests of parts of a slice. */
+  default CompletionStage<MerkleResponse> tree(MerkleRequest question) {
+    return CompletableFuture.failedFuture(
+        CapstanException.of(
+            Failure.OPERATION_UNSUPPORTED, "this replica does not support Merkle trees"));
+  }
+
+  /** Returns the differences between this replica's rows and the caller's. */
+  default CompletionStage<KnownRows.Others> others(KnownRows known) {
+    return page(known.page()).thenApply(known::others);
+  }
+
+  /** Returns a view whose requests are traced as children of the given span. */
+  default Replica under(Span question) {
+    return this;
+  }
+}

@@ -1,0 +1,351 @@
+package io.capstan.server.eventual.replica;
+
+import static java.util.Objects.requireNonNull;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.Footprints;
+import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.server.core.quorum.LastWriteWins.Merged;
+import io.capstan.server.eventual.feed.ConflictJournal;
+import io.capstan.server.eventual.feed.MergeFeeds;
+import io.capstan.server.eventual.merkle.KeyspaceSlice;
+import io.capstan.server.eventual.merkle.MerkleTrees;
+import io.capstan.server.eventual.quorum.Stored;
+import io.capstan.server.storage.CorruptRowException;
+import io.capstan.server.storage.EncodedRow;
+import io.capstan.server.storage.RowKey;
+import io.capstan.server.storage.RowKey.Kind;
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.StoreException;
+import io.capstan.server.storage.StoreUnreadableException;
+import io.capstan.version.Version;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One write batch of {@link ReplicaWriter}. Each row is merged with the stored row, or with the
+ * result of an earlier task in the batch. Confined to the writer's thread.
+ */
+final class MergedBatch {
+  /** A placeholder result for a task whose stage has already failed. */
+  private static final Stored FAILED = new Stored(LastWriteWins.Fate.SUPERSEDED, false);
+
+  /** The size of old and new rows at which a batch leaves further keys to the next batch. */
+  private static final long HELD_BYTES_MAX = 4 << 20;
+
+  /** The bytes that a keyspace may add to a full batch, so small writes overtake a backlog. */
+  private static final long EXTRA_BYTES_MAX = 256 << 10;
+
+  private final RowStore store;
+  private final IntPredicate isDropped;
+  private final ClosedStamps closed;
+  private final HintTotals hints;
+  private final List<MerkleTrees.Change> rows = new ArrayList<>();
+  private final Set<KeyspaceSlice> unreadable = new HashSet<>();
+  private final ConflictJournal conflicts;
+  private final RowStore.Batch changes = new RowStore.Batch();
+  private final Map<ByteBuffer, Optional<EncodedRow>> changed = new HashMap<>();
+  private long heldBytes;
+  private final Map<Integer, Long> extraBytes = new HashMap<>();
+
+  /** The updates of each CRDT, so that a batch rewrites a large state only once. */
+  private final Map<ByteBuffer, List<Task>> updates = new LinkedHashMap<>();
+
+  /**
+   * A store, replace or remove operation on one key.
+   *
+   * @param row the new row, or null to remove one. If {@code removes} is null too, all hints with
+   *     {@code key} as their prefix are removed
+   * @param removes if set, the task applies only to the row with this version, and replaces that
+   *     row without a merge
+   * @param source the origin of the row
+   */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  record Task(
+      byte[] key,
+      @Nullable Row row,
+      @Nullable Version removes,
+      Source source,
+      Duration syncWithin,
+      CompletableFuture<Stored> promise) {
+    boolean removesAll() {
+      return row == null && removes == null;
+    }
+
+    /** Returns the heap that the task and its waiting caller occupy. */
+    long bytes() {
+      return Footprints.REQUEST_BYTES + 2L * key.length + (row == null ? 0 : row.payload().size());
+    }
+  }
+
+  /** The origin of a row, which determines how old it may be. */
+  enum Source {
+    /** A client write, or a delayed copy of one. */
+    WRITE,
+    /** A copy from a replica that has all the rows on which the cluster has agreed. */
+    REPLICA,
+    /** The merged result of the other replicas, which may overwrite an unreadable row. */
+    ALL_REPLICAS
+  }
+
+  private MergedBatch(
+      RowStore store,
+      IntPredicate isDropped,
+      ClosedStamps closed,
+      HintTotals hints,
+      ConflictJournal conflicts) {
+    this.store = store;
+    this.isDropped = isDropped;
+    this.closed = closed;
+    this.hints = hints;
+    this.conflicts = conflicts;
+  }
+
+  /**
+   * Writes a batch without syncing it. A task that is rejected has its stage failed here, without
+   * affecting the other tasks.
+   *
+   * @param done receives the result of each task, by position. Tasks that already have a result are
+   *     skipped
+   * @return false if tasks remain for another batch
+   */
+  static boolean write(
+      RowStore store,
+      IntPredicate isDropped,
+      ClosedStamps closed,
+      HintTotals hints,
+      ConflictJournal conflicts,
+      MerkleTrees trees,
+      MergeFeeds feeds,
+      List<Task> tasks,
+      List<@Nullable Stored> done) {
+    MergedBatch batch = new MergedBatch(store, isDropped, closed, hints, conflicts);
+    boolean written = false;
+    try {
+      for (int i = 0; i < tasks.size(); i++) {
+        if (done.get(i) == null) {
+          done.set(i, batch.addIfRoom(tasks.get(i)));
+        }
+      }
+      batch.applyUpdates();
+      hints.addTo(batch.changes);
+      conflicts.trim(batch.changes);
+      if (!batch.changes.changes().isEmpty()) {
+        trees.write(batch.changes, batch.rows);
+        trees.forget(batch.unreadable::contains); // the unreadable row's hash cannot be subtracted
+        feeds.merged(batch.rows);
+      }
+      written = true;
+    } finally {
+      hints.settle(written);
+    }
+    return !done.contains(null);
+  }
+
+  /** Returns null if the task does not fit. No later task of its key then does. */
+  private @Nullable Stored addIfRoom(Task task) {
+    if (heldBytes < HELD_BYTES_MAX || updates.containsKey(ByteBuffer.wrap(task.key()))) {
+      return add(task);
+    }
+    int keyspace = RowKey.parse(task.key()).keyspaceIncarnation();
+    if (extraBytes.getOrDefault(keyspace, 0L) >= EXTRA_BYTES_MAX) {
+      return null;
+    }
+    long before = heldBytes;
+    Stored result = add(task);
+    extraBytes.merge(keyspace, heldBytes - before, Long::sum);
+    return result;
+  }
+
+  private Stored add(Task task) {
+    try {
+      RowKey key = RowKey.parse(task.key());
+      fence(key);
+      return task.removesAll() ? removeHints(key) : change(task, key, before(task));
+    } catch (CapstanException e) {
+      task.promise().completeExceptionally(e);
+      return FAILED;
+    }
+  }
+
+  /** Rejects a row of a dropped keyspace. The drop may have happened while the task was queued. */
+  private void fence(RowKey key) {
+    if (key.kind() == Kind.ROW && isDropped.test(key.keyspaceIncarnation())) {
+      throw CapstanException.of(
+          Failure.KEYSPACE_GONE,
+          "keyspace incarnation %d was dropped"
+              .formatted(Integer.toUnsignedLong(key.keyspaceIncarnation())));
+    }
+  }
+
+  private @Nullable EncodedRow before(Task task) {
+    Optional<EncodedRow> present = changed.get(ByteBuffer.wrap(task.key()));
+    if (present != null) {
+      return present.orElse(null);
+    }
+    try {
+      byte[] value = store.get(task.key());
+      heldBytes += value == null ? 0 : value.length;
+      return value == null ? null : EncodedRow.decode(task.key(), value);
+    } catch (CorruptRowException | StoreUnreadableException e) {
+      if (task.source() == Source.ALL_REPLICAS) {
+        RowKey key = RowKey.parse(task.key());
+        unreadable.add(new KeyspaceSlice(key.keyspaceIncarnation(), key.shard()));
+        return null;
+      }
+      throw CapstanException.of(
+          Failure.CORRUPT_ROW, "the existing row is unreadable: " + e.getMessage());
+    } catch (StoreException e) {
+      throw CapstanException.of(
+          Failure.REPLICA_FAILED, "the existing row cannot be read now: " + e.getMessage());
+    }
+  }
+
+  /** Deletes hints by range without reading them, so that corrupt ones are deleted too. */
+  private Stored removeHints(RowKey prefix) {
+    applyUpdates(); // otherwise they would be written after the deletion
+    changes.deleteRange(prefix.toBytes(), prefix.toPrefixEndBytes());
+    hints.removed(prefix);
+    return new Stored(LastWriteWins.Fate.STORED, false);
+  }
+
+  private Stored change(Task task, RowKey key, @Nullable EncodedRow stored) {
+    Row row = task.row();
+    if (row == null || task.removes() != null) {
+      return replace(task, key, stored);
+    }
+    heldBytes += row.payload().size();
+    // Use the write's own time, not the local clock, so that all replicas give the same answer.
+    long writtenMillis = LastWriteWins.stamp(row).time().millis();
+    if (row.isCrdt() && task.source() != Source.ALL_REPLICAS && !isClosed(key, row)) {
+      changed.put(ByteBuffer.wrap(task.key()), Optional.ofNullable(stored));
+      updates.computeIfAbsent(ByteBuffer.wrap(task.key()), unused -> new ArrayList<>()).add(task);
+      return new Stored(LastWriteWins.Fate.STORED, false);
+    }
+    Row before = EncodedRow.rowOf(stored);
+    boolean hadValue = before != null && before.isLiveAt(writtenMillis);
+    Merged merged = LastWriteWins.merge(before, row);
+    boolean isChanged = !merged.row().equals(before);
+    if (isChanged && isAlreadyPurged(task, key, row, before)) {
+      return new Stored(LastWriteWins.Fate.SUPERSEDED, false);
+    }
+    conflicts.merged(changes, task.key(), before, row);
+    if (isChanged) {
+      set(task, key, stored, merged.row());
+    }
+    return new Stored(merged.fate(), hadValue);
+  }
+
+  /** Merges updates by halves, because merging them one by one takes quadratic time. */
+  private static @Nullable Row combined(List<Task> tasks) {
+    int half = tasks.size() / 2;
+    return half == 0
+        ? tasks.get(0).row()
+        : LastWriteWins.later(
+            combined(tasks.subList(0, half)), combined(tasks.subList(half, tasks.size())));
+  }
+
+  private void applyUpdates() {
+    updates.values().forEach(this::applyUpdates);
+    updates.clear();
+  }
+
+  private void applyUpdates(List<Task> tasks) {
+    Task task = tasks.get(0);
+    EncodedRow stored = before(task);
+    Row before = EncodedRow.rowOf(stored);
+    Row after = requireNonNull(LastWriteWins.later(before, combined(tasks)));
+    if (!after.equals(before)) {
+      set(task, RowKey.parse(task.key()), stored, after);
+    }
+  }
+
+  private boolean isClosed(RowKey key, Row row) {
+    return key.kind() == Kind.ROW
+        && LastWriteWins.stamp(row).time().millis()
+            < closed.closedMillis(key.keyspaceIncarnation(), key.shard());
+  }
+
+  /** Replaces or removes a row, unless it has changed since the caller read it. */
+  private Stored replace(Task task, RowKey key, @Nullable EncodedRow stored) {
+    if (stored == null || !stored.row().version().equals(task.removes())) {
+      return new Stored(LastWriteWins.Fate.SUPERSEDED, false);
+    }
+    set(task, key, stored, task.row());
+    return new Stored(LastWriteWins.Fate.STORED, false);
+  }
+
+  /**
+   * Returns true if the row should be ignored because all replicas have already purged it.
+   *
+   * @throws CapstanException STAMP_TOO_OLD if the row is older than the purge time, or UNAVAILABLE
+   *     if a pending GC round has closed its time
+   */
+  private boolean isAlreadyPurged(Task task, RowKey key, Row row, @Nullable Row before) {
+    long written = LastWriteWins.stamp(row).time().millis();
+    if (!isClosed(key, row)
+        || task.source() == Source.ALL_REPLICAS
+        || (before != null && LastWriteWins.isDeletionOf(row, before))) {
+      return false;
+    }
+    long purged = closed.purgedMillis(key.keyspaceIncarnation(), key.shard());
+    if (written >= purged) {
+      throw CapstanException.of(
+          Failure.UNAVAILABLE,
+          "the row's stamp is in a time range that is being checked for a purge; try again"
+              + " shortly");
+    }
+    if (before == null || isPurgeable(before, purged)) {
+      if (isPurgeable(row, purged)) {
+        return true;
+      }
+      if (row.isDeleted()) {
+        return false; // other replicas still retain this tombstone
+      }
+    }
+    if (task.source() == Source.WRITE) {
+      throw CapstanException.of(
+          Failure.STAMP_TOO_OLD,
+          "the row was written before the keyspace's purge time %d and can no longer be accepted"
+              .formatted(purged));
+    }
+    return false;
+  }
+
+  /** Returns true if the row was deleted or expired before the purge time. */
+  private static boolean isPurgeable(Row row, long purgedMillis) {
+    return LastWriteWins.removableFromMillis(row) < purgedMillis;
+  }
+
+  /** Adds a key's new row to the batch, or its removal if {@code row} is null. */
+  private void set(Task task, RowKey key, @Nullable EncodedRow before, @Nullable Row row) {
+    EncodedRow after = row == null ? null : EncodedRow.encode(task.key(), row);
+    changed.put(ByteBuffer.wrap(task.key()), Optional.ofNullable(after));
+    if (after == null) {
+      changes.delete(task.key());
+    } else {
+      changes.put(task.key(), after.value());
+    }
+    if (before != null && row != null) {
+      changes.shrinks(task.key(), before.row().payload().size() - row.payload().size());
+    }
+    if (key.kind() == Kind.HINT) {
+      hints.changed(key, EncodedRow.rowOf(before), row);
+    } else {
+      rows.add(new MerkleTrees.Change(key, before, after));
+    }
+  }
+}

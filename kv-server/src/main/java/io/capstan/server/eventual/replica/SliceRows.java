@@ -1,0 +1,206 @@
+package io.capstan.server.eventual.replica;
+
+import com.google.protobuf.ByteString;
+import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.server.eventual.merkle.SliceSum;
+import io.capstan.server.eventual.quorum.PageRequest;
+import io.capstan.server.eventual.quorum.ReplicaKey;
+import io.capstan.server.eventual.quorum.RowPage;
+import io.capstan.server.storage.RangeCursor;
+import io.capstan.server.storage.RowCodec;
+import io.capstan.server.storage.RowKey;
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.RowStore.Entry;
+import io.capstan.server.storage.RowStore.KeyRange;
+import io.capstan.server.storage.RowStore.PageLimit;
+import io.capstan.server.storage.ShardKeys;
+import io.capstan.server.strong.apply.StoredKeyspaces;
+import io.capstan.util.Sha256;
+import java.security.MessageDigest;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The reader of this node's rows in EVENTUAL keyspaces, including tombstones and expired rows.
+ * Thread-safe, even while {@link ReplicaWriter} writes. Every method may read from disk.
+ */
+public final class SliceRows {
+  private static final int STEP_ROWS = 256;
+  private static final long STEP_BYTES = 256 << 10;
+
+  /** A page that is restricted to some parts of a slice ends after skipping this many rows. */
+  private static final int SKIPPED_MAX = 1 << 16;
+
+  /** A page without payloads ends after reading this much, so that other pages get a turn. */
+  private static final long READ_BYTES_MAX = 64L << 20;
+
+  private final RowStore store;
+
+  public SliceRows(RowStore store) {
+    this.store = store;
+  }
+
+  public long diskBytes() {
+    return store.diskBytes();
+  }
+
+  public Optional<Row> get(ReplicaKey key) {
+    return Optional.ofNullable(get(key.toBytes()));
+  }
+
+  @Nullable Row get(byte[] diskKey) {
+    byte[] value = store.get(diskKey);
+    return value == null ? null : RowCodec.decode(diskKey, value);
+  }
+
+  /** Returns a page from one snapshot, merged in scan order across the requested slices. */
+  RowPage page(PageRequest request) {
+    // Versions-only pages come from anti-entropy, which scans all rows, so bypass the cache.
+    try (RowStore.View view =
+        request.versionsOnly() ? store.uncachedSnapshot() : store.snapshot()) {
+      PriorityQueue<Cursor> cursors =
+          new PriorityQueue<>(Comparator.comparing(Cursor::key, request.order().comparator()));
+      List<KeyRange> ranges =
+          request.slices().stream().map(slice -> range(request, slice)).toList();
+      int stepRows = Math.min(STEP_ROWS, request.rows() / Math.max(1, ranges.size()) + 2);
+      for (RangeCursor rows : RangeCursor.open(view, ranges, request.order(), limit(stepRows))) {
+        Cursor cursor = new Cursor(rows);
+        if (cursor.advance()) {
+          cursors.add(cursor);
+        }
+      }
+      return merge(cursors, request);
+    }
+  }
+
+  /** Returns the storage key range that the request covers in one slice. */
+  private static KeyRange range(PageRequest request, int slice) {
+    ShardKeys keys = new ShardKeys(slice);
+    int incarnation = request.keyspaceIncarnation();
+    byte[] from = keys.row(incarnation, first(request)).toBytes();
+    byte[] prefixEnd = keys.row(incarnation, request.prefix()).toPrefixEndBytes();
+    byte[] end = keys.row(incarnation, request.end()).toBytes();
+    boolean toPrefixEnd = request.end().isEmpty() || Arrays.compareUnsigned(end, prefixEnd) > 0;
+    return new KeyRange(from, toPrefixEnd ? prefixEnd : end);
+  }
+
+  private static ByteString first(PageRequest request) {
+    boolean startsAfterPrefix =
+        ByteString.unsignedLexicographicalComparator().compare(request.start(), request.prefix())
+            > 0;
+    return startsAfterPrefix ? request.start() : request.prefix();
+  }
+
+  private static RowPage merge(PriorityQueue<Cursor> cursors, PageRequest request) {
+    List<RowPage.Entry> rows = new ArrayList<>();
+    long bytes = 0;
+    long readBytes = 0;
+    int skipped = 0;
+    for (Cursor first = cursors.poll(); first != null; first = cursors.poll()) {
+      if (rows.size() == request.rows()
+          || bytes >= request.bytes()
+          || readBytes >= READ_BYTES_MAX
+          || skipped == SKIPPED_MAX) {
+        return new RowPage(rows, first.key());
+      }
+      if (request.parts().include(first.key())) {
+        Row stored = first.row();
+        readBytes += stored.payload().size();
+        RowPage.Entry row =
+            new RowPage.Entry(
+                first.key(), request.versionsOnly() ? withoutPayload(stored) : stored);
+        rows.add(row);
+        bytes += row.bytes();
+      } else {
+        skipped++;
+      }
+      if (first.advance()) {
+        cursors.add(first);
+      }
+    }
+    return new RowPage(rows, null);
+  }
+
+  /**
+   * Computes the digest of one slice of a keyspace by scanning it.
+   *
+   * @param purgedMillis rows deleted or expired before this time are excluded, because each replica
+   *     removes them at its own pace
+   */
+  public SliceSum sum(int keyspaceIncarnation, int slice, long purgedMillis) {
+    MessageDigest sha256 = Sha256.begin();
+    SliceSum sum = SliceSum.EMPTY;
+    RowKey prefix = new ShardKeys(slice).row(keyspaceIncarnation, ByteString.EMPTY);
+    try (RowStore.View view = store.uncachedSnapshot()) {
+      for (Entry entry : view.entries(prefix, limit(STEP_ROWS))) {
+        if (purgedMillis == 0 || !isPurgeable(entry, purgedMillis)) {
+          sum = sum.plus(entry.key(), entry.value(), sha256);
+        }
+      }
+    }
+    return sum;
+  }
+
+  private static boolean isPurgeable(Entry entry, long purgedMillis) {
+    Row row = RowCodec.decode(entry.key(), entry.value());
+    return LastWriteWins.removableFromMillis(row) < purgedMillis;
+  }
+
+  public boolean hasRows(int keyspaceIncarnation, int slice) {
+    RowKey prefix = new ShardKeys(slice).row(keyspaceIncarnation, ByteString.EMPTY);
+    try (RowStore.View view = store.snapshot()) {
+      return !view.scan(prefix.toBytes(), prefix.toPrefixEndBytes(), PageLimit.FIRST).isEmpty();
+    }
+  }
+
+  /** Deletes all rows of a slice. Called only by {@link ReplicaWriter}. */
+  static void remove(RowStore store, int slice) {
+    RowStore.Batch batch = new RowStore.Batch();
+    try (RowStore.View view = store.snapshot()) {
+      for (int keyspace : StoredKeyspaces.of(view, RowKey.Kind.ROW)) {
+        RowKey prefix = new ShardKeys(slice).row(keyspace, ByteString.EMPTY);
+        batch.deleteRange(prefix.toBytes(), prefix.toPrefixEndBytes());
+      }
+    }
+    store.write(batch);
+  }
+
+  private static PageLimit limit(int rows) {
+    return new PageLimit(rows, STEP_BYTES);
+  }
+
+  private static Row withoutPayload(Row row) {
+    return new Row(row.flags(), row.expiryMillis(), row.version(), ByteString.EMPTY);
+  }
+
+  /** A cursor over the rows of one slice. */
+  private static final class Cursor {
+    private final RangeCursor rows;
+    private ByteString key = ByteString.EMPTY;
+
+    Cursor(RangeCursor rows) {
+      this.rows = rows;
+    }
+
+    /** Moves to the next row, and returns false if there is none. */
+    boolean advance() {
+      boolean found = rows.advance();
+      key = found ? RowKey.parse(rows.key()).rest() : ByteString.EMPTY;
+      return found;
+    }
+
+    ByteString key() {
+      return key;
+    }
+
+    Row row() {
+      return RowCodec.decode(rows.key(), rows.value());
+    }
+  }
+}

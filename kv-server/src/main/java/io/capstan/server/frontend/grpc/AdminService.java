@@ -1,0 +1,536 @@
+package io.capstan.server.frontend.grpc;
+
+import com.google.protobuf.TextFormat;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.limits.Limits;
+import io.capstan.log.v1.MetadataCommand;
+import io.capstan.protocol.Feature;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.cluster.metadata.MemberChanges;
+import io.capstan.server.cluster.metadata.MetadataGroup;
+import io.capstan.server.cluster.resharding.EarlierClientDetector;
+import io.capstan.server.cluster.resharding.ShardChanges;
+import io.capstan.server.security.Access;
+import io.capstan.server.security.Caller;
+import io.capstan.server.security.Need;
+import io.capstan.server.security.UserAccounts;
+import io.capstan.v1.AdjustedShards;
+import io.capstan.v1.AdminGrpc;
+import io.capstan.v1.AllowRejoinRequest;
+import io.capstan.v1.AllowRejoinResponse;
+import io.capstan.v1.AlterKeyspaceRequest;
+import io.capstan.v1.AlterKeyspaceResponse;
+import io.capstan.v1.ChangeNodesRequest;
+import io.capstan.v1.ChangeNodesResponse;
+import io.capstan.v1.ChangeShardsRequest;
+import io.capstan.v1.ChangeShardsResponse;
+import io.capstan.v1.CompactRequest;
+import io.capstan.v1.Compaction;
+import io.capstan.v1.CreateKeyspaceRequest;
+import io.capstan.v1.CreateKeyspaceResponse;
+import io.capstan.v1.DigestRequest;
+import io.capstan.v1.DigestResponse;
+import io.capstan.v1.DropKeyspaceRequest;
+import io.capstan.v1.DropKeyspaceResponse;
+import io.capstan.v1.FinishUpgradeRequest;
+import io.capstan.v1.FinishUpgradeResponse;
+import io.capstan.v1.GetClusterRequest;
+import io.capstan.v1.GetClusterResponse;
+import io.capstan.v1.GetNodeStatusRequest;
+import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.GetTimeRequest;
+import io.capstan.v1.GetTimeResponse;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.Level;
+import io.capstan.v1.ListConflictsRequest;
+import io.capstan.v1.ListConflictsResponse;
+import io.capstan.v1.ListUsersRequest;
+import io.capstan.v1.ListUsersResponse;
+import io.capstan.v1.MarkRequest;
+import io.capstan.v1.MarkResponse;
+import io.capstan.v1.Mode;
+import io.capstan.v1.Node;
+import io.capstan.v1.RaiseVersionsRequest;
+import io.capstan.v1.ReadMergesRequest;
+import io.capstan.v1.ReadMergesResponse;
+import io.capstan.v1.RebuildShardRequest;
+import io.capstan.v1.RebuildShardResponse;
+import io.capstan.v1.RemoveNodeRequest;
+import io.capstan.v1.RemoveNodeResponse;
+import io.capstan.v1.RemoveUserRequest;
+import io.capstan.v1.RemoveUserResponse;
+import io.capstan.v1.ReplaceKeyspaceRequest;
+import io.capstan.v1.ReplaceKeyspaceResponse;
+import io.capstan.v1.ResetShardTimeRequest;
+import io.capstan.v1.Role;
+import io.capstan.v1.RotateTokenRequest;
+import io.capstan.v1.SetReplicationRequest;
+import io.capstan.v1.SetUserRequest;
+import io.capstan.v1.SetUserResponse;
+import io.capstan.v1.ShardDigest;
+import io.capstan.v1.SliceDigest;
+import io.grpc.stub.StreamObserver;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The gRPC service for cluster status and administration. Thread-safe; calls run on workers. */
+public final class AdminService extends AdminGrpc.AdminImplBase {
+  /** The status queries and shard operations that the service delegates to the local node. */
+  public interface LocalNode {
+    /** Returns the shard's leader, or an empty string if unknown or the shard is not local. */
+    String leader(int shard);
+
+    GetNodeStatusResponse status(GetNodeStatusRequest request);
+
+    /** Returns the wall-clock time that this node would give a log entry. */
+    long clockMillis();
+
+    /** Returns a stage that completes when the node is ready, or after a short timeout. */
+    CompletionStage<Void> awaitReady();
+
+    /**
+     * Returns one future per local shard, which yields the shard's digest once the mark with this
+     * nonce is applied. The caller should cancel futures that it no longer needs.
+     */
+    List<CompletableFuture<ShardDigest>> digest(long nonce);
+
+    /** Writes a digest mark to every shard that this node leads, and returns their ids. */
+    CompletionStage<List<Integer>> mark(long nonce);
+
+    /** Returns true if raising versions above this one would put them ahead of the clock. */
+    boolean isAheadOfClock(long version);
+
+    /** Raises versions in those given shards that this node leads, and returns their ids. */
+    CompletionStage<List<Integer>> raiseVersions(
+        Collection<Integer> shards, Keyspace keyspace, long above);
+
+    /** Resets shard time in those given shards that this node leads, and returns their ids. */
+    CompletionStage<List<Integer>> resetTime(Collection<Integer> shards);
+
+    /** Starts replacing a shard's local replica with a snapshot, and returns the sender's id. */
+    String rebuild(int shard);
+
+    /** Starts compacting a keyspace or, for null, all local data. */
+    Compaction compact(@Nullable Keyspace keyspace);
+
+    /** Enables the formats that earlier releases cannot read. */
+    CompletionStage<Void> finishUpgrade(Collection<String> without);
+
+    /** Returns the member with the latest addresses known to this node. */
+    default Node located(Node member) {
+      return member;
+    }
+
+    /** Returns the current digests of the slices that this node holds. */
+    CompletionStage<List<SliceDigest>> slices();
+
+    /** Returns a page of this node's conflict journal for an EVENTUAL keyspace. */
+    ListConflictsResponse conflicts(int keyspaceIncarnation, ListConflictsRequest request);
+
+    /** Returns a page of the changes that this node has merged in an EVENTUAL keyspace. */
+    CompletionStage<ReadMergesResponse> merges(int keyspaceIncarnation, ReadMergesRequest request);
+  }
+
+  private final ClusterDiscovery discovery;
+  private final DigestStreams digests;
+  private final Supplier<ClusterState> cluster;
+  private final MetadataGroup metadata;
+  private final MemberChanges members;
+  private final ShardChanges shardChanges;
+  private final LocalNode local;
+  private final Access access;
+  private final UserAccounts users;
+  private final Executor workers;
+
+  public AdminService(
+      String self,
+      Supplier<ClusterState> cluster,
+      MetadataGroup metadata,
+      MemberChanges members,
+      ShardChanges shardChanges,
+      EarlierClientDetector earlierClients,
+      LocalNode local,
+      Access access,
+      UserAccounts users,
+      Executor workers) {
+    this.discovery = new ClusterDiscovery(self, cluster, metadata, local, earlierClients);
+    this.digests = new DigestStreams(local, access, workers);
+    this.cluster = cluster;
+    this.metadata = metadata;
+    this.members = members;
+    this.shardChanges = shardChanges;
+    this.local = local;
+    this.access = access;
+    this.users = users;
+    this.workers = workers;
+  }
+
+  @Override
+  public void getCluster(GetClusterRequest request, StreamObserver<GetClusterResponse> answer) {
+    onWorker(Need.KNOWN, () -> discovery.answer(request), answer);
+  }
+
+  @Override
+  public void getTime(GetTimeRequest request, StreamObserver<GetTimeResponse> answer) {
+    onWorker(
+        Need.KNOWN,
+        () ->
+            CompletableFuture.completedFuture(
+                GetTimeResponse.newBuilder().setMillis(local.clockMillis()).build()),
+        answer);
+  }
+
+  @Override
+  public void getNodeStatus(
+      GetNodeStatusRequest request, StreamObserver<GetNodeStatusResponse> answer) {
+    onWorker(
+        request.getHotKeys() ? Need.admin("list hot keys") : Need.KNOWN,
+        () ->
+            request.getAwaitReady()
+                ? local.awaitReady().thenApplyAsync(done -> local.status(request), workers)
+                : CompletableFuture.completedFuture(local.status(request)),
+        answer);
+  }
+
+  @Override
+  public void createKeyspace(
+      CreateKeyspaceRequest request, StreamObserver<CreateKeyspaceResponse> answer) {
+    onWorker(
+        Need.admin("create keyspace " + request.getName())
+            .withDetails(AuditDetails.fields(request)),
+        () -> {
+          Proposals.checkCreate(request);
+          if (request.getMode() == Mode.MODE_UNSPECIFIED
+              || request.getMode() == Mode.UNRECOGNIZED) {
+            throw CapstanException.of(
+                Failure.INVALID_ARGUMENT, "a keyspace needs a mode: STRONG or EVENTUAL");
+          }
+          checkOptions(
+              request.getOptions().getDefaultLevel(), request.getOptions().getMaxValueBytes());
+          MetadataCommand create = MetadataCommand.newBuilder().setCreateKeyspace(request).build();
+          return metadata
+              .propose(create)
+              .thenApply(
+                  done ->
+                      CreateKeyspaceResponse.newBuilder().setKeyspace(done.getKeyspace()).build());
+        },
+        answer);
+  }
+
+  @Override
+  public void alterKeyspace(
+      AlterKeyspaceRequest request, StreamObserver<AlterKeyspaceResponse> answer) {
+    onWorker(
+        new Need(Role.ROLE_ADMIN, request.getName(), "alter keyspace " + request.getName())
+            .withDetails(AuditDetails.fields(request)),
+        () -> {
+          if (request.equals(
+              AlterKeyspaceRequest.newBuilder().setName(request.getName()).build())) {
+            throw CapstanException.of(
+                Failure.INVALID_ARGUMENT,
+                "nothing to alter; specify at least one option to change");
+          }
+          checkOptions(request.getDefaultLevel(), request.getMaxValueBytes());
+          Limits.checkConflicts(request.getConflictJournal());
+          MetadataCommand alter = MetadataCommand.newBuilder().setAlterKeyspace(request).build();
+          return metadata
+              .propose(alter)
+              .thenApply(
+                  done ->
+                      AlterKeyspaceResponse.newBuilder().setKeyspace(done.getKeyspace()).build());
+        },
+        answer);
+  }
+
+  @Override
+  public void dropKeyspace(
+      DropKeyspaceRequest request, StreamObserver<DropKeyspaceResponse> answer) {
+    onWorker(
+        new Need(Role.ROLE_ADMIN, request.getName(), "drop keyspace " + request.getName())
+            .withDetails(AuditDetails.dropKeyspace(request.getName(), cluster.get())),
+        () ->
+            users
+                .dropKeyspace(request)
+                .thenApply(done -> DropKeyspaceResponse.getDefaultInstance()),
+        answer);
+  }
+
+  @Override
+  public void replaceKeyspace(
+      ReplaceKeyspaceRequest request, StreamObserver<ReplaceKeyspaceResponse> answer) {
+    onWorker(
+        Need.admin("replace keyspace " + request.getName())
+            .withDetails(AuditDetails.fields(request)),
+        () -> {
+          Limits.checkKeyspaceName(request.getName());
+          MetadataCommand replace =
+              MetadataCommand.newBuilder().setReplaceKeyspace(request).build();
+          return latestWith(Feature.KEYSPACE_REPLACEMENT)
+              .thenCompose(state -> metadata.propose(replace))
+              .thenApply(
+                  done ->
+                      ReplaceKeyspaceResponse.newBuilder().setKeyspace(done.getKeyspace()).build());
+        },
+        answer);
+  }
+
+  @Override
+  public void raiseVersions(RaiseVersionsRequest request, StreamObserver<AdjustedShards> answer) {
+    String action = "raise the versions of keyspace " + request.getKeyspace();
+    // All keyspaces of a shard share its versions, which can never be lowered again.
+    Need need =
+        local.isAheadOfClock(request.getAbove())
+            ? Need.admin(action + " ahead of the clock")
+            : new Need(Role.ROLE_ADMIN, request.getKeyspace(), action);
+    onWorker(
+        need.withDetails("above=" + request.getAbove()),
+        () ->
+            latestWith(Feature.VERSION_FLOORS)
+                .thenApply(state -> requireKnownShards(request, state))
+                .thenCompose(
+                    state ->
+                        local.raiseVersions(
+                            request.getShardsList(),
+                            state.keyspace(request.getKeyspace(), 0),
+                            request.getAbove()))
+                .thenApply(AdminService::adjusted),
+        answer);
+  }
+
+  /** Refuses a caller that would raise versions only in the initial shards. */
+  private static ClusterState requireKnownShards(RaiseVersionsRequest request, ClusterState state) {
+    if (state.layout().hasChanged() && !request.getKnowsSplits()) {
+      throw CapstanException.of(
+          Failure.VERSION_UNSUPPORTED,
+          "this cluster's shards have been split or merged, and the caller knows only the initial shards; restore with the kv of the cluster's release");
+    }
+    return state;
+  }
+
+  @Override
+  public void resetShardTime(ResetShardTimeRequest request, StreamObserver<AdjustedShards> answer) {
+    onWorker(
+        Need.admin("reset shard time").withDetails(AuditDetails.fields(request)),
+        () ->
+            latestWith(Feature.TIME_RESET)
+                .thenCompose(state -> local.resetTime(request.getShardsList()))
+                .thenApply(AdminService::adjusted),
+        answer);
+  }
+
+  /** Returns the latest cluster state; fails if the cluster does not have the feature yet. */
+  private CompletionStage<ClusterState> latestWith(Feature feature) {
+    return metadata
+        .latest()
+        .thenApply(
+            state -> {
+              state.require(feature);
+              return state;
+            });
+  }
+
+  private static AdjustedShards adjusted(List<Integer> shards) {
+    return AdjustedShards.newBuilder().addAllShards(shards).build();
+  }
+
+  @Override
+  public void digest(DigestRequest request, StreamObserver<DigestResponse> answer) {
+    digests.open(request, answer);
+  }
+
+  @Override
+  public void mark(MarkRequest request, StreamObserver<MarkResponse> answer) {
+    onWorker(
+        Need.admin("compare replicas"),
+        () ->
+            local
+                .mark(request.getNonce())
+                .thenApply(shards -> MarkResponse.newBuilder().addAllShards(shards).build()),
+        answer);
+  }
+
+  @Override
+  public void rebuildShard(
+      RebuildShardRequest request, StreamObserver<RebuildShardResponse> answer) {
+    onWorker(
+        Need.admin("rebuild shard " + request.getShard()),
+        () ->
+            CompletableFuture.completedFuture(
+                RebuildShardResponse.newBuilder()
+                    .setFrom(local.rebuild(request.getShard()))
+                    .build()),
+        answer);
+  }
+
+  @Override
+  public void compact(CompactRequest request, StreamObserver<Compaction> answer) {
+    String name = request.getKeyspace();
+    onWorker(
+        Need.admin(name.isEmpty() ? "compact all keyspaces" : "compact keyspace " + name),
+        () ->
+            CompletableFuture.completedFuture(
+                local.compact(name.isEmpty() ? null : cluster.get().keyspace(name, 0))),
+        answer);
+  }
+
+  @Override
+  public void finishUpgrade(
+      FinishUpgradeRequest request, StreamObserver<FinishUpgradeResponse> answer) {
+    onWorker(
+        Need.admin("finish the upgrade").withDetails(AuditDetails.fields(request)),
+        () ->
+            local
+                .finishUpgrade(request.getWithoutList())
+                .thenApply(done -> FinishUpgradeResponse.getDefaultInstance()),
+        answer);
+  }
+
+  @Override
+  public void changeNodes(ChangeNodesRequest request, StreamObserver<ChangeNodesResponse> answer) {
+    onWorker(
+        Need.admin(
+                "change members: "
+                    + TextFormat.printer().emittingSingleLine(true).printToString(request))
+            .withDetails(AuditDetails.fields(request)),
+        () -> {
+          request.getChangesList().forEach(Proposals::checkChange);
+          return members.change(request);
+        },
+        answer);
+  }
+
+  @Override
+  public void changeShards(
+      ChangeShardsRequest request, StreamObserver<ChangeShardsResponse> answer) {
+    onWorker(
+        Need.admin("change shards").withDetails(AuditDetails.fields(request)),
+        () -> shardChanges.change(request),
+        answer);
+  }
+
+  @Override
+  public void setReplication(
+      SetReplicationRequest request, StreamObserver<ChangeNodesResponse> answer) {
+    onWorker(
+        Need.admin("set the replication factor").withDetails(AuditDetails.fields(request)),
+        () -> members.setReplication(request),
+        answer);
+  }
+
+  @Override
+  public void removeNode(RemoveNodeRequest request, StreamObserver<RemoveNodeResponse> answer) {
+    onWorker(Need.admin("remove node " + request.getId()), () -> members.remove(request), answer);
+  }
+
+  @Override
+  public void allowRejoin(AllowRejoinRequest request, StreamObserver<AllowRejoinResponse> answer) {
+    onWorker(
+        Need.admin("let node " + request.getId() + " rejoin"),
+        () -> members.allowRejoin(request),
+        answer);
+  }
+
+  @Override
+  public void setUser(SetUserRequest request, StreamObserver<SetUserResponse> answer) {
+    onWorker(
+        Need.admin("set user " + request.getName())
+            .withDetails(AuditDetails.setUser(request, cluster.get())),
+        () -> users.set(request),
+        answer);
+  }
+
+  @Override
+  public void rotateToken(RotateTokenRequest request, StreamObserver<SetUserResponse> answer) {
+    onWorker(
+        Need.admin("set user " + request.getName())
+            .withDetails(AuditDetails.rotateToken(request, cluster.get())),
+        () -> users.rotateToken(request),
+        answer);
+  }
+
+  @Override
+  public void removeUser(RemoveUserRequest request, StreamObserver<RemoveUserResponse> answer) {
+    onWorker(
+        Need.admin("remove user " + request.getName())
+            .withDetails(AuditDetails.existingGrants(request.getName(), cluster.get())),
+        () -> users.remove(request),
+        answer);
+  }
+
+  @Override
+  public void listUsers(ListUsersRequest request, StreamObserver<ListUsersResponse> answer) {
+    onWorker(Need.of(Role.ROLE_ADMIN, ""), users::list, answer);
+  }
+
+  @Override
+  public void listConflicts(
+      ListConflictsRequest request, StreamObserver<ListConflictsResponse> answer) {
+    onWorker(
+        Need.of(Role.ROLE_READ, request.getKeyspace()),
+        () -> {
+          Keyspace keyspace = cluster.get().keyspace(request.getKeyspace(), 0);
+          requireJournal(keyspace);
+          return CompletableFuture.completedFuture(
+              local.conflicts(keyspace.getIncarnation(), request));
+        },
+        answer);
+  }
+
+  @Override
+  public void readMerges(ReadMergesRequest request, StreamObserver<ReadMergesResponse> answer) {
+    // A node reads the feed for its HTTP watchers, which it authorizes itself.
+    boolean fromNode = Caller.current().proof() == Caller.Proof.NODE;
+    onWorker(
+        fromNode ? Need.KNOWN : Need.of(Role.ROLE_READ, request.getKeyspace()),
+        () -> {
+          Keyspace keyspace =
+              cluster.get().keyspace(request.getKeyspace(), request.getKeyspaceIncarnation());
+          HistoryValidation.check(request, keyspace);
+          return local
+              .merges(keyspace.getIncarnation(), request)
+              .thenApply(page -> page.toBuilder().setEpoch(cluster.get().epoch()).build());
+        },
+        answer);
+  }
+
+  private static void requireJournal(Keyspace keyspace) {
+    if (keyspace.getMode() != Mode.MODE_EVENTUAL) {
+      throw CapstanException.of(
+          Failure.OPERATION_UNSUPPORTED,
+          "keyspace '%s' is STRONG, so it has no write conflicts".formatted(keyspace.getName()));
+    }
+    if (keyspace.getOptions().getConflictJournal() == 0) {
+      throw CapstanException.of(
+          Failure.OPERATION_UNSUPPORTED,
+          "keyspace '%s' has no conflict journal; enable one with kv keyspace alter %s --conflict-journal 10000"
+              .formatted(keyspace.getName(), keyspace.getName()));
+    }
+  }
+
+  private static void checkOptions(Level level, int maxValueBytes) {
+    if (level == Level.UNRECOGNIZED || level == Level.LEVEL_BOUNDED) {
+      throw CapstanException.of(
+          Failure.INVALID_ARGUMENT,
+          "default_level must be STRONG, SESSION or EVENTUAL (BOUNDED needs a bound with each"
+              + " request)");
+    }
+    if (maxValueBytes < 0) {
+      throw CapstanException.of(
+          Failure.INVALID_ARGUMENT, "max_value_bytes is above 2^31; 0 means the cluster's limit");
+    }
+    Limits.checkValue(maxValueBytes);
+  }
+
+  private <R> void onWorker(
+      Need need, Supplier<CompletionStage<R>> work, StreamObserver<R> answer) {
+    Caller caller = Caller.current();
+    workers.execute(
+        () -> Responses.send(() -> access.perform(caller, need, workers, work), answer));
+  }
+}

@@ -1,0 +1,120 @@
+package io.capstan.server.frontend.grpc;
+
+import io.capstan.server.security.Access;
+import io.capstan.server.security.Caller;
+import io.capstan.server.security.Need;
+import io.capstan.server.security.UserAccounts;
+import io.capstan.v1.BackupGrpc;
+import io.capstan.v1.BeginCheckpointRequest;
+import io.capstan.v1.BeginCheckpointResponse;
+import io.capstan.v1.EndCheckpointRequest;
+import io.capstan.v1.EndCheckpointResponse;
+import io.capstan.v1.ExportUsersRequest;
+import io.capstan.v1.ExportUsersResponse;
+import io.capstan.v1.PauseTransactionsRequest;
+import io.capstan.v1.PauseTransactionsResponse;
+import io.capstan.v1.ReadCheckpointRequest;
+import io.capstan.v1.ReadCheckpointResponse;
+import io.capstan.v1.Role;
+import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+
+/** The gRPC service that exports rows for backups. Thread-safe; calls run on {@code blocking}. */
+public final class BackupService extends BackupGrpc.BackupImplBase {
+  /** Checkpoints of this node's stores. Every method may block. */
+  public interface Checkpoints {
+    CompletionStage<BeginCheckpointResponse> begin(BeginCheckpointRequest request);
+
+    ReadCheckpointResponse read(ReadCheckpointRequest request);
+
+    /** Releases a checkpoint. Does nothing if it was already released. */
+    void end(long checkpoint);
+  }
+
+  /** The cluster-wide pauses of transactions. */
+  public interface Pauses {
+    /** Starts or ends a pause without blocking. A start that fails may have paused some shards. */
+    CompletionStage<PauseTransactionsResponse> apply(PauseTransactionsRequest request);
+  }
+
+  private static final Need UNAUDITED_BACKUP = Need.of(Role.ROLE_BACKUP, "");
+
+  private final Checkpoints checkpoints;
+  private final Pauses pauses;
+  private final UserAccounts users;
+  private final Access access;
+  private final Executor blocking;
+
+  public BackupService(
+      Checkpoints checkpoints,
+      Pauses pauses,
+      UserAccounts users,
+      Access access,
+      Executor blocking) {
+    this.checkpoints = checkpoints;
+    this.pauses = pauses;
+    this.users = users;
+    this.access = access;
+    this.blocking = blocking;
+  }
+
+  @Override
+  public void beginCheckpoint(
+      BeginCheckpointRequest request, StreamObserver<BeginCheckpointResponse> answer) {
+    runAsync(
+        new Need(Role.ROLE_BACKUP, "", "back up", "store=" + request.getStore()),
+        () -> checkpoints.begin(request),
+        answer);
+  }
+
+  @Override
+  public void readCheckpoint(
+      ReadCheckpointRequest request, StreamObserver<ReadCheckpointResponse> answer) {
+    run(UNAUDITED_BACKUP, () -> checkpoints.read(request), answer);
+  }
+
+  @Override
+  public void endCheckpoint(
+      EndCheckpointRequest request, StreamObserver<EndCheckpointResponse> answer) {
+    run(
+        UNAUDITED_BACKUP,
+        () -> {
+          checkpoints.end(request.getCheckpoint());
+          return EndCheckpointResponse.getDefaultInstance();
+        },
+        answer);
+  }
+
+  @Override
+  public void pauseTransactions(
+      PauseTransactionsRequest request, StreamObserver<PauseTransactionsResponse> answer) {
+    Need need =
+        request.getMillis() == 0
+            ? UNAUDITED_BACKUP
+            : new Need(
+                Role.ROLE_BACKUP,
+                "",
+                "pause transactions",
+                "millis=" + Integer.toUnsignedString(request.getMillis()));
+    runAsync(need, () -> pauses.apply(request), answer);
+  }
+
+  @Override
+  public void exportUsers(ExportUsersRequest request, StreamObserver<ExportUsersResponse> answer) {
+    runAsync(new Need(Role.ROLE_BACKUP, "", "back up users"), users::export, answer);
+  }
+
+  private <R> void run(Need need, Supplier<R> work, StreamObserver<R> answer) {
+    runAsync(need, () -> CompletableFuture.completedFuture(work.get()), answer);
+  }
+
+  private <R> void runAsync(
+      Need need, Supplier<CompletionStage<R>> work, StreamObserver<R> answer) {
+    Caller caller = Caller.current();
+    blocking.execute(
+        () -> Responses.send(() -> access.perform(caller, need, blocking, work), answer));
+  }
+}

@@ -1,0 +1,63 @@
+package io.capstan.server.frontend.grpc;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.ring.Token;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.cluster.metadata.MetadataGroup;
+import io.capstan.server.cluster.resharding.EarlierClientDetector;
+import io.capstan.v1.GetClusterRequest;
+import io.capstan.v1.GetClusterResponse;
+import io.capstan.v1.Shard;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** The handler of GetCluster, from which clients learn the members and placement. Thread-safe. */
+record ClusterDiscovery(
+    String self,
+    Supplier<ClusterState> cluster,
+    MetadataGroup metadata,
+    AdminService.LocalNode local,
+    EarlierClientDetector earlierClients) {
+  CompletionStage<GetClusterResponse> answer(GetClusterRequest request) {
+    CompletionStage<ClusterState> state =
+        request.getLatest()
+            ? earlierClients.inspectLatest(request, metadata::latest)
+            : CompletableFuture.completedFuture(cluster.get());
+    earlierClients.inspect(request);
+    return state.thenApply(this::response);
+  }
+
+  private GetClusterResponse response(ClusterState state) {
+    if (!state.formed()) {
+      throw CapstanException.of(
+          Failure.UNAVAILABLE, "this node has not formed or joined a cluster yet; try again");
+    }
+    Function<Shard, Shard> withLeader =
+        shard -> shard.toBuilder().setLeader(local.leader(shard.getId())).build();
+    return GetClusterResponse.newBuilder()
+        .setClusterId(state.clusterId())
+        .setEpoch(state.epoch())
+        .addAllNodes(state.nodes().stream().map(local::located).toList())
+        .addAllKeyspaces(state.metadata().getKeyspacesList())
+        .addAllShards(state.layout().initialShards().stream().map(withLeader).toList())
+        .addAllCurrentShards(
+            state.layout().hasChanged()
+                ? state.shards().stream().map(withLeader).toList()
+                : List.of())
+        .addAllMigrations(state.migrations())
+        .setReplication(state.metadata().getReplication())
+        .setSlices(Token.SLICES)
+        .addAllSliceReplicas(state.metadata().getSlicesList())
+        .setShardPolicy(state.metadata().getShardPolicy())
+        .setAnsweredBy(self)
+        .setFormat(state.metadata().getFormat())
+        .setClusterIncarnation(state.incarnation())
+        .setMetadataGroup(state.metadataGroup())
+        .addAllRecoveries(state.metadata().getRecoveriesList())
+        .build();
+  }
+}

@@ -1,0 +1,257 @@
+package io.capstan.server.frontend.rest;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.limits.Limits;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.frontend.http.Request;
+import io.capstan.server.frontend.http.Response;
+import io.capstan.server.security.Caller;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.Level;
+import io.capstan.v1.Operation;
+import io.capstan.v1.Operation.KindCase;
+import io.capstan.v1.OperationHeader;
+import io.capstan.v1.Outcome;
+import io.capstan.v1.OutcomeHeader;
+import io.capstan.v1.Quorum;
+import io.capstan.v1.Receipt;
+import io.capstan.v1.Scan;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * One authenticated request. It passes the request's options to the gateway, and collects the
+ * headers that every response carries, including errors. Its steps run one after another.
+ */
+final class Call {
+  private static final String SESSION = "Capstan-Session";
+  private static final long DEFAULT_TIMEOUT_MILLIS = 10_000;
+
+  final Backend backend;
+  final Request request;
+  final Caller caller;
+  final Query query;
+  final Duration timeout;
+
+  /** Completes when the request has its response, or its connection has closed. */
+  final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+
+  private final Target target;
+  private final long startNanos;
+  private final OperationHeader.Builder header;
+  private final Map<String, String> responseHeaders = new LinkedHashMap<>();
+  private Duration operationTimeoutMax;
+  private long stalenessMillis = -1;
+  private boolean repeatable = true;
+
+  /** Parses the options that all routes share, or throws. */
+  Call(
+      Backend backend,
+      Request request,
+      Caller caller,
+      Target target,
+      Query query,
+      Duration timeoutMax) {
+    this.backend = backend;
+    this.request = request;
+    this.caller = caller;
+    this.target = target;
+    this.query = query;
+    this.startNanos = backend.ticker().nanos();
+    long millis =
+        query.has("timeout") ? query.millis("timeout", Integer.MAX_VALUE) : DEFAULT_TIMEOUT_MILLIS;
+    this.timeout = Duration.ofMillis(Math.min(millis, timeoutMax.toMillis()));
+    this.operationTimeoutMax = timeout;
+    this.header =
+        consistency(query)
+            .setKeyspace(target.keyspace())
+            .setSession(session(request))
+            .setNoForwarding(forbidsForwarding(request))
+            .setTraceparent(request.header("traceparent"))
+            .setWantReceipt(true);
+  }
+
+  private static OperationHeader.Builder consistency(Query query) {
+    var levels = EnumSet.range(Level.LEVEL_STRONG, Level.LEVEL_EVENTUAL);
+    var quorums = EnumSet.range(Quorum.QUORUM_ONE, Quorum.QUORUM_ALL);
+    Level level = query.choice("level", levels, Level.LEVEL_UNSPECIFIED);
+    Errors.require(
+        (level == Level.LEVEL_BOUNDED) == query.has("max_staleness"),
+        "level=bounded and max_staleness need each other, as in level=bounded&max_staleness=500ms");
+    return OperationHeader.newBuilder()
+        .setLevel(level)
+        .setMaxStalenessMillis((int) query.millis("max_staleness", Integer.MAX_VALUE))
+        .setQuorum(query.choice("quorum", quorums, Quorum.QUORUM_UNSPECIFIED));
+  }
+
+  private static ByteString session(Request request) {
+    return Scalars.decodeBase64(onlyHeader(request, SESSION).orElse(""))
+        .orElseThrow(
+            () ->
+                CapstanException.of(
+                    Failure.TOKEN_MALFORMED, "send Capstan-Session exactly as it was received"));
+  }
+
+  private static boolean forbidsForwarding(Request request) {
+    Optional<String> forward = onlyHeader(request, "Capstan-Forward");
+    Errors.require(
+        forward.orElse("never").equalsIgnoreCase("never"), "Capstan-Forward can only be 'never'");
+    return forward.isPresent();
+  }
+
+  /** Returns a header that may appear at most once. */
+  static Optional<String> onlyHeader(Request request, String name) {
+    List<String> values = request.headerValues(name);
+    if (values.size() > 1) {
+      throw Errors.invalid("the header " + name + " appears twice");
+    }
+    return values.stream().findFirst();
+  }
+
+  Keyspace keyspace() {
+    return backend.state().keyspace(target.keyspace(), 0);
+  }
+
+  /** Returns the key from the path or the query, and notes its replicas for the response. */
+  ByteString key() {
+    ByteString key = target.key();
+    if (query.has("key")) {
+      Errors.require(
+          key.isEmpty() || key.toStringUtf8().equals("-"),
+          "the path and the query both have a key; write - in the path to use the query's");
+      key = query.bytes("key");
+    }
+    Limits.checkKey(key.size());
+    ClusterState state = backend.state();
+    if (state.hasKeyspace(target.keyspace())) {
+      responseHeaders.put(
+          "Capstan-Replicas", String.join(",", Replicas.of(state, keyspace(), key)));
+    }
+    return key;
+  }
+
+  /** Executes a write. Like the reads, the stage fails if the outcome is an error. */
+  CompletionStage<Outcome> write(Operation operation) {
+    Optional<String> key = onlyHeader(request, "Idempotency-Key").map(Scalars::unquoted);
+    Errors.require(
+        key.filter(String::isEmpty).isEmpty(), "Idempotency-Key is empty; send a unique value");
+    key.ifPresent(header::setIdempotencyKey);
+    repeatable = key.isPresent();
+    return execute(operation);
+  }
+
+  CompletionStage<Outcome> execute(Operation operation) {
+    return backend
+        .gateway()
+        .execute(caller, headerFor(operation.getKindCase()), operation, operationTimeout())
+        .thenApply(done -> note(done.header(), done.outcome()));
+  }
+
+  CompletionStage<Outcome> scan(Scan scan, boolean reverse) {
+    return backend
+        .gateway()
+        .scan(caller, headerFor(KindCase.SCAN), scan, reverse, operationTimeout())
+        .thenApply(done -> note(done.header(), done.outcome()));
+  }
+
+  /** Builds the header of the next operation, which also labels the request in the metrics. */
+  private OperationHeader headerFor(KindCase operation) {
+    OperationHeader built = header.build();
+    request.counted().describe(operation, built);
+    return built;
+  }
+
+  /** Returns the requested level, or else the keyspace's default. */
+  Level level() {
+    return header.getLevel() == Level.LEVEL_UNSPECIFIED
+        ? keyspace().getOptions().getDefaultLevel()
+        : header.getLevel();
+  }
+
+  /** Returns true if reads are served at level STRONG in every shard. */
+  boolean readsAreStrong() {
+    return switch (level()) {
+      case LEVEL_STRONG -> true;
+      case LEVEL_SESSION, LEVEL_UNSPECIFIED ->
+          backend.state().session(header.getSession()).hasUnknownFloors();
+      default -> false;
+    };
+  }
+
+  /** Sends the following operations to this keyspace instead of the path's. */
+  void routeTo(String keyspace) {
+    header.setKeyspace(keyspace);
+  }
+
+  /** Limits the time of each following operation. */
+  void limitOperations(Duration max) {
+    operationTimeoutMax = max;
+  }
+
+  private Duration operationTimeout() {
+    return Collections.min(List.of(remaining(), operationTimeoutMax));
+  }
+
+  Duration remaining() {
+    return timeout.minusNanos(backend.ticker().nanos() - startNanos);
+  }
+
+  private Outcome note(OutcomeHeader result, Outcome outcome) {
+    if (!result.getSession().isEmpty()) {
+      header.setSession(result.getSession());
+    }
+    if (result.hasReceipt()) {
+      note(result.getReceipt());
+    }
+    if (outcome.hasError()) {
+      throw CapstanException.from(outcome.getError());
+    }
+    return outcome;
+  }
+
+  /** Keeps the receipt with the weakest staleness bound, which holds for all parts of a read. */
+  private void note(Receipt receipt) {
+    long bound =
+        receipt.hasStalenessBoundMillis() ? receipt.getStalenessBoundMillis() : Long.MAX_VALUE;
+    if (bound > stalenessMillis) {
+      stalenessMillis = bound;
+      responseHeaders.put(
+          "Capstan-Receipt", Json.line(json -> Json.receipt(json, receipt)).toStringUtf8().strip());
+    }
+  }
+
+  /**
+   * Reserves memory for a read's response, or throws OVERLOADED. A write must not be refused now.
+   */
+  Response reserved(Response response) {
+    reserve(response.body().size());
+    return response;
+  }
+
+  /** Reserves memory until the request ends, or throws OVERLOADED. */
+  void reserve(int bytes) {
+    if (!request.memory().tryAdd(bytes)) {
+      throw Errors.memoryExhausted();
+    }
+  }
+
+  Response failed(Throwable failure) {
+    return Errors.of(failure, repeatable);
+  }
+
+  Response withHeaders(Response response) {
+    if (!header.getSession().isEmpty()) {
+      responseHeaders.put(SESSION, Scalars.token(header.getSession()));
+    }
+    return response.withHeaders(responseHeaders);
+  }
+}

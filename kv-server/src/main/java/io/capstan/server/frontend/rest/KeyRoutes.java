@@ -1,0 +1,123 @@
+package io.capstan.server.frontend.rest;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.Failure;
+import io.capstan.limits.Limits;
+import io.capstan.server.frontend.http.Response;
+import io.capstan.v1.CompareAndSet;
+import io.capstan.v1.Delete;
+import io.capstan.v1.Get;
+import io.capstan.v1.GetResult;
+import io.capstan.v1.Increment;
+import io.capstan.v1.Operation;
+import io.capstan.v1.Outcome;
+import io.capstan.v1.Put;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+/** The operations on one key. They do little work, and run on the event loop. */
+final class KeyRoutes {
+  private KeyRoutes() {}
+
+  static CompletionStage<Response> get(Call call) {
+    Preconditions conditions = Preconditions.of(call.request);
+    return call.execute(Operation.newBuilder().setGet(Get.newBuilder().setKey(call.key())).build())
+        .thenApply(outcome -> call.reserved(row(outcome.getGet(), conditions)));
+  }
+
+  private static Response row(GetResult row, Preconditions conditions) {
+    if (!row.getFound()) {
+      return Errors.refusal(404, Failure.ROW_ABSENT.name(), "the key does not exist");
+    }
+    if (conditions.failsMatch(row.getVersion())) {
+      return conditionFailed(row.getVersion());
+    }
+    Response response =
+        conditions.isUnmodified(row.getVersion())
+            ? new Response(304, Map.of(), ByteString.EMPTY)
+            : new Response(200, Map.of("Content-Type", "application/octet-stream"), row.getValue());
+    if (row.getExpiresAtMillis() != 0) {
+      String expiry = Instant.ofEpochMilli(row.getExpiresAtMillis()).toString();
+      response = response.withHeader("Capstan-Expires-At", expiry);
+    }
+    return Preconditions.tagged(response, row.getVersion());
+  }
+
+  static CompletionStage<Response> put(Call call) {
+    ByteString value = call.request.body();
+    boolean keep = call.query.flag("keep_expiry");
+    Preconditions conditions = Preconditions.of(call.request);
+    if (!conditions.isEmpty()) {
+      return compareAndSet(
+          call,
+          conditions,
+          CompareAndSet.newBuilder().setValue(value).setTtlMillis(ttl(call)).setKeepExpiry(keep));
+    }
+    Put.Builder put =
+        Put.newBuilder()
+            .setKey(call.key())
+            .setValue(value)
+            .setTtlMillis(ttl(call))
+            .setKeepExpiry(keep);
+    return call.write(Operation.newBuilder().setPut(put).build())
+        .thenApply(Outcome::getPut)
+        .thenApply(result -> written(Written.of(result), result.getVersion()));
+  }
+
+  static CompletionStage<Response> delete(Call call) {
+    Preconditions conditions = Preconditions.of(call.request);
+    if (!conditions.isEmpty()) {
+      return compareAndSet(call, conditions, CompareAndSet.newBuilder().setDelete(true));
+    }
+    Delete.Builder delete = Delete.newBuilder().setKey(call.key());
+    return call.write(Operation.newBuilder().setDelete(delete).build())
+        .thenApply(outcome -> Json.response(200, Written.of(outcome.getDelete())));
+  }
+
+  static CompletionStage<Response> increment(Call call) {
+    long delta = call.query.integer("by", Long.MIN_VALUE, Long.MAX_VALUE, 1);
+    Increment.Builder increment =
+        Increment.newBuilder().setKey(call.key()).setDelta(delta).setTtlMillis(ttl(call));
+    return call.write(Operation.newBuilder().setIncrement(increment).build())
+        .thenApply(Outcome::getIncrement)
+        .thenApply(result -> written(Written.of(result), result.getVersion()));
+  }
+
+  private static CompletionStage<Response> compareAndSet(
+      Call call, Preconditions conditions, CompareAndSet.Builder update) {
+    update.setKey(call.key());
+    Optional<CompareAndSet.Builder> condition = conditions.condition();
+    if (condition.isEmpty()) {
+      return completedFuture(
+          Errors.conditionFailed("If-Match is not a version; send the ETag as it was received"));
+    }
+    CompareAndSet write = update.mergeFrom(condition.get().build()).build();
+    return call.write(Operation.newBuilder().setCompareAndSet(write).build())
+        .thenApply(Outcome::getCompareAndSet)
+        .thenApply(
+            result ->
+                result.getApplied()
+                    ? written(
+                        Written.of(write, result),
+                        write.hasDelete() ? ByteString.EMPTY : result.getVersion())
+                    : conditionFailed(result.getVersion()));
+  }
+
+  private static Response written(Json.Fields result, ByteString version) {
+    return Preconditions.tagged(Json.response(200, result), version);
+  }
+
+  private static Response conditionFailed(ByteString current) {
+    String state = current.isEmpty() ? "does not exist" : "has version " + Scalars.hex(current);
+    return Preconditions.tagged(
+        Errors.conditionFailed("the condition does not hold: the key " + state), current);
+  }
+
+  private static long ttl(Call call) {
+    return call.query.millis("ttl", Limits.TTL_MILLIS_MAX);
+  }
+}

@@ -1,0 +1,113 @@
+package io.capstan.server.frontend.rest;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.limits.Limits;
+import io.capstan.server.frontend.http.Reservation;
+import io.capstan.v1.Change;
+import io.capstan.v1.WatchPosition;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * The reader of a watch's pages within the memory budget. An idle watch reserves nothing, and its
+ * long polls return only small pages. A larger page is read only after its memory has been
+ * reserved. Thread-safe.
+ */
+final class PageFetcher {
+  private static final int SMALL_PAGE_BYTES = 16 << 10;
+
+  /** The size of a full page whose last change has the largest value. */
+  private static final long LARGE_PAGE_BYTES = 3L * Limits.SCAN_BYTES_MAX;
+
+  /** The estimated size of an event, apart from its id, keys and values. */
+  private static final int EVENT_BYTES = 200;
+
+  private static final int RETRY_MILLIS = 100;
+
+  /** A page, and the bytes that its consumer must release after sending it. */
+  record Arrival(ChangeFeed.Source source, ChangeFeed.Page page, long reservedBytes) {}
+
+  private final Reservation memory;
+  private final long headroom;
+  private final long eventBytes;
+  private final Consumer<Arrival> arrivals;
+  private volatile boolean stopped;
+
+  /** Creates a fetcher that leaves {@code headroom} bytes of the budget to other requests. */
+  PageFetcher(Reservation memory, long headroom, WatchPosition start, Consumer<Arrival> arrivals) {
+    this.memory = memory;
+    this.headroom = headroom;
+    this.eventBytes = EVENT_BYTES + 2L * start.getSerializedSize();
+    this.arrivals = arrivals;
+  }
+
+  /** Fetches one page. A failure arrives as a page that throws when it is consumed. */
+  void fetch(ChangeFeed.Source source) {
+    fetch(source, 0);
+  }
+
+  private void fetch(ChangeFeed.Source source, long bytes) {
+    if (stopped) {
+      return;
+    }
+    if (!memory.tryAdd(bytes, headroom)) {
+      fetchLater(source, bytes);
+      return;
+    }
+    var unused =
+        source
+            .read(bytes == 0 ? SMALL_PAGE_BYTES : 0)
+            .whenComplete(
+                (page, failure) -> {
+                  if (failure == null) {
+                    arrived(source, page, bytes);
+                  } else {
+                    memory.subtract(bytes);
+                    failed(source, CapstanException.from(failure));
+                  }
+                });
+  }
+
+  void stop() {
+    stopped = true;
+  }
+
+  private void fetchLater(ChangeFeed.Source source, long bytes) {
+    CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
+        .execute(() -> fetch(source, bytes));
+  }
+
+  private void arrived(ChangeFeed.Source source, ChangeFeed.Page page, long reserved) {
+    long needed = page.changes().stream().mapToLong(this::encodedSize).sum();
+    if (!page.withheld() && memory.tryAdd(Math.max(0, needed - reserved), headroom)) {
+      memory.subtract(Math.max(0, reserved - needed));
+      arrivals.accept(new Arrival(source, page, needed));
+    } else {
+      memory.subtract(reserved);
+      fetch(source, Math.max(LARGE_PAGE_BYTES, needed));
+    }
+  }
+
+  private long encodedSize(Change change) {
+    return eventBytes
+        + Json.encodedSize(change.getKey())
+        + Json.encodedSize(change.getAfter().getValue());
+  }
+
+  private void failed(ChangeFeed.Source source, CapstanException cause) {
+    if (cause.failure() == Failure.OVERLOADED) {
+      fetchLater(source, 0);
+      return;
+    }
+    Supplier<ByteString> rethrow =
+        () -> {
+          throw cause;
+        };
+    arrivals.accept(new Arrival(source, new ChangeFeed.Page(List.of(), false, rethrow), 0));
+  }
+}

@@ -1,0 +1,78 @@
+package io.capstan.server.frontend.rest;
+
+import com.google.protobuf.ByteString;
+import io.capstan.protocol.TransactSteps;
+import io.capstan.server.frontend.http.BodyBuffer;
+import io.capstan.server.frontend.http.Response;
+import io.capstan.v1.CompareAndSetResult;
+import io.capstan.v1.DeleteResult;
+import io.capstan.v1.IncrementResult;
+import io.capstan.v1.Operation;
+import io.capstan.v1.Outcome;
+import io.capstan.v1.PutResult;
+import io.capstan.v1.Transact;
+import io.capstan.v1.TransactResult;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
+
+/** Conditional batches across shards and keyspaces. The gateway authorizes each step. */
+record TransactRoute(Call call, BulkWork work) {
+  CompletionStage<Response> serve() {
+    return work.compute(
+            call, () -> BatchParser.transaction(call.request.body(), call.keyspace().getName()))
+        .thenCompose(this::execute);
+  }
+
+  private CompletionStage<Response> execute(Operation transaction) {
+    List<Transact.Step> steps = transaction.getTransact().getStepsList();
+    call.reserve(transaction.getSerializedSize());
+    call.routeTo(steps.get(0).getKeyspace());
+    if (!TransactSteps.anyWrites(transaction.getTransact())) {
+      return work.readStrong(
+          call,
+          () ->
+              call.execute(transaction)
+                  .thenApply(outcome -> body -> response(steps, outcome, body)));
+    }
+    return call.write(transaction).thenApply(outcome -> response(steps, outcome, new BodyBuffer()));
+  }
+
+  private static Response response(List<Transact.Step> steps, Outcome outcome, BodyBuffer body) {
+    TransactResult result = outcome.getTransact();
+    if (!result.getApplied()) {
+      return Errors.conditionFailed("steps", result.getFailedStep());
+    }
+    List<Json.Fields> results =
+        IntStream.range(0, steps.size())
+            .mapToObj(i -> fields(steps.get(i), result.getResults(i)))
+            .toList();
+    return Json.response(
+        200,
+        json -> Json.objects(json, "results", results, (out, fields) -> fields.write(out)),
+        body);
+  }
+
+  private static Json.Fields fields(Transact.Step step, TransactResult.StepResult result) {
+    ByteString version = result.getVersion();
+    return switch (step.getKindCase()) {
+      case PUT -> Written.of(PutResult.newBuilder().setVersion(version).build());
+      case DELETE ->
+          Written.of(
+              DeleteResult.newBuilder()
+                  .setVersion(version)
+                  .setExisted(result.getExisted())
+                  .build());
+      case COMPARE_AND_SET ->
+          Written.of(
+              step.getCompareAndSet(),
+              CompareAndSetResult.newBuilder().setVersion(version).build());
+      case INCREMENT ->
+          Written.of(
+              IncrementResult.newBuilder().setVersion(version).setValue(result.getValue()).build());
+      case CHECK -> json -> Json.version(json, version);
+      case GET -> json -> Json.row(json, step.getGet().getKey(), result.getRow());
+      case KIND_NOT_SET -> throw new IllegalStateException("a step has no kind");
+    };
+  }
+}

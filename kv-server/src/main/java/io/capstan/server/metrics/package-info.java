@@ -1,9 +1,0 @@
-/**
- * The node's metrics. {@link io.capstan.server.metrics.Metric} declares them all, and
- * docs/metrics.md is generated from it. The rest of the server calls typed methods and never spells
- * out a metric name or label.
- */
-@NullMarked
-package io.capstan.server.metrics;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The driver of slice migrations between STRONG shards (protocols.md R12). */
-@NullMarked
-package io.capstan.server.migration;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,63 @@
+package io.capstan.server.node.config;
+
+import java.util.List;
+
+/**
+ * Memory and disk limits of the row stores.
+ *
+ * @param memtableBytes the size of a memtable
+ * @param blockCacheBytes the size of the block cache
+ * @param rowCacheBytes the size of the row cache, or 0 to disable it
+ * @param diskReservePercent the percentage of free disk space below which writes are rejected; the
+ *     reserve is larger if memtables and requests in flight need more
+ */
+public record StorageConfig(
+    long memtableBytes, long blockCacheBytes, long rowCacheBytes, int diskReservePercent) {
+  static final Setting<Long> MEMTABLE =
+      Setting.of(
+          "storage-memtable",
+          ValueTypes.bytes("1MiB", "4GiB"),
+          "64MiB",
+          "size of a memtable, which holds rows in memory until they are written to a file; at"
+              + " most 1/32 of the disk. A node has one store for STRONG and one for EVENTUAL"
+              + " keyspaces, and each fills one memtable while it writes out another",
+          "large enough for few, large files; small enough to replay after a crash");
+
+  static final Setting<Long> BLOCK_CACHE =
+      Setting.of(
+          "storage-block-cache",
+          ValueTypes.bytes("1MiB", "1TiB"),
+          "128MiB",
+          "memory for cached blocks of row files, with their indexes and filters; each of the two"
+              + " stores has its own cache",
+          "fits a small machine; on a larger one, give both caches together a third of the memory");
+
+  static final Setting<Long> ROW_CACHE =
+      Setting.of(
+          "storage-row-cache",
+          ValueTypes.bytes("0B", "1TiB"),
+          "128MiB",
+          "heap memory for recently used rows of both modes; at most an eighth of the maximum heap."
+              + " 0B disables the cache",
+          "holds about 350,000 rows of 100 bytes; a hit costs a fraction of a RocksDB lookup");
+  static final Setting<Integer> DISK_RESERVE =
+      Setting.of(
+          "storage-disk-reserve",
+          ValueTypes.percent(1, 50),
+          "5%",
+          "free disk space below which writes are refused with DISK_FULL. The reserve is never"
+              + " smaller than all memtables plus limit-in-flight-bytes, or than a quarter of the"
+              + " disk if that is less",
+          "compaction and the Raft logs need free space to recover from a full disk");
+
+  static final Section SECTION =
+      new Section("Storage", List.of(MEMTABLE, BLOCK_CACHE, ROW_CACHE, DISK_RESERVE), List.of());
+
+  static StorageConfig of(Values values) {
+    return new StorageConfig(
+        values.get(MEMTABLE),
+        values.get(BLOCK_CACHE),
+        values.get(ROW_CACHE),
+        values.get(DISK_RESERVE));
+  }
+}

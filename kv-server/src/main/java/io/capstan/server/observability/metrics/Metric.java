@@ -1,0 +1,548 @@
+package io.capstan.server.observability.metrics;
+
+/** The catalog of all metrics, which are named {@code capstan_<area>_<what>_<unit>}. */
+public enum Metric {
+  CLIENT_REQUESTS(
+      "capstan_client_requests_total",
+      Kind.COUNTER,
+      Labels.OUTCOME,
+      "requests that clients sent to this node, each counted once with the outcome that its client saw"),
+  REQUEST_DURATION(
+      "capstan_request_duration_seconds",
+      Kind.TIMER,
+      Labels.REQUEST,
+      "time from receiving an operation to its outcome, whether it succeeded or failed"),
+  REQUEST_REFUSED(
+      "capstan_request_refused_total",
+      Kind.COUNTER,
+      Labels.REQUEST,
+      "client requests that failed or were rejected, and definitely did not take effect"),
+  REQUEST_UNKNOWN(
+      "capstan_request_unknown_total",
+      Kind.COUNTER,
+      Labels.REQUEST,
+      "client requests that failed but may have taken effect"),
+  REQUEST_IN_FLIGHT(
+      "capstan_request_in_flight_bytes",
+      Kind.GAUGE,
+      Labels.NONE,
+      "total request size of all unanswered operations"),
+  REQUEST_LIMIT(
+      "capstan_request_limit_operations",
+      Kind.GAUGE,
+      Labels.NONE,
+      "the node's limit on concurrent operations; below 65,536 while they exceed limit-latency"),
+  REQUEST_COALESCED(
+      "capstan_request_coalesced_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "unpacked STRONG gets that were answered by the lookup of another get of the same key"),
+  REQUEST_FORWARDED(
+      "capstan_request_forwarded_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "attempts of unary gRPC, HTTP and etcd requests that this node forwarded to another"),
+  REQUEST_RELAYED(
+      "capstan_request_relayed_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "operations that this node relayed because their slices had migrated to another shard"),
+  REQUEST_HOTTEST_KEY(
+      "capstan_request_hottest_key_rate",
+      Kind.GAUGE,
+      Labels.NONE,
+      "requests per second for the hottest key of the last 5 s; kv admin hot names it"),
+  REQUEST_OVER_RATE(
+      "capstan_request_over_rate_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "operations that were refused for limit-key-rate or limit-keyspace-rates"),
+
+  BATCH_OPERATIONS(
+      "capstan_batch_size_operations",
+      Kind.SUMMARY,
+      Labels.NONE,
+      "operations per log entry; if it stays near 1 under load, batching does not work"),
+  BATCH_BYTES("capstan_batch_size_bytes", Kind.SUMMARY, Labels.NONE, "size of a log entry"),
+  BATCH_QUEUED(
+      "capstan_batch_queued_operations",
+      Kind.GAUGE,
+      Labels.NONE,
+      "writes that wait for a log entry, in all shards"),
+
+  READ_ROUNDS(
+      "capstan_read_rounds_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "term checks: rounds in which a leader asks a majority to confirm it for STRONG reads"),
+  READ_ROUNDS_FAILED(
+      "capstan_read_rounds_failed_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "term checks that no majority confirmed in time"),
+  READ_ROUND_READS(
+      "capstan_read_round_reads",
+      Kind.SUMMARY,
+      Labels.NONE,
+      "STRONG reads that share one term check"),
+
+  RAFT_ENTRIES(
+      "capstan_raft_applied_entries_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "log entries applied by this node's replicas"),
+  RAFT_LEADER(
+      "capstan_raft_leader_groups", Kind.GAUGE, Labels.NONE, "Raft groups that this node leads"),
+  RAFT_LEADERLESS(
+      "capstan_raft_leaderless_groups",
+      Kind.GAUGE,
+      Labels.NONE,
+      "Raft groups of this node's replicas whose leader is not known; alert if it stays above 0"),
+  RAFT_FAILED(
+      "capstan_raft_failed_groups",
+      Kind.GAUGE,
+      Labels.NONE,
+      "Raft groups whose replica on this node has stopped; alert if it stays above 0"),
+  RAFT_LAG(
+      "capstan_raft_applied_lag_entries",
+      Kind.GAUGE,
+      Labels.NONE,
+      "log entries committed but not yet applied on this node, in the shard that lags most"),
+  RAFT_TIME_AHEAD(
+      "capstan_raft_time_ahead_seconds",
+      Kind.GAUGE,
+      Labels.NONE,
+      "the largest lead of a STRONG shard's time over the clocks; TTLs and leases are paused for"
+          + " that long, or until kv admin clock --reset"),
+  RAFT_LOG(
+      "capstan_raft_log_bytes",
+      Kind.GAUGE,
+      Labels.NONE,
+      "disk space that the Raft logs of this node's shards take"),
+  RAFT_COPYING(
+      "capstan_raft_copying_shards",
+      Kind.GAUGE,
+      Labels.NONE,
+      "shards for which this node is fetching a snapshot from another node"),
+  CLUSTER_EPOCH(
+      "capstan_cluster_known_epoch",
+      Kind.GAUGE,
+      Labels.NONE,
+      "epoch of the cluster metadata known to this node; increases with every change"),
+  MOVES_LEFT(
+      "capstan_cluster_moves_left",
+      Kind.GAUGE,
+      Labels.NONE,
+      "Raft groups and slices that have not reached their planned placement"),
+  MIGRATIONS_LEFT(
+      "capstan_cluster_migrations_left",
+      Kind.GAUGE,
+      Labels.NONE,
+      "unfinished migrations of slices between STRONG shards"),
+  MIGRATION_BYTES(
+      "capstan_migration_copied_bytes_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "bytes that this node has sent to other shards in splits and merges"),
+  MIGRATION_ATTEMPTS(
+      "capstan_migration_attempts_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "attempts to migrate slices that this node has started; a failure or a new leader causes another"),
+  TRANSACTION_COMMITS(
+      "capstan_transaction_commits_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "successful transactions, including batches and multi-gets across shards, that this node coordinated"),
+  TRANSACTION_CONFLICTS(
+      "capstan_transaction_conflicts_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "transactions that had no effect because a condition failed, usually because a row changed after it was read"),
+  TRANSACTION_ABORTS(
+      "capstan_transaction_aborts_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "attempts to commit across shards that were aborted because of a lock or an error"),
+  TRANSACTION_LOCK_WAITS(
+      "capstan_transaction_lock_waits_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "times that a request waited for the locks of a transaction"),
+  TRANSACTION_RECOVERIES(
+      "capstan_transaction_recoveries_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "attempts to finish or abort a transaction that its coordinator left unfinished"),
+  TRANSACTION_INTENTS(
+      "capstan_transaction_pending_intents",
+      Kind.GAUGE,
+      Labels.NONE,
+      "prepared transactions that hold locks on this node's replicas"),
+  COPIED(
+      "capstan_cluster_copied_bytes_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "bytes that this node has received in snapshot and slice transfers"),
+  RAFT_DIFFERENCES(
+      "capstan_raft_differing_replicas_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "comparisons in which this node's replica of a shard differed from the others; alert on any"),
+  RAFT_UNREADABLE(
+      "capstan_raft_unreadable_replicas_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "comparisons in which this node could not read its replica of a shard; alert on any"),
+  RAFT_DAMAGED(
+      "capstan_raft_damaged_boolean",
+      Kind.GAUGE,
+      Labels.NONE,
+      "1 while the STRONG store has a file that has failed its checksum, else 0"),
+  SESSIONS(
+      "capstan_session_open_sessions",
+      Kind.GAUGE,
+      Labels.NONE,
+      "client sessions remembered for retries, in all shards"),
+  WATCHES_WAITING(
+      "capstan_watch_waiting_requests",
+      Kind.GAUGE,
+      Labels.NONE,
+      "watch requests waiting for a change in STRONG shards; a client's identical watches share one request"),
+
+  WATCH_CHANGES(
+      "capstan_watch_sent_changes_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "changes sent to watching clients; one client fetches a change once for all its equal watches"),
+  WATCH_COMPACTED(
+      "capstan_watch_compacted_requests_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "watch requests that failed because the history no longer has their revision"),
+  LEASE_GRANTS(
+      "capstan_lease_grants_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "successful requests to grant a lease"),
+  LEASE_RENEWALS(
+      "capstan_lease_renewals_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "successful requests to renew a lease"),
+  LEASE_LATE_RENEWALS(
+      "capstan_lease_late_renewals_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "requests to renew a lease that had already ended, and with it any lock that it held"),
+  LEASE_REVOCATIONS(
+      "capstan_lease_revocations_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "successful requests to revoke a lease"),
+  LEASE_EXPIRATIONS(
+      "capstan_lease_expirations_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "leases that expired; each replica counts them, also when it replays its log"),
+  ETCD_CALLS(
+      "capstan_etcd_calls_total",
+      Kind.COUNTER,
+      Labels.METHOD_AND_CODE,
+      "completed calls and streams of the etcd API"),
+  ETCD_DURATION(
+      "capstan_etcd_call_duration_seconds",
+      Kind.TIMER,
+      Labels.METHOD,
+      "duration of unary calls of the etcd API; Lock and Campaign include their wait"),
+  ETCD_OPEN_CALLS(
+      "capstan_etcd_open_calls",
+      Kind.GAUGE,
+      Labels.NONE,
+      "calls and streams of the etcd API that are in progress"),
+  ETCD_WATCHERS(
+      "capstan_etcd_open_watchers",
+      Kind.GAUGE,
+      Labels.NONE,
+      "watchers on all Watch streams of the etcd API"),
+  FRAMES_DROPPED(
+      "capstan_request_dropped_frames_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "request frames that were dropped as duplicates, or as older than the replay window"),
+
+  ACCESS_REFUSED(
+      "capstan_access_refused_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "calls refused for their certificate, token or role; audit.log has them"),
+
+  PEER_HELLO_FAILURES(
+      "capstan_peer_hello_failures_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "failed or refused handshakes (Hello) with other nodes"),
+
+  EVENTUAL_REACHABLE(
+      "capstan_eventual_reachable_peers",
+      Kind.GAUGE,
+      Labels.NONE,
+      "other nodes whose replicas answer this node"),
+  EVENTUAL_HINTS(
+      "capstan_eventual_hints_rows",
+      Kind.GAUGE,
+      Labels.NONE,
+      "hints: rows kept for replicas that could not store them"),
+  EVENTUAL_HINTS_BYTES(
+      "capstan_eventual_hints_bytes",
+      Kind.GAUGE,
+      Labels.NONE,
+      "size of the hints, counting keys and values"),
+  EVENTUAL_HINTS_DROPPED(
+      "capstan_eventual_hints_dropped_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "rows that could not be kept as hints and are left to anti-entropy"),
+  EVENTUAL_INCOMPLETE(
+      "capstan_eventual_incomplete_boolean",
+      Kind.GAUGE,
+      Labels.NONE,
+      "1 while this node may lack rows that it acknowledged and is excluded from quorums, else 0"),
+  EVENTUAL_DAMAGED(
+      "capstan_eventual_damaged_boolean",
+      Kind.GAUGE,
+      Labels.NONE,
+      "1 while a file of EVENTUAL rows has failed its checksum and awaits repair, else 0"),
+  EVENTUAL_FILE_REPAIRS(
+      "capstan_eventual_file_repairs_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "repairs in which this node replaced corrupt files by copying their readable rows"),
+  EVENTUAL_STAMP_CONFLICTS(
+      "capstan_eventual_stamp_conflicts_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "rows that arrived with the stamp of a different row, which only a faulty client sends"),
+  EVENTUAL_COMPARED_ROWS(
+      "capstan_eventual_compared_rows_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "missing or outdated rows that anti-entropy found and repaired"),
+  EVENTUAL_COMPARED_BYTES(
+      "capstan_eventual_compared_bytes_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "size of this node's anti-entropy and rebuild messages, including copied rows; each message"
+          + " is counted by the requesting node"),
+  EVENTUAL_COMPARISONS_FAILED(
+      "capstan_eventual_comparisons_failed_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "slices that could not be compared with another node and will be retried"),
+  EVENTUAL_UNCOMPARED_SLICES(
+      "capstan_eventual_uncompared_slices",
+      Kind.GAUGE,
+      Labels.PEER,
+      "slices that are due to be compared with the peer, counted once per keyspace. Of two nodes,"
+          + " the one with the lower ID reports, once it has reached the other"),
+  EVENTUAL_AGREEMENT_AGE(
+      "capstan_eventual_agreement_age_seconds",
+      Kind.GAUGE,
+      Labels.PEER,
+      "the longest time that a slice has gone without a comparison with the peer, since this node"
+          + " first reached it; normally up to eventual-compare-interval"),
+  EVENTUAL_DELETED_ROWS(
+      "capstan_eventual_deleted_rows", Kind.GAUGE, Labels.NONE, "tombstones on this node"),
+  EVENTUAL_PURGED_ROWS(
+      "capstan_eventual_purged_rows_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "tombstones and expired rows removed by tombstone GC"),
+  EVENTUAL_PURGE_DELAY(
+      "capstan_eventual_purge_delay_seconds",
+      Kind.GAUGE,
+      Labels.NONE,
+      "how long the oldest tombstone, expired row or unfolded CRDT has been eligible for GC; a"
+          + " node that is down blocks GC of its slices"),
+  EVENTUAL_OLD_ROWS_REFUSED(
+      "capstan_eventual_old_rows_refused_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "late rows refused because they could have resurrected deleted data"),
+  EVENTUAL_FOLD_FAILURES(
+      "capstan_eventual_fold_failures_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "attempts to fold a CRDT that failed and will be retried"),
+  EVENTUAL_STALENESS(
+      "capstan_eventual_staleness_seconds",
+      Kind.TIMER,
+      Labels.KEYSPACE,
+      "age of the latest write that a get missed, for gets that were checked against all replicas;"
+          + " 0 if it returned the latest row"),
+  EVENTUAL_CONFLICTS(
+      "capstan_eventual_conflicts_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "writes overwritten by a concurrent write and recorded in the conflict journal"),
+  EVENTUAL_CONFLICTS_EVICTED(
+      "capstan_eventual_conflicts_evicted_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "overwritten writes evicted from the conflict journal; alert if none may be lost"
+          + " permanently"),
+  CLOCK_SKEW(
+      "capstan_clock_skew_millis",
+      Kind.GAUGE,
+      Labels.NONE,
+      "how far this node's clock is ahead of most nodes' clocks; negative if behind"),
+  STAMP_SKEW(
+      "capstan_stamp_skew_millis",
+      Kind.GAUGE,
+      Labels.NONE,
+      "how far the last write's timestamp was ahead of this node's clock; negative if behind"),
+  CLOCK_SKEW_REFUSED(
+      "capstan_clock_skew_refused_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "requests refused because their timestamp or this node's clock was too far off"),
+
+  ROW_CACHE_LOOKUPS(
+      "capstan_row_cache_lookups_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "lookups in the row cache, by reads and by writes that need the previous row"),
+  ROW_CACHE_MISSES(
+      "capstan_row_cache_misses_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "lookups in the row cache that had to read RocksDB"),
+  ROW_CACHE_BYTES(
+      "capstan_row_cache_used_bytes",
+      Kind.GAUGE,
+      Labels.NONE,
+      "approximate heap usage of the row cache; see storage-row-cache"),
+
+  DISK_FREE("capstan_disk_free_bytes", Kind.GAUGE, Labels.NONE, "free space on the node's disk"),
+  DISK_TOTAL("capstan_disk_size_bytes", Kind.GAUGE, Labels.NONE, "size of the node's disk"),
+  DISK_RECLAIMABLE(
+      "capstan_disk_reclaimable_bytes",
+      Kind.GAUGE,
+      Labels.NONE,
+      "estimated space of deleted data that awaits compaction, including dropped keyspaces and hints"),
+  KEYSPACE_LIVE(
+      "capstan_keyspace_live_bytes",
+      Kind.GAUGE,
+      Labels.KEYSPACE,
+      "estimated space of the keyspace on this node, without its reclaimable bytes"),
+  KEYSPACE_RECLAIMABLE(
+      "capstan_keyspace_reclaimable_bytes",
+      Kind.GAUGE,
+      Labels.KEYSPACE,
+      "estimated space of the keyspace's deleted data that awaits compaction on this node"),
+  SHARD_LIVE(
+      "capstan_shard_live_bytes",
+      Kind.GAUGE,
+      Labels.SHARD,
+      "estimated size of this node's replica of the STRONG shard, without deleted rows"),
+  SHARD_REQUESTS(
+      "capstan_shard_request_rate",
+      Kind.GAUGE,
+      Labels.SHARD,
+      "keys of the STRONG shard read or written per second through this node, in the last 5 s"),
+  DISK_STALLED(
+      "capstan_disk_stalled_boolean",
+      Kind.GAUGE,
+      Labels.NONE,
+      "1 from a disk write that takes 2 s until the disk has recovered, else 0"),
+  DISK_REFUSING(
+      "capstan_disk_refusing_boolean",
+      Kind.GAUGE,
+      Labels.NONE,
+      "1 while writes are refused because the disk is too full, else 0"),
+
+  TLS_REMAINING(
+      "capstan_tls_certificate_remaining_seconds",
+      Kind.GAUGE,
+      Labels.NONE,
+      "time until the node's certificate or one of its issuers expires; +Inf without TLS"),
+  TLS_RELOAD_REJECTED(
+      "capstan_tls_reload_rejected_boolean",
+      Kind.GAUGE,
+      Labels.NONE,
+      "1 while the certificate files on disk are unusable and the previous ones are in use, else 0"),
+
+  JVM_HEAP_USED("capstan_jvm_heap_used_bytes", Kind.GAUGE, Labels.NONE, "used heap memory"),
+  JVM_HEAP_MAX("capstan_jvm_heap_max_bytes", Kind.GAUGE, Labels.NONE, "maximum heap size"),
+  JVM_DIRECT_USED(
+      "capstan_jvm_direct_used_bytes",
+      Kind.GAUGE,
+      Labels.NONE,
+      "memory in direct buffers, which the network and the Raft logs use"),
+  JVM_THREADS("capstan_jvm_live_threads", Kind.GAUGE, Labels.NONE, "live threads"),
+  JVM_GC(
+      "capstan_jvm_gc_seconds_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "time spent in garbage collection, by all collectors"),
+  JVM_COMPILATION(
+      "capstan_jvm_compilation_seconds_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "time spent in JIT compilation; requests are slower while it grows quickly after a start");
+
+  public enum Kind {
+    /** A monotonic count that is 0 when the node starts. */
+    COUNTER,
+    /** A value sampled at scrape time. */
+    GAUGE,
+    /** A distribution of durations: buckets, count, sum, and a recent {@code …_max}. */
+    TIMER,
+    /** A distribution of sizes: count, sum, and a recent {@code …_max}. */
+    SUMMARY
+  }
+
+  public enum Labels {
+    NONE,
+    /** The operation, level and keyspace labels. */
+    REQUEST,
+    KEYSPACE,
+    SHARD,
+    /** The peer label, which names another member of the cluster. */
+    PEER,
+    /** The api, keyspace, outcome and code labels. */
+    OUTCOME,
+    /** The method label, which names a gRPC method. */
+    METHOD,
+    /** The method label and the gRPC status code. */
+    METHOD_AND_CODE
+  }
+
+  private final String fullName;
+  private final Kind kind;
+  private final Labels labels;
+  private final String doc;
+
+  Metric(String fullName, Kind kind, Labels labels, String doc) {
+    this.fullName = fullName;
+    this.kind = kind;
+    this.labels = labels;
+    this.doc = doc;
+  }
+
+  public String fullName() {
+    return fullName;
+  }
+
+  public Kind kind() {
+    return kind;
+  }
+
+  public Labels labels() {
+    return labels;
+  }
+
+  public String doc() {
+    return doc;
+  }
+}

@@ -1,8 +1,0 @@
-/**
- * Anti-entropy: repairs replicas that differ, and rebuilds a replica that lost rows. Start with
- * {@code AntiEntropy}.
- */
-@NullMarked
-package io.capstan.server.replication.quorum.antientropy;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Records the results of merges: the change feeds for watches, and the journal of conflicts. */
-@NullMarked
-package io.capstan.server.replication.quorum.feed;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Hinted handoff: stores the writes that a replica missed, and delivers them when it returns. */
-@NullMarked
-package io.capstan.server.replication.quorum.hints;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Merkle trees over the rows of a slice, with which anti-entropy finds differing ranges. */
-@NullMarked
-package io.capstan.server.replication.quorum.merkle;
-
-import org.jspecify.annotations.NullMarked;

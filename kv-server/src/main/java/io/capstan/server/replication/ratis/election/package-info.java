@@ -1,8 +1,0 @@
-/**
- * Additions to Ratis's elections: a precise timer, early elections when the leader's process is
- * gone, and votes during a membership change.
- */
-@NullMarked
-package io.capstan.server.replication.ratis.election;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * The Ratis server that hosts all Raft groups of a node: it opens them, reopens them after failures
- * and purges their logs. Start with {@code RaftHost}.
- */
-@NullMarked
-package io.capstan.server.replication.ratis.host;
-
-import org.jspecify.annotations.NullMarked;

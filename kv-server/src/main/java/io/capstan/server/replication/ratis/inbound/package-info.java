@@ -1,5 +1,0 @@
-/** The delivery of peers' requests to Ratis, with guards for those that it would mishandle. */
-@NullMarked
-package io.capstan.server.replication.ratis.inbound;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The files of Raft logs: their directories, integrity checks, purging and offline repair. */
-@NullMarked
-package io.capstan.server.replication.ratis.storage;
-
-import org.jspecify.annotations.NullMarked;

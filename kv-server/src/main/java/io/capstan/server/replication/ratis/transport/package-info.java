@@ -1,5 +1,0 @@
-/** The transport that carries the messages of all Raft groups over one stream per peer. */
-@NullMarked
-package io.capstan.server.replication.ratis.transport;
-
-import org.jspecify.annotations.NullMarked;

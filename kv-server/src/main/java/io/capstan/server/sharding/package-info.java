@@ -1,5 +1,0 @@
-/** The planning of shard splits and merges, at an operator's request or by policy. */
-@NullMarked
-package io.capstan.server.sharding;
-
-import org.jspecify.annotations.NullMarked;

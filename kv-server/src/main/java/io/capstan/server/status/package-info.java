@@ -1,5 +1,0 @@
-/** A node's readiness and status, and the administrative operations on its local replicas. */
-@NullMarked
-package io.capstan.server.status;
-
-import org.jspecify.annotations.NullMarked;

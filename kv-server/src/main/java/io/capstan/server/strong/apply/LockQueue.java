@@ -1,0 +1,230 @@
+package io.capstan.server.strong.apply;
+
+import io.capstan.log.v1.AttemptId;
+import io.capstan.log.v1.Intent;
+import io.capstan.server.core.transaction.Claim;
+import io.capstan.server.core.transaction.ClaimIndex;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A replica's intents, and the requests that wait for them (protocols.md R22, R23).
+ *
+ * <p>An intent is listed from before its entry's rows are visible until after its own writes are.
+ * Reads rely on that. Writes are checked again when they are applied, and queue here only for
+ * fairness: a prepare also waits for all conflicting requests that arrived before it.
+ *
+ * <p>Thread-safe. Futures may complete on the apply thread, so dependent work needs an executor.
+ */
+public final class LockQueue {
+  /** The value of {@link #stamp} while there are intents. */
+  private static final long BUSY = -1;
+
+  // Guarded by this.
+  private final Map<AttemptId, Held> byAttempt = new HashMap<>();
+  private final ClaimIndex<Held> intents = new ClaimIndex<>();
+  private final ClaimIndex<Turn> turns = new ClaimIndex<>();
+
+  private CompletableFuture<Boolean> nextFlush = new CompletableFuture<>();
+
+  private final AtomicLong updates = new AtomicLong();
+  private volatile int count;
+
+  private static final class Held {
+    final Intent intent;
+    final Claim claim;
+    final CompletableFuture<@Nullable Void> resolved = new CompletableFuture<>();
+    boolean overdue;
+    boolean awaited;
+
+    Held(Intent intent) {
+      this.intent = intent;
+      this.claim = Claim.of(intent);
+    }
+
+    CompletableFuture<?> await() {
+      awaited = true;
+      return overdue ? CompletableFuture.failedFuture(new TimeoutException()) : resolved;
+    }
+  }
+
+  /** Returns the number of intents. */
+  public int count() {
+    return count;
+  }
+
+  /** Starts an optimistic read, which must be validated with {@link #isFreeSince}. */
+  public long stamp() {
+    long before = updates.get();
+    return count == 0 ? before : BUSY;
+  }
+
+  /** Returns true if there has been no intent at all since the stamp was taken. */
+  public boolean isFreeSince(long stamp) {
+    return updates.get() == stamp;
+  }
+
+  public synchronized boolean has(AttemptId attempt) {
+    return byAttempt.containsKey(attempt);
+  }
+
+  public synchronized List<Intent> intents() {
+    return byAttempt.values().stream().map(held -> held.intent).toList();
+  }
+
+  public synchronized boolean blocks(Claim claim) {
+    return !intents.conflicts(claim).isEmpty();
+  }
+
+  /** Returns a future for the resolution of the conflicting intents at or below a log index. */
+  public synchronized CompletableFuture<?> resolved(Claim claim, long index) {
+    return allOf(
+        intents.conflicts(claim).stream()
+            .filter(held -> held.intent.getIndex() <= index)
+            .map(Held::await));
+  }
+
+  /**
+   * Makes requests fail fast on an intent, so that they do not hold up the prepares behind them.
+   */
+  public synchronized void markOverdue(AttemptId attempt) {
+    Held held = byAttempt.get(attempt);
+    if (held != null) {
+      held.overdue = true;
+    }
+  }
+
+  /**
+   * Returns a future for the time to resolve an intent: now if a request waits for it, or else the
+   * next {@link #flush}.
+   */
+  public synchronized CompletableFuture<Boolean> whenNeeded(AttemptId attempt) {
+    Held held = byAttempt.get(attempt);
+    return held == null || held.awaited || !turns.conflicts(held.claim).isEmpty()
+        ? CompletableFuture.completedFuture(true)
+        : nextFlush.copy();
+  }
+
+  /** Submits the deferred resolutions, because a request is about to write an entry or to wait. */
+  public void flush() {
+    CompletableFuture<Boolean> due;
+    synchronized (this) {
+      due = nextFlush;
+      nextFlush = new CompletableFuture<>();
+    }
+    due.complete(true);
+  }
+
+  /** Queues a request, which must close its turn when it is done. */
+  public synchronized Turn enter(Claim claim, boolean isPrepare) {
+    Turn turn =
+        new Turn(
+            claim,
+            allOf(
+                isPrepare
+                    ? turns.conflicts(claim).stream().map(earlier -> earlier.closed)
+                    : Stream.empty()));
+    turns.add(turn, claim);
+    return turn;
+  }
+
+  /** Lists an intent, which replaces an earlier one of the same attempt in {@link #byAttempt}. */
+  private void add(Intent intent) {
+    Held held = new Held(intent);
+    byAttempt.put(intent.getAttempt(), held);
+    intents.add(held, held.claim);
+    turns.conflicts(held.claim).forEach(turn -> turn.overtaken = true);
+  }
+
+  /**
+   * Lists the new intents, runs the write that stores the changes, and then releases the old
+   * intents.
+   */
+  void update(Map<AttemptId, Optional<Intent>> changes, Runnable write) {
+    List<Held> old;
+    synchronized (this) {
+      old = changes.keySet().stream().map(byAttempt::get).filter(Objects::nonNull).toList();
+      changes.values().forEach(intent -> intent.ifPresent(this::add));
+      count = byAttempt.size();
+      updates.incrementAndGet();
+    }
+    write.run();
+    synchronized (this) {
+      for (Held held : old) {
+        byAttempt.remove(held.intent.getAttempt(), held);
+        intents.remove(held, held.claim);
+      }
+      count = byAttempt.size();
+    }
+    old.forEach(held -> held.resolved.complete(null));
+  }
+
+  private static CompletableFuture<?> allOf(Stream<? extends CompletableFuture<?>> futures) {
+    return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new));
+  }
+
+  /** A request's place in the queue. */
+  public final class Turn implements AutoCloseable {
+    private final Claim claim;
+    private final CompletableFuture<?> earlier;
+    private final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
+    private volatile boolean overtaken;
+    private volatile boolean waited;
+
+    private Turn(Claim claim, CompletableFuture<?> earlier) {
+      this.claim = claim;
+      this.earlier = earlier;
+    }
+
+    /**
+     * Returns null if the request may run now, or else a future after which to ask again. The
+     * future fails if waiting is futile.
+     */
+    public @Nullable CompletableFuture<?> obstacle() {
+      synchronized (LockQueue.this) {
+        overtaken = false;
+        Set<Held> blockers = intents.conflicts(claim);
+        if (blockers.stream().anyMatch(held -> held.overdue)) {
+          return CompletableFuture.failedFuture(new TimeoutException());
+        }
+        waited = waited || !earlier.isDone() || !blockers.isEmpty();
+        if (!earlier.isDone()) {
+          return earlier.copy();
+        }
+        return blockers.isEmpty() ? null : allOf(blockers.stream().map(held -> held.resolved));
+      }
+    }
+
+    /**
+     * Returns true if a conflicting intent has appeared since the last call of {@link #obstacle}.
+     */
+    public boolean wasOvertaken() {
+      return overtaken;
+    }
+
+    public LockQueue queue() {
+      return LockQueue.this;
+    }
+
+    public boolean hasWaited() {
+      return waited;
+    }
+
+    @Override
+    public void close() {
+      synchronized (LockQueue.this) {
+        turns.remove(this, claim);
+      }
+      closed.complete(null);
+    }
+  }
+}

@@ -1,0 +1,266 @@
+package io.capstan.server.strong.apply;
+
+import com.google.protobuf.ByteString;
+import io.capstan.log.v1.DeleteRange;
+import io.capstan.server.core.Effect;
+import io.capstan.server.core.Row;
+import io.capstan.server.core.Rows;
+import io.capstan.server.core.history.Records;
+import io.capstan.server.storage.RowCodec;
+import io.capstan.server.storage.RowKey;
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.RowStore.Entry;
+import io.capstan.server.storage.RowStore.PageLimit;
+import io.capstan.server.storage.ShardKeys;
+import io.capstan.server.strong.apply.RowReader.ScanRange;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A shard's rows while an entry is being applied: the stored rows overlaid with the entry's changes
+ * so far. The changes reach the store only through {@link #addTo}.
+ *
+ * <p>The {@link ExpiryIndex} is updated together with the rows. Confined to the apply thread.
+ */
+final class PendingRows implements Rows {
+  /**
+   * The per-row byte budget of a range deletion. Rows are read before they are deleted, so fewer
+   * large rows are deleted at a time.
+   */
+  private static final int REMOVED_ROW_BYTES = 4096;
+
+  private final RowStore store;
+  private final ShardKeys keys;
+  private final ExpiryIndex index;
+  private final boolean repeatsExpiry;
+  // Never contains Effect.None.
+  private final Map<RowKey, Effect> effects = new LinkedHashMap<>();
+  // The stored expiry of each row read so far; 0 if the row is absent or never expires.
+  private final Map<RowKey, Long> storedExpiries = new HashMap<>();
+  private final List<RowKey> droppedPrefixes = new ArrayList<>();
+  // Histories and idempotency keys, by key prefix.
+  private final Map<RowKey, PendingRecords> records = new HashMap<>();
+
+  PendingRows(RowStore store, ShardKeys keys, ExpiryIndex index, boolean repeatsExpiry) {
+    this.store = store;
+    this.keys = keys;
+    this.index = index;
+    this.repeatsExpiry = repeatsExpiry;
+  }
+
+  @Override
+  public @Nullable Row get(int keyspaceIncarnation, ByteString key) {
+    RowKey rowKey = keys.row(keyspaceIncarnation, key);
+    Effect effect = effects.get(rowKey);
+    if (effect != null) {
+      return effect instanceof Effect.Store stored ? stored.row() : null;
+    }
+    return read(rowKey);
+  }
+
+  private @Nullable Row read(RowKey rowKey) {
+    byte[] diskKey = rowKey.toBytes();
+    byte[] value = store.get(diskKey);
+    Row row = value == null ? null : RowCodec.decode(diskKey, value);
+    storedExpiries.put(rowKey, row == null ? 0 : row.expiryMillis());
+    return row;
+  }
+
+  @Override
+  public void change(int keyspaceIncarnation, ByteString key, Effect effect) {
+    if (!(effect instanceof Effect.None)) {
+      effects.put(keys.row(keyspaceIncarnation, key), effect);
+    }
+  }
+
+  @Override
+  public void expire(long shardTimeMillis, int rowsMax) {
+    for (RowKey indexKey : index.takeDue(store, shardTimeMillis, rowsMax)) {
+      RowKey rowKey = keys.row(indexKey.keyspaceIncarnation(), ShardKeys.userKeyOf(indexKey));
+      long expiryMillis = ShardKeys.expiryMillisOf(indexKey);
+      if (storedExpiry(rowKey) != expiryMillis) {
+        throw new IllegalStateException(
+            "the expiry index says that "
+                + rowKey
+                + " expires at "
+                + expiryMillis
+                + ", but the row does not match");
+      }
+      effects.put(rowKey, Effect.REMOVE);
+    }
+  }
+
+  @Override
+  public Removed removeRange(
+      int keyspaceIncarnation,
+      DeleteRange range,
+      Predicate<ByteString> filter,
+      long shardTimeMillis,
+      int rowsMax) {
+    ScanRange keysWanted =
+        new ScanRange(keyspaceIncarnation, range.getPrefix(), range.getStart(), range.getEnd());
+    byte[] from = ShardRows.firstKey(keys, keysWanted);
+    byte[] end = ShardRows.endKey(keys, keysWanted);
+    byte[] to = readRange(from, end, filter, rowsMax);
+    long live = 0;
+    for (Map.Entry<RowKey, Effect> effect : effects.entrySet()) {
+      if (isWithin(effect.getKey().toBytes(), from, to) && filter.test(effect.getKey().rest())) {
+        boolean isRow =
+            effect.getValue() instanceof Effect.Store stored
+                && stored.row().isLiveAt(shardTimeMillis);
+        live += isRow ? 1 : 0;
+        effect.setValue(Effect.REMOVE);
+      }
+    }
+    return new Removed(live, Arrays.equals(to, end) ? ByteString.EMPTY : RowKey.parse(to).rest());
+  }
+
+  /**
+   * Loads the first stored rows of a range into the overlay, except those that the entry has
+   * already changed.
+   *
+   * @return the first key that was not loaded
+   */
+  private byte[] readRange(byte[] from, byte[] to, Predicate<ByteString> filter, int rowsMax) {
+    long bytesMax = (long) rowsMax * REMOVED_ROW_BYTES;
+    try (RowStore.View view = store.snapshot()) {
+      int rows = 0;
+      long bytes = 0;
+      for (Entry entry : view.entries(from, to, new PageLimit(rowsMax + 1, bytesMax))) {
+        if (rows == rowsMax || bytes >= bytesMax) {
+          return entry.key();
+        }
+        RowKey rowKey = RowKey.parse(entry.key());
+        if (filter.test(rowKey.rest())) {
+          Row row = RowCodec.decode(entry.key(), entry.value());
+          storedExpiries.put(rowKey, row.expiryMillis());
+          effects.putIfAbsent(rowKey, new Effect.Store(row));
+        }
+        rows++;
+        bytes += entry.value().length;
+      }
+    }
+    return to;
+  }
+
+  private static boolean isWithin(byte[] key, byte[] from, byte[] to) {
+    return Arrays.compareUnsigned(key, from) >= 0 && Arrays.compareUnsigned(key, to) < 0;
+  }
+
+  @Override
+  public Records.Writable history(int keyspaceIncarnation) {
+    return records(keys.history(keyspaceIncarnation, ByteString.EMPTY));
+  }
+
+  @Override
+  public Records.Writable idempotency(int keyspaceIncarnation) {
+    return records(keys.idempotency(keyspaceIncarnation));
+  }
+
+  private PendingRecords records(RowKey prefix) {
+    return records.computeIfAbsent(
+        prefix, unused -> new PendingRecords(new StoredRecords(new LiveView(store), prefix)));
+  }
+
+  /** Drops a keyspace. It must not be accessed afterward, because the store still has its rows. */
+  @Override
+  public void drop(int keyspaceIncarnation) {
+    effects.keySet().removeIf(rowKey -> rowKey.keyspaceIncarnation() == keyspaceIncarnation);
+    droppedPrefixes.add(keys.row(keyspaceIncarnation, ByteString.EMPTY));
+    dropRecords(keys.history(keyspaceIncarnation, ByteString.EMPTY));
+    dropRecords(keys.idempotency(keyspaceIncarnation));
+    if (index.has(keyspaceIncarnation)) {
+      droppedPrefixes.add(keys.expiries(keyspaceIncarnation));
+      index.drop(keyspaceIncarnation);
+    }
+  }
+
+  private void dropRecords(RowKey prefix) {
+    records.remove(prefix);
+    if (new LiveView(store).entries(prefix, PageLimit.FIRST).iterator().hasNext()) {
+      droppedPrefixes.add(prefix);
+    }
+  }
+
+  /** Returns true if the entry removes a row, or stores one that will expire. */
+  boolean removesRows() {
+    for (Effect effect : effects.values()) {
+      if (!(effect instanceof Effect.Store stored) || stored.row().expiryMillis() != 0) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Passes the keys of the changed rows and idempotency records to the action. */
+  void forEachChanged(Consumer<RowKey> action) {
+    effects.keySet().forEach(action);
+    records.forEach(
+        (prefix, pending) -> {
+          if (prefix.kind() == RowKey.Kind.IDEMPOTENCY) {
+            pending.forEachChanged(action);
+          }
+        });
+  }
+
+  void addTo(RowStore.Batch batch) {
+    for (RowKey prefix : droppedPrefixes) {
+      batch.deleteRange(prefix.toBytes(), prefix.toPrefixEndBytes());
+    }
+    effects.forEach((rowKey, effect) -> add(rowKey, effect, batch));
+    records.forEach(
+        (prefix, pending) -> {
+          pending.addTo(batch);
+          pending.addDeferredTo(
+              batch, key -> keys.row(prefix.keyspaceIncarnation(), key).toBytes());
+        });
+  }
+
+  private void add(RowKey rowKey, Effect effect, RowStore.Batch batch) {
+    byte[] diskKey = rowKey.toBytes();
+    if (effect instanceof Effect.Store stored) {
+      moveIndexEntry(rowKey, stored.row().expiryMillis(), batch);
+      batch.put(diskKey, RowCodec.encode(diskKey, stored.row()));
+    } else if (effect instanceof Effect.Remove) {
+      moveIndexEntry(rowKey, 0, batch);
+      batch.delete(diskKey);
+    } else {
+      throw new AssertionError(effect);
+    }
+  }
+
+  /** Moves a row's expiry index entry to a new expiry, or removes it if the new expiry is 0. */
+  private void moveIndexEntry(RowKey rowKey, long after, RowStore.Batch batch) {
+    int keyspace = rowKey.keyspaceIncarnation();
+    long before = index.has(keyspace) ? storedExpiry(rowKey) : 0;
+    if (before == after) {
+      if (after != 0 && repeatsExpiry) {
+        index.add(keyspace, after); // A commit or an import can store a row that has just expired.
+      }
+      return;
+    }
+    if (before != 0) {
+      batch.delete(keys.expiry(keyspace, before, rowKey.rest()).toBytes());
+    }
+    if (after != 0) {
+      batch.put(keys.expiry(keyspace, after, rowKey.rest()).toBytes(), new byte[0]);
+      index.add(keyspace, after);
+    }
+  }
+
+  private long storedExpiry(RowKey rowKey) {
+    Long cached = storedExpiries.get(rowKey);
+    if (cached != null) {
+      return cached;
+    }
+    Row row = read(rowKey);
+    return row == null ? 0 : row.expiryMillis();
+  }
+}

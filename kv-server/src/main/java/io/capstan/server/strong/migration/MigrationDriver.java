@@ -1,0 +1,229 @@
+package io.capstan.server.strong.migration;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.log.v1.AppliedRecord;
+import io.capstan.log.v1.MigrationStep;
+import io.capstan.log.v1.MigrationStep.Item;
+import io.capstan.log.v1.ShardChange;
+import io.capstan.log.v1.WriteOutcome;
+import io.capstan.ring.ShardLayout;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.cluster.metadata.ShardTransition;
+import io.capstan.server.core.ShardTime;
+import io.capstan.server.core.migration.MigrationRun;
+import io.capstan.server.core.migration.MigrationRun.Stage;
+import io.capstan.server.strong.apply.ShardApplier;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.Migration;
+import io.capstan.v1.Mode;
+import io.capstan.v1.Shard;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The executor of one {@link MigrationRun}, which supplies each step's data and waits for its
+ * outcome. Any failure ends the run. Confined to one thread.
+ */
+final class MigrationDriver {
+  private static final int CHUNK_BYTES = 384 << 10;
+  private static final int CHUNK_ITEMS = 2000;
+
+  /** The number of rounds after which the slices are frozen even if many rows keep changing. */
+  private static final int CATCH_UP_ROUNDS_MAX = 10;
+
+  /** The driver's access to the cluster. The methods block, and throw if they fail. */
+  interface Environment {
+    /** Writes a step. A step for the source has been applied to the local replica on return. */
+    WriteOutcome write(int shard, MigrationStep step);
+
+    void propose(ShardChange change);
+
+    /** Returns metadata that reflects every change committed before the call. */
+    ClusterState latest();
+
+    /** Returns true if every member is known to have this epoch or a later one. */
+    boolean allKnow(ClusterState state);
+
+    /** Yields to client requests after a unit of background work. */
+    void pace();
+
+    /** Throws if the local replica's rows may have been replaced, or the run should stop. */
+    void checkRunning();
+  }
+
+  private final Migration migration;
+  private final ShardApplier source;
+  private final Environment environment;
+  private final List<Item> pending = new ArrayList<>();
+  private final Map<Integer, Optional<Keyspace>> keyspaces = new HashMap<>();
+  private ClusterState state;
+  private MigrationRun run;
+  private int pendingBytes;
+
+  /** Prepares a run of the state's first migration. */
+  MigrationDriver(ClusterState state, ShardApplier source, Environment environment) {
+    this.migration = state.migrations().get(0);
+    this.state = state;
+    this.source = source;
+    this.environment = environment;
+    this.run = MigrationRun.start(migration);
+  }
+
+  void run() {
+    while (run.stage() != Stage.DONE) {
+      if (run.onlyCleansUp()
+          && ShardTransition.isRemovedByFinish(
+              environment.latest().metadata(), migration.getId(), run.shard(migration))) {
+        run = run.withoutCleanup();
+      }
+      switch (run.stage()) {
+        case SWEEP_TARGET, SWEEP_SOURCE -> sweep();
+        case COPY -> transfer();
+        case SWITCH -> propose(ShardChange.newBuilder().setSwitchRouting(migration.getId()));
+        case FINISH -> propose(ShardChange.newBuilder().setFinish(migration.getId()));
+        default -> write(run.step(migration));
+      }
+    }
+  }
+
+  /** Runs the stages from COPY to ACTIVATE. */
+  private void transfer() {
+    ClusterState known = state;
+    List<Shard> live = environment.allKnow(known) ? known.shards() : List.of();
+    try (SliceExport export = new SliceExport(migration, source, this::keyspace, this::send)) {
+      copy(export);
+      do {
+        catchUp(export);
+      } while (!tryFreeze());
+      AppliedRecord frozen = export.exportRest();
+      flush();
+      run = run.completed();
+      activate(frozen, live);
+    }
+  }
+
+  private void copy(SliceExport export) {
+    while (export.hasUnscannedRows()) {
+      export.exportNextPage();
+      export.exportChanges();
+      environment.pace();
+    }
+  }
+
+  /** Freezes the slices, or returns to copying if the source still has intents. */
+  private boolean tryFreeze() {
+    MigrationRun copying = run;
+    run = run.completed();
+    write(run.step(migration));
+    boolean frozen = run.stage() != Stage.FREEZE;
+    run = frozen ? run : copying;
+    return frozen;
+  }
+
+  private void catchUp(SliceExport export) {
+    var unused = environment.latest(); // do not freeze unless the routing can be switched
+    for (int round = 0; round < CATCH_UP_ROUNDS_MAX; round++) {
+      long before = run.chunks();
+      export.exportChanges();
+      flush();
+      if (run.chunks() - before == 1) {
+        return;
+      }
+    }
+  }
+
+  private void send(Item item) {
+    pending.add(item);
+    pendingBytes += item.getSerializedSize();
+    if (pendingBytes >= CHUNK_BYTES || pending.size() >= CHUNK_ITEMS) {
+      flush();
+    }
+  }
+
+  private void flush() {
+    MigrationStep.Builder step = run.step(migration);
+    step.getChunkBuilder().addAllItems(pending);
+    pending.clear();
+    pendingBytes = 0;
+    write(step);
+  }
+
+  private void activate(AppliedRecord frozen, List<Shard> live) {
+    ShardTime time = ShardTime.of(frozen);
+    MigrationStep.Builder step = run.step(migration);
+    step.getActivateBuilder()
+        .setVersionFloor(frozen.getIndex() + frozen.getVersionOffset() + 1)
+        .setTimeMillis(time.toWall(time.millis()))
+        .addAllLiveLineages(live.stream().map(Shard::getLineage).toList())
+        .addAllFloors(frozen.getOwnership().getFloorsList())
+        .addFloorsBuilder()
+        .setLineage(state.shard(migration.getSource()).getLineage())
+        .setIndex(frozen.getIndex());
+    write(step);
+  }
+
+  private void sweep() {
+    state = environment.latest(); // the rows are fenced, so this lists every keyspace among them
+    MigrationStep.Builder step = run.step(migration);
+    migratingKeyspaces()
+        .sorted(Comparator.comparing(Keyspace::getIncarnation, Integer::compareUnsigned))
+        .forEach(
+            each ->
+                step.getSweepBuilder()
+                    .addKeyspacesBuilder()
+                    .setIncarnation(each.getIncarnation())
+                    .setHashTags(each.getHashTags()));
+    Stage sweeping = run.stage();
+    while (run.stage() == sweeping) {
+      write(step);
+      environment.pace();
+    }
+  }
+
+  private Optional<Keyspace> keyspace(int incarnation) {
+    if (Integer.compareUnsigned(incarnation, state.metadata().getNextIncarnation()) >= 0) {
+      state = environment.latest();
+    }
+    return keyspaces.computeIfAbsent(
+        incarnation,
+        unused ->
+            migratingKeyspaces().filter(each -> each.getIncarnation() == incarnation).findAny());
+  }
+
+  private Stream<Keyspace> migratingKeyspaces() {
+    return state.metadata().getKeyspacesList().stream()
+        .filter(each -> each.getMode() == Mode.MODE_STRONG && !ShardLayout.isPinned(each));
+  }
+
+  private void write(MigrationStep.Builder step) {
+    environment.checkRunning();
+    int shard = run.shard(migration);
+    step.clearPinned();
+    state.metadata().getKeyspacesList().stream()
+        .filter(Keyspace::getPinned)
+        .forEach(each -> step.addPinned(each.getIncarnation()));
+    WriteOutcome outcome =
+        environment.write(shard, step.setInitial(state.layout().initialSlices(shard)).build());
+    if (outcome.getConflict()) {
+      return; // the source has unfinished transactions, so the run stays at this stage
+    }
+    if (!outcome.getApplied()) {
+      throw CapstanException.of(
+          Failure.UNAVAILABLE,
+          "shard %d refused the step %s, which a later attempt has superseded"
+              .formatted(shard, run.stage()));
+    }
+    run = run.accepted(outcome.getOwnership());
+  }
+
+  private void propose(ShardChange.Builder change) {
+    environment.propose(change.build());
+    run = run.completed();
+  }
+}

@@ -1,0 +1,263 @@
+package io.capstan.server.strong.migration;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.log.v1.Command;
+import io.capstan.log.v1.MetadataCommand;
+import io.capstan.log.v1.MigrationStep;
+import io.capstan.log.v1.ShardChange;
+import io.capstan.log.v1.WriteOutcome;
+import io.capstan.ring.SliceRanges;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.cluster.metadata.Hellos;
+import io.capstan.server.cluster.metadata.MetadataGroup;
+import io.capstan.server.observability.metrics.WorkerLagProbe;
+import io.capstan.server.strong.request.LockWaits;
+import io.capstan.server.strong.request.Written;
+import io.capstan.server.strong.shard.LeaderCalls;
+import io.capstan.server.strong.shard.LocalShard;
+import io.capstan.server.strong.shard.LocalShards;
+import io.capstan.server.transport.PeerClient;
+import io.capstan.v1.Migration;
+import io.capstan.v1.MigrationProgress;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The task that drives the running migration while this node leads its source, and restarts it
+ * after a failure. Thread-safe.
+ */
+public final class Migrations {
+  private static final Logger LOG = LoggerFactory.getLogger(Migrations.class);
+  private static final Duration PAUSE_MAX = Duration.ofMillis(50);
+
+  private final Supplier<ClusterState> cluster;
+  private final MetadataGroup metadata;
+  private final PeerClient peers;
+  private final LocalShards shards;
+  private final ShardWriter leaders;
+  private final LockWaits waits;
+  private final UnaryOperator<ShardWriter> decorator;
+  private final WorkerLagProbe workerLag;
+  private final Ticker ticker;
+  private final Executor thread;
+  private final AtomicBoolean running = new AtomicBoolean();
+  private final LongAdder copiedBytes = new LongAdder();
+  private final LongAdder attempts = new LongAdder();
+  private volatile MigrationProgress progress = MigrationProgress.getDefaultInstance();
+
+  /**
+   * Creates the task.
+   *
+   * @param decorator wraps the writer of each run's steps
+   * @param thread runs a migration, which blocks until it ends
+   */
+  public Migrations(
+      Supplier<ClusterState> cluster,
+      MetadataGroup metadata,
+      PeerClient peers,
+      LocalShards shards,
+      ShardWriter leaders,
+      LockWaits waits,
+      UnaryOperator<ShardWriter> decorator,
+      WorkerLagProbe workerLag,
+      Ticker ticker,
+      Executor thread) {
+    this.cluster = cluster;
+    this.metadata = metadata;
+    this.peers = peers;
+    this.shards = shards;
+    this.leaders = leaders;
+    this.waits = waits;
+    this.decorator = decorator;
+    this.workerLag = workerLag;
+    this.ticker = ticker;
+    this.thread = thread;
+  }
+
+  /** Starts a run if one is due. Called periodically and when the metadata changes. */
+  public void run() {
+    ClusterState state = cluster.get();
+    Optional<LocalShard> source = ledSource(state);
+    if (source.isPresent() && running.compareAndSet(false, true)) {
+      thread.execute(() -> drive(state, source.get()));
+    }
+  }
+
+  private Optional<LocalShard> ledSource(ClusterState state) {
+    return state.migrations().stream()
+        .findFirst()
+        .flatMap(first -> shards.find(first.getSource()))
+        .filter(local -> local.log().group().leads());
+  }
+
+  /** Returns the progress of the running migration, if this node drives it from the given shard. */
+  public Optional<MigrationProgress> progress(int shard) {
+    ClusterState state = cluster.get();
+    return ledSource(state)
+        .filter(local -> local.replica().shard().getId() == shard)
+        .map(local -> progress)
+        .filter(last -> last.getId() == state.migrations().get(0).getId());
+  }
+
+  /** Returns the bytes that this node has sent to targets since it started. */
+  public long copiedBytes() {
+    return copiedBytes.sum();
+  }
+
+  /** Returns the number of runs that this node has started. */
+  public long attempts() {
+    return attempts.sum();
+  }
+
+  private void drive(ClusterState state, LocalShard source) {
+    Migration migration = state.migrations().get(0);
+    String name =
+        "slices %s from shard %d to shard %d"
+            .formatted(
+                SliceRanges.format(migration.getSlices()),
+                migration.getSource(),
+                migration.getTarget());
+    if (progress.getId() != migration.getId()) {
+      progress = MigrationProgress.newBuilder().setId(migration.getId()).build();
+      LOG.info("Migrating {}", name);
+    }
+    progress = progress.toBuilder().clearCopiedBytes().build();
+    attempts.increment();
+    try {
+      new MigrationDriver(state, source.applier(), new Connected(migration, source)).run();
+      LOG.info("The migration of {} has ended; {} bytes copied", name, progress.getCopiedBytes());
+    } catch (RuntimeException e) {
+      String reason = CapstanException.from(e).error().getMessage();
+      if (!reason.equals(progress.getFailure())) {
+        LOG.warn("An attempt to migrate {} was interrupted: {}", name, reason);
+      }
+      progress = progress.toBuilder().setFailure(reason).build();
+      return;
+    } finally {
+      running.set(false);
+    }
+    run();
+  }
+
+  private static <T> T await(CompletionStage<T> stage) {
+    try {
+      return stage
+          .toCompletableFuture()
+          .get(2 * LeaderCalls.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (ExecutionException e) {
+      throw CapstanException.from(Objects.requireNonNullElse(e.getCause(), e));
+    } catch (TimeoutException e) {
+      throw CapstanException.of(Failure.DEADLINE_EXCEEDED, "a step of the migration timed out");
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw CapstanException.of(Failure.UNAVAILABLE, "this node is shutting down");
+    }
+  }
+
+  /** The environment of one run, which is bound to one opening of the source's local replica. */
+  private final class Connected implements MigrationDriver.Environment {
+    private final Migration migration;
+    private final LocalShard source;
+    private final ShardWriter writer = decorator.apply(this::route);
+    private long workStartedNanos = ticker.nanos();
+    private @Nullable Long frozenAtNanos;
+
+    Connected(Migration migration, LocalShard source) {
+      this.migration = migration;
+      this.source = source;
+    }
+
+    private CompletionStage<WriteOutcome> route(int shard, Command command) {
+      return shard == migration.getSource()
+          ? waits
+              .write(
+                  source.log(),
+                  source.applier().transactions().locks(),
+                  command,
+                  ticker.nanos() + LeaderCalls.TIMEOUT.toNanos())
+              .thenApply(Written::outcome)
+          : leaders.write(shard, command);
+    }
+
+    @Override
+    public WriteOutcome write(int shard, MigrationStep step) {
+      if (step.hasFreeze()) {
+        frozenAtNanos = ticker.nanos();
+      }
+      WriteOutcome outcome =
+          await(writer.write(shard, Command.newBuilder().setMigration(step).build()));
+      if (outcome.getConflict()) { // delays the repetition of the step
+        return await(
+            new CompletableFuture<WriteOutcome>()
+                .completeOnTimeout(outcome, PAUSE_MAX.toMillis(), TimeUnit.MILLISECONDS));
+      }
+      if (step.hasChunk()) {
+        int bytes = step.getChunk().getSerializedSize();
+        copiedBytes.add(bytes);
+        progress = progress.toBuilder().setCopiedBytes(progress.getCopiedBytes() + bytes).build();
+      }
+      return outcome;
+    }
+
+    @Override
+    public void propose(ShardChange change) {
+      var unused =
+          await(metadata.propose(MetadataCommand.newBuilder().setChangeShards(change).build()));
+      if (change.hasSwitchRouting() && frozenAtNanos != null) {
+        LOG.info(
+            "Shard {} serves the slices after a pause of {} ms",
+            migration.getTarget(),
+            TimeUnit.NANOSECONDS.toMillis(ticker.nanos() - frozenAtNanos));
+      }
+    }
+
+    @Override
+    public ClusterState latest() {
+      return await(metadata.latest());
+    }
+
+    @Override
+    public boolean allKnow(ClusterState state) {
+      // Only the floors of removed shards can be dropped, so there is no need to ask without any.
+      return state.nextShard() > state.shards().size()
+          && await(Hellos.epochs(peers, state.nodes())).values().stream()
+                  .filter(epoch -> epoch >= state.epoch())
+                  .count()
+              == state.nodes().size();
+    }
+
+    @Override
+    public void pace() {
+      var unused = workerLag.yieldToRequests(workStartedNanos, PAUSE_MAX);
+      workStartedNanos = ticker.nanos();
+    }
+
+    @Override
+    public void checkRunning() {
+      // A replica stops leading, permanently for this handle, before its rows are replaced.
+      if (!source.log().group().leads()) {
+        throw CapstanException.of(Failure.NOT_LEADER, "this node no longer leads the source");
+      }
+      if (!migration.getCanceled()
+          && cluster.get().migrations().stream().anyMatch(Migration::getCanceled)) {
+        throw CapstanException.of(Failure.UNAVAILABLE, "an operator has canceled it");
+      }
+    }
+  }
+}

@@ -1,0 +1,5 @@
+/** The driver of slice migrations between STRONG shards (protocols.md R12). */
+@NullMarked
+package io.capstan.server.strong.migration;
+
+import org.jspecify.annotations.NullMarked;

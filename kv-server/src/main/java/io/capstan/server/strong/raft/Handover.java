@@ -1,0 +1,155 @@
+package io.capstan.server.strong.raft;
+
+import io.capstan.runtime.Poll;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.strong.raft.transport.RaftPeerSpec;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.protocol.TransferLeadershipRequest;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.util.LifeCycle;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Leadership transfer before a node stops (Ongaro's dissertation, section 3.10). Ratis rejects
+ * writes during a transfer, and clients retry.
+ */
+public final class Handover {
+  private static final Logger LOG = LoggerFactory.getLogger(Handover.class);
+
+  /** The transfer timeout. A healthy, up-to-date follower takes over within milliseconds. */
+  private static final Duration TRANSFER_MAX = Duration.ofSeconds(1);
+
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
+
+  private Handover() {}
+
+  /**
+   * Transfers leadership of the given groups in parallel. Blocks until the new leaders are ready,
+   * or the transfers fail or time out.
+   *
+   * @param eligible tests whether a node may become the leader
+   */
+  public static void of(Collection<RaftServer.Division> replicas, Predicate<String> eligible) {
+    List<RaftServer.Division> led =
+        replicas.stream()
+            .filter(replica -> replica.getInfo().getLifeCycleState() == LifeCycle.State.RUNNING)
+            .filter(replica -> replica.getInfo().isLeader() && Candidacy.hasStableRole(replica))
+            .toList();
+    CompletableFuture<?>[] transfers =
+        led.stream()
+            .map(replica -> transfer(replica, eligible))
+            .toArray(CompletableFuture<?>[]::new);
+    try {
+      CompletableFuture.allOf(transfers).get(2 * TRANSFER_MAX.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (ExecutionException | TimeoutException e) {
+      LOG.info(
+          "Leadership transfer is incomplete; the remaining groups will elect leaders after this"
+              + " node stops");
+      LOG.debug("Leadership transfer failed", e);
+    }
+    // A new leader is ready once its first entry commits, which may need this replica's ack.
+    var unused =
+        new Poll(Ticker.system(), POLL_INTERVAL)
+            .until(TRANSFER_MAX, () -> led.stream().allMatch(Handover::hasCommittedInItsTerm));
+  }
+
+  /**
+   * Ends a leadership, by a transfer if possible. Neither way writes to this node's disk before the
+   * replica has become a follower. May wait for the division's lock.
+   */
+  public static CompletableFuture<Void> resign(
+      RaftServer.Division leader, Predicate<String> eligible) {
+    return transfer(leader, eligible)
+        .whenComplete(
+            (done, failure) -> {
+              if (leader.getInfo().isLeader()) {
+                stepDown(leader);
+              }
+            });
+  }
+
+  /** Makes a leader step down without naming a successor. Returns at once. */
+  public static void stepDown(RaftServer.Division leader) {
+    RaftGroupId group = leader.getMemberId().getGroupId();
+    try {
+      var unused =
+          leader
+              .getRaftServer()
+              .transferLeadershipAsync(
+                  new TransferLeadershipRequest(
+                      ClientId.randomId(),
+                      leader.getId(),
+                      group,
+                      0,
+                      null,
+                      TRANSFER_MAX.toMillis()));
+    } catch (IOException e) {
+      LOG.info("The replica of {} is closing, and need not step down", group, e);
+    }
+  }
+
+  private static boolean hasCommittedInItsTerm(RaftServer.Division replica) {
+    RaftLog log = replica.getRaftLog();
+    TermIndex committed = log.getTermIndex(log.getLastCommittedIndex());
+    return committed != null && committed.getTerm() == replica.getInfo().getCurrentTerm();
+  }
+
+  private static CompletableFuture<Void> transfer(
+      RaftServer.Division replica, Predicate<String> eligible) {
+    try {
+      Optional<RaftPeerId> to = successor(replica, eligible);
+      return to.isEmpty() ? CompletableFuture.completedFuture(null) : transfer(replica, to.get());
+    } catch (IOException | RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  /** Returns the eligible follower with the longest log among those that can take over promptly. */
+  static Optional<RaftPeerId> successor(RaftServer.Division replica, Predicate<String> eligible) {
+    return ((RatisStateMachine) replica.getStateMachine())
+        .appenders()
+        .flatMap(all -> all.successor(to -> eligible.test(RaftPeerSpec.nodeIdOf(to.toString()))));
+  }
+
+  private static CompletableFuture<Void> transfer(RaftServer.Division replica, RaftPeerId to)
+      throws IOException {
+    RaftGroupId group = replica.getMemberId().getGroupId();
+    ((RatisStateMachine) replica.getStateMachine()).appenders().ifPresent(all -> all.hasten(to));
+    TransferLeadershipRequest request =
+        new TransferLeadershipRequest(
+            ClientId.randomId(), replica.getId(), group, 0, to, TRANSFER_MAX.toMillis());
+    return replica
+        .getRaftServer()
+        .transferLeadershipAsync(request)
+        .thenAccept(
+            reply -> {
+              if (reply.isSuccess()) {
+                LOG.info("{} is now the leader of {}", to, group);
+              } else {
+                // Often the successor is shutting down too.
+                LOG.info(
+                    "{} did not take over leadership of {}: {}",
+                    to,
+                    group,
+                    String.valueOf(reply.getException()));
+              }
+            });
+  }
+}

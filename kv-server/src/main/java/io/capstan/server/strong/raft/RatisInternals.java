@@ -1,0 +1,113 @@
+package io.capstan.server.strong.raft;
+
+import java.lang.reflect.Field;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.util.Timestamp;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The private members of Ratis 3.3.0 that Capstan needs, reached by reflection. Ratis has no public
+ * API for them. To change a role or a vote, the caller holds the division's monitor, as Ratis does.
+ *
+ * <p>Every method throws {@link IllegalStateException} if this version of Ratis lacks the method or
+ * the call fails.
+ */
+public final class RatisInternals {
+  private RatisInternals() {}
+
+  /** Starts an election, beginning with the pre-vote phase. */
+  static void changeToCandidate(RaftServer.Division replica) {
+    boolean skipPreVote = false;
+    call(replica, "changeToCandidate", List.of(boolean.class), skipPreVote);
+  }
+
+  /** Returns the peer that the replica has voted for in its current term, or null. */
+  public static @Nullable RaftPeerId votedFor(RaftServer.Division replica) {
+    return (RaftPeerId) call(state(replica), "getVotedFor", List.of());
+  }
+
+  /** Enters a term as a follower, and persists a vote in that term. */
+  public static void grantVote(RaftServer.Division replica, long term, RaftPeerId candidate) {
+    boolean allowListener = false;
+    call(
+        replica,
+        "changeToFollowerAndPersistMetadata",
+        List.of(long.class, boolean.class, Object.class),
+        term,
+        allowListener,
+        "candidate:" + candidate);
+    Object state = state(replica);
+    call(state, "grantVote", List.of(RaftPeerId.class), candidate);
+    call(state, "persistMetadata", List.of());
+  }
+
+  /**
+   * Makes the replica's next election wait until its vote requests have ended. Ratis then applies
+   * its first-election timeout, which is configured to be long, until the candidacy is over.
+   */
+  public static void awaitAllVotes(RaftServer.Division replica) {
+    ((AtomicBoolean) get(replica, "firstElectionSinceStartup")).set(true);
+  }
+
+  /** Returns a follower's last contact, which Ratis publishes only while a leader is known. */
+  static Optional<Timestamp> lastContact(RaftServer.Division replica) {
+    Object follower = ((AtomicReference<?>) get(get(replica, "role"), "followerState")).get();
+    return Optional.ofNullable(follower).map(state -> (Timestamp) get(state, "lastRpcTime"));
+  }
+
+  /** Returns a candidate's election, or null. Every change of role ends the election. */
+  static @Nullable Object election(RaftServer.Division replica) {
+    return ((AtomicReference<?>) get(get(replica, "role"), "leaderElection")).get();
+  }
+
+  static Object get(Object target, String name) {
+    try {
+      return field(target, name).get(target);
+    } catch (ReflectiveOperationException e) {
+      throw unusable(name, e);
+    }
+  }
+
+  static void set(Object target, String name, Object value) {
+    try {
+      field(target, name).set(target, value);
+    } catch (ReflectiveOperationException e) {
+      throw unusable(name, e);
+    }
+  }
+
+  private static Field field(Object target, String name) throws NoSuchFieldException {
+    Field field = target.getClass().getDeclaredField(name);
+    field.setAccessible(true);
+    return field;
+  }
+
+  private static Object state(RaftServer.Division replica) {
+    return Objects.requireNonNull(call(replica, "getState", List.of()));
+  }
+
+  static @Nullable Object call(
+      Object target, String name, List<Class<?>> types, Object... arguments) {
+    try {
+      Method method = target.getClass().getDeclaredMethod(name, types.toArray(Class<?>[]::new));
+      method.setAccessible(true);
+      return method.invoke(target, arguments);
+    } catch (InvocationTargetException e) {
+      throw new IllegalStateException("Ratis failed in " + name, e.getCause());
+    } catch (ReflectiveOperationException | RuntimeException e) {
+      throw unusable(name, e);
+    }
+  }
+
+  private static IllegalStateException unusable(String name, Exception cause) {
+    return new IllegalStateException("this version of Ratis has no usable " + name, cause);
+  }
+}

@@ -1,0 +1,254 @@
+package io.capstan.server.strong.raft.appender;
+
+import io.capstan.server.strong.raft.transport.RaftLinks;
+import io.capstan.server.strong.raft.transport.RaftLoop;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.leader.LogAppender;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The scheduler of a replica's log appenders, of which there are none unless it leads. It advances
+ * them together on the event loop, with one timer. Thread-safe.
+ *
+ * <p>An entry commits once a majority has it, so only the fastest followers need it immediately.
+ * The others are <em>spare</em>: unless they serve reads, they receive entries in periodic batches,
+ * or as soon as a faster follower is late (protocols.md R20).
+ */
+public final class GroupAppenders {
+  private static final Logger LOG = LoggerFactory.getLogger(GroupAppenders.class);
+  private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final Comparator<FollowerAppender> FASTEST_FIRST =
+      Comparator.comparingLong(appender -> appender.window().latencyNanos());
+
+  private final RaftServer.Division division;
+  private final RaftLinks links;
+  private final RaftLoop loop;
+  private final long spareDelayNanos;
+  private final Runnable stepDown;
+  private final List<FollowerAppender> appenders = new CopyOnWriteArrayList<>();
+  private final AtomicLong submittedBytes = new AtomicLong();
+  private final AtomicBoolean queued = new AtomicBoolean();
+
+  // Written on the loop: the end of the log at the last advance, and whether a commit is awaited.
+  private volatile long logEnd;
+  private volatile boolean commitWatched;
+
+  private volatile long roundTripNanos;
+
+  // Confined to the loop.
+  private @Nullable Future<?> timer;
+
+  /**
+   * Creates a scheduler without appenders.
+   *
+   * @param spareDelay the interval between batches for a spare follower
+   * @param stepDown ends the replica's leadership; may block
+   */
+  public GroupAppenders(
+      RaftServer.Division division, RaftLinks links, Duration spareDelay, Runnable stepDown) {
+    this.division = division;
+    this.links = links;
+    this.loop = links.loop();
+    this.spareDelayNanos = spareDelay.toNanos();
+    this.stepDown = stepDown;
+  }
+
+  /** Creates an appender, which Ratis starts and stops. */
+  public LogAppender create(LeaderState leader, FollowerInfo follower) {
+    return new FollowerLog(division, leader, follower, this);
+  }
+
+  /** Abandons a new replica unless its peer id is wanted, and triggers Ratis's timeout check. */
+  public void superviseNewcomer(Predicate<String> wanted) {
+    for (FollowerAppender appender : appenders) {
+      FollowerLog log = appender.log();
+      if (log.isRunning() && log.isNewcomer()) {
+        appender.abandon(!wanted.test(log.getFollowerId().toString()));
+        log.getLeaderState().onFollowerSuccessAppendEntries(log.getFollower());
+      }
+    }
+  }
+
+  /** Returns the eligible follower with the longest log among those that can take over promptly. */
+  public Optional<RaftPeerId> successor(Predicate<RaftPeerId> eligible) {
+    return appenders.stream()
+        .filter(FollowerAppender::canTakeOver)
+        .map(appender -> appender.log().getFollower())
+        .filter(follower -> eligible.test(follower.getId()))
+        .max(Comparator.comparingLong(FollowerInfo::getMatchIndex))
+        .map(FollowerInfo::getId);
+  }
+
+  /** Brings a follower up to date at once, because it has begun to serve reads or is to lead. */
+  public void hasten(RaftPeerId follower) {
+    loop.execute(() -> reportReaders(follower));
+  }
+
+  private void reportReaders(RaftPeerId follower) {
+    for (FollowerAppender appender : appenders) {
+      if (appender.log().getFollowerId().equals(follower)) {
+        appender.heartbeats().readersReported(loop.nanos());
+      }
+    }
+    advanceSoon();
+  }
+
+  /** Returns the network's round-trip time to the fastest majority, or 0 if unknown. */
+  public long roundTripNanos() {
+    return roundTripNanos;
+  }
+
+  List<FollowerAppender> appenders() {
+    return appenders;
+  }
+
+  /** Counts an entry that is about to be appended. */
+  public void submitted(int bytes) {
+    submittedBytes.addAndGet(bytes);
+  }
+
+  long submittedBytes() {
+    return submittedBytes.get();
+  }
+
+  RaftLinks links() {
+    return links;
+  }
+
+  long spareDelayNanos() {
+    return spareDelayNanos;
+  }
+
+  void start(FollowerLog log) {
+    loop.blocking()
+        .execute(
+            () -> {
+              log.retireIfRemoved();
+              appenders.add(new FollowerAppender(log, this));
+              advanceSoon();
+            });
+  }
+
+  /** Wakes the loop after an append or a commit, if that can make a request due. Never blocks. */
+  void logChanged() {
+    RaftLog log = division.getRaftLog();
+    if (!queued.get() && log.isOpened() && (commitWatched || log.getNextIndex() != logEnd)) {
+      advanceSoon();
+    }
+  }
+
+  /** Returns the commit index, and advances the appenders again when it changes. */
+  long watchCommitIndex() {
+    commitWatched = true;
+    return division.getRaftLog().getLastCommittedIndex();
+  }
+
+  /** Passes a result to an appender on the loop, unless the appender has stopped by then. */
+  <T> void onCompletion(
+      FollowerAppender appender, CompletableFuture<T> result, Consumer<T> action) {
+    var unused =
+        result.whenCompleteAsync(
+            (value, failure) -> {
+              try {
+                if (appender.log().isRunning()) {
+                  action.accept(result.join());
+                }
+              } catch (RuntimeException e) {
+                fail(appender, e);
+              }
+              advanceSoon();
+            },
+            loop);
+  }
+
+  private void advanceSoon() {
+    if (queued.compareAndSet(false, true)) {
+      loop.execute(this::advance);
+    }
+  }
+
+  private void advance() {
+    queued.set(false);
+    commitWatched = false;
+    if (timer != null) {
+      timer.cancel(false);
+    }
+    appenders.removeIf(appender -> !appender.log().isRunning());
+    if (!appenders.isEmpty()) {
+      long due = advanceAll(loop.nanos());
+      timer = loop.schedule(this::advance, due - loop.nanos());
+    }
+  }
+
+  /** Advances the appenders, fastest first, and returns the time of the next advance. */
+  private long advanceAll(long now) {
+    List<FollowerAppender> ranked = new ArrayList<>(appenders);
+    ranked.sort(FASTEST_FIRST);
+    // A joint configuration needs two majorities, so it has no spare followers.
+    int needed =
+        division.getRaftConf().getPreviousPeers().isEmpty()
+            ? (ranked.size() + 1) / 2
+            : ranked.size();
+    long spareUntil = FollowerAppender.NEVER;
+    long due = FollowerAppender.NEVER;
+    long end = readLogEnd();
+    for (FollowerAppender appender : ranked) {
+      due = Math.min(due, advanceOne(appender, now, end, needed > 0 ? now : spareUntil));
+      long overdue = appender.window().overdueNanos();
+      if (needed > 0 && appender.isCurrent() && now < overdue) {
+        if (--needed == 0) {
+          roundTripNanos = links.roundTripNanos(appender.log().getFollowerId());
+        }
+        spareUntil = Math.min(spareUntil, overdue);
+      }
+    }
+    return due;
+  }
+
+  private long readLogEnd() {
+    try {
+      logEnd = division.getRaftLog().getNextIndex();
+    } catch (IllegalStateException closed) {
+      // The appenders have stopped, and are removed at the next advance.
+    }
+    return logEnd;
+  }
+
+  private long advanceOne(FollowerAppender appender, long now, long end, long spareUntil) {
+    try {
+      return appender.advance(now, end, spareUntil);
+    } catch (RuntimeException e) {
+      fail(appender, e);
+      return now + RETRY_NANOS;
+    }
+  }
+
+  /** Steps down after an unexpected failure, such as an unreadable log segment. */
+  private void fail(FollowerAppender appender, RuntimeException cause) {
+    if (appender.log().isRunning()) {
+      LOG.warn(
+          "Replication to {} failed; the leader steps down", appender.log().getFollowerId(), cause);
+      appender.retry();
+      loop.blocking().execute(stepDown);
+    }
+  }
+}

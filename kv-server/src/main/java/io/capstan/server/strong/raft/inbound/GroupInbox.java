@@ -1,0 +1,50 @@
+package io.capstan.server.strong.raft.inbound;
+
+import com.google.common.util.concurrent.MoreExecutors;
+import io.grpc.Status;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
+
+/**
+ * The queues of one replica's requests. Ratis can block on any request, so each group waits on
+ * pooled threads of its own, and holds none while it is idle. Thread-safe.
+ *
+ * @param entries runs appends with entries, and snapshot notifications, in arrival order
+ * @param heartbeats runs empty appends, which must not wait behind a full log queue
+ * @param turn lets the replica process requests of one term at a time (protocols.md R3). Ratis
+ *     3.3.0 accepts entries under the division's lock but appends them after releasing it, so votes
+ *     for another leader, and that leader's requests, must wait until the entries are in the log
+ * @param slots bounds the requests, and so the threads and memory, that a blocked replica holds
+ */
+record GroupInbox(Executor entries, Executor heartbeats, TermTurn turn, Semaphore slots) {
+  private static final int REQUESTS_MAX = 64;
+
+  static GroupInbox on(Executor pool) {
+    return new GroupInbox(
+        MoreExecutors.newSequentialExecutor(pool),
+        MoreExecutors.newSequentialExecutor(pool),
+        new TermTurn(),
+        new Semaphore(REQUESTS_MAX));
+  }
+
+  /** Starts a request on the executor, or fails it if too many are waiting. */
+  <R> CompletableFuture<R> submit(Executor executor, Supplier<CompletableFuture<R>> request) {
+    if (!slots.tryAcquire()) {
+      return CompletableFuture.failedFuture(
+          Status.RESOURCE_EXHAUSTED
+              .withDescription("the replica is not keeping up")
+              .asRuntimeException());
+    }
+    return CompletableFuture.completedFuture(request).thenComposeAsync(this::start, executor);
+  }
+
+  private <R> CompletableFuture<R> start(Supplier<CompletableFuture<R>> request) {
+    try {
+      return request.get();
+    } finally {
+      slots.release();
+    }
+  }
+}

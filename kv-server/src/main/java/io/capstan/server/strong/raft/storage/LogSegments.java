@@ -1,0 +1,224 @@
+package io.capstan.server.strong.raft.storage;
+
+import io.capstan.server.strong.log.LogPosition;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
+import org.apache.ratis.server.raftlog.segmented.LogSegment;
+import org.apache.ratis.util.SizeInBytes;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The segment files of one group's log, which are validated before Ratis opens them.
+ *
+ * <p>Ratis 3.3.0 assumes that anything before the applied position was purged after a snapshot. It
+ * ignores a missing first segment, only warns about a truncated closed segment, and deletes a log
+ * that ends before the applied position. Capstan purges only up to that position, so any other
+ * missing entry is data loss, and the replica must not vote. Immutable.
+ */
+public final class LogSegments {
+  public static final String ADVICE =
+      "Do not repair or delete log files: restore them if possible, or else leave this node"
+          + " stopped; see 'A node is lost' in docs/operations/recovery.md";
+
+  private static final Logger LOG = LoggerFactory.getLogger(LogSegments.class);
+  private static final SizeInBytes ENTRY_BYTES_MAX = SizeInBytes.valueOf(64 << 20);
+
+  private final Path directory;
+  private final List<Segment> segments;
+
+  private LogSegments(Path directory, List<Segment> segments) {
+    this.directory = directory;
+    this.segments = segments;
+  }
+
+  /** Lists the segments in a group's directory, which need not exist. */
+  public static LogSegments in(Path directory) throws IOException {
+    return new LogSegments(directory, Segment.in(directory));
+  }
+
+  /**
+   * Verifies that the log is contiguous from the applied entry (or the one after it) onward, and
+   * that the applied entry's term matches. Reads the applied entry's segment and the last segment,
+   * truncating a torn final record.
+   *
+   * @throws IOException with a message for the operator, if entries are missing, corrupt or
+   *     mismatched
+   */
+  public void requireIntact(LogPosition applied) throws IOException {
+    long next = Math.min(start(), applied.index() + 1);
+    if (segments.isEmpty() && next < start()) {
+      throw corrupt(
+          "it starts after entry "
+              + (start() - 1)
+              + ", but the rows are at entry "
+              + applied.index());
+    }
+    long term = applied.term();
+    for (Segment segment : segments) {
+      requireNoGap(next, segment.start());
+      boolean last = segment.equals(segments.get(segments.size() - 1));
+      boolean holds = segment.start() <= applied.index() && applied.index() <= segment.end();
+      if (segment.isOpen() || last || holds) {
+        List<Long> terms = terms(segment);
+        next = segment.start() + terms.size();
+        if (segment.start() <= applied.index() && applied.index() < next) {
+          term = terms.get((int) (applied.index() - segment.start()));
+        }
+      } else {
+        next = segment.end() + 1;
+      }
+      if (!segment.isOpen() && next != segment.end() + 1) {
+        boolean mayBeTruncated = last && next > Math.max(segment.start(), applied.index());
+        finishTruncation(segment, next, mayBeTruncated);
+      }
+    }
+    if (next <= applied.index()) {
+      throw corrupt(
+          "it ends before entry " + next + ", but the rows are at entry " + applied.index());
+    }
+    if (term != applied.term()) {
+      throw corrupt(
+          "its entry %d has term %d, but the rows were applied up to that entry with term %d"
+              .formatted(applied.index(), term, applied.term()));
+    }
+  }
+
+  /** Returns the first index of the log, or the next index if the log is empty. */
+  private long start() throws IOException {
+    return segments.isEmpty() ? LogStart.of(directory).read().index() + 1 : segments.get(0).start();
+  }
+
+  /** Returns the end of the log. */
+  LogEnd end() throws IOException {
+    for (int i = segments.size() - 1; i >= 0; i--) {
+      LogEntryProto[] last = new LogEntryProto[2];
+      read(
+          segments.get(i),
+          entry -> {
+            last[0] = entry;
+            last[1] = entry.hasStateMachineLogEntry() ? entry : last[1];
+          });
+      if (last[0] != null) {
+        byte[] bytes =
+            last[1] == null
+                ? new byte[0]
+                : last[1].getStateMachineLogEntry().getLogData().toByteArray();
+        return new LogEnd(new LogPosition(last[0].getTerm(), last[0].getIndex()), bytes);
+      }
+    }
+    return new LogEnd(LogStart.of(directory).read(), new byte[0]);
+  }
+
+  /** Returns true if the log can continue from a snapshot, because no entry after it was purged. */
+  boolean canContinueFrom(LogPosition snapshot) throws IOException {
+    return start() <= snapshot.index() + 1;
+  }
+
+  /**
+   * Discards the log so that it continues from a snapshot whose last entry it does not contain
+   * (Ongaro, "Consensus: bridging theory and practice", section 5.3). Entries that follow a
+   * conflicting entry at that index were never committed.
+   */
+  void resetTo(LogPosition snapshot) throws IOException {
+    LogStart.of(directory).write(snapshot);
+    // Delete newest first, so that a crash leaves a prefix of the log.
+    for (int i = segments.size() - 1; i >= 0; i--) {
+      Files.delete(segments.get(i).path());
+    }
+    LogStart.force(directory);
+  }
+
+  /** Returns true if the log contains the entry, or the entry was the last one purged. */
+  boolean has(LogPosition entry) throws IOException {
+    if (!segments.isEmpty() && entry.index() == start() - 1) {
+      return true; // purged entries are committed
+    }
+    for (Segment segment : segments) {
+      if (segment.start() <= entry.index()
+          && (segment.isOpen() || entry.index() <= segment.end())) {
+        List<Long> terms = terms(segment);
+        long nth = entry.index() - segment.start();
+        return nth < terms.size() && terms.get((int) nth) == entry.term();
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Completes a truncation that was interrupted by a crash. Ratis truncates the segment file first
+   * and then renames it. Truncation never removes applied entries, and always affects the last
+   * segment.
+   */
+  private void finishTruncation(Segment segment, long next, boolean truncationPossible)
+      throws IOException {
+    Path file = segment.path();
+    if (!truncationPossible || !SegmentTail.isWhole(file)) {
+      throw corrupt("its segment " + segment.name() + " ends early, before entry " + next);
+    }
+    Path named = file.resolveSibling("log_" + segment.start() + "-" + (next - 1));
+    Files.move(file, named, StandardCopyOption.ATOMIC_MOVE);
+    LOG.warn(
+        "Segment {} was truncated but not renamed before the last stop; renamed it to {}",
+        file,
+        named);
+  }
+
+  private void requireNoGap(long next, long start) throws IOException {
+    if (next != start) {
+      throw corrupt("the segment with entries " + next + " to " + (start - 1) + " is missing");
+    }
+  }
+
+  /** Visits each entry after a position, in order. Requires a successful {@link #requireIntact}. */
+  void forEachAfter(LogPosition applied, Consumer<LogEntryProto> entries) throws IOException {
+    for (Segment segment : segments) {
+      if (segment.isOpen() || segment.end() > applied.index()) {
+        read(
+            segment,
+            entry -> {
+              if (entry.getIndex() > applied.index()) {
+                entries.accept(entry);
+              }
+            });
+      }
+    }
+  }
+
+  private List<Long> terms(Segment segment) throws IOException {
+    List<Long> terms = new ArrayList<>();
+    read(segment, entry -> terms.add(entry.getTerm()));
+    return terms;
+  }
+
+  private void read(Segment segment, Consumer<LogEntryProto> entries) throws IOException {
+    try {
+      if (segment.isOpen()) {
+        SegmentTail.finish(segment.path());
+      }
+      LogSegment.readSegmentFile(
+          segment.path().toFile(),
+          segment.file().getStartEnd(),
+          ENTRY_BYTES_MAX,
+          CorruptionPolicy.EXCEPTION,
+          null,
+          entries);
+    } catch (IOException | RuntimeException e) {
+      throw new IOException(
+          corrupt("its segment " + segment.name() + " cannot be read: " + e.getMessage())
+              .getMessage(),
+          e);
+    }
+  }
+
+  private IOException corrupt(String how) {
+    return new IOException("the log in " + directory + " is corrupt: " + how + ". " + ADVICE);
+  }
+}

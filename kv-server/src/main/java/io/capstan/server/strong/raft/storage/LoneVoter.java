@@ -1,0 +1,136 @@
+package io.capstan.server.strong.raft.storage;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.capstan.server.strong.log.LogApplier;
+import io.capstan.server.strong.log.LogAppliers;
+import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.strong.raft.transport.RaftPeerSpec;
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Properties;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+
+/**
+ * Offline recovery that makes a stopped node the only voter of its Raft groups, after they have
+ * permanently lost their majority.
+ *
+ * <p>First, {@link #applyAll} treats every log entry as committed. Then {@link #becomeSoleVoter}
+ * discards the log and continues it at terms and indexes that no former replica has used, so
+ * entries cannot be confused if a lost node returns. Not thread-safe.
+ */
+public final class LoneVoter {
+  /** An index jump larger than any realistic log, so that no index is reused. */
+  private static final long INDEX_GAP = 1L << 40;
+
+  private static final long TERM_GAP = 1L << 20;
+  private static final String VOTES = "raft-meta";
+  private static final String VOTERS = "raft-meta.conf";
+
+  private final RaftDirectory directory;
+  private final LogAppliers appliers;
+
+  /** Creates an instance for a node's Raft directory, without modifying any files. */
+  public LoneVoter(Path root, long clusterFingerprint, LogAppliers appliers) {
+    this.directory = new RaftDirectory(root, clusterFingerprint);
+    this.appliers = appliers;
+  }
+
+  /** Returns the lineages of the groups of which the node has a replica. */
+  public List<Long> lineages() throws IOException {
+    directory.check();
+    return directory.lineages();
+  }
+
+  /** Returns the end of a group's log, read from its last nonempty segment. */
+  public LogEnd end(long lineage) throws IOException {
+    return LogSegments.in(directory.log(lineage)).end();
+  }
+
+  /**
+   * Applies every entry in a group's log, whether or not it is committed.
+   *
+   * @return the position of the last entry
+   * @throws IOException with a message for the operator, if the log or the rows are corrupt
+   */
+  public LogPosition applyAll(long lineage) throws IOException {
+    Path log = directory.log(lineage);
+    var unused = SnapshotInstall.run(appliers, lineage, log);
+    LogApplier applier = appliers.open(lineage);
+    LogPosition[] last = {applier.restore()};
+    LogSegments.in(log).requireIntact(last[0]);
+    LogSegments.in(log) // list again: a segment may have been renamed
+        .forEachAfter(
+            last[0],
+            entry -> {
+              last[0] = new LogPosition(entry.getTerm(), entry.getIndex());
+              if (entry.hasStateMachineLogEntry()) {
+                var unusedResult =
+                    applier.apply(
+                        last[0],
+                        entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer());
+              } else {
+                applier.advance(last[0]);
+              }
+            });
+    return last[0];
+  }
+
+  /** Deletes the records of groups that the node had left. Their votes belong to the old disk. */
+  public void forgetLeft() throws IOException {
+    directory.removeLeft();
+  }
+
+  /** Returns the position from which a recovered group continues, given its last entry. */
+  public static LogPosition behind(LogPosition last) {
+    return new LogPosition(Math.max(0, last.term()), last.index() + INDEX_GAP);
+  }
+
+  /**
+   * Discards a group's log and makes this node its only voter. Idempotent.
+   *
+   * @param position the position of the rows, from which the log continues
+   * @param self this node, with its new disk incarnation
+   */
+  public void becomeSoleVoter(long lineage, LogPosition position, RaftPeerSpec self)
+      throws IOException {
+    Path log = directory.log(lineage);
+    Files.createDirectories(log);
+    LogSegments.in(log).resetTo(position);
+    LogEntryProto voters =
+        LogEntryProto.newBuilder()
+            .setTerm(position.term())
+            .setIndex(position.index())
+            .setConfigurationEntry(
+                RaftConfigurationProto.newBuilder().addPeers(self.toRatis().getRaftPeerProto()))
+            .build();
+    write(log.resolve(VOTERS), voters.toByteArray());
+    long term = Math.max(position.term(), term(log.resolve(VOTES)));
+    // Skip the jump if it was already made, so that a retry does not raise the term again.
+    long next = term >= position.term() + TERM_GAP ? term : term + TERM_GAP;
+    write(log.resolve(VOTES), "term=%d\nvotedFor=\n".formatted(next).getBytes(UTF_8));
+    LogStart.force(log);
+  }
+
+  private static long term(Path votes) throws IOException {
+    if (!Files.exists(votes)) {
+      return 0;
+    }
+    Properties properties = new Properties();
+    properties.load(new StringReader(Files.readString(votes)));
+    return Long.parseLong(properties.getProperty("term", "0"));
+  }
+
+  private static void write(Path file, byte[] content) throws IOException {
+    Files.write(file, content);
+    try (FileChannel written = FileChannel.open(file, StandardOpenOption.WRITE)) {
+      written.force(true);
+    }
+  }
+}

@@ -1,0 +1,32 @@
+package io.capstan.server.strong.raft.storage;
+
+import io.capstan.server.strong.log.LogAppliers;
+import io.capstan.server.strong.log.LogPosition;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/** The replacement of a closed group's rows with a snapshot from another node. */
+public final class SnapshotInstall {
+  private SnapshotInstall() {}
+
+  /** Installs the staged snapshot. Returns false if none is staged or it is too old. */
+  public static boolean run(LogAppliers appliers, long lineage, Path log) throws IOException {
+    Optional<LogPosition> snapshot = appliers.copy(lineage);
+    if (snapshot.isEmpty()) {
+      return false;
+    }
+    LogSegments segments = LogSegments.in(log);
+    boolean used = segments.canContinueFrom(snapshot.get());
+    if (used) {
+      // check first, so a corrupt log fails before the rows are replaced
+      boolean logContainsSnapshot = segments.has(snapshot.get());
+      appliers.installSnapshot(lineage);
+      if (!logContainsSnapshot) {
+        segments.resetTo(snapshot.get());
+      }
+    }
+    appliers.removeSnapshot(lineage);
+    return used;
+  }
+}

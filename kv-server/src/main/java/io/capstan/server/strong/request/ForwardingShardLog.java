@@ -1,0 +1,40 @@
+package io.capstan.server.strong.request;
+
+import io.capstan.log.v1.Command;
+import io.capstan.v1.Level;
+import java.util.concurrent.CompletionStage;
+
+/** A shard log that forwards to another one the calls that a subclass does not override. */
+public abstract class ForwardingShardLog implements ShardLog {
+  private final ShardLog own;
+
+  protected ForwardingShardLog(ShardLog own) {
+    this.own = own;
+  }
+
+  @Override
+  public CompletionStage<Written> write(Command command, long deadlineNanos) {
+    return own.write(command, deadlineNanos);
+  }
+
+  @Override
+  public CompletionStage<ReadPoint> readPoint(
+      Level asked, long floorIndex, long boundMillis, long deadlineNanos) {
+    return own.readPoint(asked, floorIndex, boundMillis, deadlineNanos);
+  }
+
+  @Override
+  public CompletionStage<ReadPoint> tick(long deadlineNanos) {
+    return own.tick(deadlineNanos);
+  }
+
+  @Override
+  public CompletionStage<Long> refreshStalenessBound(long deadlineNanos) {
+    return own.refreshStalenessBound(deadlineNanos);
+  }
+
+  @Override
+  public long visibleIndex() {
+    return own.visibleIndex();
+  }
+}

@@ -1,0 +1,292 @@
+package io.capstan.server.strong.request;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.peer.v1.TermCheckRequest;
+import io.capstan.runtime.Flushes;
+import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.strong.log.ReadMode;
+import io.capstan.server.strong.log.ReplicaRuntime;
+import io.capstan.server.strong.log.ShardSettings;
+import io.capstan.server.strong.raft.Leadership;
+import io.capstan.server.strong.raft.RaftGroup;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Linearizable reads at the leader of a shard.
+ *
+ * <p>A read waits for a round of leadership confirmation (a "term check", a variant of ReadIndex;
+ * protocols.md R1) that began after the read arrived. One round is in flight at a time. It covers
+ * every read queued before it began, and the next round starts once a majority has responded. If a
+ * round times out while this replica still considers itself the leader, its reads are retried once
+ * through the log (R2), within their deadlines.
+ *
+ * <p>A round first contacts only the majority that confirmed the previous round. Thread-safe; never
+ * blocks.
+ */
+public final class LeaderReads {
+  /** The number of a round's reads served by one task. Their responses are flushed together. */
+  private static final int READS_PER_TASK = 64;
+
+  /**
+   * The first round of each such period contacts all voters to rediscover the fastest ones. All
+   * shards use the same periods, so they tend to choose the same voters and share requests.
+   */
+  private static final long CHOICE_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final RaftGroup group;
+  private final WriteBatcher batcher;
+  private final PeerTerms peers;
+  private final String clusterId;
+  private final ShardSettings settings;
+  private final ReplicaRuntime runtime;
+
+  private final Object lock = new Object();
+  // Guarded by lock: the reads for the next round, and whether a round is in flight.
+  private List<Read> waiting = new ArrayList<>();
+  private boolean roundInFlight;
+
+  // Confined to the thread that starts or finishes the round in flight.
+  private Set<String> preferred = Set.of();
+  private long choicePeriod;
+
+  public LeaderReads(
+      RaftGroup group,
+      WriteBatcher batcher,
+      PeerTerms peers,
+      String clusterId,
+      ShardSettings settings,
+      ReplicaRuntime runtime) {
+    this.group = group;
+    this.batcher = batcher;
+    this.peers = peers;
+    this.clusterId = clusterId;
+    this.settings = settings;
+    this.runtime = runtime;
+  }
+
+  /**
+   * Confirms that this replica was the leader at some point after the call, and that it has applied
+   * every write acknowledged before the call.
+   *
+   * @return the read point; failures are always definite: NOT_LEADER, UNAVAILABLE, OVERLOADED or
+   *     REPLICA_FAILED
+   */
+  public CompletionStage<ReadPoint> confirm(long deadlineNanos) {
+    if (settings.readMode() == ReadMode.BARRIER) {
+      return confirmThroughLog(deadlineNanos);
+    }
+    return confirmByTerm(deadlineNanos);
+  }
+
+  /**
+   * Performs {@link #confirm} through a log entry, which carries this node's clock (protocols.md
+   * R9).
+   */
+  CompletionStage<ReadPoint> confirmThroughLog(long deadlineNanos) {
+    Read read = new Read(deadlineNanos, new CompletableFuture<>());
+    throughLog(read);
+    return read.promise();
+  }
+
+  /**
+   * Performs {@link #confirm} with a term check regardless of the read mode. Intended for periodic
+   * callers, which would otherwise fill the log of an idle shard.
+   */
+  CompletionStage<ReadPoint> confirmByTerm(long deadlineNanos) {
+    Read read = new Read(deadlineNanos, new CompletableFuture<>());
+    enqueue(read);
+    return read.promise();
+  }
+
+  private void enqueue(Read read) {
+    boolean first;
+    synchronized (lock) {
+      if (waiting.size() >= settings.readsMax()) {
+        read.promise().completeExceptionally(full());
+        return;
+      }
+      waiting.add(read);
+      first = !roundInFlight;
+      roundInFlight = true;
+    }
+    if (first) {
+      Flushes.soon(this::nextRound);
+    }
+  }
+
+  private void nextRound() {
+    for (List<Read> reads = takeWaiting(); !reads.isEmpty(); reads = takeWaiting()) {
+      TermRound round = begin(reads);
+      if (round != null) {
+        List<Read> roundReads = reads;
+        // Finish on the executor: a single-voter round completes immediately and would recurse.
+        round
+            .confirmed()
+            .thenAccept(
+                confirmed ->
+                    runtime
+                        .scheduler()
+                        .completions()
+                        .add(roundReads.size(), () -> finish(round, roundReads, confirmed)));
+        return;
+      }
+    }
+  }
+
+  private List<Read> takeWaiting() {
+    synchronized (lock) {
+      List<Read> taken = waiting;
+      roundInFlight = !taken.isEmpty();
+      waiting = new ArrayList<>();
+      return taken;
+    }
+  }
+
+  /** Starts a round, or fails the reads and returns null if this replica is not the leader. */
+  private @Nullable TermRound begin(List<Read> reads) {
+    try {
+      TermRound round =
+          new TermRound(group.leadership(), newRequest(), peers, runtime.scheduler().alarms());
+      long now = runtime.ticker().nanos();
+      if (now / CHOICE_PERIOD_NANOS != choicePeriod) {
+        choicePeriod = now / CHOICE_PERIOD_NANOS;
+        preferred = Set.of();
+      }
+      round.ask(group.peerId(), preferred, now, settings.termCheckTimeout().toNanos());
+      return round;
+    } catch (RuntimeException failure) {
+      CapstanException refusal = CapstanException.from(failure);
+      runtime.replies().execute(() -> reads.forEach(read -> read.fail(refusal)));
+      return null;
+    }
+  }
+
+  private TermCheckRequest newRequest() {
+    return TermCheckRequest.newBuilder()
+        .setClusterId(clusterId)
+        .setFrom(group.nodeId())
+        .setNonce(runtime.random().nextLong())
+        .addGroups(group.lineage())
+        .build();
+  }
+
+  private void finish(TermRound round, List<Read> reads, boolean confirmed) {
+    if (confirmed) {
+      runtime.events().readsConfirmed(reads.size());
+    } else {
+      runtime.events().readsNotConfirmed(reads.size());
+    }
+    preferred = round.agreeing();
+    nextRound();
+    // Flushes run in order, so the next checks of this task's shards leave before the reads run.
+    Flushes.soon(() -> releaseInParts(round, reads, confirmed));
+  }
+
+  private void releaseInParts(TermRound round, List<Read> reads, boolean confirmed) {
+    for (int from = READS_PER_TASK; from < reads.size(); from += READS_PER_TASK) {
+      List<Read> part = reads.subList(from, Math.min(reads.size(), from + READS_PER_TASK));
+      runtime.replies().execute(() -> release(round, part, confirmed));
+    }
+    release(round, reads.subList(0, Math.min(reads.size(), READS_PER_TASK)), confirmed);
+  }
+
+  private void release(TermRound round, List<Read> reads, boolean confirmed) {
+    boolean leads = group.leads(round.leadership().term());
+    if (!leads) {
+      reads.forEach(read -> read.fail(deposed()));
+    } else if (confirmed) {
+      List<String> replicas = round.replicas();
+      reads.forEach(read -> awaitApplied(round.leadership(), replicas, read));
+    } else {
+      reads.forEach(this::throughLog);
+    }
+  }
+
+  private void awaitApplied(Leadership leadership, List<String> replicas, Read read) {
+    group
+        .awaitApplied(leadership.committed(), read.deadlineNanos())
+        .whenComplete(
+            (applied, failure) ->
+                read.settle(
+                    () ->
+                        point(
+                            applied.index(),
+                            leadership.term(),
+                            replicas,
+                            ReadPoint.Path.TERM_CHECK),
+                    failure));
+  }
+
+  private void throughLog(Read read) {
+    CapstanException refusal = group.refusal();
+    if (refusal != null) {
+      read.fail(refusal);
+      return;
+    }
+    batcher
+        .barrier(read.deadlineNanos())
+        .whenComplete((position, failure) -> read.settle(() -> logPoint(position), failure));
+  }
+
+  private ReadPoint logPoint(LogPosition position) {
+    return point(position.index(), position.term(), List.of(group.nodeId()), ReadPoint.Path.LOG);
+  }
+
+  private static ReadPoint point(
+      long index, long term, List<String> replicas, ReadPoint.Path path) {
+    return new ReadPoint(index, term, true, replicas, path, OptionalLong.of(0), 0);
+  }
+
+  private CapstanException deposed() {
+    CapstanException refusal = group.refusal();
+    return refusal != null
+        ? refusal
+        : CapstanException.of(
+            Failure.UNAVAILABLE,
+            "group " + group.lineage() + " changed its term while the read was confirmed");
+  }
+
+  private CapstanException full() {
+    return CapstanException.of(
+            Failure.OVERLOADED,
+            settings.readsMax() + " reads are already waiting for this shard (limit readsMax)")
+        .withRetryAfterMillis(settings.retryAfterMillis());
+  }
+
+  private record Read(long deadlineNanos, CompletableFuture<ReadPoint> promise) {
+    void settle(Supplier<ReadPoint> point, @Nullable Throwable failure) {
+      if (failure == null) {
+        promise.complete(point.get());
+      } else {
+        fail(failure);
+      }
+    }
+
+    void fail(Throwable failure) {
+      promise.completeExceptionally(definite(failure));
+    }
+
+    /** Maps NOT_CAUGHT_UP to UNAVAILABLE, the error for any STRONG read that times out. */
+    private static Throwable definite(Throwable failure) {
+      Throwable cause =
+          failure instanceof CompletionException && failure.getCause() != null
+              ? failure.getCause()
+              : failure;
+      boolean timedOut =
+          cause instanceof CapstanException error && error.failure() == Failure.NOT_CAUGHT_UP;
+      return timedOut
+          ? CapstanException.of(Failure.UNAVAILABLE, "the leader is behind: " + cause.getMessage())
+          : cause;
+    }
+  }
+}

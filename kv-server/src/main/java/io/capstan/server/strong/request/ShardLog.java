@@ -1,0 +1,59 @@
+package io.capstan.server.strong.request;
+
+import io.capstan.log.v1.Command;
+import io.capstan.server.strong.raft.RaftGroup;
+import io.capstan.v1.Level;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * The request-facing interface of a shard's log: writes, and read points at each consistency level.
+ * Thread-safe; never blocks.
+ */
+public interface ShardLog {
+  /** A session floor that forces a STRONG read. */
+  long FLOOR_READ_STRONG = Long.MAX_VALUE;
+
+  /**
+   * Writes one command through the log.
+   *
+   * @return the result; fails with NOT_LEADER, OVERLOADED, UNAVAILABLE or REPLICA_FAILED if the
+   *     write definitely had no effect, and with OUTCOME_UNKNOWN otherwise
+   */
+  CompletionStage<Written> write(Command command, long deadlineNanos);
+
+  /**
+   * Obtains permission to read this replica's rows at a consistency level.
+   *
+   * @param asked the consistency level; must not be unspecified
+   * @param floorIndex for SESSION, the highest index the session has seen, 0 for none, or {@link
+   *     #FLOOR_READ_STRONG}
+   * @param boundMillis for BOUNDED, the maximum staleness
+   * @return the read point; failures are always definite: NOT_LEADER, UNAVAILABLE, OVERLOADED,
+   *     NOT_CAUGHT_UP, BOUND_NOT_MET or REPLICA_FAILED
+   */
+  CompletionStage<ReadPoint> readPoint(
+      Level asked, long floorIndex, long boundMillis, long deadlineNanos);
+
+  /**
+   * Requests a current staleness bound for the receipt of a following read. Waits briefly for a
+   * probe if the replica has been idle.
+   *
+   * @return the time waited, in microseconds; never fails
+   */
+  default CompletionStage<Long> refreshStalenessBound(long deadlineNanos) {
+    return CompletableFuture.completedFuture(0L);
+  }
+
+  /**
+   * Advances shard time to the leader's clock, so that rows due by then expire (protocols.md R9).
+   * Piggybacks on the next entry if there is one.
+   *
+   * @return a read point after the tick; failures are always definite, and NOT_CAUGHT_UP if this
+   *     replica is not the leader
+   */
+  CompletionStage<ReadPoint> tick(long deadlineNanos);
+
+  /** Returns {@link RaftGroup#visibleIndex}, which a session must record after a read here. */
+  long visibleIndex();
+}

@@ -1,0 +1,41 @@
+package io.capstan.server.strong.request;
+
+import io.capstan.peer.v1.TermCheckRequest;
+import io.capstan.peer.v1.TermCheckResponse;
+import io.capstan.peer.v1.TermCheckResponse.GroupTerm;
+import io.capstan.server.strong.raft.RaftGroup;
+import io.capstan.server.strong.raft.host.RaftHost;
+
+/** The handler for a leader's term check. Thread-safe; never blocks. */
+public final class TermCheckHandler {
+  private final RaftHost host;
+  private final String clusterId;
+
+  public TermCheckHandler(RaftHost host, String clusterId) {
+    this.host = host;
+    this.clusterId = clusterId;
+  }
+
+  /** Returns each requested group's current term, or 0 if it has no running replica here. */
+  public TermCheckResponse answer(TermCheckRequest request) {
+    TermCheckResponse.Builder answer = TermCheckResponse.newBuilder().setNonce(request.getNonce());
+    if (request.getClusterId().equals(clusterId)) {
+      request.getGroupsList().forEach(group -> answer.addTerms(term(group)));
+    }
+    return answer.build();
+  }
+
+  private GroupTerm term(long lineage) {
+    return host.group(lineage)
+        .map(TermCheckHandler::term)
+        .orElseGet(() -> GroupTerm.newBuilder().setGroup(lineage).build());
+  }
+
+  private static GroupTerm term(RaftGroup group) {
+    return GroupTerm.newBuilder()
+        .setGroup(group.lineage())
+        .setTerm(group.running() ? group.term() : 0)
+        .setPeerId(group.peerId())
+        .build();
+  }
+}

@@ -1,0 +1,325 @@
+package io.capstan.server.strong.shard;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.log.v1.Command;
+import io.capstan.log.v1.TransactionCommand;
+import io.capstan.log.v1.WriteOutcome;
+import io.capstan.peer.v1.ReplicaAnswer;
+import io.capstan.peer.v1.ReplicaRequest;
+import io.capstan.peer.v1.ShardCommand;
+import io.capstan.protocol.Feature;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.strong.log.Alarms.Alarm;
+import io.capstan.server.strong.log.ReplicaRuntime;
+import io.capstan.server.transport.ReplicaPeers;
+import io.capstan.server.transport.budget.ParsedSize;
+import io.capstan.v1.Shard;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The client that finds a shard's leader on any node for an internal command, and its server.
+ * Thread-safe.
+ */
+public final class LeaderCalls implements ShardCalls {
+  /** The default time for retries, which covers the election of a new shard's first leader. */
+  public static final Duration TIMEOUT = Duration.ofSeconds(15);
+
+  private static final long RETRY_MILLIS = 20;
+
+  /** The time after which other replicas are asked too, and the pause between such hedges. */
+  private static final long HEDGE_MILLIS = 500;
+
+  private static final long PREPARE_SEARCH_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long TRANSACTION_SEARCH_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  /** Enough to pass a node that is down and follow a hint, however slow the network is. */
+  private static final int SEARCH_ATTEMPTS_MIN = 3;
+
+  private static final ParsedSize COMMAND_SIZE = new ParsedSize(Command.getDescriptor(), 64 << 20);
+
+  private final String self;
+  private final Supplier<ClusterState> cluster;
+  private final IntFunction<String> knownLeaders;
+  private final ShardCalls local;
+  private final ReplicaPeers peers;
+  private final ReplicaRuntime runtime;
+
+  /** The node to ask first for each shard, unless the local replica knows the leader. */
+  private final Map<Integer, String> lastTried = new ConcurrentHashMap<>();
+
+  /**
+   * Creates the client and server.
+   *
+   * @param knownLeaders returns a shard's leader according to the local replica, or an empty string
+   * @param local executes a command on this node's replica; may read from disk
+   */
+  public LeaderCalls(
+      String self,
+      Supplier<ClusterState> cluster,
+      IntFunction<String> knownLeaders,
+      ShardCalls local,
+      ReplicaPeers peers,
+      ReplicaRuntime runtime) {
+    this.self = self;
+    this.cluster = cluster;
+    this.knownLeaders = knownLeaders;
+    this.local = local;
+    this.peers = peers;
+    this.runtime = runtime;
+  }
+
+  /** Executes a command with the default timeout. */
+  public CompletionStage<WriteOutcome> call(int shard, Command command) {
+    return call(shard, command, runtime.ticker().nanos() + TIMEOUT.toNanos());
+  }
+
+  @Override
+  public CompletionStage<WriteOutcome> call(int shard, Command command, long deadlineNanos) {
+    Call call = new Call(shard, command, deadlineNanos);
+    String leader = knownLeaders.apply(shard);
+    call.attempt(leader.isEmpty() ? lastTried.getOrDefault(shard, "") : leader);
+    return call.result;
+  }
+
+  /** Executes another node's command on the local replica. The stage never fails. */
+  public CompletionStage<ReplicaAnswer> answer(ReplicaRequest request) {
+    ReplicaAnswer.Builder answer = ReplicaAnswer.newBuilder().setId(request.getId());
+    return CompletableFuture.completedFuture(request.getShardCommand())
+        .thenCompose(this::execute)
+        .handle(
+            (outcome, failure) ->
+                (failure == null
+                        ? answer.setShardOutcome(outcome.toByteString())
+                        : answer.setError(CapstanException.from(failure).error()))
+                    .build());
+  }
+
+  private CompletionStage<WriteOutcome> execute(ShardCommand request) {
+    ClusterState state = cluster.get();
+    if (!state.formed() || !state.supports(Feature.TRANSACTIONS)) {
+      throw CapstanException.of(Failure.UNAVAILABLE, "the metadata of node " + self + " is behind");
+    }
+    if (request.getClusterIncarnation() != state.incarnation()) {
+      throw CapstanException.of(
+          Failure.WRONG_CLUSTER, "the call is for another cluster with the same name");
+    }
+    long deadline =
+        runtime.ticker().nanos() + TimeUnit.MILLISECONDS.toNanos(request.getTimeoutMillis());
+    return local.call(request.getShard(), command(request.getCommand()), deadline);
+  }
+
+  private static Command command(ByteString bytes) {
+    try {
+      var unused = COMMAND_SIZE.of(bytes.newCodedInput());
+    } catch (IOException e) {
+      throw malformed(e);
+    }
+    return parse(bytes, Command.parser());
+  }
+
+  private static CapstanException malformed(IOException cause) {
+    return CapstanException.of(
+        Failure.MALFORMED_FRAME, "a shard command is malformed: " + cause.getMessage());
+  }
+
+  private static <M> M parse(ByteString bytes, Parser<M> parser) {
+    try {
+      return parser.parseFrom(bytes);
+    } catch (InvalidProtocolBufferException e) {
+      throw malformed(e);
+    }
+  }
+
+  /**
+   * Returns how long a command looks for a leader while no node holds it. A prepare does not wait
+   * for an election, because its transaction holds locks in other shards.
+   */
+  private static long searchNanos(Command command) {
+    TransactionCommand message = command.getTransaction();
+    if (!command.hasTransaction() || message.hasPause()) {
+      return Long.MAX_VALUE;
+    }
+    return message.hasPrepare() ? PREPARE_SEARCH_NANOS : TRANSACTION_SEARCH_NANOS;
+  }
+
+  /**
+   * The attempts of one command. Each starts when the previous one has failed or is overdue.
+   * Overdue attempts stay open, and the first outcome wins.
+   */
+  private final class Call {
+    private final CompletableFuture<WriteOutcome> result = new CompletableFuture<>();
+    private final Set<String> holders = ConcurrentHashMap.newKeySet();
+    private final long startNanos = runtime.ticker().nanos();
+    private final int shard;
+    private final Command command;
+    private final long deadlineNanos;
+    private int guesses;
+    private int attempts;
+
+    Call(int shard, Command command, long deadlineNanos) {
+      this.shard = shard;
+      this.command = command;
+      this.deadlineNanos = deadlineNanos;
+    }
+
+    void attempt(String suggested) {
+      if (result.isDone()) {
+        return;
+      }
+      attempts++;
+      String node;
+      try {
+        node = suggested.isEmpty() || holders.contains(suggested) ? guess() : suggested;
+      } catch (CapstanException noReplica) {
+        retry(noReplica, pauseMillis());
+        return;
+      }
+      new Attempt(node).start();
+    }
+
+    /** Returns the next replica in turn that does not hold the command. */
+    private String guess() {
+      Shard placed = cluster.get().layout().find(shard);
+      if (placed == null) {
+        throw CapstanException.of(Failure.UNAVAILABLE, "the shard is new or has been removed");
+      }
+      List<String> free =
+          placed.getReplicasList().stream().filter(node -> !holders.contains(node)).toList();
+      if (free.isEmpty()) {
+        throw CapstanException.of(Failure.UNAVAILABLE, "no replica has responded");
+      }
+      return free.get(guesses++ % free.size());
+    }
+
+    /** One attempt. Its failure or its alarm continues the call, whichever comes first. */
+    private final class Attempt {
+      private final AtomicBoolean continued = new AtomicBoolean();
+      private final Alarm alarm =
+          runtime.scheduler().alarms().create(() -> runtime.replies().execute(this::overdue));
+      private final String node;
+
+      Attempt(String node) {
+        this.node = node;
+      }
+
+      void start() {
+        holders.add(node);
+        lastTried.put(shard, node);
+        setAlarm();
+        var unused =
+            CompletableFuture.completedFuture(node)
+                .thenCompose(Call.this::send)
+                .whenComplete(this::ended);
+      }
+
+      private void setAlarm() {
+        long now = runtime.ticker().nanos();
+        alarm.setNoLaterThan(
+            now + Math.min(TimeUnit.MILLISECONDS.toNanos(HEDGE_MILLIS), deadlineNanos - now));
+      }
+
+      private void overdue() {
+        String leader = knownLeaders.apply(shard);
+        if (leader.equals(node) && millisLeft() > 0 && !continued.get()) {
+          setAlarm();
+        } else if (continued.compareAndSet(false, true)) {
+          askOthersFirst();
+          retry(
+              CapstanException.of(Failure.UNAVAILABLE, "node " + node + " did not respond")
+                  .withTryNode(leader),
+              0);
+        }
+      }
+
+      private void askOthersFirst() {
+        Shard placed = cluster.get().layout().find(shard);
+        if (placed != null) {
+          int next = placed.getReplicasList().indexOf(node) + 1;
+          lastTried.replace(shard, node, placed.getReplicas(next % placed.getReplicasCount()));
+        }
+      }
+
+      private void ended(@Nullable WriteOutcome outcome, @Nullable Throwable failure) {
+        boolean isCurrent = continued.compareAndSet(false, true);
+        alarm.cancel();
+        if (failure == null) {
+          lastTried.put(shard, node);
+          result.complete(outcome);
+          return;
+        }
+        CapstanException cause = CapstanException.from(failure);
+        holders.remove(node);
+        askOthersFirst();
+        if (!cause.failure().retryable() && cause.failure().definite()) {
+          result.completeExceptionally(cause);
+        } else if (isCurrent) {
+          String hint = cause.error().getTryNode();
+          retry(cause, hint.isEmpty() || holders.contains(hint) ? pauseMillis() : RETRY_MILLIS);
+        }
+      }
+    }
+
+    private CompletionStage<WriteOutcome> send(String node) {
+      if (node.equals(self)) {
+        return local.call(shard, command, deadlineNanos);
+      }
+      var request =
+          ShardCommand.newBuilder()
+              .setClusterIncarnation(cluster.get().incarnation())
+              .setShard(shard)
+              .setCommand(command.toByteString())
+              .setTimeoutMillis((int) millisLeft());
+      return peers
+          .replicate(node, ReplicaRequest.newBuilder().setShardCommand(request))
+          .thenApply(answer -> parse(answer.getShardOutcome(), WriteOutcome.parser()));
+    }
+
+    private long millisLeft() {
+      return Math.max(0, TimeUnit.NANOSECONDS.toMillis(deadlineNanos - runtime.ticker().nanos()));
+    }
+
+    private long pauseMillis() {
+      return holders.isEmpty() ? RETRY_MILLIS : Math.min(HEDGE_MILLIS, millisLeft());
+    }
+
+    private boolean hasTime() {
+      if (!holders.isEmpty()) {
+        return millisLeft() > 0;
+      }
+      return millisLeft() > RETRY_MILLIS
+          && (attempts < SEARCH_ATTEMPTS_MIN
+              || runtime.ticker().nanos() - startNanos < searchNanos(command));
+    }
+
+    private void retry(CapstanException cause, long pauseMillis) {
+      if (hasTime() && !cluster.get().isRetired(shard)) {
+        Runnable again = () -> attempt(cause.error().getTryNode());
+        var unused =
+            runtime
+                .timers()
+                .schedule(
+                    () -> runtime.replies().execute(again), pauseMillis, TimeUnit.MILLISECONDS);
+      } else {
+        result.completeExceptionally(
+            CapstanException.of(
+                Failure.UNAVAILABLE, "shard %d: %s".formatted(shard, cause.error().getMessage())));
+      }
+    }
+  }
+}

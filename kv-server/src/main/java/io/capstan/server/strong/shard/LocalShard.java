@@ -1,0 +1,27 @@
+package io.capstan.server.strong.shard;
+
+import io.capstan.server.coordinator.ShardReplica;
+import io.capstan.server.strong.apply.DigestMarks;
+import io.capstan.server.strong.apply.ShardApplier;
+import io.capstan.server.strong.raft.GroupStatus;
+import io.capstan.server.strong.request.StrongShard;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * An open replica of a STRONG shard and its state machine.
+ *
+ * @param dropping the keyspaces whose drop command is in flight
+ * @param ticking whether a tick is in flight
+ */
+public record LocalShard(
+    ShardReplica replica,
+    StrongShard log,
+    ShardApplier applier,
+    DigestMarks marks,
+    Set<Integer> dropping,
+    AtomicBoolean ticking) {
+  GroupStatus status() {
+    return log.status();
+  }
+}

@@ -1,7 +1,0 @@
-/**
- * Transactions across shards (protocols.md R22 to R24): coordination, participation and recovery.
- */
-@NullMarked
-package io.capstan.server.transaction;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,79 @@
+package io.capstan.server.transport.budget;
+
+import io.capstan.runtime.Ticker;
+import io.grpc.netty.shaded.io.netty.util.internal.PlatformDependent;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * The node-wide memory pools of the gRPC ports. Thread-safe.
+ *
+ * <p>No call waits for a pool, so partly received messages cannot deadlock: a call that does not
+ * fit is refused. A shortage also ends the calls whose clients have stopped sending or reading, so
+ * that a retry finds room.
+ */
+public final class GrpcMemory {
+  /** Room for the largest request or response, however small the heap is. */
+  private static final long POOL_BYTES_MIN = 24 << 20;
+
+  private static final long EVICTION_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  final MemoryPool calls;
+  final MemoryPool requests;
+  final MemoryPool streamBuffers;
+  final MemoryPool responses;
+  final Ticker ticker;
+  final Set<BudgetedConnection> connections = ConcurrentHashMap.newKeySet();
+
+  private final MemoryPool.Share detachedCalls;
+  private final AtomicLong lastEvictionNanos;
+
+  /** Creates the pools for a JVM with these limits on its heap and its direct memory. */
+  public GrpcMemory(long heapBytes, long directBytes, Ticker ticker) {
+    this.ticker = ticker;
+    this.lastEvictionNanos = new AtomicLong(ticker.nanos());
+    long either = Math.min(heapBytes, directBytes);
+    this.calls = pool("open calls", heapBytes / 4, /* heapWeight= */ 0);
+    this.detachedCalls = calls.new Share();
+    // A write is also copied into a log entry.
+    this.requests = pool("requests", either / 6, /* heapWeight= */ 2);
+    this.streamBuffers =
+        pool("partly received stream messages", directBytes / 3, /* heapWeight= */ 0);
+    this.responses = pool("unsent responses", either / 4, /* heapWeight= */ 1);
+    HeapCeiling.reclaimFrom(this);
+  }
+
+  public static GrpcMemory ofThisProcess() {
+    return new GrpcMemory(
+        Runtime.getRuntime().maxMemory(), PlatformDependent.maxDirectMemory(), Ticker.system());
+  }
+
+  private MemoryPool pool(String contents, long bytes, int heapWeight) {
+    return new MemoryPool(
+        contents, Math.max(POOL_BYTES_MIN, bytes), heapWeight, this::evictStalledCalls);
+  }
+
+  /**
+   * Opens memory for a stream that gets none from a gRPC port. The state of all such streams counts
+   * as that of one connection. The caller must close it.
+   */
+  public StreamMemory openStream() {
+    return new StreamMemory(
+        new Reservation(detachedCalls), requests.new Share(), responses.new Share(), () -> {});
+  }
+
+  /** Returns the bytes in use in all pools. */
+  public long usedBytes() {
+    return calls.used() + requests.used() + streamBuffers.used() + responses.used();
+  }
+
+  void evictStalledCalls() {
+    long now = ticker.nanos();
+    long last = lastEvictionNanos.get();
+    if (now - last >= EVICTION_INTERVAL_NANOS && lastEvictionNanos.compareAndSet(last, now)) {
+      connections.forEach(BudgetedConnection::evictStalledCalls);
+    }
+  }
+}

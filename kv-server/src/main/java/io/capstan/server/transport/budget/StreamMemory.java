@@ -1,0 +1,103 @@
+package io.capstan.server.transport.budget;
+
+import io.capstan.error.CapstanException;
+import io.grpc.Context;
+import java.util.function.Supplier;
+
+/**
+ * The reservations of a stream that multiplexes operations. Its service charges the frames that it
+ * retains and the responses that it queues, so that it can refuse single operations and keep the
+ * stream open. Thread-safe.
+ */
+public final class StreamMemory {
+  private static final Context.Key<StreamMemory> CURRENT = Context.key("capstan-stream-memory");
+
+  private final Reservation state;
+  private final Reservation requests;
+  private final Reservation backlog;
+  private final Runnable backlogGrew;
+
+  private volatile long messageBytes;
+
+  StreamMemory(
+      Reservation state,
+      MemoryPool.Share requests,
+      MemoryPool.Share responses,
+      Runnable backlogGrew) {
+    this.state = state;
+    this.requests = new Reservation(requests);
+    this.backlog = new Reservation(responses);
+    this.backlogGrew = backlogGrew;
+  }
+
+  /** Returns the memory of the stream that is starting. It is unlimited in process. */
+  public static StreamMemory current() {
+    StreamMemory current = CURRENT.get();
+    if (current != null) {
+      return current;
+    }
+    var own = new MemoryPool("streams", Integer.MAX_VALUE, /* heapWeight= */ 0, () -> {});
+    return new StreamMemory(
+        new Reservation(own.new Share()), own.new Share(), own.new Share(), () -> {});
+  }
+
+  /** Starts a stream whose service finds this memory as {@link #current}. */
+  public <T> T asCurrent(Supplier<T> start) {
+    Context context = Context.current().withValue(CURRENT, this);
+    Context previous = context.attach();
+    try {
+      return start.get();
+    } finally {
+      context.detach(previous);
+    }
+  }
+
+  void delivering(long heapBytes) {
+    messageBytes = heapBytes;
+  }
+
+  /** Returns the estimated heap of the message that is being delivered. */
+  public long messageBytes() {
+    return messageBytes;
+  }
+
+  /** Returns the reservation for long-lived state, such as watchers. */
+  public Reservation state() {
+    return state;
+  }
+
+  public Reservation requests() {
+    return requests;
+  }
+
+  /** Returns true if the node has room for a further response of this serialized size. */
+  public boolean canQueue(long bytes) {
+    return backlog.hasRoom(onHeap(bytes));
+  }
+
+  /** Returns the error for a response that cannot be queued. */
+  public CapstanException responseShortage() {
+    return backlog.shortage();
+  }
+
+  /** Reports the serialized size of the queued responses. Calls must not overlap. */
+  public void setBacklog(long bytes) {
+    boolean grows = onHeap(bytes) > backlog.bytes();
+    backlog.resize(onHeap(bytes));
+    if (grows) {
+      backlogGrew.run();
+    }
+  }
+
+  /** Doubles a size: small responses are mostly objects, and G1 rounds large arrays up. */
+  private static long onHeap(long serializedBytes) {
+    return 2 * serializedBytes;
+  }
+
+  /** Releases all reservations. Idempotent. */
+  public void close() {
+    state.close();
+    requests.close();
+    backlog.close();
+  }
+}

@@ -1,0 +1,127 @@
+package io.capstan.server.cluster.metadata;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.error.Failure;
+import io.capstan.log.v1.MetadataCommand;
+import io.capstan.peer.v1.HelloResponse;
+import io.capstan.protocol.Feature;
+import io.capstan.server.cluster.upgrade.Upgrade;
+import io.capstan.server.storage.MemoryRowStore;
+import io.capstan.server.storage.files.DowngradeGuard;
+import io.capstan.server.storage.files.FileOps;
+import io.capstan.server.storage.files.Identity;
+import io.capstan.server.storage.files.NodeDirectory;
+import io.capstan.server.strong.log.Await;
+import io.capstan.server.strong.log.LogPosition;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The upgrade to metadata format 10 from the formats of earlier releases. */
+class Format10Test {
+  private final FileOps files = FileOps.system();
+  private final MembershipView view = new MembershipView();
+  private final FakePeers peers = new FakePeers();
+  private final MetadataApplier applier = new MetadataApplier(new MemoryRowStore(), view::advance);
+  private final Log log = new Log();
+  @TempDir private Path root;
+  private NodeDirectory directory;
+  private Upgrade upgrade;
+
+  private final class Log implements MetadataGroup.Log {
+    final List<Integer> formats = new ArrayList<>();
+
+    @Override
+    public CompletionStage<Object> submit(byte[] entry) {
+      formats.add((int) entry[0]);
+      return CompletableFuture.completedFuture(
+          applier.apply(new LogPosition(1, formats.size()), ByteBuffer.wrap(entry)));
+    }
+
+    @Override
+    public String leader() {
+      return "n1";
+    }
+  }
+
+  @BeforeEach
+  void open() throws IOException {
+    Identity identity = Identity.create("demo", "n1", new SplittableRandom(1));
+    directory = NodeDirectory.open(files, root, "demo", "n1", () -> identity, 1);
+    MetadataGroup group = new MetadataGroup(view, peers, Await.LONGEST);
+    group.open(log);
+    upgrade =
+        new Upgrade(DowngradeGuard.of(files, directory), directory, group, view, Runnable::run);
+    List.of(1, 2, 3).forEach(node -> runs(node, 10));
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    directory.close();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 1, 1", "9, 9, 2"})
+  void aClusterKeepsItsFormatsUntilTheUpgradeIsFinished(int cluster, int entry, int disk)
+      throws IOException {
+    form(cluster);
+    assertFalse(upgrade.isFinished());
+    assertEquals(disk, diskFormat());
+    assertEquals(cluster == 9, view.get().supports(Feature.TRANSACTIONS));
+    assertFalse(view.get().supports(Feature.KEEP_EXPIRY));
+
+    Await.result(upgrade.finish(List.of()));
+
+    assertTrue(upgrade.isFinished());
+    assertEquals(3, diskFormat());
+    assertEquals(List.of(entry, 10), log.formats);
+    List.of(Feature.values()).forEach(view.get()::require);
+  }
+
+  @Test
+  void aMemberOfRelease3PreventsTheFinish() throws IOException {
+    form(9);
+    runs(3, 9);
+    assertEquals(Failure.VERSION_UNSUPPORTED, Await.code(upgrade.finish(List.of())));
+    assertEquals(2, diskFormat());
+    assertEquals(List.of(9), log.formats);
+  }
+
+  @Test
+  void aNewClusterNeedsNoFinish() throws IOException {
+    form(10);
+    assertTrue(upgrade.isFinished());
+    assertEquals(3, diskFormat());
+    assertEquals(List.of(10), log.formats);
+  }
+
+  private void form(int format) {
+    MetadataCommand.Builder command = Clusters.bootstrap().toBuilder();
+    command.getBootstrapBuilder().setFormat(format);
+    Await.result(log.submit(MetadataApplier.entry(command.build())));
+    upgrade.follow();
+  }
+
+  private void runs(int node, int format) {
+    var hello = HelloResponse.newBuilder().setNode(Clusters.node(node)).setMetadataFormat(format);
+    peers.answers(Clusters.node(node).getAddress(), request -> hello.build());
+  }
+
+  private int diskFormat() throws IOException {
+    return NodeDirectory.identity(files, root).format();
+  }
+}

@@ -1,0 +1,127 @@
+package io.capstan.server.cluster.placement;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.server.core.quorum.Quorums;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.KeyspaceOptions;
+import io.capstan.v1.Quorum;
+import io.capstan.v1.Slice;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Checks every pair of replica sets, every keyspace, and every subset of the old replicas. */
+class MoveQuorumsTest {
+  private static final int REPLICAS_MAX = 7;
+
+  @Test
+  void aReductionCanDropALostMinority() {
+    for (MoveQuorums move : moves()) {
+      List<String> old = move.slice().getReplicasList();
+      List<String> next = move.slice().getNextReplicasList();
+      if (old.containsAll(next) && 2 * next.size() > old.size()) {
+        assertTrue(move.areEnoughSources(next, node -> true), move::toString);
+      }
+    }
+  }
+
+  @Test
+  void theSourcesIncludeEveryMajorityWriteAndEveryWriteToALiveLeaver() {
+    for (MoveQuorums move : moves()) {
+      List<String> old = move.slice().getReplicasList();
+      assertTrue(move.areEnoughSources(old, node -> false));
+      for (List<String> sources : subsets(old)) {
+        List<String> missed = old.stream().filter(node -> !sources.contains(node)).toList();
+        if (move.areEnoughSources(sources, node -> true)) {
+          assertTrue(2 * missed.size() <= old.size(), () -> move + " misses " + missed);
+        }
+        if (move.areEnoughSources(sources, node -> false)) {
+          assertTrue(move.slice().getNextReplicasList().containsAll(missed), move::toString);
+        }
+      }
+    }
+  }
+
+  @Test
+  void majorityAndBoundedReadsOverlapTheConsolidatedCopies() {
+    for (MoveQuorums move : moves()) {
+      int replicas = move.slice().getNextReplicasCount();
+      int bounded = Quorums.overlapping(replicas, minWrite(move));
+      assertTrue(move.copiesNeeded() <= replicas, move::toString);
+      assertTrue(2 * move.copiesNeeded() > replicas, move::toString);
+      assertTrue(move.copiesNeeded() + bounded > replicas, move::toString);
+    }
+  }
+
+  @Test
+  void aMoveFinishesOnlyOnceTheOldReplicasCannotServeAStaleRead() {
+    for (MoveQuorums move : moves()) {
+      List<String> old = move.slice().getReplicasList();
+      for (List<String> informed : subsets(old)) {
+        Map<String, Long> epochs =
+            informed.stream().collect(Collectors.toMap(node -> node, node -> 1L));
+        int stale = old.size() - informed.size();
+        boolean staleMajority = 2 * stale > old.size();
+        assertEquals(
+            !staleMajority && informed.size() >= minWrite(move),
+            move.canFinish(epochs, node -> false),
+            move::toString);
+        if (move.slice().getNextReplicasCount() != old.size()) {
+          assertEquals(!staleMajority, move.canFinish(epochs, node -> true), move::toString);
+        }
+      }
+    }
+  }
+
+  private static int minWrite(MoveQuorums move) {
+    return move.keyspaces().get(0).getOptions().getMinWrite();
+  }
+
+  /** Returns all reductions, swaps and additions, with all valid write options. */
+  private static List<MoveQuorums> moves() {
+    List<MoveQuorums> moves = new ArrayList<>();
+    for (int old = 1; old <= REPLICAS_MAX; old++) {
+      for (int next = 1; next <= old + 1; next++) {
+        Slice slice =
+            Slice.newBuilder()
+                .setChangedEpoch(1)
+                .addAllReplicas(nodes(0, old))
+                .addAllNextReplicas(nodes(next == old ? 1 : 0, next))
+                .build();
+        keyspaces(Math.min(old, next))
+            .forEach(keyspace -> moves.add(new MoveQuorums(slice, List.of(keyspace))));
+      }
+    }
+    return moves;
+  }
+
+  private static List<Keyspace> keyspaces(int replicas) {
+    List<Keyspace> keyspaces = new ArrayList<>();
+    for (Quorum write : List.of(Quorum.QUORUM_ONE, Quorum.QUORUM_UNSPECIFIED, Quorum.QUORUM_ALL)) {
+      for (int least = 1; least <= Quorums.needed(write, write, replicas); least++) {
+        keyspaces.add(
+            Keyspace.newBuilder()
+                .setOptions(KeyspaceOptions.newBuilder().setWriteQuorum(write).setMinWrite(least))
+                .build());
+      }
+    }
+    return keyspaces;
+  }
+
+  private static List<String> nodes(int first, int count) {
+    return IntStream.range(first, first + count).mapToObj(i -> "n" + i).toList();
+  }
+
+  private static List<List<String>> subsets(List<String> nodes) {
+    return IntStream.range(0, 1 << nodes.size())
+        .mapToObj(
+            bits ->
+                nodes.stream().filter(node -> ((bits >> nodes.indexOf(node)) & 1) == 1).toList())
+        .toList();
+  }
+}

@@ -1,0 +1,95 @@
+package io.capstan.server.cluster.placement;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.google.protobuf.ByteString;
+import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.log.v1.MetadataCommand;
+import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.core.Row;
+import io.capstan.server.eventual.quorum.FakeReplica;
+import io.capstan.server.eventual.quorum.PeerTimeout;
+import io.capstan.server.eventual.quorum.ReplicaKey;
+import io.capstan.server.eventual.replica.SliceRows;
+import io.capstan.server.eventual.slice.Decisions;
+import io.capstan.server.observability.metrics.WorkerLagProbe;
+import io.capstan.v1.Mode;
+import io.capstan.version.HybridTime;
+import io.capstan.version.Stamp;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Node n1 has given the only slice to n2, in epoch 7. */
+class SliceTransfersTest {
+  private static final ReplicaKey KEY = new ReplicaKey(2, 0, ByteString.copyFromUtf8("late"));
+  private static final Row ROW =
+      Row.of(new Stamp(HybridTime.ofMillis(1), 0, 0, 0), ByteString.copyFromUtf8("v"));
+
+  private final AtomicLong now = new AtomicLong();
+  private final MembershipView view = new MembershipView();
+  private final FakeReplica n1 = new FakeReplica();
+  private final FakeReplica n2 = new FakeReplica();
+  private final SliceTransfers transfers =
+      new SliceTransfers(
+          "n1",
+          view,
+          new NeverLeads(),
+          members -> CompletableFuture.completedFuture(Map.of()),
+          n1,
+          node -> Optional.of(n2),
+          new SliceRows(n1.store),
+          n1.writer(),
+          () -> {},
+          PeerTimeout.of(Duration.ofSeconds(10)),
+          new WorkerLagProbe(Runnable::run, now::get),
+          UnaryOperator.identity(),
+          now::get,
+          Runnable::run,
+          Runnable::run);
+
+  @AfterEach
+  void close() {
+    n1.close();
+    n2.close();
+  }
+
+  @Test
+  void aRowFromANodeWithALaterEpochIsPassedOnThoughThatEpochMovesNoSlice() {
+    learn(7);
+    n1.with(KEY, ROW);
+    learn(8);
+
+    assertEquals(Optional.empty(), n1.held(KEY));
+    assertEquals(Optional.of(ROW), n2.held(KEY));
+  }
+
+  /** The node hears of an epoch, and a minute passes. */
+  private void learn(long epoch) {
+    ClusterMetadata.Builder state = ClusterMetadata.newBuilder().setClusterId("c").setEpoch(epoch);
+    state.addKeyspacesBuilder().setName("e").setIncarnation(2).setMode(Mode.MODE_EVENTUAL);
+    state.addSlicesBuilder().addReplicas("n2").setChangedEpoch(7);
+    view.advance(state.build());
+    transfers.run();
+    now.addAndGet(Duration.ofMinutes(1).toNanos());
+    transfers.run();
+  }
+
+  private static final class NeverLeads implements Decisions {
+    @Override
+    public boolean isInitiator() {
+      return false;
+    }
+
+    @Override
+    public CompletionStage<?> propose(MetadataCommand command) {
+      throw new AssertionError(command);
+    }
+  }
+}

@@ -1,0 +1,113 @@
+package io.capstan.server.cluster.recovery;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.capstan.runtime.Clocks;
+import io.capstan.runtime.Randoms;
+import io.capstan.server.Node;
+import io.capstan.server.TestNode;
+import io.capstan.server.storage.files.FileOps;
+import io.capstan.server.storage.files.IdentityException;
+import io.capstan.v1.GetRequest;
+import io.capstan.v1.Put;
+import io.capstan.v1.PutRequest;
+import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("slow")
+class NodeRecoveryTest {
+  private static final ByteString KEY = ByteString.copyFromUtf8("key");
+
+  @TempDir Path temporary;
+
+  /** A power cut, so to speak. */
+  private static final class Cut extends IOException {
+    private static final long serialVersionUID = 1;
+  }
+
+  @Test
+  void aRecoveryThatWasInterruptedAnywhereGoesOn() throws IOException {
+    try (TestNode node = new TestNode(temporary)) {
+      node.start().close();
+      int cuts = 0;
+      boolean cut = true;
+      while (cut) {
+        int last = ++cuts;
+        String value = "value " + last;
+        try (Node running = node.start()) {
+          put(node, value);
+        }
+        cut = !recover(files(last));
+        if (cut && isRecovering()) {
+          IdentityException refusal = assertThrows(IdentityException.class, node::start);
+          assertTrue(refusal.toString().contains("kv admin recover again"), refusal::toString);
+          assertTrue(recover(FileOps.system()));
+        }
+        try (Node running = node.start()) {
+          assertEquals(value, get(node), () -> "cut before change " + last);
+        }
+      }
+      assertTrue(cuts > 4, "there are fewer steps than there were");
+    }
+  }
+
+  private boolean isRecovering() {
+    return temporary.resolve("recovery").toFile().exists();
+  }
+
+  /** False: it was interrupted. */
+  private boolean recover(FileOps files) throws IOException {
+    try (NodeRecovery recovery = new NodeRecovery(files, temporary, 1)) {
+      assertTrue(recovery.run(Clocks.system(), Randoms.system()).getRecoveriesCount() > 0);
+      return true;
+    } catch (Cut cut) {
+      return false;
+    }
+  }
+
+  /**
+   * Files of which this change, and all later ones, fail; those of the lock's file do not count.
+   */
+  private static FileOps files(int first) {
+    int[] changes = {0};
+    FileOps system = FileOps.system();
+    return (FileOps)
+        Proxy.newProxyInstance(
+            FileOps.class.getClassLoader(),
+            new Class<?>[] {FileOps.class},
+            (proxy, method, arguments) -> {
+              boolean change = method.getName().matches("writeAtomically|delete");
+              if (change && !((Path) arguments[0]).endsWith("pid") && ++changes[0] >= first) {
+                throw new Cut();
+              }
+              try {
+                return method.invoke(system, arguments);
+              } catch (InvocationTargetException e) {
+                throw e.getCause();
+              }
+            });
+  }
+
+  private static void put(TestNode node, String value) {
+    Put put = Put.newBuilder().setKey(KEY).setValue(ByteString.copyFromUtf8(value)).build();
+    var unused =
+        node.data().put(PutRequest.newBuilder().setHeader(TestNode.HEADER).setPut(put).build());
+  }
+
+  private static String get(TestNode node) {
+    var get = io.capstan.v1.Get.newBuilder().setKey(KEY);
+    return node.data()
+        .get(GetRequest.newBuilder().setHeader(TestNode.HEADER).setGet(get).build())
+        .getResult()
+        .getValue()
+        .toStringUtf8();
+  }
+}

@@ -1,0 +1,46 @@
+package io.capstan.server.eventual.antientropy;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.capstan.server.eventual.quorum.PeerTimeout;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+class RepairBudgetTest {
+  private final AtomicLong nanos = new AtomicLong();
+  private final AtomicLong bytes = new AtomicLong();
+  private final PeerTimeout.Waiting waiting =
+      new PeerTimeout.Waiting() {
+        @Override
+        public <T> T await(CompletableFuture<T> future, Duration limit) throws TimeoutException {
+          nanos.addAndGet(limit.toNanos());
+          throw new TimeoutException();
+        }
+      };
+  private final RepairBudget budget =
+      new RepairBudget(
+          1_000, bytes::get, nanos::get, new PeerTimeout(Duration.ofSeconds(1), waiting));
+
+  @Test
+  void bytesBeyondTheFirstSecondWaitTheirTime() throws InterruptedException {
+    assertEquals(0, pausedMillisAfter(1_000));
+    assertEquals(500, pausedMillisAfter(500));
+    assertEquals(4_000, pausedMillisAfter(4_000));
+  }
+
+  @Test
+  void anIdleHourSavesOneSecond() throws InterruptedException {
+    nanos.addAndGet(Duration.ofHours(1).toNanos());
+    assertEquals(2_000, pausedMillisAfter(3_000));
+  }
+
+  private long pausedMillisAfter(long moved) throws InterruptedException {
+    long before = nanos.get();
+    bytes.addAndGet(moved);
+    budget.afterPage();
+    return Duration.ofNanos(nanos.get() - before).toMillis();
+  }
+}

@@ -1,0 +1,275 @@
+package io.capstan.server.eventual.hints;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.core.Row;
+import io.capstan.server.eventual.quorum.FakeReplica;
+import io.capstan.server.eventual.quorum.Replica;
+import io.capstan.server.eventual.quorum.ReplicaKey;
+import io.capstan.server.eventual.replica.ClosedStamps;
+import io.capstan.server.eventual.replica.ReplicaWriter;
+import io.capstan.server.eventual.replica.TestWriters;
+import io.capstan.server.node.scheduling.DiskStalls;
+import io.capstan.server.storage.CrashedRocks;
+import io.capstan.server.storage.FaultyRowStore;
+import io.capstan.server.storage.MemoryRowStore;
+import io.capstan.server.storage.RocksOptions;
+import io.capstan.server.storage.RocksRowStore;
+import io.capstan.server.storage.RowKey;
+import io.capstan.server.storage.RowKey.Kind;
+import io.capstan.server.storage.files.ManualScheduler;
+import io.capstan.server.strong.log.Await;
+import io.capstan.version.HybridTime;
+import io.capstan.version.Stamp;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What is kept for other nodes, and how much of it a node knows of, on a disk that fails. */
+@Timeout(60)
+class HintStoreTest {
+  private final ManualScheduler timers = new ManualScheduler();
+  private final AtomicLong clockMillis = new AtomicLong();
+  private FaultyRowStore store = new FaultyRowStore(new MemoryRowStore());
+  private ReplicaWriter writer = start();
+  private HintStore hints = hints();
+
+  @AfterEach
+  void close() {
+    timers.shutdownNow();
+    writer.close();
+    store.close();
+  }
+
+  private ReplicaWriter start() {
+    return TestWriters.start(store, Ticker.system(), incarnation -> false, Runnable::run, 8 << 20);
+  }
+
+  private HintStore hints() {
+    return new HintStore(store, writer, 2000, 8 << 20, () -> true);
+  }
+
+  private HintDelivery delivery(String node, Replica replica) {
+    return new HintDelivery(
+        hints,
+        name -> Optional.of(replica).filter(r -> name.equals(node)),
+        clockMillis::get,
+        Runnable::run,
+        timers);
+  }
+
+  private void useRocks(Path directory) {
+    writer.close();
+    store.close();
+    store = new FaultyRowStore(RocksRowStore.open(directory, RocksOptions.EVENTUAL));
+    writer = start();
+    hints = hints();
+  }
+
+  private void restart() {
+    writer.close();
+    writer = start();
+    hints = hints();
+  }
+
+  private static ReplicaKey key(String key) {
+    return new ReplicaKey(2, 7, ByteString.copyFromUtf8(key));
+  }
+
+  private static Row row(long millis) {
+    return Row.of(new Stamp(HybridTime.ofMillis(millis), 0, 0, 0), ByteString.copyFromUtf8("v"));
+  }
+
+  private void keep(String node, String... keys) {
+    long before = hints.total();
+    for (String key : keys) {
+      hints.keep(node, key(key), row(1));
+    }
+    Await.until("they are kept", () -> hints.total() == before + keys.length);
+  }
+
+  private void keep(String key, int flags, long expiryMillis, int bytes) {
+    long before = hints.total();
+    ByteString value = ByteString.copyFrom(new byte[bytes]);
+    hints.keep("n2", key(key), new Row(flags, expiryMillis, row(1).version(), value));
+    Await.until("it is kept", () -> hints.total() == before + 1);
+  }
+
+  @Test
+  void oneRoundDeliversAllPagesOfLargeValues() {
+    int oneRowPerPage = (1 << 20) - 40;
+    IntStream.range(0, 4).forEach(i -> keep("key " + i, 0, 0, oneRowPerPage));
+    try (FakeReplica n2 = new FakeReplica();
+        HintDelivery delivery = delivery("n2", n2)) {
+      timers.tick();
+      Await.until("all are delivered", () -> hints.total() == 0);
+      assertTrue(n2.held(key("key 3")).isPresent(), delivery::toString);
+    }
+  }
+
+  @Test
+  void eachPageStartsAfterThePreviousOne() {
+    keep("n2", IntStream.range(0, 1500).mapToObj(i -> "key " + i).toArray(String[]::new));
+    int before = store.scanStarts().size();
+    try (FakeReplica n2 = new FakeReplica();
+        HintDelivery delivery = delivery("n2", n2)) {
+      timers.tick();
+      Await.until("all are delivered", () -> hints.total() == 0);
+      long starts = store.scanStarts().stream().skip(before).distinct().count();
+      assertEquals(3, starts, delivery::toString);
+    }
+  }
+
+  @Test
+  void expiredPlainValuesAreDeletedWhileTheTargetIsDown() {
+    keep("early", 0, 1000, 1);
+    keep("late", 0, 60_000, 1);
+    keep("never", 0, 0, 1);
+    keep("other flag", 0x80, 1000, 1);
+    restart();
+    try (FakeReplica n2 = new FakeReplica().outOfReach(true);
+        HintDelivery delivery = delivery("n2", n2)) {
+      clockMillis.set(1000);
+      timers.tick();
+      Await.until("the first is deleted", () -> hints.total() == 3);
+      Await.until(
+          "the second is deleted",
+          () -> {
+            clockMillis.addAndGet(60_000);
+            timers.tick();
+            return hints.total() == 2;
+          });
+      assertEquals(
+          List.of(key("never"), key("other flag")),
+          hints.some("n2", 10).stream().map(HintStore.Hint::key).toList(),
+          delivery::toString);
+    }
+  }
+
+  @Test
+  void anExpiredValueIsNotSent() {
+    keep("expired", 0, 1000, 1);
+    keep("live", 0, 1001, 1);
+    clockMillis.set(1000);
+    try (FakeReplica n2 = new FakeReplica();
+        HintDelivery delivery = delivery("n2", n2)) {
+      timers.tick();
+      Await.until("no hint remains", () -> hints.total() == 0);
+      assertTrue(n2.held(key("live")).isPresent());
+      assertEquals(Optional.empty(), n2.held(key("expired")), delivery::toString);
+    }
+  }
+
+  @Test
+  void damagedHintsAreGivenUpAndLaterOnesDelivered() {
+    keep("n2", "a", "b");
+    keep("n3", "a");
+    store.damage(HintStore.diskKey("n2", key("a")));
+    try (FakeReplica n2 = new FakeReplica();
+        HintDelivery delivery = delivery("n2", n2)) {
+      timers.tick();
+      Await.until("they are given up", () -> hints.pending().equals(Map.of("n3", 1L)));
+      assertEquals(Optional.empty(), n2.held(key("b")), delivery::toString);
+      keep("n2", "c");
+      timers.tick();
+      Await.until("a later one is delivered", () -> n2.held(key("c")).isPresent());
+    }
+  }
+
+  @Test
+  void damageInOneBlockOfARealDiskDoesNotEndTheDelivery(@TempDir Path directory) throws Exception {
+    useRocks(directory.resolve("rows"));
+    keep("n2", IntStream.range(0, 300).mapToObj(i -> "key " + i).toArray(String[]::new));
+    writer.close();
+    store.close();
+    // What the log had is in a file then.
+    RocksRowStore.open(directory.resolve("rows"), RocksOptions.EVENTUAL).close();
+    CrashedRocks.damageTables(directory.resolve("rows"));
+    useRocks(directory.resolve("rows"));
+    assertEquals(300, hints.total());
+    try (FakeReplica n2 = new FakeReplica();
+        HintDelivery delivery = delivery("n2", n2)) {
+      timers.tick();
+      Await.until("they are given up", () -> hints.total() == 0);
+      assertEquals(0, hints.totalBytes(), delivery::toString);
+      keep("n2", "later");
+      timers.tick();
+      Await.until("a later one is delivered", () -> n2.held(key("later")).isPresent());
+    }
+  }
+
+  @Test
+  void nothingIsDeliveredWhileTheOwnDiskFails() {
+    keep("n2", "a");
+    try (FakeReplica n2 = new FakeReplica();
+        HintDelivery delivery = delivery("n2", n2)) {
+      store.failFlushes(true);
+      hints.keep("n2", key("b"), row(1));
+      Await.until("the disk has failed", () -> writer.failure().isPresent());
+      timers.tick();
+      assertEquals(Optional.empty(), n2.held(key("a")), delivery::toString);
+      store.failFlushes(false);
+      Await.until("the disk is well", () -> writer.failure().isEmpty());
+      timers.tick();
+      Await.until("it is delivered", () -> n2.held(key("a")).isPresent());
+    }
+  }
+
+  @Test
+  void whereConflictsAreKeptEachWriteIsDeliveredWithWhatItsWriterHadSeen() {
+    writer.close();
+    writer =
+        new ReplicaWriter(
+            ReplicaWriter.thread(),
+            store,
+            Ticker.system(),
+            incarnation -> false,
+            ClosedStamps.none(),
+            incarnation -> 100,
+            Runnable::run,
+            Runnable::run,
+            new DiskStalls(),
+            32 << 20);
+    hints = hints();
+    Stamp first = new Stamp(HybridTime.ofMillis(1), 0, 0, 0);
+    List<Row> writes = List.of(row(1), row(2).withSeen(first), row(3));
+    writes.forEach(row -> hints.keep("n2", key("k"), row));
+    hints.keep("n2", key("k"), writes.get(1));
+    Await.until("they are kept", () -> hints.total() == 3);
+    List<HintStore.Hint> kept = hints.some("n2", 10);
+    assertEquals(writes, kept.stream().map(HintStore.Hint::row).toList());
+    kept.forEach(hint -> assertEquals(key("k").key(), hint.key().key()));
+    kept.forEach(hint -> Await.result(hints.delivered("n2", hint)));
+    assertEquals(0, hints.total());
+  }
+
+  @Test
+  void hintsThatWereCountedAtAStartLeaveNoBytesBehind() {
+    keep("n2", "a", "b");
+    long bytes = hints.totalBytes();
+    HintStore.invalidateTotals(store);
+    restart();
+    assertEquals(bytes, hints.totalBytes());
+  }
+
+  @Test
+  void aNodeWhoseCountOfHintsCannotBeReadStartsAndCountsThem() {
+    keep("n2", "a", "b");
+    RowKey counted = new RowKey(Kind.HINT_TOTAL, 0, 0, ByteString.copyFrom(new byte[1]));
+    store.refuseToRead(counted.toBytes());
+    restart();
+    assertEquals(2, hints.total());
+    restart();
+    assertEquals(2, hints.total());
+  }
+}

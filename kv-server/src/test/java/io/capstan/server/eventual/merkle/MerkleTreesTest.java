@@ -1,0 +1,161 @@
+package io.capstan.server.eventual.merkle;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.core.Row;
+import io.capstan.server.eventual.quorum.ReplicaKey;
+import io.capstan.server.eventual.quorum.Stored;
+import io.capstan.server.eventual.replica.ReplicaWriter;
+import io.capstan.server.eventual.replica.SliceRows;
+import io.capstan.server.eventual.replica.TestWriters;
+import io.capstan.server.storage.CorruptRowException;
+import io.capstan.server.storage.MemoryRowStore;
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.strong.log.Await;
+import io.capstan.version.HybridTime;
+import io.capstan.version.Stamp;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Hash trees that change with the rows say what reading all rows says. */
+@Timeout(60)
+class MerkleTreesTest {
+  private static final KeyspaceSlice SLICE = new KeyspaceSlice(2, 7);
+  private static final int SEED = 5;
+
+  private final MemoryRowStore store = new MemoryRowStore();
+  private final ReplicaWriter writer =
+      TestWriters.start(store, Ticker.system(), dropped -> false, Runnable::run, 1 << 20);
+  private final SplittableRandom random = new SplittableRandom(SEED);
+
+  @AfterEach
+  void close() {
+    writer.close();
+    store.close();
+  }
+
+  private static ReplicaKey key(int number) {
+    return new ReplicaKey(2, 7, ByteString.copyFromUtf8("k" + number));
+  }
+
+  private static Row row(long millis, boolean deleted) {
+    Stamp stamp = new Stamp(HybridTime.ofMillis(millis), 0, 0, millis);
+    return deleted ? Row.tombstone(stamp) : Row.of(stamp, ByteString.copyFromUtf8("v" + millis));
+  }
+
+  private void write(int keys, int writes) {
+    for (int i = 0; i < writes; i++) {
+      byte[] key = key(random.nextInt(keys)).toBytes();
+      Row row = row(random.nextInt(1000), random.nextInt(4) == 0);
+      Await.result(writer.store(key, row, Duration.ZERO));
+    }
+  }
+
+  private SliceSum onDisk() {
+    return new SliceRows(store).sum(2, 7, 0);
+  }
+
+  private MerkleTree readAnew() {
+    return new MerkleTrees(store, Ticker.system()).of(SLICE);
+  }
+
+  @Test
+  void aTreeThatWasReadFollowsTheRows() {
+    write(500, 1000);
+    MerkleTree tree = writer.trees().of(SLICE);
+    assertEquals(onDisk(), tree.total());
+    write(700, 1000);
+    Await.result(writer.remove(key(1).toBytes(), held(1).version(), Duration.ZERO));
+    assertEquals(onDisk(), tree.total());
+    assertEquals(readAnew().deleted(), tree.deleted());
+  }
+
+  @Test
+  void aSliceIsReadAgainAfterADayWhichFindsADamagedRow() {
+    AtomicLong nanos = new AtomicLong();
+    MerkleTrees trees = new MerkleTrees(store, nanos::get);
+    write(1, 1);
+    SliceSum whole = trees.of(SLICE).total();
+    store.write(new RowStore.Batch().put(key(0).toBytes(), new byte[20]));
+    nanos.addAndGet(Duration.ofDays(1).toNanos() - 1);
+    assertEquals(whole, trees.of(SLICE).total());
+    nanos.incrementAndGet();
+    assertThrows(CorruptRowException.class, () -> trees.of(SLICE));
+    assertEquals(List.of(ByteString.copyFrom(key(0).toBytes())), trees.takeCorrupt());
+  }
+
+  private Row held(int number) {
+    Await.result(writer.store(key(number).toBytes(), row(5000, false), Duration.ZERO));
+    return new SliceRows(store).get(key(number)).orElseThrow();
+  }
+
+  @Test
+  void rowsThatAreWrittenWhileTheSliceIsReadAreInTheTree() {
+    write(200, 200);
+    for (int round = 0; round < 50; round++) {
+      writer.trees().forget(SLICE::equals);
+      List<CompletionStage<Stored>> writes = new ArrayList<>();
+      for (int i = 0; i < 100; i++) {
+        byte[] key = key(random.nextInt(300)).toBytes();
+        writes.add(writer.store(key, row(random.nextInt(100_000), false), Duration.ofHours(1)));
+      }
+      MerkleTree tree = writer.trees().of(SLICE);
+      writes.forEach(Await::result);
+      assertEquals(onDisk(), tree.total());
+    }
+  }
+
+  @Test
+  void theTreesOfRemovedSlicesAreForgotten() {
+    write(50, 100);
+    assertTrue(writer.trees().of(SLICE).total().rows() > 0);
+    Await.result(writer.removeSlice(7));
+    assertEquals(SliceSum.EMPTY, writer.trees().of(SLICE).total());
+  }
+
+  @Test
+  void partsThatDifferAreFoundAndNoOthers() {
+    write(2000, 5000);
+    MerkleTree before = readAnew();
+    Await.result(writer.store(key(3).toBytes(), row(9000, false), Duration.ZERO));
+    MerkleTree after = writer.trees().of(SLICE);
+    int bits = after.answer(question(SliceParts.ALL, 0)).leafBits();
+    SliceParts differing =
+        SliceParts.ALL.differing(
+            bits,
+            before.answer(question(SliceParts.ALL, bits)).sums(),
+            after.answer(question(SliceParts.ALL, bits)).sums());
+    assertEquals(1, differing.numbers().cardinality());
+    assertTrue(differing.include(key(3).key()));
+    assertTrue(bits >= 9, "leaves of a few rows, not " + bits + " bits");
+  }
+
+  private static MerkleRequest question(SliceParts parts, int below) {
+    return new MerkleRequest(2, 7, parts, below, SEED, false);
+  }
+
+  @Test
+  void aTreeKnowsFromWhenOnRowsCanBeRemoved() {
+    MerkleTree tree = writer.trees().of(SLICE);
+    Await.result(writer.store(key(1).toBytes(), row(10, false), Duration.ZERO));
+    assertEquals(Long.MAX_VALUE, tree.removableFromMillis());
+    Row expiring = new Row(0, 70, row(20, false).version(), ByteString.EMPTY);
+    Await.result(writer.store(key(2).toBytes(), expiring, Duration.ZERO));
+    assertEquals(70, tree.removableFromMillis());
+    Await.result(writer.store(key(3).toBytes(), row(30, true), Duration.ZERO));
+    assertEquals(30, tree.removableFromMillis());
+    assertEquals(1, tree.deleted());
+    assertEquals(List.of(), writer.trees().takeCorrupt());
+  }
+}

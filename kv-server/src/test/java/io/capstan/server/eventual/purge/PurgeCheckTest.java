@@ -1,0 +1,87 @@
+package io.capstan.server.eventual.purge;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.google.protobuf.ByteString;
+import io.capstan.runtime.Randoms;
+import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.ExpiryMark;
+import io.capstan.server.eventual.quorum.FakeReplica;
+import io.capstan.server.eventual.quorum.PeerTimeout;
+import io.capstan.server.eventual.quorum.ReplicaKey;
+import io.capstan.version.HybridTime;
+import io.capstan.version.Stamp;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Rows of one key at three replicas, by the times of their stamps; those before 100 count. */
+@Timeout(60)
+class PurgeCheckTest {
+  private static final ReplicaKey KEY = new ReplicaKey(2, 3, ByteString.copyFromUtf8("k"));
+
+  private final List<FakeReplica> replicas = Stream.generate(FakeReplica::new).limit(3).toList();
+
+  @AfterEach
+  void close() {
+    replicas.forEach(FakeReplica::close);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    // 0: the replica has no row of the key
+    "0, 0, 0, true",
+    "50, 50, 50, true",
+    "50, 50, 0, false",
+    "50, 50, 40, false",
+    "50, 150, 50, true",
+    "0, 150, 0, true",
+    "50, 150, 0, false",
+    "50, 150, 40, false",
+    "150, 160, 170, true",
+  })
+  void nobodyMayLackAnOldRow(long first, long second, long third, boolean same) throws Exception {
+    List<Long> millis = List.of(first, second, third);
+    for (int i = 0; i < 3; i++) {
+      if (millis.get(i) > 0) {
+        Stamp stamp = new Stamp(HybridTime.ofMillis(millis.get(i)), 0, 0, 0);
+        replicas.get(i).with(KEY, Row.of(stamp, ByteString.EMPTY));
+      }
+    }
+    assertEquals(same, areSame());
+  }
+
+  private boolean areSame() throws Exception {
+    PurgeCheck rows = new PurgeCheck(PeerTimeout.of(Duration.ofSeconds(10)), Randoms.seeded(1));
+    return rows.areSame(2, 3, List.copyOf(replicas), 100);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"60, 0, true", "99, 0, true", "100, 0, false", "60, 40, false"})
+  void whatIsAboutToGoNeedNotBeEverywhere(long expiryMillis, long staysMillis, boolean same)
+      throws Exception {
+    Stamp stamp = new Stamp(HybridTime.ofMillis(50), 0, 0, 0);
+    replicas.get(0).with(KEY, new Row(0, expiryMillis, stamp, ByteString.EMPTY));
+    replicas.get(1).with(KEY, Row.tombstone(new Stamp(HybridTime.ofMillis(70), 0, 0, 0)));
+    if (staysMillis > 0) {
+      Stamp earlier = new Stamp(HybridTime.ofMillis(staysMillis), 0, 0, 0);
+      replicas.get(2).with(KEY, Row.of(earlier, ByteString.EMPTY));
+    }
+    assertEquals(same, areSame());
+  }
+
+  @Test
+  void replicasNeedNotDiscardAnExpiredValueAtTheSameTime() throws Exception {
+    Row value = new Row(0, 150, new Stamp(HybridTime.ofMillis(50), 0, 0, 0), ByteString.EMPTY);
+    replicas.get(0).with(KEY, ExpiryMark.of(value));
+    replicas.get(1).with(KEY, value);
+    assertEquals(false, areSame(), "the third replica has neither");
+    replicas.get(2).with(KEY, value);
+    assertEquals(true, areSame());
+  }
+}

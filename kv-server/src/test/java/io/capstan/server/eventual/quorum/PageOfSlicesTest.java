@@ -1,0 +1,55 @@
+package io.capstan.server.eventual.quorum;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.peer.v1.ReplicaAnswer;
+import io.capstan.peer.v1.ReplicaRequest;
+import io.capstan.server.eventual.remote.ReplicaRequests;
+import io.capstan.server.observability.tracing.Tracing;
+import io.capstan.server.strong.log.Await;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** A scan that goes on while slices move asks nodes for slices that they have given away. */
+class PageOfSlicesTest {
+  private final FakeReplica replica = new FakeReplica();
+  private final Set<Integer> given = new HashSet<>();
+  private final ReplicaRequests requests =
+      new ReplicaRequests(
+          replica, (keyspace, slice, epoch) -> check(slice), Tracing.OFF, replica.purge());
+
+  @AfterEach
+  void close() {
+    replica.close();
+  }
+
+  private void check(int slice) {
+    if (given.contains(slice)) {
+      throw CapstanException.of(Failure.NOT_A_REPLICA, "slice " + slice + " is not held");
+    }
+  }
+
+  private ReplicaAnswer pageOf(Integer... slices) throws Exception {
+    ReplicaRequest.Builder request = ReplicaRequest.newBuilder().setKeyspaceIncarnation(2);
+    request.getPageBuilder().addAllSlices(List.of(slices));
+    return Await.result(requests.answer(request.build()));
+  }
+
+  @Test
+  void aNodeAnswersForTheSlicesThatItHolds() throws Exception {
+    given.add(7);
+    assertEquals(ReplicaAnswer.KindCase.PAGE, pageOf(6, 7).getKindCase());
+  }
+
+  @Test
+  void aNodeThatHoldsNoneOfThemRefuses() throws Exception {
+    given.addAll(List.of(6, 7));
+    ReplicaAnswer answer = pageOf(6, 7);
+    assertEquals(Failure.NOT_A_REPLICA, CapstanException.from(answer.getError()).failure());
+  }
+}

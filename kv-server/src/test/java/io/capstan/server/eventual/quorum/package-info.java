@@ -1,0 +1,4 @@
+@NullMarked
+package io.capstan.server.eventual.quorum;
+
+import org.jspecify.annotations.NullMarked;

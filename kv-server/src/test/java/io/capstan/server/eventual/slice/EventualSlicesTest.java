@@ -1,0 +1,81 @@
+package io.capstan.server.eventual.slice;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.eventual.antientropy.Rebuild.Held;
+import io.capstan.server.eventual.merkle.KeyspaceSlice;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.Mode;
+import io.capstan.v1.Slice;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+
+/** With whom a node merges a slice after it has lost rows, while the slice goes from n1 to n4. */
+class EventualSlicesTest {
+  private static final KeyspaceSlice SLICE = new KeyspaceSlice(2, 0);
+  private static final Slice BOTH_WRITTEN =
+      Slice.newBuilder()
+          .addAllReplicas(List.of("n1", "n2", "n3"))
+          .addAllNextReplicas(List.of("n4", "n2", "n3"))
+          .build();
+  private static final Slice NEXT_READ = BOTH_WRITTEN.toBuilder().setNextAreRead(true).build();
+
+  private static EventualSlices slices(String self, Slice slice) {
+    MembershipView view = new MembershipView();
+    view.advance(
+        ClusterMetadata.newBuilder()
+            .setClusterId("test")
+            .setEpoch(1)
+            .setNextIncarnation(3)
+            .addKeyspaces(Keyspace.newBuilder().setIncarnation(2).setMode(Mode.MODE_EVENTUAL))
+            .addSlices(slice)
+            .build());
+    return new EventualSlices(self, view);
+  }
+
+  private static void assertMerges(String self, Slice slice, String... others) {
+    assertEquals(
+        List.of(new Held(SLICE, List.of(others), 2)), slices(self, slice).held().orElseThrow());
+  }
+
+  @Test
+  void whoHasYetToGetTheSliceCannotTellWhatWasLost() {
+    assertMerges("n2", BOTH_WRITTEN, "n1", "n3");
+    assertMerges("n4", BOTH_WRITTEN, "n1", "n2", "n3");
+  }
+
+  @Test
+  void whoHasGotTheSliceCan() {
+    assertMerges("n2", NEXT_READ, "n4", "n3");
+    assertMerges("n4", NEXT_READ, "n2", "n3");
+  }
+
+  @Test
+  void whoLeavesTheSliceMergesItWithThoseThatHeldItToo() {
+    assertMerges("n1", NEXT_READ, "n2", "n3");
+  }
+
+  @Test
+  void aNodeTakesNoRowsOfASliceThatItHasGivenAway() {
+    EventualSlices gone = slices("n5", BOTH_WRITTEN);
+    assertEquals(Failure.NOT_A_REPLICA, refusal(() -> gone.check(2, 0, 1)));
+    gone.check(2, 0, 2); // by a later placement, of which it has yet to hear
+    slices("n4", BOTH_WRITTEN).check(2, 0, 1);
+  }
+
+  private static Failure refusal(Executable refused) {
+    return assertThrows(CapstanException.class, refused).failure();
+  }
+
+  @Test
+  void allWhoHoldSomeOfTheSliceAreCompared() {
+    assertEquals(List.of(SLICE), slices("n2", BOTH_WRITTEN).shared("n4"));
+    assertEquals(List.of(), slices("n2", BOTH_WRITTEN).shared("n5"));
+  }
+}

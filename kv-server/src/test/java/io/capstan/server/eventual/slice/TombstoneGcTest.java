@@ -1,0 +1,359 @@
+package io.capstan.server.eventual.slice;
+
+import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.log.v1.MetadataCommand;
+import io.capstan.log.v1.PurgeDeleted;
+import io.capstan.peer.v1.ReplicaAnswer;
+import io.capstan.peer.v1.ReplicaRequest;
+import io.capstan.runtime.Randoms;
+import io.capstan.server.ThreeHolders;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.cluster.metadata.MetadataTransition;
+import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.PurgeHorizon;
+import io.capstan.server.eventual.antientropy.Rebuild.Held;
+import io.capstan.server.eventual.merkle.KeyspaceSlice;
+import io.capstan.server.eventual.quorum.FakeReplica;
+import io.capstan.server.eventual.quorum.PeerTimeout;
+import io.capstan.server.eventual.quorum.ReplicaKey;
+import io.capstan.server.eventual.remote.ReplicaRequests;
+import io.capstan.server.eventual.replica.ClosedStamps;
+import io.capstan.server.observability.tracing.Tracing;
+import io.capstan.server.storage.files.FileOps;
+import io.capstan.server.storage.files.ManualScheduler;
+import io.capstan.server.strong.log.Await;
+import io.capstan.v1.Slice;
+import io.capstan.version.HybridTime;
+import io.capstan.version.Stamp;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** What three nodes decide about a row that was deleted at 100, and what becomes of it. */
+@Timeout(60)
+class TombstoneGcTest {
+  private static final int KEYSPACE = ThreeHolders.KEYSPACE;
+  private static final ReplicaKey KEY = new ReplicaKey(KEYSPACE, 0, ByteString.copyFromUtf8("k"));
+  private static final Duration KEPT = Duration.ofHours(1);
+  private static final long WAIT_MILLIS = Duration.ofMinutes(1).toMillis();
+
+  @TempDir private Path directory;
+  private final AtomicLong nanos = new AtomicLong();
+  private final MembershipView view = new MembershipView();
+  private final Map<String, FakeReplica> replicas =
+      Map.of("n1", new FakeReplica(), "n2", new FakeReplica(), "n3", new FakeReplica());
+  private final Set<String> earlierRelease = new HashSet<>();
+  private final Set<String> notClosing = new HashSet<>();
+  private final List<PurgeDeleted> proposed = new ArrayList<>();
+  private long youngestMillis = 100 + WAIT_MILLIS + 1;
+  private long questionNanos;
+  private long comparisonNanos;
+  private int closings;
+  private ClosedStamps closed;
+  private TombstoneGc rounds;
+
+  @BeforeEach
+  void deleteOneRow() throws IOException {
+    view.advance(ThreeHolders.metadata());
+    for (FakeReplica each : replicas.values()) {
+      each.with(KEY, Row.tombstone(new Stamp(HybridTime.ofMillis(100), 0, 0, 0)));
+      var unused = Await.result(each.sum(KEYSPACE, 0)); // it is known from then on what can go
+    }
+    closed = ClosedStamps.of(FileOps.system(), directory, nanos::get);
+    rounds =
+        new TombstoneGc(
+            view,
+            new Deciding(),
+            closed,
+            () -> youngestMillis,
+            KEPT,
+            this::ask,
+            node -> {
+              nanos.addAndGet(comparisonNanos);
+              return replicas.get(node);
+            },
+            PeerTimeout.of(Duration.ofSeconds(10)),
+            nanos::get,
+            Randoms.seeded(1));
+  }
+
+  @AfterEach
+  void close() {
+    replicas.values().forEach(FakeReplica::close);
+  }
+
+  /** Carries out what is proposed. */
+  private final class Deciding implements Decisions {
+    @Override
+    public boolean isInitiator() {
+      return true;
+    }
+
+    @Override
+    public CompletionStage<?> propose(MetadataCommand command) {
+      proposed.add(command.getPurgeDeleted());
+      view.advance(MetadataTransition.apply(view.get().metadata(), command).getMetadata());
+      return CompletableFuture.completedFuture(true);
+    }
+  }
+
+  private FakeReplica replica(String node) {
+    return requireNonNull(replicas.get(node));
+  }
+
+  private CompletionStage<ReplicaAnswer> ask(String node, ReplicaRequest.Builder request) {
+    nanos.addAndGet(questionNanos);
+    closings += request.hasCloseStamps() && !request.getCloseStamps().getRelease() ? 1 : 0;
+    if (earlierRelease.contains(node) || (request.hasCloseStamps() && notClosing.contains(node))) {
+      return CompletableFuture.failedFuture(
+          CapstanException.of(Failure.OPERATION_UNSUPPORTED, "a request of an unknown kind"));
+    }
+    FakeReplica replica = replica(node);
+    return new ReplicaRequests(
+            replica, (keyspace, slice, epoch) -> {}, Tracing.OFF, replica.purge())
+        .answer(request.build())
+        .thenApply(
+            answer -> {
+              if (answer.hasError()) {
+                throw CapstanException.from(answer.getError());
+              }
+              return answer;
+            });
+  }
+
+  private List<Long> decidedMillis() {
+    return proposed.stream().map(PurgeDeleted::getThroughMillis).toList();
+  }
+
+  @Test
+  void rowsThatAreDueWaitForMoreAndThenGoTogether() throws Exception {
+    youngestMillis--;
+    rounds.run();
+    assertEquals(List.of(), proposed);
+    youngestMillis++;
+    rounds.run();
+    rounds.run();
+    assertEquals(List.of(youngestMillis), decidedMillis());
+  }
+
+  @Test
+  void nothingIsDecidedWhileANodeLacksAnOldRow() throws Exception {
+    ReplicaKey other = new ReplicaKey(KEYSPACE, 0, ByteString.copyFromUtf8("other"));
+    Stamp stamp = new Stamp(HybridTime.ofMillis(90), 0, 0, 0);
+    replica("n2").with(other, Row.of(stamp, ByteString.EMPTY));
+    rounds.run();
+    assertEquals(List.of(), proposed);
+    assertEquals("the replicas do not have the same rows yet", rounds.obstacle());
+  }
+
+  @Test
+  void afterARoundThatTookLongThereIsNoneForLonger() throws Exception {
+    questionNanos = 1_000;
+    rounds.run();
+    long tookNanos = nanos.get();
+    assertEquals(1, proposed.size());
+    for (FakeReplica each : replicas.values()) {
+      each.with(KEY, Row.tombstone(new Stamp(HybridTime.ofMillis(youngestMillis), 0, 0, 0)));
+    }
+    youngestMillis += WAIT_MILLIS + 1;
+    nanos.addAndGet(9 * tookNanos - 1);
+    rounds.run();
+    assertEquals(1, proposed.size());
+    nanos.incrementAndGet();
+    rounds.run();
+    assertEquals(2, proposed.size());
+  }
+
+  @Test
+  void whileOneNodeRunsAReleaseWithoutPurgesNoneClosesAnything() throws Exception {
+    earlierRelease.add("n3");
+    rounds.run();
+    assertEquals(List.of(), proposed);
+    for (FakeReplica each : replicas.values()) {
+      assertEquals(List.of(), each.closed().known());
+    }
+  }
+
+  @Test
+  void aRoundThatNobodyHasDecidedIsGivenUpThoughNoNodeAnswers() throws Exception {
+    earlierRelease.addAll(ThreeHolders.IDS);
+    closed.close(KEYSPACE, 1, PurgeHorizon.ofAll(70));
+    nanos.addAndGet(Duration.ofMinutes(2).toNanos());
+    rounds.abandonOverdue();
+    assertEquals(List.of(), proposed);
+    nanos.incrementAndGet();
+    rounds.abandonOverdue();
+    assertEquals(List.of(70L), decidedMillis());
+    assertEquals(70, view.get().abandonedMillis(KEYSPACE));
+    assertEquals(0, view.get().purgedMillis(KEYSPACE, 0));
+  }
+
+  @Test
+  void whileRowsAreComparedForLongNodesHearThatTheRoundGoesOn() throws Exception {
+    rounds.run();
+    assertEquals(replicas.size(), closings);
+    for (FakeReplica each : replicas.values()) {
+      each.with(KEY, Row.tombstone(new Stamp(HybridTime.ofMillis(youngestMillis), 0, 0, 0)));
+    }
+    youngestMillis += WAIT_MILLIS + 1;
+    comparisonNanos = Duration.ofSeconds(7).toNanos(); // for each slice three times
+    rounds.run();
+    assertEquals(2, proposed.size());
+    int slices = view.get().metadata().getSlicesCount();
+    assertEquals((2 + slices) * replicas.size(), closings);
+  }
+
+  private TombstoneGcTask purges(FakeReplica node, ManualScheduler timers, Duration after) {
+    Held held = new Held(new KeyspaceSlice(KEYSPACE, 0), List.of("n2", "n3"), 2);
+    return new TombstoneGcTask(
+        node.closed(),
+        node.purge(),
+        rounds,
+        () -> youngestMillis,
+        after,
+        () -> Optional.of(List.of(held)),
+        Runnable::run,
+        timers);
+  }
+
+  @Test
+  void aNodeThatBeginsNoRoundsRemovesWhatOthersHaveDecidedOn() throws Exception {
+    FakeReplica node = replica("n1");
+    ManualScheduler timers = new ManualScheduler();
+    TombstoneGcTask purges = purges(node, timers, Duration.ZERO);
+    timers.tick();
+    assertEquals(List.of(), proposed);
+    rounds.run();
+    purges.follow(view.get());
+    timers.tick();
+    assertFalse(node.held(KEY).isPresent());
+    purges.close();
+    timers.shutdownNow();
+  }
+
+  @Test
+  void aNodeThatHasGotSlicesIsBoundByEarlierPurgesBeforeItCounts() throws Exception {
+    FakeReplica node = new FakeReplica();
+    ManualScheduler timers = new ManualScheduler();
+    TombstoneGcTask purges = purges(node, timers, KEPT);
+    rounds.run();
+    purges.bind(new ClusterState(view.get().metadata()));
+    assertEquals(youngestMillis, node.closed().purgedMillis(KEYSPACE, 0));
+    purges.close();
+    timers.shutdownNow();
+    node.close();
+  }
+
+  /** Leaves slice 0 on n1 and n2, and adds slice 1, with a tombstone, on n2 and n3. */
+  private void addSliceOfN3(int format, List<String> planned) {
+    ClusterMetadata before = view.get().metadata();
+    view.advance(
+        before.toBuilder()
+            .setEpoch(before.getEpoch() + 1)
+            .setFormat(format)
+            .clearSlices()
+            .addSlices(Slice.newBuilder().addReplicas("n1").addReplicas("n2"))
+            .addSlices(
+                Slice.newBuilder()
+                    .addReplicas("n2")
+                    .addReplicas("n3")
+                    .addAllPlannedReplicas(planned))
+            .build());
+    for (String node : List.of("n2", "n3")) {
+      replica(node)
+          .with(
+              new ReplicaKey(KEYSPACE, 1, KEY.key()),
+              Row.tombstone(new Stamp(HybridTime.ofMillis(100), 0, 0, 0)));
+      var unused = Await.result(replica(node).sum(KEYSPACE, 1));
+    }
+  }
+
+  enum Obstacle {
+    DOWN,
+    REBUILDING,
+    LACKS_A_ROW,
+    REFUSES_TO_CLOSE,
+    MOVING
+  }
+
+  private void obstructSliceOfN3(int format, Obstacle obstacle) {
+    addSliceOfN3(format, obstacle == Obstacle.MOVING ? List.of("n1", "n2") : List.of());
+    switch (obstacle) {
+      case DOWN -> earlierRelease.add("n3");
+      case REBUILDING -> replica("n3").failing(Failure.NOT_CAUGHT_UP);
+      case LACKS_A_ROW ->
+          replica("n2")
+              .with(
+                  new ReplicaKey(KEYSPACE, 1, ByteString.copyFromUtf8("other")),
+                  Row.of(new Stamp(HybridTime.ofMillis(90), 0, 0, 0), ByteString.EMPTY));
+      case REFUSES_TO_CLOSE -> notClosing.add("n3");
+      case MOVING -> {}
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aNodeBlocksOnlyTheSlicesThatItHolds(Obstacle obstacle) throws Exception {
+    obstructSliceOfN3(9, obstacle);
+
+    rounds.run();
+
+    ClusterState state = view.get();
+    assertEquals(PurgeHorizon.of(youngestMillis, List.of(0)), state.purgeHorizon(KEYSPACE));
+    ClosedStamps shared = replica("n2").closed();
+    shared.decided(KEYSPACE, state.purgeHorizon(KEYSPACE), state.abandonedMillis(KEYSPACE));
+    assertEquals(youngestMillis, shared.closedMillis(KEYSPACE, 0));
+    assertEquals(0, shared.closedMillis(KEYSPACE, 1));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void beforeFormat9ARoundCoversAllSlicesOrNone(Obstacle obstacle) throws Exception {
+    obstructSliceOfN3(0, obstacle);
+    rounds.run();
+    assertEquals(List.of(), proposed);
+    assertEquals(List.of(), replica("n2").closed().known());
+  }
+
+  @Test
+  void blockedSlicesCauseNoRoundsAndCatchUpWhenTheirNodeReturns() throws Exception {
+    obstructSliceOfN3(9, Obstacle.DOWN);
+    rounds.run();
+    for (String node : List.of("n1", "n2")) {
+      replica(node).closed().decided(KEYSPACE, view.get().purgeHorizon(KEYSPACE), youngestMillis);
+      replica(node).purge().run(List.of(new KeyspaceSlice(KEYSPACE, 0)));
+    }
+    youngestMillis += WAIT_MILLIS + 1;
+    rounds.run();
+    assertEquals(1, proposed.size());
+
+    earlierRelease.clear();
+    rounds.run();
+
+    assertEquals(PurgeHorizon.ofAll(youngestMillis), view.get().purgeHorizon(KEYSPACE));
+  }
+}

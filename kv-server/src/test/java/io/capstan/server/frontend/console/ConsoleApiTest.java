@@ -1,0 +1,221 @@
+package io.capstan.server.frontend.console;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.ring.SliceRanges;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.v1.GetNodeStatusRequest;
+import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.HintStatus;
+import io.capstan.v1.Node;
+import io.capstan.v1.RequestSample;
+import io.capstan.v1.RequestTotals;
+import io.capstan.v1.RequestsWithin;
+import io.capstan.v1.Shard;
+import io.capstan.v1.ShardStatus;
+import io.capstan.v1.ShardUsage;
+import io.capstan.v1.Slice;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+class ConsoleApiTest {
+  private static final String MARKUP = "</script><img src=x onerror=\"alert(1)\">";
+  private static final ClusterState THREE =
+      new ClusterState(
+          ClusterMetadata.newBuilder()
+              .setClusterId("demo")
+              .setEpoch(7)
+              .addNodes(node("n1").setZone(MARKUP))
+              .addNodes(node("n2"))
+              .addNodes(node("n3"))
+              .addShards(Shard.newBuilder().addAllReplicas(List.of("n1", "n2", "n3")))
+              .addSlices(
+                  Slice.newBuilder()
+                      .addAllReplicas(List.of("n1", "n2"))
+                      .addAllPlannedReplicas(List.of("n3", "n2")))
+              .setMetadataGroup(Shard.newBuilder().addReplicas("n1"))
+              .build());
+
+  private final Map<String, GetNodeStatusResponse.Builder> nodes = new HashMap<>();
+  private final List<String> asked = new ArrayList<>();
+  private final AtomicLong nanos = new AtomicLong();
+  private ClusterState state = THREE;
+  private final ConsoleApi api =
+      new ConsoleApi(
+          "n1",
+          () -> state,
+          request -> answer("n1", request),
+          this::ask,
+          Runnable::run,
+          nanos::get);
+
+  ConsoleApiTest() {
+    nodes.put("n1", ready().addShards(shard("n2", 5, 90, 90)).setMetadata(shard("n1", 1, 3, 3)));
+    nodes.put("n2", ready().addShards(shard("n2", 5, 100, 100)));
+    nodes.put("n3", ready().addShards(shard("", 4, 80, 80)));
+  }
+
+  @Test
+  void aClusterThatIsWellHasNoAlarms() {
+    assertShows("\"alarms\":[]");
+    assertShows("\"cluster_id\":\"demo\",\"epoch\":7,\"answered_by\":\"n1\",\"moves_left\":1");
+    assertShows(
+        "\"slices\":[{\"replicas\":[\"n1\",\"n2\"],\"next_replicas\":[],"
+            + "\"planned_replicas\":[\"n3\",\"n2\"]}]");
+  }
+
+  @Test
+  void theLeaderOfTheLatestTermCountsAndReplicasLagBehindIt() {
+    assertShows("\"name\":\"shard 0\",\"leader\":\"n2\"");
+    assertShows("{\"node\":\"n1\",\"placed\":true,\"lag_entries\":10,");
+    assertShows("{\"node\":\"n2\",\"placed\":true,\"lag_entries\":0,");
+    assertShows("{\"node\":\"n3\",\"placed\":true,\"lag_entries\":20,");
+  }
+
+  @Test
+  void aShardHasTheSizeOfItsLargestReplicaAndTheLoadOfAll() {
+    var usage = ShardUsage.newBuilder().setRequestRate(20);
+    nodes.put("n2", ready().addShards(shard("n2", 5, 9, 9).setUsage(usage.setLiveBytes(700))));
+    nodes.put("n3", ready().addShards(shard("n2", 5, 9, 9).setUsage(usage.setLiveBytes(600))));
+    assertShows("\"live_bytes\":700,\"requests_per_second\":40");
+  }
+
+  @Test
+  void aNewShardWithoutALeaderRaisesNoAlarm() {
+    var metadata = THREE.metadata().toBuilder().setInitialShards(1);
+    metadata.addShardsBuilder().setId(4).addReplicas("n2");
+    metadata.addMigrationsBuilder().setTarget(4).setSlices(SliceRanges.between(128, 256));
+    state = new ClusterState(metadata.build());
+    assertShows("\"alarms\":[]");
+    assertShows("\"name\":\"shard 4\",\"leader\":\"\",\"serving\":false");
+    assertShows("\"migrations\":[{\"source\":0,\"target\":4,\"slices\":\"128-255\"}]");
+  }
+
+  @Test
+  void aSilentNodeStandsOutAndTheOthersAreShown() {
+    nodes.remove("n3");
+    assertShows("\"alarms\":[\"Node n3 is not responding.\"]");
+    assertShows("\"answers\":false,\"silent_because\":\"UNAVAILABLE: n3 is down\"}");
+    assertShows("{\"node\":\"n3\",\"placed\":true}");
+  }
+
+  @Test
+  void whatIsWrongIsSaidInWords() {
+    nodes.put(
+        "n1",
+        ready()
+            .setReady(false)
+            .setNotReadyBecause("it restores rows")
+            .addShards(shard("", 5, 90, 90).setFailure("the disk failed")));
+    nodes.put("n2", ready().setWritesRefusedForDisk(true).setDifferingReplicas(2));
+    assertShows(
+        "\"alarms\":[\"Node n1 is not ready: it restores rows.\","
+            + "\"Node n2 refuses writes: its disk is too full.\","
+            + "\"Replicas on node n2 differed from the others: 2 times since it started.\","
+            + "\"Shard 0 has no leader.\","
+            + "\"Shard 0: the replica on node n1 has stopped: the disk failed.\","
+            + "\"Metadata has no leader.\"]");
+  }
+
+  @Test
+  void markupInNamesStaysTextInValidJson() {
+    nodes.put("n2", ready().addHints(HintStatus.newBuilder().setNode(MARKUP).setRows(3)));
+    String escaped = MARKUP.replace("\"", "\\\"");
+    assertShows("\"zone\":\"" + escaped + "\"");
+    assertShows("{\"node\":\"" + escaped + "\",\"rows\":3}");
+  }
+
+  @Test
+  void requestsAreToldAsTheNodesCountThem() {
+    RequestTotals totals =
+        RequestTotals.newBuilder()
+            .setKeyspace("orders")
+            .setRequests(9)
+            .addWithin(RequestsWithin.newBuilder().setMicros(1000).setRequests(8))
+            .build();
+    RequestSample sample = RequestSample.newBuilder().setUptimeMillis(50).addTotals(totals).build();
+    nodes.put("n2", ready().addRequests(sample));
+    String json =
+        "\"requests\":[{\"uptime_millis\":50,\"keyspaces\":"
+            + "[{\"keyspace\":\"orders\",\"requests\":9,\"within_micros\":[[1000,8]]}]}]";
+    assertShows(json);
+    String recent = get("/api/requests");
+    assertTrue(recent.contains("{\"id\":\"n2\"," + json + "}"), recent);
+    assertEquals(List.of("n2", "n3", "n2 recent", "n3 recent"), asked);
+  }
+
+  @Test
+  void allWhoAskWithinASecondShareOneAnswer() {
+    String first = get("/api/cluster");
+    nanos.set(999_000_000);
+    assertSame(first, get("/api/cluster"));
+    assertEquals(List.of("n2", "n3"), asked);
+    nanos.set(1_000_000_000);
+    get("/api/cluster");
+    assertEquals(4, asked.size());
+  }
+
+  @Test
+  void aNodeWithoutAClusterSaysSo() {
+    state = new ClusterState(ClusterMetadata.getDefaultInstance());
+    assertShows("\"alarms\":[\"Node n1 has not joined a cluster yet.\"]");
+  }
+
+  @Test
+  void otherPathsAreNotAnswered() {
+    assertTrue(api.get("/api/").isEmpty());
+    assertTrue(api.get("/api/cluster/").isEmpty());
+  }
+
+  private void assertShows(String part) {
+    String json = get("/api/cluster");
+    assertTrue(json.contains(part), json);
+  }
+
+  private String get(String path) {
+    return api.get(path).orElseThrow().toCompletableFuture().join();
+  }
+
+  private CompletionStage<GetNodeStatusResponse> ask(String node, GetNodeStatusRequest request) {
+    asked.add(request.getRecentRequests() ? node + " recent" : node);
+    return nodes.containsKey(node)
+        ? CompletableFuture.completedFuture(answer(node, request))
+        : CompletableFuture.failedFuture(
+            CapstanException.of(Failure.UNAVAILABLE, node + " is down"));
+  }
+
+  private GetNodeStatusResponse answer(String node, GetNodeStatusRequest request) {
+    GetNodeStatusResponse.Builder status = nodes.get(node);
+    if (status == null) {
+      throw new AssertionError("this node itself always answers: " + request);
+    }
+    return status.build();
+  }
+
+  private static Node.Builder node(String id) {
+    return Node.newBuilder().setId(id).setAddress(id + ":7400").setWeight(100);
+  }
+
+  private static GetNodeStatusResponse.Builder ready() {
+    return GetNodeStatusResponse.newBuilder().setReady(true);
+  }
+
+  private static ShardStatus.Builder shard(String leader, long term, long committed, long applied) {
+    return ShardStatus.newBuilder()
+        .setLeader(leader)
+        .setTerm(term)
+        .setCommittedIndex(committed)
+        .setAppliedIndex(applied);
+  }
+}

@@ -1,0 +1,34 @@
+package io.capstan.server.frontend.console;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+class LivenessCheckTest {
+  private final AtomicLong nanos = new AtomicLong(-5);
+  private final LivenessCheck pulse = new LivenessCheck(nanos::get);
+
+  @Test
+  void aProcessThatIsStillStartingIsAlive() {
+    pass(LivenessCheck.SILENCE_MAX.multipliedBy(10));
+    assertEquals(Optional.empty(), pulse.notLive());
+  }
+
+  @Test
+  void aProcessIsAliveAsLongAsItBeatsAndAgainWhenItBeatsAgain() {
+    pulse.beat();
+    pass(LivenessCheck.SILENCE_MAX);
+    assertEquals(Optional.empty(), pulse.notLive());
+    pass(Duration.ofSeconds(1));
+    assertEquals(Optional.of("no background task has run for 31 s"), pulse.notLive());
+    pulse.beat();
+    assertEquals(Optional.empty(), pulse.notLive());
+  }
+
+  private void pass(Duration time) {
+    nanos.addAndGet(time.toNanos());
+  }
+}

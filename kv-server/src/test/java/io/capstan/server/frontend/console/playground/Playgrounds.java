@@ -1,0 +1,120 @@
+package io.capstan.server.frontend.console.playground;
+
+import com.google.protobuf.ByteString;
+import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.coordinator.OneNode;
+import io.capstan.server.coordinator.gateway.Gateway;
+import io.capstan.server.coordinator.gateway.Gateways;
+import io.capstan.server.frontend.grpc.CheckedOperations;
+import io.capstan.server.frontend.rest.Backend;
+import io.capstan.server.frontend.rest.RestApi;
+import io.capstan.server.node.config.ServerConfig;
+import io.capstan.server.observability.metrics.ClientRequest;
+import io.capstan.server.observability.metrics.Metrics;
+import io.capstan.server.security.Access;
+import io.capstan.server.security.KnownUser;
+import io.capstan.server.strong.log.Await;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * A playground in front of a coordinator over fake replicas, and requests as its page sends them.
+ */
+public final class Playgrounds {
+  static final String HOST = "127.0.0.1:7600";
+
+  private final OneNode node = new OneNode();
+  private final List<String> flags = new ArrayList<>();
+  private final List<KnownUser> users = new ArrayList<>();
+  private final Access access = new Access(this::state, InstantSource.system());
+  private final CheckedOperations operations = new CheckedOperations(node.coordinator, access);
+
+  /** One that was not turned on. */
+  public static Playground off() {
+    return new Playgrounds().open();
+  }
+
+  /** One that was. */
+  public static Playground on() {
+    return new Playgrounds().with("--playground=true").open();
+  }
+
+  Playgrounds with(String... more) {
+    flags.addAll(List.of(more));
+    return this;
+  }
+
+  /** The keyspace {@code strong} has this row. */
+  Playgrounds withRow(String key, byte[] value) {
+    node.row(key, value);
+    return this;
+  }
+
+  /** The cluster serves these users alone. */
+  Playgrounds withUsers(KnownUser... known) {
+    users.addAll(List.of(known));
+    return with("--tls-ca=ca.crt", "--tls-cert=node.crt", "--tls-key=node.key");
+  }
+
+  public ServerConfig config() {
+    List<String> all =
+        new ArrayList<>(List.of("--node-id=n1", "--cluster-id=demo", "--initial-nodes=n1=h:1"));
+    all.addAll(flags);
+    return ServerConfig.ofFlags(all);
+  }
+
+  Playground open() {
+    return new Playground(config(), backend(), operations, Optional.empty(), Runnable::run);
+  }
+
+  public RestApi api() {
+    return new RestApi(config(), backend());
+  }
+
+  private Backend backend() {
+    Gateway gateway = Gateways.isolated(this::state, operations, Runnable::run, Ticker.system());
+    return new Backend(
+        gateway,
+        new Metrics().newClientMeters(keyspace -> true),
+        this::state,
+        access,
+        (id, read) -> new CompletableFuture<>(),
+        Ticker.system());
+  }
+
+  private ClusterState state() {
+    ClusterMetadata.Builder metadata = node.state().metadata().toBuilder();
+    users.forEach(user -> metadata.addUsers(user.record()));
+    return new ClusterState(metadata.build());
+  }
+
+  /** What the page of this node sends to a path. */
+  static PostRequest posted(String path, String body) {
+    return new PostRequest(
+        path,
+        "application/json",
+        HOST,
+        "http://" + HOST,
+        "",
+        "127.0.0.1",
+        ByteString.copyFromUtf8(body));
+  }
+
+  /** The same from another page, or to another name of this node. */
+  static PostRequest posted(String host, String origin, String contentType, String authorization) {
+    ByteString body =
+        ByteString.copyFromUtf8(
+            "{\"keyspace\":\"eventual\",\"verb\":\"put\",\"key\":\"k\",\"value\":\"v\"}");
+    return new PostRequest(
+        Playground.ROWS, contentType, host, origin, authorization, "127.0.0.1", body);
+  }
+
+  static Reply send(Playground playground, PostRequest posted) {
+    return Await.result(playground.post(posted, ClientRequest.UNCOUNTED, bytes -> true));
+  }
+}

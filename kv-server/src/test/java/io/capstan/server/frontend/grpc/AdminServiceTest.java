@@ -1,0 +1,311 @@
+package io.capstan.server.frontend.grpc;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.error.GrpcErrors;
+import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.server.cluster.metadata.FakePeers;
+import io.capstan.server.cluster.metadata.MemberChanges;
+import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.cluster.metadata.MetadataGroup;
+import io.capstan.server.cluster.resharding.EarlierClientDetector;
+import io.capstan.server.cluster.resharding.ShardChanges;
+import io.capstan.server.security.Access;
+import io.capstan.server.security.KnownUser;
+import io.capstan.server.security.UserAccounts;
+import io.capstan.server.strong.log.Await;
+import io.capstan.v1.AdjustedShards;
+import io.capstan.v1.AdminGrpc;
+import io.capstan.v1.AlterKeyspaceRequest;
+import io.capstan.v1.Compaction;
+import io.capstan.v1.DigestRequest;
+import io.capstan.v1.DigestResponse;
+import io.capstan.v1.GetNodeStatusRequest;
+import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.ListConflictsRequest;
+import io.capstan.v1.ListConflictsResponse;
+import io.capstan.v1.Node;
+import io.capstan.v1.RaiseVersionsRequest;
+import io.capstan.v1.ReadMergesRequest;
+import io.capstan.v1.ReadMergesResponse;
+import io.capstan.v1.Role;
+import io.capstan.v1.ShardDigest;
+import io.capstan.v1.SliceDigest;
+import io.grpc.Context;
+import io.grpc.ManagedChannel;
+import io.grpc.Server;
+import io.grpc.inprocess.InProcessChannelBuilder;
+import io.grpc.inprocess.InProcessServerBuilder;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutionException;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Digests through gRPC, of a node with two shards, whose workers run when a test says so. */
+@Timeout(60)
+class AdminServiceTest {
+  private static final SliceDigest SLICE = SliceDigest.newBuilder().setSlice(7).setRows(3).build();
+
+  private static final long CLOCK_MICROS = 1_000;
+
+  private final CompletableFuture<ShardDigest> first = new CompletableFuture<>();
+  private final CompletableFuture<ShardDigest> second = new CompletableFuture<>();
+  private final MembershipView view = new MembershipView();
+  private final Queue<Runnable> work = new ConcurrentLinkedQueue<>();
+  private final String name = InProcessServerBuilder.generateName();
+  private final Server server =
+      InProcessServerBuilder.forName(name).directExecutor().addService(service()).build();
+  private final ManagedChannel channel =
+      InProcessChannelBuilder.forName(name).directExecutor().build();
+
+  private AdminService service() {
+    FakePeers peers = new FakePeers();
+    MetadataGroup metadata = new MetadataGroup(view, peers, Await.LONGEST);
+    MemberChanges members = new MemberChanges(view, metadata, peers);
+    return new AdminService(
+        "n1",
+        view,
+        metadata,
+        members,
+        new ShardChanges(view, metadata, peers, Runnable::run),
+        new EarlierClientDetector(view, metadata::propose, InstantSource.system()),
+        new TwoShards(),
+        new Access(view, InstantSource.system()),
+        new UserAccounts(view, metadata, peers, InstantSource.system()),
+        work::add);
+  }
+
+  private final class TwoShards implements AdminService.LocalNode {
+    @Override
+    public long clockMillis() {
+      return 0;
+    }
+
+    @Override
+    public boolean isAheadOfClock(long version) {
+      return version >= CLOCK_MICROS;
+    }
+
+    @Override
+    public CompletionStage<List<Integer>> resetTime(Collection<Integer> shards) {
+      throw new AssertionError("no shard is adjusted here");
+    }
+
+    @Override
+    public CompletionStage<List<Integer>> raiseVersions(
+        Collection<Integer> shards, Keyspace keyspace, long above) {
+      throw new AssertionError("no shard is adjusted here");
+    }
+
+    @Override
+    public CompletionStage<Void> awaitReady() {
+      return CompletableFuture.completedFuture(null);
+    }
+
+    @Override
+    public Compaction compact(@Nullable Keyspace keyspace) {
+      throw new AssertionError("nothing is compacted here");
+    }
+
+    @Override
+    public String rebuild(int shard) {
+      return "n2";
+    }
+
+    @Override
+    public CompletionStage<Void> finishUpgrade(Collection<String> without) {
+      return CompletableFuture.completedFuture(null);
+    }
+
+    @Override
+    public String leader(int shard) {
+      return "";
+    }
+
+    @Override
+    public GetNodeStatusResponse status(GetNodeStatusRequest request) {
+      return GetNodeStatusResponse.getDefaultInstance();
+    }
+
+    @Override
+    public List<CompletableFuture<ShardDigest>> digest(long nonce) {
+      return List.of(first, second);
+    }
+
+    @Override
+    public CompletionStage<List<SliceDigest>> slices() {
+      return CompletableFuture.completedFuture(List.of(SLICE));
+    }
+
+    @Override
+    public ListConflictsResponse conflicts(int incarnation, ListConflictsRequest request) {
+      return ListConflictsResponse.getDefaultInstance();
+    }
+
+    @Override
+    public CompletionStage<ReadMergesResponse> merges(int incarnation, ReadMergesRequest request) {
+      return CompletableFuture.completedFuture(ReadMergesResponse.getDefaultInstance());
+    }
+
+    @Override
+    public CompletionStage<List<Integer>> mark(long nonce) {
+      return CompletableFuture.completedFuture(List.of());
+    }
+  }
+
+  /** The responses to one call. */
+  private static final class Told<T> implements StreamObserver<T> {
+    final Queue<T> answers = new ConcurrentLinkedQueue<>();
+    final CompletableFuture<Void> end = new CompletableFuture<>();
+
+    @Override
+    public void onNext(T answer) {
+      answers.add(answer);
+    }
+
+    @Override
+    public void onError(Throwable failure) {
+      end.completeExceptionally(GrpcErrors.fromStatus(failure));
+    }
+
+    @Override
+    public void onCompleted() {
+      end.complete(null);
+    }
+  }
+
+  @BeforeEach
+  void start() throws IOException {
+    server.start();
+  }
+
+  @AfterEach
+  void stop() {
+    channel.shutdownNow();
+    server.shutdownNow();
+  }
+
+  @Test
+  void everyShardsDigestIsSentInOrder() {
+    Told<DigestResponse> told = call();
+    runWork();
+    second.complete(digest(1));
+    first.complete(digest(0));
+    Await.result(told.end);
+    assertEquals(
+        List.of(
+            DigestResponse.newBuilder().setArmed(true).build(),
+            DigestResponse.newBuilder().setDigest(digest(0)).build(),
+            DigestResponse.newBuilder().setDigest(digest(1)).build(),
+            DigestResponse.newBuilder().setSlice(SLICE).build()),
+        List.copyOf(told.answers));
+    assertFalse(first.isCancelled() || second.isCancelled());
+  }
+
+  @Test
+  void aCallCancelledWhileItWaitsGivesItsDigestsUp() {
+    Context.CancellableContext caller = Context.ROOT.withCancellation();
+    caller.run(this::call);
+    runWork();
+    assertFalse(first.isCancelled());
+    caller.cancel(null);
+    assertGivenUp();
+  }
+
+  @Test
+  void aCallCancelledBeforeItBeganGivesItsDigestsUp() {
+    Context.CancellableContext caller = Context.ROOT.withCancellation();
+    caller.run(this::call);
+    caller.cancel(null);
+    runWork();
+    assertGivenUp();
+  }
+
+  @Test
+  void whenOneShardFailsTheDigestsOfTheOthersAreGivenUp() {
+    Told<DigestResponse> told = call();
+    runWork();
+    first.completeExceptionally(CapstanException.of(Failure.OVERLOADED, "too many"));
+    assertEquals(Failure.OVERLOADED, Await.code(told.end));
+    Await.until("the other is given up", second::isCancelled);
+  }
+
+  @Test
+  void aKeyspaceGetsAJournalOfConflictsOnceAllMembersKnowOfThem() {
+    view.introduce(List.of(Node.newBuilder().setId("n2").setAddress("h2:7400").build()));
+    var journal = AlterKeyspaceRequest.newBuilder().setName("carts").setConflictJournal(7);
+    var altered = AdminGrpc.newFutureStub(channel).alterKeyspace(journal.build());
+    runWork();
+    var failure = assertThrows(ExecutionException.class, altered::get);
+    assertEquals(
+        Failure.VERSION_UNSUPPORTED,
+        GrpcErrors.fromStatus(Objects.requireNonNull(failure.getCause())).failure());
+  }
+
+  @Test
+  void onlyAClusterAdministratorRaisesVersionsAheadOfTheClock() {
+    KnownUser owner = KnownUser.of("owner", Role.ROLE_ADMIN, "orders");
+    KnownUser root = KnownUser.of("root", Role.ROLE_ADMIN, "");
+    view.advance(
+        ClusterMetadata.newBuilder()
+            .setEpoch(1)
+            .addUsers(owner.record())
+            .addUsers(root.record())
+            .build());
+
+    assertEquals(Failure.PERMISSION_DENIED, raise(owner, CLOCK_MICROS));
+    // An authorized call gets as far as the metadata group, which has no leader here.
+    assertEquals(Failure.UNAVAILABLE, raise(owner, CLOCK_MICROS - 1));
+    assertEquals(Failure.UNAVAILABLE, raise(root, CLOCK_MICROS));
+  }
+
+  private Failure raise(KnownUser user, long above) {
+    var request = RaiseVersionsRequest.newBuilder().setKeyspace("orders").setAbove(above).build();
+    Told<AdjustedShards> told = new Told<>();
+    user.context().run(() -> service().raiseVersions(request, told));
+    while (!work.isEmpty()) {
+      work.remove().run();
+    }
+    return Await.code(told.end);
+  }
+
+  private void assertGivenUp() {
+    Await.until("the digests are given up", () -> first.isCancelled() && second.isCancelled());
+  }
+
+  private Told<DigestResponse> call() {
+    Told<DigestResponse> told = new Told<>();
+    AdminGrpc.newStub(channel).digest(DigestRequest.newBuilder().setNonce(7).build(), told);
+    return told;
+  }
+
+  private void runWork() {
+    Await.until("the call has arrived", () -> !work.isEmpty());
+    assertTrue(work.size() == 1, () -> work.size() + " calls");
+    while (!work.isEmpty()) {
+      work.remove().run();
+    }
+  }
+
+  private static ShardDigest digest(int shard) {
+    return ShardDigest.newBuilder().setShard(shard).setRows(3).build();
+  }
+}

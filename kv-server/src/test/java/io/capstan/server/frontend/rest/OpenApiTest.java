@@ -1,0 +1,118 @@
+package io.capstan.server.frontend.rest;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import com.google.gson.JsonObject;
+import io.capstan.server.TestNode;
+import io.capstan.server.frontend.rest.ApiClient.Watch;
+import io.capstan.server.strong.log.Await;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * The agreement of the OpenAPI document with a running node. {@link ApiClient} checks the responses
+ * of all other tests as well.
+ */
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class OpenApiTest {
+  private static TestNode node;
+  private static ApiClient api;
+
+  @BeforeAll
+  static void start(@TempDir Path directory) throws IOException {
+    node = new TestNode(directory);
+    node.start("--http-api=true", "--http-watchers=1");
+    api = ApiClient.of(node);
+  }
+
+  @AfterAll
+  static void stop() {
+    node.close();
+  }
+
+  @Test
+  void theServedDocumentListsExactlyTheRoutes() {
+    JsonObject paths = OpenApi.at(api.get("/v1/openapi.json").expect(200).json(), "paths");
+    assertEquals(
+        Stream.of(Route.values()).map(route -> route.template).collect(Collectors.toSet()),
+        paths.keySet());
+    for (String template : paths.keySet()) {
+      String allowed = api.send("PATCH " + path(template), "").expect(405).header("Allow");
+      assertEquals(
+          OpenApi.at(paths, template).keySet(),
+          Set.of(allowed.toLowerCase(Locale.ROOT).split(", ", -1)));
+    }
+    assertEquals(
+        Set.copyOf(BatchItem.FIELDS),
+        OpenApi.at(OpenApi.DOCUMENT, "components", "schemas", "Step", "properties").keySet());
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void anOperationTakesExactlyItsDocumentedParameters(Route route) {
+    Set<String> documented =
+        OpenApi.elements(OpenApi.operation(route).get("parameters"))
+            .map(OpenApi::at)
+            .filter(parameter -> parameter.get("in").getAsString().equals("query"))
+            .map(parameter -> parameter.get("name").getAsString())
+            .collect(Collectors.toSet());
+    assertEquals(documented, Set.copyOf(route.parameters()));
+    api.send(line(route) + "?undocumented=1", body(route)).expect(400);
+    api.send(line(route), body(route), "Origin", "null").expect(403);
+  }
+
+  @ParameterizedTest
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "WATCH")
+  void anOperationSucceedsAsDocumented(Route route) {
+    api.put("strong/keys/k", "1").expect(200);
+    api.send(line(route), body(route)).expect(200);
+  }
+
+  @Test
+  void aWatchOccupiesASlotUntilItsClientLeaves() throws IOException {
+    String malformed = "eventual/watch?revision=1";
+    api.get(malformed).expect(400);
+    try (Watch watch = api.watch("eventual/watch")) {
+      watch.next("ready");
+      assertEquals("1", api.get(malformed).expect(429, "http-watchers").header("Retry-After"));
+    }
+    Await.until("the slot is free", () -> api.get(malformed).status() == 400);
+  }
+
+  @Test
+  void theCheckerRejectsWhatTheDocumentDoesNotAllow() {
+    for (String page :
+        List.of("{}", "{rows:[],more:1}", "{rows:[{key:1}]}", "{rows:[{version:x}]}")) {
+      assertThrows(AssertionError.class, () -> OpenApi.check("Page", page));
+    }
+  }
+
+  static String line(Route route) {
+    return route.method + " " + path(route.template);
+  }
+
+  static String body(Route route) {
+    return switch (route) {
+      case BATCH -> "{\"writes\":[{\"op\":\"delete\",\"key\":\"k\"}]}";
+      case TRANSACT -> "{\"steps\":[{\"op\":\"delete\",\"key\":\"k\"}]}";
+      default -> "";
+    };
+  }
+
+  private static String path(String template) {
+    return template.replace("{keyspace}", "strong").replace("{key}", "k");
+  }
+}

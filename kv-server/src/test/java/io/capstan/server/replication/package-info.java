@@ -1,4 +1,0 @@
-@NullMarked
-package io.capstan.server.replication;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.capstan.server.replication.ratis;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,111 @@
+package io.capstan.server.strong.apply;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.capstan.server.storage.MemoryRowStore;
+import io.capstan.server.storage.RocksOptions;
+import io.capstan.server.storage.RocksProbe;
+import io.capstan.server.storage.RocksRowStore;
+import io.capstan.server.storage.RowKey;
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.RowStore.PageLimit;
+import io.capstan.server.storage.ShardKeys;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The cost of finding due rows, and their selection, which all releases must agree on. */
+class ExpiryIndexTest {
+  private static final ShardKeys KEYS = Replica.KEYS;
+
+  private final ExpiryIndex index = ExpiryIndex.empty(KEYS);
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void aLookupDoesNotRevisitEarlierTombstones(int millisApart, @TempDir Path directory) {
+    int rows = 2000;
+    try (RocksRowStore store = RocksRowStore.open(directory.resolve("rows"), RocksOptions.STRONG)) {
+      for (int i = 0; i < rows; i++) {
+        add(store, 1, 1 + (long) i * millisApart, "k" + i);
+      }
+      long skipped =
+          new RocksProbe(store)
+              .skippedTombstones(
+                  () -> {
+                    for (int now = 10; now <= rows; now += 10) {
+                      assertEquals(10, expire(store, now, 10).size());
+                    }
+                  });
+      assertTrue(skipped <= 2L * rows, skipped + " tombstones were skipped");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void theDueEntriesAreThoseOfAScanFromTheStart(long seed) {
+    Random random = new Random(seed);
+    RowStore store = new MemoryRowStore();
+    for (long now = 10; now < 1000; now += random.nextInt(3)) {
+      for (int i = random.nextInt(5);
+          i > 0;
+          i--) { // Migrations can add rows that have already expired.
+        add(store, random.nextInt(3), now - 5 + random.nextInt(20), "k" + random.nextInt(9));
+      }
+      int max = 1 + random.nextInt(4);
+      assertEquals(
+          due(store, now).stream().limit(max).toList(), expire(store, now, max), "seed " + seed);
+    }
+  }
+
+  @Test
+  void anEntryThatWasTakenButKeptIsFoundAgain() {
+    RowStore store = new MemoryRowStore();
+    add(store, 1, 5, "imported again");
+    add(store, 1, 9, "later");
+    assertEquals(1, index.takeDue(store, 5, 10).size());
+    assertEquals(2, index.takeDue(store, 9, 10).size());
+  }
+
+  @Test
+  void aLookupEndsWithTheEntryThatReachesFourMebibytes() {
+    RowStore store = new MemoryRowStore();
+    int overhead = KEYS.expiry(1, 5, ByteString.EMPTY).toBytes().length;
+    for (int i = 1000; i < 2030; i++) {
+      add(store, 1, 5, i + "k".repeat(4092 - overhead));
+    }
+    add(store, 1, 9, "later");
+    assertEquals(1024, expire(store, 5, 2000).size());
+    assertEquals(6, expire(store, 5, 2000).size());
+  }
+
+  private void add(RowStore store, int keyspace, long millis, String key) {
+    store.write(
+        new RowStore.Batch()
+            .put(
+                KEYS.expiry(keyspace, millis, ByteString.copyFromUtf8(key)).toBytes(),
+                new byte[0]));
+    index.add(keyspace, millis);
+  }
+
+  private List<RowKey> expire(RowStore store, long now, int max) {
+    List<RowKey> taken = index.takeDue(store, now, max);
+    taken.forEach(key -> store.write(new RowStore.Batch().delete(key.toBytes())));
+    return taken;
+  }
+
+  private static List<RowKey> due(RowStore store, long now) {
+    List<RowKey> entries = new ArrayList<>();
+    try (RowStore.View view = store.snapshot()) {
+      view.entries(KEYS.expiries(0).toBytes(), KEYS.expiries(3).toBytes(), PageLimit.FIRST)
+          .forEach(entry -> entries.add(RowKey.parse(entry.key())));
+    }
+    return entries.stream().filter(key -> ShardKeys.expiryMillisOf(key) <= now).toList();
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.capstan.server.strong.log;
+
+import org.jspecify.annotations.NullMarked;

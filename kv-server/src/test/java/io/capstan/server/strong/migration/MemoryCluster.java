@@ -1,0 +1,162 @@
+package io.capstan.server.strong.migration;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.log.v1.Command;
+import io.capstan.log.v1.MetadataCommand;
+import io.capstan.log.v1.MetadataResult;
+import io.capstan.log.v1.MigrationStep;
+import io.capstan.log.v1.ShardChange;
+import io.capstan.log.v1.WriteOutcome;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.cluster.metadata.MetadataTransition;
+import io.capstan.server.core.Commands;
+import io.capstan.server.core.EntryCodec;
+import io.capstan.server.core.Row;
+import io.capstan.server.storage.MemoryRowStore;
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.ShardKeys;
+import io.capstan.server.strong.apply.DigestMarks;
+import io.capstan.server.strong.apply.ShardApplier;
+import io.capstan.server.strong.apply.ShardRows;
+import io.capstan.server.strong.log.LogPosition;
+import io.capstan.v1.Migration;
+import io.capstan.v1.Node;
+import io.capstan.v1.SliceRange;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Real shard and metadata state machines without Raft, as the environment of a driver. */
+final class MemoryCluster implements MigrationDriver.Environment {
+  static final int KEYSPACE = 1;
+
+  private final RowStore store = new MemoryRowStore();
+  private ClusterMetadata metadata = ClusterMetadata.getDefaultInstance();
+  private final Map<Integer, ShardApplier> shards = new HashMap<>();
+
+  /** The clock of each shard's leader. */
+  final Map<Integer, Long> clocks = new HashMap<>();
+
+  final Set<Integer> unavailable = new HashSet<>();
+
+  /** Runs before and after each of the driver's steps. */
+  Runnable betweenSteps = () -> {};
+
+  MemoryCluster(int shards) {
+    var command = MetadataCommand.newBuilder();
+    command
+        .getBootstrapBuilder()
+        .setClusterId("c")
+        .setStrongShards(shards)
+        .setReplication(1)
+        .setFormat(9)
+        .addNodes(Node.newBuilder().setId("n1").setIncarnation("0123456789abcdef").setWeight(1));
+    change(command);
+  }
+
+  void change(MetadataCommand.Builder command) {
+    MetadataResult result = MetadataTransition.apply(metadata, command.build());
+    if (result.hasError()) {
+      throw CapstanException.from(result.getError());
+    }
+    metadata = result.getMetadata();
+  }
+
+  void plan(int source, int target, SliceRange slices) {
+    var plan = ShardChange.Plan.newBuilder().setEpoch(metadata.getEpoch());
+    if (target == latest().nextShard()) {
+      plan.addShardsBuilder().addReplicas("n1");
+    }
+    plan.addMigrationsBuilder().setSource(source).setTarget(target).setSlices(slices);
+    change(MetadataCommand.newBuilder().setChangeShards(ShardChange.newBuilder().setPlan(plan)));
+  }
+
+  void drive() {
+    for (Migration migration : metadata.getMigrationsList()) {
+      new MigrationDriver(latest(), shard(migration.getSource()), this).run();
+    }
+  }
+
+  void migrate(int source, int target, SliceRange slices) {
+    plan(source, target, slices);
+    drive();
+  }
+
+  /** Discards everything that is not in the store. */
+  void restart() {
+    shards.clear();
+  }
+
+  WriteOutcome apply(int shard, Command command) {
+    ShardApplier applier = shard(shard);
+    var entry =
+        Commands.entry(clocks.getOrDefault(shard, 0L), command).toBuilder()
+            .setLeaderAgeMillis(0)
+            .build();
+    LogPosition next = new LogPosition(1, Math.max(1, applier.position().index() + 1));
+    return applier.apply(next, ByteBuffer.wrap(EntryCodec.encode(entry))).outcomes().get(0);
+  }
+
+  int ownerOf(String key) {
+    return latest().shardOf(latest().keyspace("strong", 0), key.getBytes(UTF_8)).getId();
+  }
+
+  @Nullable Row stored(int shard, int keyspace, String key) {
+    return new ShardRows(store, new ShardKeys(shard), shard(shard))
+        .get(keyspace, Commands.text(key));
+  }
+
+  private ShardApplier shard(int id) {
+    return shards.computeIfAbsent(
+        id,
+        unused -> {
+          ShardKeys keys = new ShardKeys(id);
+          ShardApplier applier =
+              new ShardApplier(store, keys, new DigestMarks(store, keys, Runnable::run));
+          applier.restore();
+          return applier;
+        });
+  }
+
+  @Override
+  public WriteOutcome write(int shard, MigrationStep step) {
+    if (unavailable.contains(shard)) {
+      throw CapstanException.of(Failure.UNAVAILABLE, "no leader");
+    }
+    betweenSteps.run();
+    WriteOutcome outcome = apply(shard, Command.newBuilder().setMigration(step).build());
+    betweenSteps.run();
+    return outcome;
+  }
+
+  @Override
+  public void propose(ShardChange change) {
+    change(MetadataCommand.newBuilder().setChangeShards(change));
+    betweenSteps.run();
+  }
+
+  @Override
+  public ClusterState latest() {
+    return new ClusterState(metadata);
+  }
+
+  @Override
+  public boolean allKnow(ClusterState state) {
+    return true;
+  }
+
+  @Override
+  public void pace() {
+    betweenSteps.run();
+  }
+
+  @Override
+  public void checkRunning() {}
+}

@@ -1,0 +1,131 @@
+package io.capstan.server.strong.raft;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.server.strong.log.Await;
+import io.capstan.server.strong.log.FakeRuntime;
+import io.capstan.server.strong.log.LogPosition;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class AppliedIndexTest {
+  private static final Duration LONG = Duration.ofMinutes(1);
+
+  private final FakeRuntime fake = new FakeRuntime();
+  private final AppliedIndex applied = new AppliedIndex(fake.runtime(), 3);
+
+  @AfterEach
+  void close() {
+    fake.close();
+  }
+
+  @Test
+  void anIndexThatIsAppliedNeedsNoWait() {
+    applied.advance(at(5));
+    assertTrue(waitFor(5).isDone());
+  }
+
+  @Test
+  void eachWaiterIsWokenByItsOwnEntry() {
+    CompletableFuture<LogPosition> third = waitFor(3);
+    CompletableFuture<LogPosition> first = waitFor(1);
+    applied.advance(at(1));
+    assertEquals(at(1), first.join());
+    assertFalse(third.isDone());
+    applied.advance(at(4));
+    assertEquals(at(4), third.join());
+  }
+
+  @Test
+  void aWaiterThatIsNotWokenFailsAtItsDeadline() {
+    CompletableFuture<LogPosition> waiting =
+        applied.await(1, fake.in(Duration.ofMillis(20))).toCompletableFuture();
+    assertEquals(Failure.NOT_CAUGHT_UP, Await.code(waiting));
+  }
+
+  @Test
+  void aDeadlineInThePastFailsAtOnce() {
+    assertEquals(Failure.NOT_CAUGHT_UP, Await.code(applied.await(1, fake.nanos.get())));
+  }
+
+  @Test
+  void thereIsABoundOnWaiters() {
+    List<CompletableFuture<LogPosition>> three = List.of(waitFor(1), waitFor(1), waitFor(2));
+    assertEquals(Failure.OVERLOADED, Await.code(waitFor(1)));
+    applied.advance(at(1));
+    assertEquals(List.of(true, true, false), three.stream().map(Future::isDone).toList());
+    assertFalse(waitFor(2).isDone());
+  }
+
+  @Test
+  void theEndOfTheReplicaEndsEveryWaitAndTheFirstReasonStays() {
+    CompletableFuture<LogPosition> waiting = waitFor(1);
+    applied.stop(CapstanException.of(Failure.REPLICA_FAILED, "first"));
+    applied.stop(CapstanException.of(Failure.UNAVAILABLE, "second"));
+    assertEquals(Failure.REPLICA_FAILED, Await.code(waiting));
+    assertEquals(Failure.REPLICA_FAILED, Await.code(waitFor(0)));
+  }
+
+  @Test
+  void anEntryIsVisibleFromTheMomentItsApplyBegins() {
+    applied.advance(at(1));
+    applied.begin(2);
+    assertEquals(2, applied.visible());
+    assertEquals(at(1), applied.get());
+  }
+
+  @Test
+  void whoHadMoreBeforeWaitsForItWhateverIsAskedFor() {
+    applied.advance(at(3));
+    applied.regain(at(9));
+    CompletableFuture<LogPosition> waiting = waitFor(2);
+    applied.advance(at(8));
+    assertFalse(waiting.isDone());
+    assertTrue(String.valueOf(applied.catchUpError()).contains("up to index 8"));
+
+    applied.advance(at(9));
+    assertEquals(at(9), waiting.join());
+    assertNull(applied.catchUpError());
+    assertTrue(waitFor(2).isDone());
+  }
+
+  @Test
+  void whatALaterLeaderCutOffIsNotWaitedFor() {
+    applied.advance(at(3));
+    applied.regain(at(9));
+    CompletableFuture<LogPosition> waiting = waitFor(0);
+    CompletableFuture<LogPosition> later = waitFor(5);
+
+    LogPosition first = new LogPosition(2, 4);
+    applied.advance(first);
+    assertEquals(first, waiting.join());
+    assertFalse(later.isDone());
+    assertNull(applied.catchUpError());
+  }
+
+  @Test
+  void whoHasAllThatItHadIsNotBehind() {
+    applied.advance(at(3));
+    applied.regain(at(3));
+    assertNull(applied.catchUpError());
+    applied.regain(LogPosition.NOTHING);
+    assertNull(applied.catchUpError());
+  }
+
+  private CompletableFuture<LogPosition> waitFor(long index) {
+    return applied.await(index, fake.in(LONG)).toCompletableFuture();
+  }
+
+  private static LogPosition at(long index) {
+    return new LogPosition(1, index);
+  }
+}

@@ -1,0 +1,320 @@
+package io.capstan.server.strong.raft;
+
+import io.capstan.error.CapstanException;
+import io.capstan.peer.v1.TermCheckResponse;
+import io.capstan.runtime.Clocks;
+import io.capstan.runtime.Randoms;
+import io.capstan.runtime.Threads;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.node.scheduling.DiskStalls;
+import io.capstan.server.strong.log.Await;
+import io.capstan.server.strong.log.LogApplier;
+import io.capstan.server.strong.log.LogDisk;
+import io.capstan.server.strong.log.RaftSettings;
+import io.capstan.server.strong.log.ReplicaEvents;
+import io.capstan.server.strong.log.ReplicaRuntime;
+import io.capstan.server.strong.raft.host.GroupSpec;
+import io.capstan.server.strong.raft.host.RaftHost;
+import io.capstan.server.strong.raft.transport.RaftPeerSpec;
+import io.capstan.server.strong.raft.transport.RaftTransport;
+import io.capstan.server.strong.request.PeerTerms;
+import io.capstan.server.strong.request.TermCheckHandler;
+import io.capstan.transport.UnusedPorts;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Three nodes of one Raft group in this process, each with a disk that outlives it. */
+public final class RaftCluster implements AutoCloseable {
+  public static final long FINGERPRINT = 0xCA95;
+  public static final String CLUSTER_ID = "test";
+  public static final long LINEAGE = 7;
+
+  private static final RaftSettings SETTINGS =
+      RaftSettings.defaults()
+          .withElections(
+              new RaftSettings.Elections(
+                  Duration.ofMillis(300),
+                  Duration.ofMillis(600),
+                  Duration.ofMillis(150),
+                  Duration.ofMillis(300)));
+
+  private static final RaftSettings.Elections STABLE =
+      new RaftSettings.Elections(
+          Duration.ofSeconds(10),
+          Duration.ofSeconds(20),
+          Duration.ofMillis(300),
+          Duration.ofSeconds(1));
+
+  private final Path directory;
+  private final Map<String, Node> nodes;
+  private final GroupSpec group;
+  private final ScheduledExecutorService timers = Threads.scheduler("test-timers");
+  private final ExecutorService replies = Threads.fixed("test-replies", 2);
+  private final ExecutorService nodeSteps = Threads.fixed("test-nodes", 3);
+  private final ReplicaRuntime runtime = runtime(LogDisk.SYSTEM);
+
+  /** One node; not running at first. */
+  public static final class Node {
+    public final RaftPeerSpec spec;
+    public final Path storage;
+    public final Disk disk = new Disk();
+    private final Map<Long, Disk> otherDisks = new ConcurrentHashMap<>();
+    public volatile LogDisk logDisk = LogDisk.SYSTEM;
+    public volatile DiskStalls stalls = new DiskStalls();
+    public RaftSettings settings = SETTINGS;
+    public RaftTransport transport = RaftTransport.plaintext();
+    public Optional<RaftHost> host = Optional.empty();
+
+    Node(RaftPeerSpec spec, Path storage) {
+      this.spec = spec;
+      this.storage = storage;
+    }
+
+    /** The rows of a group that this node is in. */
+    public Disk disk(long lineage) {
+      return lineage == LINEAGE ? disk : otherDisks.computeIfAbsent(lineage, another -> new Disk());
+    }
+
+    public RaftGroup group() {
+      return host.flatMap(running -> running.group(LINEAGE)).orElseThrow();
+    }
+  }
+
+  public RaftCluster(Path directory) {
+    this.directory = directory;
+    nodes =
+        IntStream.rangeClosed(1, 3)
+            .mapToObj(number -> node("n" + number, directory))
+            .collect(Collectors.toMap(node -> node.spec.nodeId(), Function.identity()));
+    group = new GroupSpec(LINEAGE, nodes.values().stream().map(node -> node.spec).toList());
+  }
+
+  private static Node node(String id, Path directory) {
+    String address = "127.0.0.1:" + UnusedPorts.one();
+    return new Node(new RaftPeerSpec(id, "d1", address), directory.resolve(id));
+  }
+
+  private ReplicaRuntime runtime(LogDisk logDisk) {
+    return new ReplicaRuntime(
+        Ticker.system(),
+        Clocks.system(),
+        timers,
+        replies,
+        Randoms.system(),
+        ReplicaEvents.NONE,
+        logDisk);
+  }
+
+  public ReplicaRuntime runtime() {
+    return runtime;
+  }
+
+  /**
+   * Configures a quick first election, after which a stall of the machine does not change the
+   * leader. Must be called before the nodes start. Unsuitable for tests that need a failover.
+   */
+  public RaftCluster withStableLeader() {
+    for (Node node : nodes.values()) {
+      node.settings = node.settings.withElections(STABLE);
+    }
+    return this;
+  }
+
+  public RaftCluster startAll(Function<Disk, LogApplier> appliers) {
+    onAll(id -> start(id, appliers));
+    return this;
+  }
+
+  /** On all nodes at once: each waits for most of the time. */
+  private void onAll(Consumer<String> step) {
+    CompletableFuture.allOf(
+            nodes.keySet().stream()
+                .map(id -> CompletableFuture.runAsync(() -> step.accept(id), nodeSteps))
+                .toArray(CompletableFuture<?>[]::new))
+        .join();
+  }
+
+  public RaftCluster startAll() {
+    return startAll(Disk::counter);
+  }
+
+  public Node start(String id) {
+    return start(id, Disk::counter);
+  }
+
+  public Node start(String id, Function<Disk, LogApplier> appliers) {
+    Node node = node(id);
+    RaftHost host = host(node, node.settings, appliers);
+    try {
+      host.start();
+      host.open(group);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    node.host = Optional.of(host);
+    return node;
+  }
+
+  /** One more node, with a replica that can be added to the voters. */
+  public Node startNewcomer(String id) throws IOException {
+    Node node = node(id, directory);
+    RaftHost host = host(node, node.settings, Disk::counter);
+    host.start();
+    var unused = host.openToJoin(LINEAGE);
+    node.host = Optional.of(host);
+    nodes.put(id, node);
+    return node;
+  }
+
+  public RaftHost host(Node node, RaftSettings settings, Function<Disk, LogApplier> appliers) {
+    ReplicaRuntime own = runtime(() -> node.logDisk.beforeSync());
+    node.stalls = own.diskStalls();
+    RaftHost host =
+        new RaftHost(
+            FINGERPRINT,
+            node.spec,
+            node.storage,
+            settings,
+            lineage -> appliers.apply(node.disk(lineage)),
+            node.transport,
+            own);
+    host.compareDiskWith(
+        () -> group.peers().stream().filter(peer -> !peer.equals(node.spec)).toList());
+    return host;
+  }
+
+  public RaftSettings settings() {
+    return SETTINGS;
+  }
+
+  public GroupSpec spec() {
+    return group;
+  }
+
+  public void stop(String id) {
+    Node node = node(id);
+    node.host.ifPresent(
+        host -> {
+          try {
+            host.close();
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        });
+    node.host = Optional.empty();
+  }
+
+  /** Makes both followers fail at one entry: they are gone before the leader can notice. */
+  public void stopOthersAtOnce(Node leader) {
+    List<Node> others = running().filter(node -> node != leader).toList();
+    others.forEach(node -> node.disk.poison("poison"));
+    if (submit("poison") instanceof CapstanException failure) {
+      throw failure;
+    }
+    Await.until(
+        "the others are gone", () -> others.stream().allMatch(node -> node.group().isClosed()));
+  }
+
+  public Node node(String id) {
+    return Optional.ofNullable(nodes.get(id)).orElseThrow();
+  }
+
+  public Stream<Node> running() {
+    return nodes.values().stream().filter(node -> node.host.isPresent());
+  }
+
+  public Node awaitLeader() {
+    return awaitNode("a running node leads", this::leader);
+  }
+
+  /** Returns the first node that a search finds. A second search could fall into an election. */
+  private static Node awaitNode(String what, Supplier<Optional<Node>> search) {
+    AtomicReference<Optional<Node>> found = new AtomicReference<>(Optional.empty());
+    Await.until(
+        what,
+        () -> {
+          Optional<Node> node = search.get();
+          found.set(node);
+          return node.isPresent();
+        });
+    return Objects.requireNonNull(found.get()).orElseThrow();
+  }
+
+  private Optional<Node> leader() {
+    return running().filter(node -> node.group().refusal() == null).findFirst();
+  }
+
+  public Node awaitFollower() {
+    return awaitNode("the follower knows its leader", () -> leader().flatMap(this::followerOf));
+  }
+
+  private Optional<Node> followerOf(Node leader) {
+    return running()
+        .filter(node -> node != leader)
+        .findFirst()
+        .filter(node -> node.group().leaderNodeId().equals(leader.spec.nodeId()));
+  }
+
+  /** Submits at whoever leads, again while it certainly did not happen. */
+  public Object submit(String entry) {
+    for (int attempt = 0; ; attempt++) {
+      CompletableFuture<Object> submitted =
+          awaitLeader()
+              .group()
+              .submit(entry.getBytes(StandardCharsets.UTF_8))
+              .toCompletableFuture();
+      Object outcome = submitted.<Object>handle((r, e) -> e == null ? r : e).join();
+      boolean again = outcome instanceof CapstanException failure && failure.failure().definite();
+      if (!again || attempt == 100) {
+        return outcome;
+      }
+    }
+  }
+
+  public long inSeconds(int seconds) {
+    return runtime.ticker().nanos() + Duration.ofSeconds(seconds).toNanos();
+  }
+
+  /** Asks the nodes of this cluster as the network would; a node that is down fails. */
+  public PeerTerms peers() {
+    return (nodeId, request) ->
+        node(nodeId)
+            .host
+            .map(host -> new TermCheckHandler(host, CLUSTER_ID).answer(request))
+            .map(CompletableFuture::completedStage)
+            .orElseGet(
+                () ->
+                    CompletableFuture.<TermCheckResponse>failedStage(
+                        new IOException(nodeId + " is down")));
+  }
+
+  public List<String> entries(String id) {
+    return node(id).disk.entries();
+  }
+
+  @Override
+  public void close() {
+    onAll(this::stop);
+    nodeSteps.shutdownNow();
+    timers.shutdownNow();
+    replies.shutdownNow();
+  }
+}

@@ -1,0 +1,209 @@
+package io.capstan.server.strong.raft;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotSame;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.server.storage.StoreException;
+import io.capstan.server.strong.log.Await;
+import io.capstan.server.strong.log.LogDisk;
+import io.capstan.server.strong.raft.host.GroupSpec;
+import io.capstan.server.strong.raft.host.RaftHost;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Replicas that had to leave their group, and whether they come back without a restart. */
+@Timeout(90)
+@Tag("slow")
+class ReopeningTest {
+  @TempDir Path directory;
+
+  private final AtomicInteger rowsReopened = new AtomicInteger();
+  private RaftCluster cluster;
+
+  @BeforeEach
+  void create() {
+    cluster = new RaftCluster(directory).startAll();
+    cluster.submit("first");
+  }
+
+  @AfterEach
+  void close() {
+    cluster.close();
+  }
+
+  /** What a node does every second. */
+  private void reopen(RaftCluster.Node node) {
+    node.host.orElseThrow().reopen(rowsReopened::incrementAndGet);
+  }
+
+  private void awaitBack(RaftCluster.Node node, String... entries) {
+    Await.until(
+        "the replica has all entries",
+        () -> {
+          reopen(node);
+          return node.disk.entries().equals(List.of(entries));
+        });
+    assertTrue(node.group().running());
+    assertNull(node.group().status().failure());
+  }
+
+  private static void awaitClosed(RaftCluster.Node node) {
+    Await.until("the replica has left", () -> node.group().remedy().isPresent());
+  }
+
+  @Test
+  void aReplicaWhoseLogCouldNotBeWrittenTakesPartAgain() {
+    RaftCluster.Node node = cluster.awaitFollower();
+    node.logDisk =
+        () -> {
+          throw new IOException("No space left on device");
+        };
+    cluster.submit("second");
+    awaitClosed(node);
+    node.logDisk = LogDisk.SYSTEM;
+    cluster.submit("third");
+    awaitBack(node, "first", "second", "third");
+    cluster.submit("fourth");
+    awaitBack(node, "first", "second", "third", "fourth");
+    assertEquals(0, rowsReopened.get());
+  }
+
+  @Test
+  void aLeaderWhoseServerRatisHasClosedIsSaidToHaveStoppedAndTakesPartAgain() throws IOException {
+    RaftCluster.Node node = cluster.awaitLeader();
+    BrokenLog.division(node.group()).getRaftServer().close();
+    assertEquals("was closed by the Raft library", node.group().status().failure());
+    reopen(node);
+    cluster.submit("second");
+    awaitBack(node, "first", "second");
+  }
+
+  @Test
+  void aGroupThatRatisHasClosedIsSaidToHaveStoppedAndTakesPartAgain() {
+    RaftCluster.Node node = cluster.awaitFollower();
+    BrokenLog.division(node.group()).close();
+    assertEquals("was closed by the Raft library", node.group().status().failure());
+    cluster.submit("second");
+    awaitBack(node, "first", "second");
+  }
+
+  @Test
+  void aReplicaThatCannotApplyAnEntryStaysClosed() {
+    RaftCluster.Node node = cluster.awaitFollower();
+    node.disk.poison("bad");
+    cluster.submit("bad");
+    awaitClosed(node);
+    RaftGroup failed = node.group();
+    reopen(node);
+    assertEquals(failed, node.group());
+    assertFalse(node.group().running());
+  }
+
+  @Test
+  void whenRowsCannotBeWrittenTheirStoreIsOpenedAgainToo() {
+    RaftCluster.Node node = cluster.awaitFollower();
+    node.disk.failAtNextEntry(new StoreException("Too many open files", new IOException()));
+    cluster.submit("second");
+    awaitClosed(node);
+    awaitBack(node, "first", "second");
+    assertEquals(1, rowsReopened.get());
+  }
+
+  @Test
+  void aReplicaWhoseLogWasDamagedMeanwhileStaysClosedAndSaysWhy() throws IOException {
+    RaftCluster.Node node = cluster.awaitFollower();
+    Await.until("it has the entry", () -> node.disk.entries().size() == 1);
+    BrokenLog.division(node.group()).close();
+    deleteLog(node);
+    reopen(node);
+    String failure = String.valueOf(node.group().status().failure());
+    assertTrue(failure.contains("it cannot be reopened: the log in "), failure);
+    assertFalse(node.group().running());
+  }
+
+  @Test
+  void whenRowsAreOpenedAgainADamagedLogKeepsOnlyItsOwnGroupClosed() throws IOException {
+    RaftCluster.Node node = cluster.awaitFollower();
+    RaftHost host = node.host.orElseThrow();
+    long whole = RaftCluster.LINEAGE + 1;
+    RaftGroup before = host.open(new GroupSpec(whole, List.of(node.spec)));
+    node.disk.failAtNextEntry(new StoreException("Too many open files", new IOException()));
+    cluster.submit("second");
+    awaitClosed(node);
+    deleteLog(node);
+    int restored = node.disk.restored();
+    Await.until(
+        "the damaged one is tried again, alone",
+        () -> {
+          reopen(node);
+          return node.disk.restored() >= restored + 3;
+        });
+    RaftGroup after = host.group(whole).orElseThrow();
+    assertNotSame(before, after);
+    Await.until("the other leads", after::leads);
+    assertFalse(node.group().running());
+    assertEquals(1, rowsReopened.get());
+  }
+
+  @Test
+  void aLogThatCannotBeOpenedLeavesNoThreadBehind() throws IOException {
+    for (int term = 0; term < 2; term++) {
+      BrokenLog.division(cluster.awaitLeader().group()).close();
+      cluster.running().forEach(this::reopen);
+      cluster.submit("of another leader");
+    }
+    RaftCluster.Node node = cluster.awaitFollower();
+    Await.until("it has all entries", () -> node.disk.entries().size() == 3);
+    BrokenLog.division(node.group()).close();
+    damageFirstSegment(node);
+    int restored = node.disk.restored();
+    Await.until(
+        "it was tried again",
+        () -> {
+          reopen(node);
+          return node.disk.restored() >= restored + 2;
+        });
+    String failure = String.valueOf(node.group().status().failure());
+    assertTrue(failure.contains("it cannot be reopened"), failure);
+    Await.until("no thread of its log runs", () -> !runs(node, "cacheEviction"));
+  }
+
+  private static boolean runs(RaftCluster.Node node, String thread) {
+    String replica = BrokenLog.division(node.group()).getMemberId().toString();
+    return Thread.getAllStackTraces().keySet().stream()
+        .anyMatch(each -> each.getName().startsWith(replica + "-" + thread));
+  }
+
+  private static void damageFirstSegment(RaftCluster.Node node) throws IOException {
+    Path log = node.storage.resolve(new UUID(RaftCluster.FINGERPRINT, RaftCluster.LINEAGE) + "");
+    try (Stream<Path> files = Files.list(log.resolve("current"))) {
+      Path first = files.filter(file -> file.toString().contains("log_0-")).findFirst().get();
+      byte[] bytes = Files.readAllBytes(first);
+      bytes[bytes.length / 2] ^= 1;
+      Files.write(first, bytes);
+    }
+  }
+
+  private static void deleteLog(RaftCluster.Node node) throws IOException {
+    Path log = node.storage.resolve(new UUID(RaftCluster.FINGERPRINT, RaftCluster.LINEAGE) + "");
+    try (Stream<Path> files = Files.list(log.resolve("current"))) {
+      for (Path segment : files.filter(file -> file.toString().contains("log_")).toList()) {
+        Files.delete(segment);
+      }
+    }
+  }
+}

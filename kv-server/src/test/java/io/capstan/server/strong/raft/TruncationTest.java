@@ -1,0 +1,90 @@
+package io.capstan.server.strong.raft;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.server.strong.log.Await;
+import java.io.InterruptedIOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a follower that leads nobody says of its log while the end of it is cut off. */
+@Timeout(60)
+class TruncationTest {
+  private static final long OLD_TERM = 1_000;
+  private static final long NEW_TERM = 2_000;
+  private static final long NEWEST_TERM = 3_000;
+
+  @TempDir private Path directory = Path.of("");
+
+  private final CountDownLatch hanging = new CountDownLatch(1);
+  private final CountDownLatch released = new CountDownLatch(1);
+  private RaftCluster cluster;
+  private RaftLog log;
+  private RatisStateMachine machine;
+
+  @BeforeEach
+  void oneNodeOfThree() {
+    cluster = new RaftCluster(directory);
+    RaftGroup group = cluster.start("n1").group();
+    log = BrokenLog.division(group).getRaftLog();
+    machine = (RatisStateMachine) BrokenLog.division(group).getStateMachine();
+  }
+
+  @AfterEach
+  void close() {
+    released.countDown();
+    cluster.close();
+  }
+
+  private void append(long term, long index) {
+    var unused = log.append(List.of(PlayedVoter.entry(term, index)));
+  }
+
+  private void hang() {
+    cluster.node("n1").logDisk =
+        () -> {
+          hanging.countDown();
+          try {
+            released.await();
+          } catch (InterruptedException e) {
+            throw new InterruptedIOException();
+          }
+        };
+  }
+
+  @Test
+  void anEntryInPlaceOfOneThatIsCutOffIsNotSaidToBeOnDiskWhileTheDiskHangs()
+      throws InterruptedException {
+    long first = log.getNextIndex();
+    for (long index = first; index < first + 3; index++) {
+      append(OLD_TERM, index);
+    }
+    Await.until("all are on disk", () -> machine.flushedIndex(log) == first + 2);
+    hang();
+    append(OLD_TERM, first + 3);
+    hanging.await();
+
+    append(NEW_TERM, first + 1);
+
+    assertEquals(first + 2, log.getNextIndex());
+    assertTrue(log.getFlushIndex() > first, "Ratis counts what is to be cut off");
+    assertEquals(first, machine.flushedIndex(log));
+    append(NEW_TERM, first + 2);
+    append(NEWEST_TERM, first + 2);
+    assertEquals(first, machine.flushedIndex(log), "the entry before those is not there either");
+
+    released.countDown();
+    Await.until("the new entries are on disk", () -> machine.flushedIndex(log) == first + 2);
+    assertEquals(NEWEST_TERM, log.getLastEntryTermIndex().getTerm());
+    append(NEWEST_TERM, first + 3);
+    Await.until("the next is too", () -> machine.flushedIndex(log) == first + 3);
+  }
+}

@@ -1,0 +1,32 @@
+package io.capstan.server.strong.raft.appender;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class HeartbeatScheduleTest {
+  private static final long MS = 1_000_000;
+
+  private final HeartbeatSchedule schedule = new HeartbeatSchedule(500 * MS, 0);
+
+  @ParameterizedTest
+  @CsvSource({"1000, 1500", "1003, 1500", "1400, 1500", "1450, 2000"})
+  void periodicHeartbeatsFallOnTheSameInstantsInEveryGroup(long sent, long due) {
+    schedule.heartbeatSent(sent * MS);
+
+    assertEquals(due * MS, schedule.periodicDueNanos());
+  }
+
+  @Test
+  void onlyAFollowerWithReadersIsNotifiedOfACommitPromptly() {
+    long now = 5_000 * MS;
+    schedule.appendAcknowledged(now - MS, now);
+    assertEquals(now + 100 * MS, schedule.commitNoticeDueNanos(MS, now));
+
+    schedule.readersReported(now);
+
+    assertEquals(now + 2 * MS, schedule.commitNoticeDueNanos(MS, now));
+  }
+}

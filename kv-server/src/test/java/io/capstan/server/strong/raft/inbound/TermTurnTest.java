@@ -1,0 +1,84 @@
+package io.capstan.server.strong.raft.inbound;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.capstan.runtime.Threads;
+import io.capstan.server.strong.log.Await;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Steps that a first one of term 1, which is held, has or has not to let pass. */
+@Timeout(60)
+class TermTurnTest {
+  private final TermTurn turn = new TermTurn();
+  private final CountDownLatch released = new CountDownLatch(1);
+  private final List<String> ended = new CopyOnWriteArrayList<>();
+
+  private Thread start(long term, String name) {
+    Thread thread = Threads.daemon(name, () -> turn.run(term, () -> ended.add(name)));
+    thread.start();
+    return thread;
+  }
+
+  private Thread startWaiting(long term, String name) {
+    Thread thread = start(term, name);
+    Await.until(name + " waits", () -> thread.getState() == Thread.State.WAITING);
+    return thread;
+  }
+
+  private void holdFirst() {
+    CountDownLatch running = new CountDownLatch(1);
+    Supplier<Boolean> step =
+        () -> {
+          running.countDown();
+          await(released);
+          return ended.add("first");
+        };
+    Threads.daemon("first", () -> turn.run(1, step)).start();
+    await(running);
+  }
+
+  private static void await(CountDownLatch latch) {
+    try {
+      latch.await();
+    } catch (InterruptedException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  @Test
+  void aStepOfTheSameTermDoesNotWait() throws InterruptedException {
+    holdFirst();
+    start(1, "same").join();
+    assertEquals(List.of("same"), ended);
+    released.countDown();
+  }
+
+  @Test
+  void aStepOfAnotherTermWaitsAndIsNotOvertakenByLaterOnes() throws InterruptedException {
+    holdFirst();
+    Thread next = startWaiting(2, "next");
+    Thread late = startWaiting(1, "late");
+    assertEquals(List.of(), ended);
+    released.countDown();
+    next.join();
+    late.join();
+    assertEquals(List.of("first", "next", "late"), ended);
+  }
+
+  @Test
+  void aStepThatFailsLetsTheNextOnePass() throws InterruptedException {
+    Supplier<Boolean> failing =
+        () -> {
+          throw new IllegalStateException();
+        };
+    assertThrows(IllegalStateException.class, () -> turn.run(1, failing));
+    start(2, "next").join();
+    assertEquals(List.of("next"), ended);
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.capstan.server.strong.raft;
+
+import org.jspecify.annotations.NullMarked;
