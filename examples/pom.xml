@@ -6,8 +6,8 @@
 
   <!-- Applications with the client library as they stand in repositories of their own:
          ./mvnw install -DskipTests     the library into your local repository
-         ./kv up, with the etcd API     a cluster for them; see docs/etcd.md
-         a keyspace "coordination"      with history; see docs/coordination.md
+         ./kv up, with the etcd API     a cluster for them; see docs/clients/etcd.md
+         a keyspace "coordination"      with history; see docs/guide/coordination.md
          ./mvnw -f examples verify -->
   <groupId>shop</groupId>
   <artifactId>examples</artifactId>

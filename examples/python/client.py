@@ -1,4 +1,4 @@
-"""Usage: client.py 127.0.0.1:7400 127.0.0.1:7401 ...    (stubs: see docs/writing-a-client.md)"""
+"""Usage: client.py 127.0.0.1:7400 127.0.0.1:7401 ...    (stubs: see docs/clients/grpc.md)"""
 import itertools, sys, time, uuid
 import grpc
 from capstan.v1 import keyvalue_pb2 as kv, keyvalue_pb2_grpc as rpc

@@ -55,7 +55,7 @@ Examples:
   deploy/bench/compare --baseline main --rounds 1 strong=50:256@300 strong-16=idle failover
 
 Exit status: 0 measured; 1 a store failed (the others are reported); 2 bad usage; 3 a program is
-missing or a build failed; 128+N ended by signal N. docs/benchmarks.md describes the method.
+missing or a build failed; 128+N ended by signal N. docs/verification/benchmarks.md describes the method.
 EOF
 }
 

@@ -11,7 +11,7 @@ resources:
   - nodes.yaml
   - disruption.yaml
   - network-policy.yaml
-# Drain nodes before you lower this number: see docs/kubernetes.md.
+# Drain nodes before you lower this number: see docs/operations/kubernetes.md.
 replicas:
   - { name: capstan, count: 3 }
 # Set this to the location where you pushed the image built by deploy/docker/build.

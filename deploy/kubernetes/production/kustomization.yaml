@@ -9,7 +9,7 @@ resources:
   - ../backup-tls
   - issuer.yaml
   - certificates.yaml
-# Drain nodes before you lower this number: see docs/kubernetes.md.
+# Drain nodes before you lower this number: see docs/operations/kubernetes.md.
 replicas:
   - { name: capstan, count: 3 }
 images:

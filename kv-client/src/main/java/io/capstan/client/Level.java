@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The consistency level of a read. See {@code docs/guarantees.md} for the guarantees.
+ * The consistency level of a read. See {@code docs/guide/guarantees.md} for the guarantees.
  *
  * @param kind the guarantee
  * @param maxStaleness the staleness bound, present only for {@link Kind#BOUNDED}

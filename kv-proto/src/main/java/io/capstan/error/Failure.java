@@ -12,7 +12,7 @@ import io.grpc.Status;
  * The ways in which a request can fail. There is one constant per {@link ErrorCode}, with the
  * properties that a client needs to handle it.
  *
- * <p>{@code docs/errors.md} is generated from this table.
+ * <p>{@code docs/reference/errors.md} is generated from this table.
  */
 public enum Failure {
   INVALID_ARGUMENT(

@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** Holds {@code docs/errors.md} equal to the table in {@link Failure}. */
+/** Holds {@code docs/reference/errors.md} equal to the table in {@link Failure}. */
 class ErrorsPageTest {
   private static final String HEAD =
       """
@@ -42,7 +42,7 @@ class ErrorsPageTest {
     assertEquals(
         generated(),
         written,
-        "docs/errors.md differs from Failure; run: ./mvnw -pl kv-proto test"
+        "docs/reference/errors.md differs from Failure; run: ./mvnw -pl kv-proto test"
             + " -Dtest=ErrorsPageTest -Dcapstan.regenerate=true");
   }
 

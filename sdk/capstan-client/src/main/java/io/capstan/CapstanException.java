@@ -25,7 +25,7 @@ public abstract sealed class CapstanException extends RuntimeException
     this.write = write;
   }
 
-  /** Returns the error code, as listed in {@code docs/errors.md}. */
+  /** Returns the error code, as listed in {@code docs/reference/errors.md}. */
   public Failure failure() {
     return failure;
   }

@@ -1,7 +1,7 @@
 package io.capstan;
 
 /**
- * The error codes of failed requests, listed in {@code docs/errors.md}. The subclass of {@link
+ * The error codes of failed requests, listed in {@code docs/reference/errors.md}. The subclass of {@link
  * CapstanException} indicates how an application should react.
  */
 public enum Failure {

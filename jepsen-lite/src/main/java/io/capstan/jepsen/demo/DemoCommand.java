@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
     description = "Measures the latency, staleness and behavior in a partition of each level.",
     exitCodeListHeading = "%nExit codes:%n",
     exitCodeList = {
-      "0:all results matched docs/guarantees.md",
+      "0:all results matched docs/guide/guarantees.md",
       "2:invalid command line",
       "3:an expected result was not observed",
       "5:the demo cluster is unavailable",

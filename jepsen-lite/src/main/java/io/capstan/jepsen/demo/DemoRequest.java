@@ -79,7 +79,7 @@ enum DemoRequest {
     return String.format(Locale.ROOT, "%-8s %-24s", keyspace().id(), label());
   }
 
-  /** Returns a short form of the guarantee that docs/guarantees.md gives for this request. */
+  /** Returns a short form of the guarantee that docs/guide/guarantees.md gives for this request. */
   String guarantee() {
     return switch (this) {
       case STRONG_PUT -> "linearizable";

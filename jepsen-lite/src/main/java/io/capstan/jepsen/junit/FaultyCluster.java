@@ -64,7 +64,7 @@ public final class FaultyCluster implements AutoCloseable {
    * Starts a cluster without JUnit, and blocks until it is serving. The caller closes it.
    *
    * @param directory where the nodes store their data and logs
-   * @param settings settings for every node, by key; see docs/configuration.md
+   * @param settings settings for every node, by key; see docs/reference/configuration.md
    * @throws IllegalStateException if the cluster does not become ready; the message gives the cause
    */
   public static FaultyCluster start(Path directory, int nodes, Map<String, String> settings) {

@@ -80,7 +80,7 @@ final class SiblingsOperations {
             () ->
                 CapstanException.of(
                     Failure.INVALID_ARGUMENT,
-                    "keyspace '%s' stores siblings and does not accept plain requests: see docs/client.md, or use kv"
+                    "keyspace '%s' stores siblings and does not accept plain requests: see docs/clients/java.md, or use kv"
                         .formatted(context.keyspace().getName())));
   }
 }

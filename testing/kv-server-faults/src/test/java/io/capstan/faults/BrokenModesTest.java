@@ -34,7 +34,7 @@ class BrokenModesTest {
         namesInTheDocs(), modes.stream().map(BrokenMode::name).collect(Collectors.toSet()));
   }
 
-  /** The first column of the last table of docs/checker.md. */
+  /** The first column of the last table of docs/verification/checker.md. */
   private static Set<String> namesInTheDocs() throws IOException {
     String page = Files.readString(repository().resolve("docs").resolve("checker.md"));
     return page.substring(page.indexOf("## Broken on purpose"))

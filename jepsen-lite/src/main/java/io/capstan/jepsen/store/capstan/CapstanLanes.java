@@ -25,7 +25,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Capstan's lanes, with the guarantees that docs/guarantees.md gives for each. At every level,
+ * Capstan's lanes, with the guarantees that docs/guide/guarantees.md gives for each. At every level,
  * acknowledged writes are not lost, deleted rows do not reappear, no values are invented, and
  * replicas converge.
  */

@@ -85,7 +85,7 @@ final class ClusterStart {
           e.node + " refuses its configuration, see above",
           before.settings().equals(cluster.settings())
               ? "correct it in the environment (CAPSTAN_…), or with: kv up --set KEY=VALUE"
-              : "this command's settings were reverted; docs/configuration.md lists all settings");
+              : "this command's settings were reverted; docs/reference/configuration.md lists all settings");
     }
     return missing;
   }

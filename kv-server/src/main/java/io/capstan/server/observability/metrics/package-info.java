@@ -1,6 +1,6 @@
 /**
  * The node's metrics. {@link io.capstan.server.observability.metrics.Metric} declares them all, and
- * docs/metrics.md is generated from it. The rest of the server calls typed methods and never spells
+ * docs/reference/metrics.md is generated from it. The rest of the server calls typed methods and never spells
  * out a metric name or label.
  */
 @NullMarked
