@@ -166,6 +166,7 @@ final class LateResponsesTest {
   void aWriteThatTheLeaderLostIsSentAgainAfterHalfOfTheDeadline() throws Exception {
     var write = overduePut();
     ticker.advance(DEADLINE.dividedBy(2));
+    advanceUntil(write::isDone); // the call may start a backoff after the clock has jumped
     done(write);
   }
 
