@@ -1,0 +1,60 @@
+package io.capstan.runtime;
+
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The ends of asynchronous chains. A stage that is simply discarded swallows the exceptions of its
+ * callbacks. These methods pass them to the thread's uncaught exception handler, which in a node
+ * logs them.
+ */
+public final class Futures {
+  private Futures() {}
+
+  /**
+   * Runs {@code callback} when {@code stage} completes, as {@link CompletionStage#whenComplete}
+   * does. The callback handles the stage's failure; an exception of its own is reported.
+   */
+  public static <T extends @Nullable Object> void onCompletion(
+      CompletionStage<T> stage, BiConsumer<? super T, @Nullable Throwable> callback) {
+    var unused =
+        stage.handle(
+            (value, failure) -> {
+              try {
+                callback.accept(value, failure);
+              } catch (RuntimeException | Error e) {
+                report(e);
+              }
+              return null;
+            });
+  }
+
+  /** Lets {@code stage} run with nobody waiting, and reports any failure except cancellation. */
+  public static void reportFailure(CompletionStage<?> stage) {
+    var unused =
+        stage.handle(
+            (value, failure) -> {
+              if (failure != null && !(unwrap(failure) instanceof CancellationException)) {
+                report(unwrap(failure));
+              }
+              return null;
+            });
+  }
+
+  /** Returns the cause of {@code failure}, without the wrappers that futures add. */
+  public static Throwable unwrap(Throwable failure) {
+    Throwable cause = failure.getCause();
+    boolean wrapper =
+        failure instanceof CompletionException || failure instanceof ExecutionException;
+    return wrapper && cause != null ? unwrap(cause) : failure;
+  }
+
+  static void report(Throwable failure) {
+    Thread thread = Thread.currentThread();
+    thread.getUncaughtExceptionHandler().uncaughtException(thread, failure);
+  }
+}
