@@ -40,26 +40,26 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <!-- The only place where a version of a library or plugin is written. -->
-    <archunit.version>1.4.1</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <awssdk.version>2.59.7</awssdk.version>
-    <bouncycastle.version>1.84</bouncycastle.version>
-    <caffeine.version>3.2.2</caffeine.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
+    <caffeine.version>3.3.1</caffeine.version>
     <errorprone.version>2.42.0</errorprone.version>
     <googlejavaformat.version>1.28.0</googlejavaformat.version>
     <grpc.version>1.85.1</grpc.version>
     <grpc.generator.version>1.83.1</grpc.generator.version>
-    <jackson.version>2.19.2</jackson.version>
-    <jackson.annotations.version>2.20</jackson.annotations.version>
+    <jackson.version>2.23.0</jackson.version>
+    <jackson.annotations.version>2.23</jackson.annotations.version>
     <japicmp.version>0.27.0</japicmp.version>
     <jline.version>4.5.0</jline.version>
     <jspecify.version>1.0.0</jspecify.version>
     <junit.version>5.14.4</junit.version>
-    <logback.version>1.5.18</logback.version>
+    <logback.version>1.6.8</logback.version>
     <concurrency-limits.version>0.5.4</concurrency-limits.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <ycsb.version>0.17.0</ycsb.version>
-    <micrometer.version>1.15.4</micrometer.version>
-    <nullaway.version>0.12.10</nullaway.version>
+    <micrometer.version>1.18.0</micrometer.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <opentelemetry.version>1.69.0</opentelemetry.version>
     <opentelemetry.proto.version>1.11.0-alpha</opentelemetry.proto.version>
     <picocli.version>4.7.7</picocli.version>
@@ -81,11 +81,11 @@
     <plugin.resources.version>3.3.1</plugin.resources.version>
     <plugin.shade.version>3.6.0</plugin.shade.version>
     <plugin.source.version>3.3.1</plugin.source.version>
-    <plugin.spotless.version>2.46.1</plugin.spotless.version>
+    <plugin.spotless.version>3.11.0</plugin.spotless.version>
     <plugin.surefire.version>3.6.1</plugin.surefire.version>
 
-    <!-- JVM switches of every test JVM; -Dtest.jvm=… replaces them all. None lives long enough for
-         the second compiler to pay. -->
+    <!-- The options of every test JVM; -Dtest.jvm=… replaces them all. These JVMs are too short-lived
+         to benefit from the C2 compiler. -->
     <test.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx1g -Djava.awt.headless=true --enable-native-access=ALL-UNNAMED ${test.jvm.extra}</test.jvm>
     <test.jvm.extra/>
     <!-- Test classes that run at the same time, each in a JVM of its own. -->
@@ -96,7 +96,7 @@
     <test.left-out>slow</test.left-out>
     <!-- Only tests with this tag run; empty: all that are not left out. -->
     <test.only/>
-    <!-- Who skips tests skips end-to-end tests too; Failsafe itself looks at skipITs alone. -->
+    <!-- Makes -DskipTests skip end-to-end tests too. Failsafe itself reads only skipITs. -->
     <skipTests>false</skipTests>
     <skipITs>${skipTests}</skipITs>
     <skipUnitTests>${skipTests}</skipUnitTests>
@@ -139,7 +139,6 @@
         <artifactId>jackson-databind</artifactId>
         <version>${jackson.version}</version>
       </dependency>
-      <!-- Testcontainers needs this version, which also works with an older jackson-databind. -->
       <dependency>
         <groupId>com.fasterxml.jackson.core</groupId>
         <artifactId>jackson-annotations</artifactId>
@@ -326,7 +325,7 @@
             <forkCount>${test.forks}</forkCount>
             <skipTests>${skipUnitTests}</skipTests>
             <systemPropertyVariables>
-              <!-- Each has ports of its own. With one dollar sign, Maven would leave it empty. -->
+              <!-- Gives each fork its own ports. With one dollar sign, Maven would leave it empty. -->
               <capstan.test.fork>$${surefire.forkNumber}</capstan.test.fork>
             </systemPropertyVariables>
             <statelessTestsetInfoReporter>
@@ -345,7 +344,7 @@
             <groups>${test.only}</groups>
             <forkCount>${test.e2e-forks}</forkCount>
             <systemPropertyVariables>
-              <!-- Each has ports of its own. With one dollar sign, Maven would leave it empty. -->
+              <!-- Gives each fork its own ports. With one dollar sign, Maven would leave it empty. -->
               <capstan.test.fork>$${surefire.forkNumber}</capstan.test.fork>
             </systemPropertyVariables>
             <statelessTestsetInfoReporter>
@@ -406,28 +405,13 @@
         <version>${plugin.compiler.version}</version>
         <configuration>
           <parameters>true</parameters>
+          <proc>none</proc>
           <compilerArgs>
             <arg>-Xlint:all,-processing,-serial,-try,-classfile,-options</arg>
             <arg>-Werror</arg>
             <!-- Linking each string concatenation at run time slows every JVM's startup. -->
             <arg>-XDstringConcat=inline</arg>
-            <arg>-XDcompilePolicy=simple</arg>
-            <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-            <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.capstan -XepOpt:NullAway:UnannotatedSubPackages=io.capstan.(v1|peer.v1|log.v1) -XepOpt:NullAway:HandleTestAssertionLibraries=true -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.ParentCommand,picocli.CommandLine.Spec,org.junit.jupiter.api.io.TempDir</arg>
           </compilerArgs>
-          <annotationProcessorPaths>
-            <path>
-              <groupId>com.google.errorprone</groupId>
-              <artifactId>error_prone_core</artifactId>
-              <version>${errorprone.version}</version>
-            </path>
-            <path>
-              <groupId>com.uber.nullaway</groupId>
-              <artifactId>nullaway</artifactId>
-              <version>${nullaway.version}</version>
-            </path>
-          </annotationProcessorPaths>
         </configuration>
       </plugin>
       <plugin>
@@ -445,15 +429,6 @@
             </googleJavaFormat>
           </java>
         </configuration>
-        <executions>
-          <execution>
-            <id>format-check</id>
-            <phase>process-sources</phase>
-            <goals>
-              <goal>check</goal>
-            </goals>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -464,22 +439,72 @@
 
   <profiles>
     <profile>
-      <!-- Compiles in a third of the time, for whoever has seen that Error Prone finds nothing. -->
-      <id>javac-alone</id>
+      <!-- Checks formatting, and compiles with Error Prone and NullAway. .ci/run enables it. -->
+      <id>lint</id>
       <build>
         <plugins>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions>
+              <execution>
+                <!-- The checks would skip classes that an earlier build has compiled. -->
+                <id>recompile</id>
+                <phase>initialize</phase>
+                <goals>
+                  <goal>clean</goal>
+                </goals>
+                <configuration>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset>
+                      <directory>${project.build.directory}</directory>
+                      <includes>
+                        <include>classes/**/*.class</include>
+                        <include>test-classes/**/*.class</include>
+                      </includes>
+                    </fileset>
+                  </filesets>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
-              <proc>none</proc>
-              <compilerArgs combine.self="override">
-                <arg>-Xlint:all,-processing,-serial,-try,-classfile,-options</arg>
-                <arg>-Werror</arg>
-                <arg>-XDstringConcat=inline</arg>
+              <compilerArgs combine.children="append">
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.capstan -XepOpt:NullAway:UnannotatedSubPackages=io.capstan.(v1|peer.v1|log.v1) -XepOpt:NullAway:HandleTestAssertionLibraries=true -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.ParentCommand,picocli.CommandLine.Spec,org.junit.jupiter.api.io.TempDir</arg>
               </compilerArgs>
-              <annotationProcessorPaths combine.self="override"/>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${errorprone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
             </configuration>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>format-check</id>
+                <phase>process-sources</phase>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+              </execution>
+            </executions>
           </plugin>
         </plugins>
       </build>

@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <extensions xmlns="http://maven.apache.org/EXTENSIONS/1.1.0">
-  <!-- The gate's scheduler. Maven's own starts jepsen-lite last, which leaves a core idle.
+  <!-- Builds the critical path first. Maven's scheduler starts jepsen-lite last, which leaves a core idle.
        Extensions load before pom.xml, so the version cannot be defined there. -->
   <extension>
     <groupId>io.takari.maven</groupId>
