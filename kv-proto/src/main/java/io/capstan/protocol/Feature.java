@@ -45,7 +45,7 @@ public enum Feature {
   FORWARDING(
       9,
       "forwarding",
-      "Nodes forward only anonymous reads and anonymous etcd writes. [HTTP](../http.md) and plain gRPC clients must send other requests to the node that the error names."),
+      "Nodes forward only anonymous reads and anonymous etcd writes. [HTTP](../clients/http.md) and plain gRPC clients must send other requests to the node that the error names."),
   COMPACT_SESSION_TOKENS(
       9,
       "a compact session token",
@@ -71,7 +71,7 @@ public enum Feature {
   ATOMIC_GRANT_REVOCATION(
       9,
       "revoking grants atomically",
-      "Dropping a keyspace revokes its grants in separate steps, which can [undo a concurrent change](../security.md) to a user."),
+      "Dropping a keyspace revokes its grants in separate steps, which can [undo a concurrent change](security.md) to a user."),
   LEADER_AGE(
       9,
       "the leader's age in shard log entries",
@@ -79,11 +79,11 @@ public enum Feature {
   LARGE_HISTORY_WRITES(
       9,
       "a large history write",
-      "The [etcd API](../etcd.md) limits a value to 1 MiB and a delete to 10,000 keys."),
+      "The [etcd API](../clients/etcd.md) limits a value to 1 MiB and a delete to 10,000 keys."),
   CRDT_STATES(
       9,
       "an atomic update of a CRDT",
-      "Siblings, sets, maps and counters work [as in release 2](../data-types.md#clients-of-release-2), and counters cannot be deleted."),
+      "Siblings, sets, maps and counters work [as in release 2](../guide/data-types.md#clients-of-release-2), and counters cannot be deleted."),
   PARTIAL_TOMBSTONE_GC(
       9,
       "tombstone GC of some slices",
@@ -96,7 +96,7 @@ public enum Feature {
   KEEP_EXPIRY(
       10,
       "a write that keeps the expiry",
-      "Writes that [keep the expiry](../expiry.md) are refused. `Keyspace.update` sends the remaining TTL instead, so each update can delay the expiry by its own latency, and detaches the row's lease."),
+      "Writes that [keep the expiry](../guide/expiry.md) are refused. `Keyspace.update` sends the remaining TTL instead, so each update can delay the expiry by its own latency, and detaches the row's lease."),
   REPEATED_EXPIRY(
       10,
       "expiring a row again",

@@ -33,7 +33,7 @@ class ErrorsPageTest {
 
   @Test
   void thePageIsTheTable() throws IOException {
-    Path page = repositoryRoot().resolve("docs").resolve("errors.md");
+    Path page = repositoryRoot().resolve("docs/reference").resolve("errors.md");
     if (Boolean.getBoolean("capstan.regenerate")) {
       Files.createDirectories(page.getParent());
       Files.writeString(page, generated());

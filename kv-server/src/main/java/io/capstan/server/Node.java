@@ -44,7 +44,8 @@ public final class Node implements AutoCloseable {
   /**
    * Opens the data directory and the row stores, without binding any port.
    *
-   * @throws io.capstan.server.storage.files.IdentityException if the directory does not belong to this node
+   * @throws io.capstan.server.storage.files.IdentityException if the directory does not belong to
+   *     this node
    * @throws io.capstan.server.storage.StoreException if a row store cannot be opened
    */
   public Node(ServerConfig config, Seams seams) throws IOException {

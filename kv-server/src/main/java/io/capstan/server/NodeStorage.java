@@ -45,7 +45,8 @@ record NodeStorage(
   /**
    * Opens the directory and the stores. On failure, closes the parts already opened.
    *
-   * @throws io.capstan.server.storage.files.IdentityException if the directory does not belong to this node
+   * @throws io.capstan.server.storage.files.IdentityException if the directory does not belong to
+   *     this node
    * @throws io.capstan.server.storage.StoreException if a row store cannot be opened
    */
   static NodeStorage open(ServerConfig config, Seams seams, ScheduledExecutorService scheduler)

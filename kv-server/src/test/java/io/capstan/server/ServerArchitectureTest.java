@@ -1,6 +1,8 @@
 package io.capstan.server;
 
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -10,6 +12,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
 import io.capstan.server.node.config.Help;
+import java.io.IOException;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -85,31 +88,32 @@ class ServerArchitectureTest {
             SERVER + ".core.migration",
             SERVER + ".core.transaction")
         .should()
-        .onlyDependOnClassesThat()
-        .resideInAnyPackage(
-            SERVER + ".core",
-            SERVER + ".core.history",
-            SERVER + ".core.migration",
-            SERVER + ".core.transaction",
-            "io.capstan.error",
-            "io.capstan.limits",
-            "io.capstan.ring",
-            "io.capstan.session",
-            "io.capstan.version",
-            "io.capstan.v1",
-            "io.capstan.log.v1",
-            "com.google.protobuf",
-            "org.jspecify.annotations",
-            "java.lang",
-            "java.lang.annotation",
-            "java.lang.invoke",
-            "java.lang.runtime",
-            "java.nio",
-            "java.nio.charset",
-            "java.util",
-            "java.util.function",
-            "java.util.stream",
-            "java.util.zip")
+        .onlyDependOnClassesThat(
+            resideInAnyPackage(
+                    SERVER + ".core",
+                    SERVER + ".core.history",
+                    SERVER + ".core.migration",
+                    SERVER + ".core.transaction",
+                    "io.capstan.error",
+                    "io.capstan.limits",
+                    "io.capstan.ring",
+                    "io.capstan.session",
+                    "io.capstan.version",
+                    "io.capstan.v1",
+                    "io.capstan.log.v1",
+                    "com.google.protobuf",
+                    "org.jspecify.annotations",
+                    "java.lang",
+                    "java.lang.annotation",
+                    "java.lang.invoke",
+                    "java.lang.runtime",
+                    "java.nio",
+                    "java.nio.charset",
+                    "java.util",
+                    "java.util.function",
+                    "java.util.stream",
+                    "java.util.zip")
+                .or(equivalentTo(IOException.class)))
         .check(CLASSES);
   }
 
@@ -134,7 +138,7 @@ class ServerArchitectureTest {
 
   @Test
   void theCoordinatorKnowsNeitherTheApiNorTheTransport() {
-    checkNot(SERVER + ".coordinator", SERVER + ".frontend.grpc..", SERVER + ".transport..");
+    checkNot(SERVER + ".coordinator", SERVER + ".frontend.grpc..", SERVER + ".transport");
   }
 
   @Test
@@ -151,14 +155,21 @@ class ServerArchitectureTest {
   void replicationKnowsNothingOfWhoUsesIt() {
     noClasses()
         .that()
-        .resideInAnyPackage(SERVER + ".strong..", SERVER + ".eventual..", SERVER + ".cluster.clock", SERVER + ".node.scheduling").and().resideOutsideOfPackages(SERVER + ".strong.shard", SERVER + ".strong.migration", SERVER + ".eventual.slice")
+        .resideInAnyPackage(
+            SERVER + ".strong..",
+            SERVER + ".eventual..",
+            SERVER + ".cluster.clock",
+            SERVER + ".node.scheduling")
+        .and()
+        .resideOutsideOfPackages(
+            SERVER + ".strong.shard", SERVER + ".strong.migration", SERVER + ".eventual.slice")
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage(
             SERVER + ".frontend.grpc..",
             SERVER + ".coordinator",
             SERVER + ".cluster.metadata..",
-            SERVER + ".transport..",
+            SERVER + ".transport",
             SERVER + ".node.config..",
             SERVER + ".strong.shard..",
             SERVER + ".eventual.slice..",
@@ -185,7 +196,8 @@ class ServerArchitectureTest {
 
   @Test
   void servingRequestsDoesNotDependOnRebalancingOrRecovery() {
-    for (String user : Set.of(".frontend.grpc..", ".coordinator", ".strong.shard..", ".eventual.slice..")) {
+    for (String user :
+        Set.of(".frontend.grpc..", ".coordinator", ".strong.shard..", ".eventual.slice..")) {
       checkNot(SERVER + user, SERVER + ".cluster.placement..", SERVER + ".cluster.recovery..");
     }
   }

@@ -1,8 +1,8 @@
 package io.capstan;
 
 /**
- * The error codes of failed requests, listed in {@code docs/reference/errors.md}. The subclass of {@link
- * CapstanException} indicates how an application should react.
+ * The error codes of failed requests, listed in {@code docs/reference/errors.md}. The subclass of
+ * {@link CapstanException} indicates how an application should react.
  */
 public enum Failure {
   INVALID_ARGUMENT,

@@ -14,8 +14,8 @@ import org.testcontainers.utility.DockerImageName;
  * <p>The node advertises its address to clients, so it uses the same port inside and outside the
  * container. The constructor chooses a free port.
  *
- * <p>Settings are passed as environment variables (see docs/reference/configuration.md), for example {@code
- * withEnv("CAPSTAN_LOG_LEVEL", "debug")}.
+ * <p>Settings are passed as environment variables (see docs/reference/configuration.md), for
+ * example {@code withEnv("CAPSTAN_LOG_LEVEL", "debug")}.
  */
 public final class CapstanContainer extends GenericContainer<CapstanContainer> {
   private static final int ADMIN_PORT = 7600;

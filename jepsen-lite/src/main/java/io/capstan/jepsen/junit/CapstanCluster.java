@@ -31,7 +31,10 @@ public @interface CapstanCluster {
   /** The number of nodes, which are named {@code n1}, {@code n2} and so on. */
   int nodes() default 3;
 
-  /** Settings for every node, each written as {@code key=value}. See docs/reference/configuration.md. */
+  /**
+   * Settings for every node, each written as {@code key=value}. See
+   * docs/reference/configuration.md.
+   */
   String[] settings() default {};
 
   /** Whether to start a new cluster for each test, which takes a few seconds each time. */

@@ -11,7 +11,10 @@ public final class Report {
   /** The file name of the HTML report. */
   public static final String PAGE = "report.html";
 
-  /** The file name of the JSON report, whose format is described in {@code docs/verification/checker.md}. */
+  /**
+   * The file name of the JSON report, whose format is described in {@code
+   * docs/verification/checker.md}.
+   */
   public static final String NUMBERS = "result.json";
 
   private Report() {}

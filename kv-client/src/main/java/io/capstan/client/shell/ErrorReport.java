@@ -119,7 +119,8 @@ final class ErrorReport implements IExecutionExceptionHandler, IParameterExcepti
   private static Optional<CommandFailed> fileFailure(Throwable thrown) {
     Throwable cause = thrown instanceof UncheckedIOException ? thrown.getCause() : thrown;
     if (cause instanceof CertificateFileException) {
-      return Optional.of(CommandFailed.usage(message(cause), "see docs/operations/certificates.md"));
+      return Optional.of(
+          CommandFailed.usage(message(cause), "see docs/operations/certificates.md"));
     }
     if (cause instanceof FileSystemException
         || cause instanceof FileNotFoundException

@@ -28,7 +28,7 @@ public final class GeneratedPage {
         "./mvnw -q -pl kv-server -am test -Dtest=%s -Dcapstan.regenerate=true"
                 .formatted(test.getSimpleName())
             + " -Dsurefire.failIfNoSpecifiedTests=false";
-    Path page = repository().resolve("docs").resolve(name);
+    Path page = repository().resolve("docs/reference").resolve(name);
     String expected = NOTE.formatted(command) + text;
     if (Boolean.getBoolean("capstan.regenerate")) {
       write(page, expected);

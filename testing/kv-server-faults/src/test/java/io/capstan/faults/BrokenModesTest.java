@@ -36,7 +36,7 @@ class BrokenModesTest {
 
   /** The first column of the last table of docs/verification/checker.md. */
   private static Set<String> namesInTheDocs() throws IOException {
-    String page = Files.readString(repository().resolve("docs").resolve("checker.md"));
+    String page = Files.readString(repository().resolve("docs/verification").resolve("checker.md"));
     return page.substring(page.indexOf("## Broken on purpose"))
         .lines()
         .filter(line -> line.startsWith("| `") && !line.startsWith("| `faults="))

@@ -44,7 +44,7 @@ class FaultsArchitectureTest {
             "io.capstan.server.coordinator",
             "io.capstan.server.core..",
             "io.capstan.server.eventual..",
-"io.capstan.server.strong..",
+            "io.capstan.server.strong..",
             "io.capstan.server.storage",
             "io.capstan.error",
             "io.capstan.log.v1",

@@ -25,9 +25,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Capstan's lanes, with the guarantees that docs/guide/guarantees.md gives for each. At every level,
- * acknowledged writes are not lost, deleted rows do not reappear, no values are invented, and
- * replicas converge.
+ * Capstan's lanes, with the guarantees that docs/guide/guarantees.md gives for each. At every
+ * level, acknowledged writes are not lost, deleted rows do not reappear, no values are invented,
+ * and replicas converge.
  */
 final class CapstanLanes {
   private static final String STRONG_MODE = "STRONG keyspace";

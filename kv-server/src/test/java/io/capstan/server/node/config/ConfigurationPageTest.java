@@ -25,7 +25,7 @@ class ConfigurationPageTest {
       The file is read from the working directory; `--config=FILE` or `CAPSTAN_CONFIG=FILE` names
       another one. A node refuses to start if any of the three has an unknown setting.
 
-      [Writing a configuration](operations/config-files.md) covers comments, quotes and units, and how
+      [Writing a configuration](../operations/config-files.md) covers comments, quotes and units, and how
       to validate the result with `kv server --check`.
       """;
 

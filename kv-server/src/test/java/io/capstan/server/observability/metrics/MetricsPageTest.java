@@ -22,7 +22,7 @@ class MetricsPageTest {
       - `shard`: the ID of a STRONG shard. A series ends when the node no longer has a replica of the shard.
       - `peer`: the ID of the other node, for anti-entropy metrics.
       - `method`, `code`: the method of the etcd API, such as `Range`, and the gRPC status code, such as `OK`.
-      - `api`, `outcome`, `code`: the front end, the [outcome](operations/monitoring.md#request-outcomes) of a client's
+      - `api`, `outcome`, `code`: the front end, the [outcome](../operations/monitoring.md#request-outcomes) of a client's
         request, and its [error code](errors.md) or `OK`.
 
       A timer is a Prometheus histogram, with buckets, `_count` and `_sum`. A summary has `_count`
