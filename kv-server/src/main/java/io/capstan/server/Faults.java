@@ -1,5 +1,7 @@
 package io.capstan.server;
 
+import io.capstan.server.node.FaultProvider;
+import io.capstan.server.node.Seams;
 import io.capstan.server.node.config.ConfigException;
 import io.capstan.server.node.config.Fault;
 import java.util.List;

@@ -3,6 +3,10 @@ package io.capstan.server;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.capstan.runtime.Threads;
+import io.capstan.server.node.FaultProvider;
+import io.capstan.server.node.Node;
+import io.capstan.server.node.Preflight;
+import io.capstan.server.node.Seams;
 import io.capstan.server.node.config.ConfigException;
 import io.capstan.server.node.config.Fault;
 import io.capstan.server.node.config.Help;

@@ -5,6 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.runtime.Timers;
+import io.capstan.server.node.FaultProvider;
+import io.capstan.server.node.Seams;
 import io.capstan.server.node.config.ConfigException;
 import io.capstan.server.node.config.Fault;
 import java.util.List;
@@ -51,6 +54,7 @@ class FaultsTest {
     return Optional.of(
         new Seams(
             seams.ticker(),
+            Timers.system(),
             seams.clock(),
             seams.random(),
             seams.files(),

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.server.node.Preflight;
+import io.capstan.server.node.Seams;
 import io.capstan.server.node.config.HostPort;
 import io.capstan.server.node.config.Listener;
 import io.capstan.server.security.CompanyCa;

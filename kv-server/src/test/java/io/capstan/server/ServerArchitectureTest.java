@@ -212,9 +212,11 @@ class ServerArchitectureTest {
     noClasses()
         .that()
         .resideInAPackage(SERVER + ".*..")
+        .and()
+        .resideOutsideOfPackage(SERVER + ".node")
         .should()
         .dependOnClassesThat()
-        .resideInAPackage(SERVER)
+        .resideInAnyPackage(SERVER, SERVER + ".node")
         .check(CLASSES);
   }
 

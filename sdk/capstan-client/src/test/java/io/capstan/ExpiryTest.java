@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.client.CapstanClient;
-import io.capstan.server.Seams;
+import io.capstan.server.node.Seams;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

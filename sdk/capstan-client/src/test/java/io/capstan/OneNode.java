@@ -1,8 +1,8 @@
 package io.capstan;
 
 import io.capstan.client.CapstanClient;
-import io.capstan.server.Node;
-import io.capstan.server.Seams;
+import io.capstan.server.node.Node;
+import io.capstan.server.node.Seams;
 import io.capstan.server.node.config.ServerConfig;
 import io.capstan.transport.UnusedPorts;
 import io.capstan.v1.KeyspaceOptions;

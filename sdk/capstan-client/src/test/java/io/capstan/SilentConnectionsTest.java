@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.shell.security.DevCertificates;
 import io.capstan.runtime.Poll;
-import io.capstan.server.Seams;
+import io.capstan.server.node.Seams;
 import io.capstan.transport.TlsChannels;
 import io.capstan.transport.TlsFiles;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.capstan;
 
-import io.capstan.server.Node;
-import io.capstan.server.Seams;
+import io.capstan.server.node.Node;
+import io.capstan.server.node.Seams;
 import io.capstan.server.node.config.ServerConfig;
 import io.capstan.transport.UnusedPorts;
 import java.io.IOException;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.runtime.Poll;
 import io.capstan.runtime.Threads;
-import io.capstan.server.Seams;
+import io.capstan.server.node.Seams;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

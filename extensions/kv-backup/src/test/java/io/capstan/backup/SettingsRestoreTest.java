@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.capstan.server.Seams;
+import io.capstan.server.node.Seams;
 import io.capstan.v1.ShardPolicyState.Activation;
 import java.io.IOException;
 import java.nio.file.Path;

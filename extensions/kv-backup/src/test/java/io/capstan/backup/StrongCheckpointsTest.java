@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.client.CapstanClient;
 import io.capstan.runtime.Poll;
-import io.capstan.server.Seams;
+import io.capstan.server.node.Seams;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.v1.PauseTransactionsRequest;
 import io.grpc.CallOptions;

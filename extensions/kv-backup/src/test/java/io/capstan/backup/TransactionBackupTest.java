@@ -8,8 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.Seams;
+import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.recovery.StoreCheckpoints;
+import io.capstan.server.node.Seams;
 import io.capstan.v1.ShardMark;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -51,7 +52,13 @@ class TransactionBackupTest {
             root,
             1,
             new Seams(
-                system.ticker(), system.clock(), random, system.files(), system.pid(), resolves),
+                system.ticker(),
+                Timers.system(),
+                system.clock(),
+                random,
+                system.files(),
+                system.pid(),
+                resolves),
             "--strong-shards=2");
     // With the last shard as its primary, a transfer always has exactly one intent.
     payer = bank.accountIn(1);

@@ -6,7 +6,7 @@ import io.capstan.etcd.store.Calls;
 import io.capstan.etcd.store.EtcdError;
 import io.capstan.etcd.store.Store;
 import io.capstan.etcd.store.Stores;
-import io.capstan.server.EtcdProvider.Settings;
+import io.capstan.server.node.EtcdProvider.Settings;
 import io.capstan.v1.Node;
 import io.etcd.jetcd.api.ClusterGrpc;
 import io.etcd.jetcd.api.Member;

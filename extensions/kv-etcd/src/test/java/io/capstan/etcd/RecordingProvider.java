@@ -1,8 +1,8 @@
 package io.capstan.etcd;
 
-import io.capstan.server.EtcdProvider;
-import io.capstan.server.EtcdProvider.Backend;
-import io.capstan.server.EtcdProvider.Settings;
+import io.capstan.server.node.EtcdProvider;
+import io.capstan.server.node.EtcdProvider.Backend;
+import io.capstan.server.node.EtcdProvider.Settings;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;

@@ -2,9 +2,9 @@ package io.capstan.faults;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
-import io.capstan.server.FaultProvider;
-import io.capstan.server.Seams;
-import io.capstan.server.Substitutes;
+import io.capstan.server.node.FaultProvider;
+import io.capstan.server.node.Seams;
+import io.capstan.server.node.Substitutes;
 import io.capstan.server.node.config.ConfigException;
 import io.capstan.server.node.config.Fault;
 import io.capstan.server.storage.RocksOptions;

@@ -1,8 +1,8 @@
 package io.capstan.faults;
 
-import io.capstan.server.FaultProvider;
-import io.capstan.server.Seams;
-import io.capstan.server.Substitutes;
+import io.capstan.server.node.FaultProvider;
+import io.capstan.server.node.Seams;
+import io.capstan.server.node.Substitutes;
 import io.capstan.server.node.config.ConfigException;
 import io.capstan.server.node.config.Fault;
 import java.time.Duration;

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.capstan.server.FaultProvider;
-import io.capstan.server.Seams;
+import io.capstan.server.node.FaultProvider;
+import io.capstan.server.node.Seams;
 import io.capstan.server.node.config.ConfigException;
 import io.capstan.server.node.config.Fault;
 import java.nio.file.Files;

@@ -36,7 +36,7 @@ class FaultsArchitectureTest {
         .onlyDependOnClassesThat()
         .resideInAnyPackage(
             "io.capstan.faults",
-            "io.capstan.server",
+            "io.capstan.server.node",
             "io.capstan.server.node.config",
             "io.capstan.server.storage.files",
             "io.capstan.runtime",

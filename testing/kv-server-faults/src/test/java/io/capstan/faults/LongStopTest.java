@@ -3,8 +3,8 @@ package io.capstan.faults;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.capstan.server.FaultProvider;
-import io.capstan.server.Seams;
+import io.capstan.server.node.FaultProvider;
+import io.capstan.server.node.Seams;
 import io.capstan.server.node.config.ConfigException;
 import io.capstan.server.node.config.Fault;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.capstan.faults;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.capstan.server.Substitutes;
+import io.capstan.server.node.Substitutes;
 import org.junit.jupiter.api.Test;
 
 class LostHintsTest {

@@ -9,7 +9,7 @@ import io.capstan.log.v1.Command;
 import io.capstan.log.v1.MigrationStep;
 import io.capstan.log.v1.SessionRecord;
 import io.capstan.log.v1.WriteOutcome;
-import io.capstan.server.Seams;
+import io.capstan.server.node.Seams;
 import io.capstan.server.node.config.Fault;
 import io.capstan.server.strong.migration.ShardWriter;
 import java.io.IOException;

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import io.capstan.server.Substitutes;
+import io.capstan.server.node.Substitutes;
 import io.capstan.server.storage.RocksOptions;
 import io.capstan.server.storage.RocksRowStore;
 import io.capstan.server.storage.RowStore;

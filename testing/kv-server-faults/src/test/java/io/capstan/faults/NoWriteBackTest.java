@@ -2,8 +2,8 @@ package io.capstan.faults;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.capstan.server.Substitutes;
 import io.capstan.server.core.quorum.SessionFloor;
+import io.capstan.server.node.Substitutes;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;

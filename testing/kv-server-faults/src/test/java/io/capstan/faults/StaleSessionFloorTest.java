@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.capstan.error.Failure;
-import io.capstan.server.Substitutes;
 import io.capstan.server.core.quorum.SessionFloor;
+import io.capstan.server.node.Substitutes;
 import io.capstan.v1.Level;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

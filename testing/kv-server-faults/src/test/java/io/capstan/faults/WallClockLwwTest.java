@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import io.capstan.server.Substitutes;
 import io.capstan.server.coordinator.WriteStamps;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.eventual.quorum.WriteResult;
+import io.capstan.server.node.Substitutes;
 import io.capstan.version.Stamp;
 import io.capstan.version.Version;
 import java.time.Instant;

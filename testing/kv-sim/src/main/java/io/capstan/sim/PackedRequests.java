@@ -4,11 +4,11 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
 import io.capstan.ring.Token;
-import io.capstan.server.EventualNode;
 import io.capstan.server.coordinator.PackedPutsResponse.Answered;
 import io.capstan.server.coordinator.PackedPutsResponse.Deferred;
 import io.capstan.server.coordinator.Request;
 import io.capstan.server.coordinator.Response;
+import io.capstan.server.node.EventualNode;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.GetResult;
 import io.capstan.v1.Operation;

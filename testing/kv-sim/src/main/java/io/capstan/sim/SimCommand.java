@@ -8,7 +8,7 @@ import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.ProgressLine;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.Substitutes;
+import io.capstan.server.node.Substitutes;
 import java.util.ArrayDeque;
 import java.util.Locale;
 import java.util.Queue;

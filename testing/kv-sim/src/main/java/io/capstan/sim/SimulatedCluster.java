@@ -1,6 +1,6 @@
 package io.capstan.sim;
 
-import io.capstan.server.Substitutes;
+import io.capstan.server.node.Substitutes;
 import io.capstan.v1.Duty;
 import java.time.Duration;
 import java.util.ArrayList;

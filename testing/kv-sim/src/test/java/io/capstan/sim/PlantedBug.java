@@ -2,7 +2,6 @@ package io.capstan.sim;
 
 import com.google.protobuf.ByteString;
 import io.capstan.faults.ForwardingSliceQuorums;
-import io.capstan.server.Substitutes;
 import io.capstan.server.coordinator.WriteStamps;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
@@ -14,6 +13,7 @@ import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.SliceQuorums;
 import io.capstan.server.eventual.quorum.WriteResult;
 import io.capstan.server.eventual.remote.ReplicaRequests.Fence;
+import io.capstan.server.node.Substitutes;
 import io.capstan.server.storage.RocksOptions;
 import io.capstan.server.storage.RowStore;
 import java.nio.file.Path;

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
-import io.capstan.server.Substitutes;
+import io.capstan.server.node.Substitutes;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

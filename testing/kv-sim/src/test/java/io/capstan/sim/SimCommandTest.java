@@ -9,7 +9,7 @@ import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Kv;
 import io.capstan.client.shell.Output;
 import io.capstan.client.shell.Terminal;
-import io.capstan.server.Substitutes;
+import io.capstan.server.node.Substitutes;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.PrintStream;

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
-import io.capstan.server.FaultProvider;
-import io.capstan.server.Seams;
-import io.capstan.server.Substitutes;
+import io.capstan.server.node.FaultProvider;
+import io.capstan.server.node.Seams;
+import io.capstan.server.node.Substitutes;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;

@@ -2,7 +2,7 @@ package io.capstan.sim;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.capstan.server.Substitutes;
+import io.capstan.server.node.Substitutes;
 import io.capstan.v1.Level;
 import io.capstan.v1.Quorum;
 import java.util.ArrayList;

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.capstan.server.Substitutes;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.ExpiryMark;
+import io.capstan.server.node.Substitutes;
 import io.capstan.server.storage.RowCodec;
 import io.capstan.v1.Quorum;
 import java.time.Duration;

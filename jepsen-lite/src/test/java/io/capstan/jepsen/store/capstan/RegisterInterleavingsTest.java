@@ -13,7 +13,7 @@ import io.capstan.jepsen.checker.model.TextSpec;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.History;
 import io.capstan.runtime.Threads;
-import io.capstan.server.Substitutes;
+import io.capstan.server.node.Substitutes;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;

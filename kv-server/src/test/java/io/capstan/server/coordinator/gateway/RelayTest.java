@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
 import io.capstan.ring.SliceRanges;
-import io.capstan.server.ThreeNodes;
+import io.capstan.server.node.ThreeNodes;
 import io.capstan.server.strong.log.Await;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.AdminGrpc;

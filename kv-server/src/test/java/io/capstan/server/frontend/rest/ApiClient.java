@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
-import io.capstan.server.TestNode;
+import io.capstan.server.node.TestNode;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Retention;

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.gson.JsonObject;
-import io.capstan.server.TestNode;
 import io.capstan.server.frontend.rest.ApiClient.Watch;
+import io.capstan.server.node.TestNode;
 import io.capstan.server.strong.log.Await;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.capstan.server.TestNode;
 import io.capstan.server.frontend.http.RawClients;
 import io.capstan.server.frontend.rest.ApiClient.Event;
 import io.capstan.server.frontend.rest.ApiClient.Watch;
+import io.capstan.server.node.TestNode;
 import io.capstan.server.strong.log.Await;
 import io.capstan.v1.DropKeyspaceRequest;
 import io.capstan.v1.ReadMergesRequest;

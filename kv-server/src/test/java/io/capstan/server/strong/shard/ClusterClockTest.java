@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.log.v1.ShardEntry;
 import io.capstan.runtime.Threads;
-import io.capstan.server.ThreeHolders;
 import io.capstan.server.cluster.clock.PeerClocks;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.core.EntryCodec;
+import io.capstan.server.node.ThreeHolders;
 import io.capstan.server.strong.log.Await;
 import java.time.Duration;
 import java.time.Instant;

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import io.capstan.server.TestNode;
-import io.capstan.server.ThreeNodes;
 import io.capstan.server.core.Row;
+import io.capstan.server.node.TestNode;
+import io.capstan.server.node.ThreeNodes;
 import io.capstan.server.storage.CrashedRocks;
 import io.capstan.server.storage.RocksOptions;
 import io.capstan.server.storage.RocksRowStore;

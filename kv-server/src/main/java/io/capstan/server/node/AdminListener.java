@@ -1,0 +1,101 @@
+package io.capstan.server.node;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.capstan.runtime.Ticker;
+import io.capstan.server.frontend.console.AdminHttp;
+import io.capstan.server.frontend.console.AdminPages;
+import io.capstan.server.frontend.console.ConsoleApi;
+import io.capstan.server.frontend.console.playground.Playground;
+import io.capstan.server.frontend.http.ServerTls;
+import io.capstan.server.frontend.rest.Backend;
+import io.capstan.server.frontend.rest.RestApi;
+import io.capstan.server.node.config.HostPort;
+import io.capstan.server.node.config.ServerConfig;
+import io.capstan.v1.ReadMergesRequest;
+import io.capstan.v1.ReadMergesResponse;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The admin port, with its pages and the HTTP API. */
+record AdminListener(AdminHttp http) implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(AdminListener.class);
+
+  /** Binds the admin port. */
+  static AdminListener start(NodeComponents parts, RequestPath requests) {
+    ServerConfig config = parts.config;
+    return new AdminListener(
+        AdminHttp.start(
+            new HostPort(config.listen().host(), config.listen().adminPort()),
+            config.limits().adminRequests(),
+            AdminHttp.limits(config),
+            tls(parts),
+            pages(parts, requests)));
+  }
+
+  /** Asks for client certificates only if they are of use, because a browser may prompt for one. */
+  private static Optional<ServerTls> tls(NodeComponents parts) {
+    boolean identifiesUsers = parts.config.http().api() && parts.config.security().users();
+    return parts
+        .connections
+        .https()
+        .map(
+            context ->
+                identifiesUsers
+                    ? new ServerTls(context, Optional.of(parts.connections.revocation()))
+                    : new ServerTls(context));
+  }
+
+  private static AdminPages pages(NodeComponents parts, RequestPath requests) {
+    Executor workers = parts.threads.workers();
+    Ticker ticker = parts.runtime.ticker();
+    Backend backend =
+        new Backend(
+            requests.gateway(),
+            requests.clients(),
+            parts.view,
+            parts.access,
+            (node, request) -> merges(parts, node, request),
+            ticker);
+    return new AdminPages(
+        parts.metrics::scrape,
+        parts.liveness::notLive,
+        parts.status::notReady,
+        new ConsoleApi(
+            parts.self.getId(),
+            parts.view,
+            parts.status::status,
+            parts.peers::nodeStatus,
+            workers,
+            ticker),
+        new Playground(
+            parts.config, backend, requests.operations(), parts.connections.https(), workers),
+        new RestApi(parts.config, backend));
+  }
+
+  private static CompletionStage<ReadMergesResponse> merges(
+      NodeComponents parts, String node, ReadMergesRequest request) {
+    return node.equals(parts.self.getId())
+        ? completedFuture(request)
+            .thenComposeAsync(
+                read -> parts.status.merges(read.getKeyspaceIncarnation(), read),
+                parts.threads.workers())
+        : parts.peers.readMerges(node, request);
+  }
+
+  /** Waits for the HTTP requests in flight, which may need the gRPC port to complete. */
+  void drain(Duration timeout) {
+    if (!http.drain(timeout)) {
+      LOG.warn("Some HTTP requests did not end within {}", timeout);
+    }
+  }
+
+  @Override
+  public void close() {
+    http.close();
+  }
+}

@@ -1,0 +1,202 @@
+package io.capstan.server.node;
+
+import io.capstan.error.CapstanException;
+import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.peer.v1.ReplicaAnswer;
+import io.capstan.peer.v1.ReplicaRequest;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.cluster.clock.PeerClocks;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.cluster.placement.SliceMoves;
+import io.capstan.server.cluster.placement.SliceTransfers;
+import io.capstan.server.coordinator.PackedPutsResponse;
+import io.capstan.server.coordinator.PackedResponse;
+import io.capstan.server.coordinator.Request;
+import io.capstan.server.coordinator.Response;
+import io.capstan.server.eventual.quorum.PeerTimeout;
+import io.capstan.server.eventual.remote.ReplicaRequests;
+import io.capstan.server.eventual.replica.ClosedStamps;
+import io.capstan.server.eventual.replica.Completeness;
+import io.capstan.server.eventual.slice.Decisions;
+import io.capstan.server.eventual.slice.EventualStatus;
+import io.capstan.server.eventual.slice.KnownEpochs;
+import io.capstan.server.node.config.ServerConfig;
+import io.capstan.server.observability.metrics.WorkerLagProbe;
+import io.capstan.server.observability.tracing.Tracing;
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.strong.log.ReplicaRuntime;
+import io.capstan.server.transport.ReplicaPeers;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.OperationHeader;
+import io.capstan.v1.PackedPuts;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Function;
+import java.util.function.LongFunction;
+
+/**
+ * The part of a node that serves EVENTUAL keyspaces, for use in simulations. It is wired as in
+ * {@link Node}, but runs on a machine that the caller supplies.
+ *
+ * <p>Thread safety: determined by the machine's threads.
+ */
+public final class EventualNode {
+  private final MembershipView view = new MembershipView();
+  private final EventualShards shards;
+  private final ReplicaRequests requests;
+  private final SliceMoves moves;
+  private final SliceTransfers transfers;
+
+  /**
+   * The simulated environment of a node.
+   *
+   * @param rows the node's row store
+   * @param clockOf reads another node's clock
+   * @param closed the stamps up to which old rows are rejected
+   * @param decisions proposes cluster-wide decisions
+   * @param epochs asks the other nodes for their metadata epochs
+   * @param fetch requests the metadata of a newer epoch, which is then delivered through {@link
+   *     #onClusterState}
+   * @param threads runs all background work of the node
+   * @param waiting how a background thread waits for another node
+   */
+  public record Machine(
+      RowStore rows,
+      Completeness completeness,
+      ClosedStamps closed,
+      Decisions decisions,
+      KnownEpochs epochs,
+      LongFunction<CompletionStage<?>> fetch,
+      ReplicaPeers peers,
+      Function<String, CompletionStage<Long>> clockOf,
+      ReplicaRuntime runtime,
+      ScheduledExecutorService threads,
+      PeerTimeout.Waiting waiting) {}
+
+  public EventualNode(
+      ServerConfig config, Machine machine, ClusterMetadata cluster, Substitutes substitutes) {
+    view.advance(cluster);
+    view.fetchBy(machine.fetch());
+    ScheduledExecutorService threads = machine.threads();
+    shards =
+        new EventualShards(
+            config,
+            machine.rows(),
+            machine.completeness(),
+            machine.closed(),
+            machine.decisions(),
+            Optional::empty,
+            Optional::empty,
+            () -> Long.MAX_VALUE,
+            view,
+            machine.peers(),
+            new PeerClocks(
+                () -> view.others(config.node().id()),
+                machine.clockOf(),
+                machine.runtime().clock(),
+                machine.runtime().ticker(),
+                machine.runtime().timers()),
+            machine.runtime(),
+            Tracing.OFF,
+            new EventualThreads(
+                threads,
+                threads,
+                threads,
+                threads,
+                threads,
+                threads,
+                threads,
+                threads,
+                threads,
+                machine.waiting()),
+            substitutes);
+    requests = shards.requests();
+    Ticker ticker = machine.runtime().ticker();
+    WorkerLagProbe workerLag =
+        new WorkerLagProbe(threads, ticker); // Requests never queue for a thread here.
+    moves = new SliceMoves(view, machine.decisions(), machine.epochs(), workerLag, ticker);
+    transfers =
+        shards.transfers(
+            machine.decisions(),
+            machine.epochs(),
+            new PeerTimeout(config.timeouts().requestDeadlineMax(), machine.waiting()),
+            workerLag,
+            substitutes);
+    view.listen(state -> threads.execute(this::moveSlices));
+  }
+
+  /**
+   * Advances slice moves. The node does so on every metadata change; call this method periodically
+   * to retry steps that failed or had to wait.
+   */
+  public void moveSlices() {
+    moves.run();
+    transfers.run();
+  }
+
+  public void onClusterState(ClusterMetadata state) {
+    view.advance(state);
+  }
+
+  /** Executes a client request. The stage never fails: errors are returned in the response. */
+  public CompletionStage<Response> execute(Request request) {
+    CompletionStage<Response> response;
+    try {
+      ClusterState state = view.get();
+      OperationHeader header = request.header();
+      Keyspace keyspace = state.keyspace(header.getKeyspace(), header.getKeyspaceIncarnation());
+      response = shards.operations().execute(state, keyspace, request);
+    } catch (RuntimeException refusal) {
+      response = CompletableFuture.failedFuture(refusal);
+    }
+    return response.exceptionally(
+        failure -> Response.refused(CapstanException.from(failure).error()));
+  }
+
+  /** Executes a plain get as a pack of one. Any error defers the get to {@link #execute}. */
+  public CompletionStage<PackedResponse> getPacked(Request get) {
+    return CompletableFuture.completedFuture(view.get())
+        .thenCompose(
+            state -> {
+              OperationHeader header = get.header();
+              Keyspace keyspace =
+                  state.keyspace(header.getKeyspace(), header.getKeyspaceIncarnation());
+              return shards
+                  .operations()
+                  .getAll(state, keyspace, get, List.of(get.operation().getGet().getKey()));
+            })
+        .exceptionally(failure -> PackedResponse.ALL_DEFERRED);
+  }
+
+  /** Executes packed puts, of which {@code first} is the first. A rejection defers them. */
+  public CompletionStage<PackedPutsResponse> putPacked(Request first, PackedPuts puts) {
+    try {
+      ClusterState state = view.get();
+      OperationHeader header = first.header();
+      Keyspace keyspace = state.keyspace(header.getKeyspace(), header.getKeyspaceIncarnation());
+      return shards.operations().putAll(state, keyspace, first, puts);
+    } catch (CapstanException refusal) {
+      return CompletableFuture.completedFuture(PackedPutsResponse.Deferred.UNSENT);
+    }
+  }
+
+  public CompletionStage<ReplicaAnswer> answer(ReplicaRequest request) {
+    return requests.answer(request);
+  }
+
+  /** Returns the number of pending hints for each target node. */
+  public Map<String, Long> hints() {
+    return shards.status().hints();
+  }
+
+  /** Returns the reason why the node is not ready for requests, or empty if it is ready. */
+  public Optional<String> notReady() {
+    EventualStatus status = shards.status();
+    return status.failure().or(status::incomplete).or(status::notReady);
+  }
+}

@@ -1,0 +1,59 @@
+package io.capstan.server.node;
+
+import io.capstan.runtime.Threads;
+import io.capstan.server.cluster.placement.SliceTransfers;
+import io.capstan.server.eventual.antientropy.Rebuild;
+import io.capstan.server.eventual.quorum.PeerTimeout;
+import io.capstan.server.eventual.replica.ReplicaWriter;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ScheduledExecutorService;
+
+/**
+ * The thread pools that maintain a node's EVENTUAL rows. They are separate so that no kind of work
+ * delays another: anti-entropy waits for peers, page reads are short, and digests take long.
+ *
+ * @param writing writes rows; shut down by the writer
+ * @param fetching reads rows that are about to be overwritten
+ * @param comparing runs anti-entropy
+ * @param reading reads pages of rows
+ * @param summing computes digests of whole slices
+ * @param rebuilding rebuilds lost rows
+ * @param transferring transfers slices to and from this node
+ * @param merging has one thread for each concurrent incoming slice
+ * @param purging runs tombstone GC
+ * @param waiting how these threads wait for other nodes
+ */
+record EventualThreads(
+    ScheduledExecutorService writing,
+    ExecutorService fetching,
+    ExecutorService comparing,
+    ExecutorService reading,
+    ExecutorService summing,
+    ExecutorService rebuilding,
+    ExecutorService transferring,
+    ExecutorService merging,
+    ExecutorService purging,
+    PeerTimeout.Waiting waiting)
+    implements AutoCloseable {
+
+  static EventualThreads start() {
+    return new EventualThreads(
+        ReplicaWriter.thread(),
+        ReplicaWriter.readers(),
+        NodeThreads.fixed("capstan-compare", 1),
+        Threads.fixed("capstan-reader", 2),
+        Threads.fixed("capstan-sums", 1),
+        Threads.fixed("capstan-rebuild", Rebuild.THREADS),
+        NodeThreads.fixed("capstan-slices", 1),
+        Threads.fixed("capstan-merge", SliceTransfers.AT_ONCE),
+        NodeThreads.fixed("capstan-eventual-purge", 1),
+        PeerTimeout.BLOCKING);
+  }
+
+  @Override
+  public void close() {
+    List.of(fetching, comparing, rebuilding, transferring, merging, purging, reading, summing)
+        .forEach(ExecutorService::shutdownNow);
+  }
+}

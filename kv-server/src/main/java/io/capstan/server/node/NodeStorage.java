@@ -1,0 +1,131 @@
+package io.capstan.server.node;
+
+import io.capstan.server.eventual.hints.HintStore;
+import io.capstan.server.eventual.replica.ClosedStamps;
+import io.capstan.server.eventual.replica.Completeness;
+import io.capstan.server.eventual.slice.EventualRows;
+import io.capstan.server.node.config.ServerConfig;
+import io.capstan.server.storage.BoundedRowCache;
+import io.capstan.server.storage.CachedRowStore;
+import io.capstan.server.storage.RocksLibrary;
+import io.capstan.server.storage.RocksOptions;
+import io.capstan.server.storage.RocksRowStore;
+import io.capstan.server.storage.RowCache;
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.files.DiskGuard;
+import io.capstan.server.storage.files.DiskReserve;
+import io.capstan.server.storage.files.DowngradeGuard;
+import io.capstan.server.storage.files.FileOps;
+import io.capstan.server.storage.files.Identity;
+import io.capstan.server.storage.files.NodeDirectory;
+import io.capstan.server.strong.shard.StrongRows;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.BiFunction;
+
+/**
+ * A node's on-disk state: its data directory and row stores.
+ *
+ * @param rowCache the cache that both stores share
+ * @param completeness tracks whether {@code eventual} has lost rows
+ * @param closed the stamps up to which {@code eventual} rejects old rows
+ * @param disk monitors free disk space
+ * @param downgradeGuard keeps the directory readable by the release that created it
+ */
+record NodeStorage(
+    NodeDirectory directory,
+    StrongRows strong,
+    RowStore eventual,
+    BoundedRowCache rowCache,
+    Completeness completeness,
+    ClosedStamps closed,
+    DiskGuard disk,
+    DowngradeGuard downgradeGuard) {
+  /**
+   * Opens the directory and the stores. On failure, closes the parts already opened.
+   *
+   * @throws io.capstan.server.storage.files.IdentityException if the directory does not belong to
+   *     this node
+   * @throws io.capstan.server.storage.StoreException if a row store cannot be opened
+   */
+  static NodeStorage open(ServerConfig config, Seams seams, ScheduledExecutorService scheduler)
+      throws IOException {
+    String cluster = config.cluster().clusterId();
+    String id = config.node().id();
+    NodeDirectory directory =
+        NodeDirectory.open(
+            seams.files(),
+            config.node().directory(),
+            cluster,
+            id,
+            () -> Identity.create(cluster, id, seams.random()),
+            seams.pid());
+    try {
+      directory.requireNoRecovery();
+      // Requires the directory lock, because loading may write into the directory.
+      RocksLibrary.load();
+      return open(config, seams, scheduler, directory);
+    } catch (IOException | RuntimeException e) {
+      directory.close();
+      throw e;
+    }
+  }
+
+  private static NodeStorage open(
+      ServerConfig config, Seams seams, ScheduledExecutorService scheduler, NodeDirectory directory)
+      throws IOException {
+    long diskBytes = diskBytes(seams.files(), directory.root());
+    RocksOptions strongMemory = Tuning.strongRows(config.storage(), diskBytes);
+    RocksOptions eventualMemory = Tuning.eventualRows(config.storage(), diskBytes);
+    DiskReserve reserve = Tuning.diskReserve(config, strongMemory, eventualMemory);
+    long compactionBytes = Tuning.compactionBytes(reserve, diskBytes);
+    RocksOptions strongOptions = strongMemory.compactingWithin(compactionBytes);
+    RocksOptions eventualOptions = eventualMemory.compactingWithin(compactionBytes);
+    DowngradeGuard downgradeGuard = DowngradeGuard.of(seams.files(), directory);
+    long cacheBytes = Tuning.rowCacheBytes(config.storage(), Runtime.getRuntime().maxMemory());
+    BoundedRowCache rowCache = new BoundedRowCache(cacheBytes);
+    RowCache cache = seams.substitutes().rowCache(rowCache);
+    BiFunction<Path, RocksOptions, RowStore> opener =
+        (path, options) -> {
+          RowStore store = RocksRowStore.open(path, options);
+          return cacheBytes == 0 ? store : new CachedRowStore(store, cache);
+        };
+    StrongRows strong = new StrongRows(() -> opener.apply(directory.strong(), strongOptions));
+    try {
+      Completeness completeness = Completeness.of(seams.files(), directory.root());
+      ClosedStamps closed = ClosedStamps.of(seams.files(), directory.root(), seams.ticker());
+      RowStore eventual =
+          new EventualRows(seams.files(), directory, completeness, closed, seams.random())
+              .open(
+                  seams.substitutes().eventualRows(opener),
+                  eventualOptions,
+                  config.eventual().acceptedLosses());
+      if (downgradeGuard.isOpen()) {
+        HintStore.invalidateTotals(eventual); // Release 1 does not maintain the hint counts.
+      }
+      DiskGuard disk =
+          new DiskGuard(
+              seams.files(),
+              directory.root(),
+              reserve,
+              config.timeouts().diskCheckInterval(),
+              seams.ticker(),
+              scheduler);
+      return new NodeStorage(
+          directory, strong, eventual, rowCache, completeness, closed, disk, downgradeGuard);
+    } catch (IOException | RuntimeException e) {
+      strong.close();
+      throw e;
+    }
+  }
+
+  /** Returns the capacity of the file system, or 0 if it does not report one. */
+  private static long diskBytes(FileOps files, Path root) {
+    try {
+      return files.totalBytes(root);
+    } catch (IOException e) {
+      return 0;
+    }
+  }
+}

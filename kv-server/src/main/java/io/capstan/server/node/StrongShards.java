@@ -1,0 +1,189 @@
+package io.capstan.server.node;
+
+import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.cluster.metadata.StagedMetadataSnapshot;
+import io.capstan.server.cluster.upgrade.Upgrade;
+import io.capstan.server.node.config.ServerConfig;
+import io.capstan.server.observability.metrics.Metric;
+import io.capstan.server.observability.metrics.Metrics;
+import io.capstan.server.observability.metrics.WorkerLagProbe;
+import io.capstan.server.storage.files.NodeDirectory;
+import io.capstan.server.strong.apply.ShardSnapshots;
+import io.capstan.server.strong.log.RaftSettings;
+import io.capstan.server.strong.log.ReplicaRuntime;
+import io.capstan.server.strong.raft.host.RaftHost;
+import io.capstan.server.strong.request.FreshnessProbe;
+import io.capstan.server.strong.request.SharedTermChecks;
+import io.capstan.server.strong.request.TermCheckHandler;
+import io.capstan.server.strong.shard.CheckSchedule;
+import io.capstan.server.strong.shard.LocalShards;
+import io.capstan.server.strong.shard.MetadataRestore;
+import io.capstan.server.strong.shard.RaftLogTruncation;
+import io.capstan.server.strong.shard.RaftPeers;
+import io.capstan.server.strong.shard.ReplicaCheck;
+import io.capstan.server.strong.shard.ReplicaStates;
+import io.capstan.server.strong.shard.ShardCommands;
+import io.capstan.server.strong.shard.ShardHousekeeping;
+import io.capstan.server.strong.shard.ShardRestore;
+import io.capstan.server.strong.shard.StagedSnapshots;
+import io.capstan.server.strong.shard.StreamedTermChecks;
+import io.capstan.server.strong.shard.StrongRows;
+import io.capstan.server.transport.PeerClient;
+import io.capstan.session.SessionToken;
+import java.io.IOException;
+
+/**
+ * A node's replicas of STRONG shards and the components that maintain them.
+ *
+ * @param raft hosts the Raft groups of the shards and the metadata
+ * @param states the groups' state machines
+ * @param local the shards by ID
+ * @param commands writes administrative commands to the shards
+ * @param housekeeping writes keyspace drops and ticks to the shards
+ * @param restore restores a lagging replica from another node's snapshot
+ * @param snapshots serves snapshots to other nodes
+ * @param purges truncates the Raft logs
+ * @param check compares the replicas of each shard
+ * @param freshness obtains staleness bounds for followers
+ */
+record StrongShards(
+    RaftHost raft,
+    ReplicaStates states,
+    LocalShards local,
+    ShardCommands commands,
+    ShardHousekeeping housekeeping,
+    ShardRestore restore,
+    ShardSnapshots snapshots,
+    RaftLogTruncation purges,
+    ReplicaCheck check,
+    FreshnessProbe freshness) {
+
+  /** Wires the components and reads their on-disk state, without starting any Raft group. */
+  static StrongShards open(
+      ServerConfig config,
+      Seams seams,
+      NodeStorage storage,
+      Upgrade upgrade,
+      io.capstan.v1.Node self,
+      MembershipView view,
+      PeerClient peers,
+      Connections connections,
+      ReplicaRuntime runtime,
+      WorkerLagProbe workerLag,
+      NodeThreads threads)
+      throws IOException {
+    String id = self.getId();
+    String cluster = config.cluster().clusterId();
+    StrongRows rows = storage.strong();
+    NodeDirectory directory = storage.directory();
+    ShardSnapshots snapshots =
+        new ShardSnapshots(
+            rows, seams.substitutes()::copiedPrefixes, runtime.ticker(), runtime.random());
+    StagedSnapshots copies = new StagedSnapshots(seams.files(), directory.copies());
+    copies.removeIncomplete();
+    StagedMetadataSnapshot metadataCopy =
+        new StagedMetadataSnapshot(seams.files(), directory.metadataCopy());
+    ReplicaStates states =
+        new ReplicaStates(
+            cluster,
+            rows,
+            copies,
+            metadataCopy,
+            snapshots::end,
+            view,
+            storage.downgradeGuard()::isOpen,
+            threads.hashing());
+    RaftSettings settings =
+        Tuning.raft(config).withPauseMax(seams.substitutes().pauseMax(RaftSettings.ANY_PAUSE));
+    RaftHost raft =
+        new RaftHost(
+            SessionToken.fingerprint(cluster),
+            RaftPeers.voter(self),
+            directory.raft(),
+            settings,
+            states,
+            connections.raft().withAddresses(peerId -> RaftPeers.raftAddress(view, peerId)),
+            runtime);
+    raft.compareDiskWith(
+        () ->
+            view.members().stream()
+                .filter(node -> !node.getId().equals(id))
+                .map(RaftPeers::voter)
+                .toList());
+    raft.serveTermChecks(new TermCheckHandler(raft, cluster)::answer);
+    LocalShards local =
+        new LocalShards(
+            id,
+            raft,
+            states,
+            new SharedTermChecks(new StreamedTermChecks(raft, view, peers::termCheck)),
+            settings.shard(),
+            runtime,
+            own -> seams.substitutes().strongReplica(upgrade.guard(own)));
+    ShardCommands commands = new ShardCommands(local, runtime);
+    ShardRestore restore =
+        new ShardRestore(
+            id,
+            cluster,
+            raft,
+            states,
+            copies,
+            new MetadataRestore(
+                cluster, raft, metadataCopy, peers, runtime.ticker(), threads.membership()),
+            peers,
+            storage.disk()::hasPlenty,
+            workerLag,
+            runtime.ticker(),
+            threads.copying());
+    Runnable flush = seams.substitutes().flushBeforePurge(() -> rows.get().flush());
+    return new StrongShards(
+        raft,
+        states,
+        local,
+        commands,
+        new ShardHousekeeping(local, runtime),
+        restore,
+        snapshots,
+        new RaftLogTruncation(
+            raft,
+            rows,
+            flush,
+            states,
+            restore,
+            snapshots,
+            storage.downgradeGuard(),
+            storage.disk()::writesAllowed),
+        new ReplicaCheck(
+            id,
+            cluster,
+            commands,
+            peers,
+            restore,
+            new CheckSchedule(
+                seams.files(),
+                directory.strong(),
+                config.raft().checkInterval(),
+                runtime.clock(),
+                threads.hashing()),
+            threads.hashing(),
+            runtime),
+        new FreshnessProbe(id, cluster, local::logs, peers::freshness, runtime));
+  }
+
+  void watch(Metrics metrics) {
+    metrics.watch(Metric.DISK_STALLED, () -> raft.diskStalls().isStalled() ? 1 : 0);
+    metrics.watch(Metric.BATCH_QUEUED, local::queued);
+    metrics.watch(Metric.SESSIONS, states::sessions);
+    metrics.watch(Metric.WATCHES_WAITING, states::waitingWatches);
+    metrics.count(Metric.LEASE_EXPIRATIONS, states::expiredLeases);
+    metrics.count(Metric.RAFT_ENTRIES, states::entriesApplied);
+    metrics.watch(Metric.RAFT_LEADER, local::led);
+    metrics.watch(Metric.RAFT_LAG, local::appliedLag);
+    metrics.watch(Metric.RAFT_TIME_AHEAD, local::timeAheadSeconds);
+    metrics.count(Metric.RAFT_DIFFERENCES, check::differences);
+    metrics.count(Metric.RAFT_UNREADABLE, check::unreadable);
+    metrics.watch(Metric.RAFT_DAMAGED, () -> states.hasCorruptFile() ? 1 : 0);
+    metrics.watch(Metric.RAFT_LOG, local::logBytes);
+    metrics.watch(Metric.RAFT_COPYING, () -> restore.progress().size());
+  }
+}

@@ -1,0 +1,143 @@
+package io.capstan.server.node;
+
+import io.capstan.server.node.config.HostPort;
+import io.capstan.server.node.config.ListenConfig;
+import io.capstan.server.node.config.RaftConfig;
+import io.capstan.server.node.config.ServerConfig;
+import io.capstan.server.node.config.StorageConfig;
+import io.capstan.server.storage.RocksOptions;
+import io.capstan.server.storage.files.DiskReserve;
+import io.capstan.server.strong.log.RaftSettings;
+import io.capstan.server.strong.log.ReadMode;
+import io.capstan.server.strong.log.ShardSettings;
+import io.capstan.v1.Node;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Pure functions that derive each component's settings from the server configuration. */
+final class Tuning {
+  /** The retry delay suggested to a client when a queue is full. */
+  private static final int RETRY_AFTER_MILLIS = 50;
+
+  private static final int MEMTABLE_DISK_PART = 32;
+  private static final long MEMTABLE_BYTES_MIN = 1 << 20;
+
+  private static final int ROW_CACHE_HEAP_PART = 8;
+
+  private Tuning() {}
+
+  /** Returns the size of the row cache, which must leave most of the heap to requests. */
+  static long rowCacheBytes(StorageConfig config, long heapBytes) {
+    return Math.min(config.rowCacheBytes(), heapBytes / ROW_CACHE_HEAP_PART);
+  }
+
+  static RocksOptions strongRows(StorageConfig config, long diskBytes) {
+    return rows(RocksOptions.STRONG, config, diskBytes);
+  }
+
+  static RocksOptions eventualRows(StorageConfig config, long diskBytes) {
+    return rows(RocksOptions.EVENTUAL, config, diskBytes);
+  }
+
+  /** Caps the memtable to fit on the disk several times over. {@code diskBytes} is 0 if unknown. */
+  private static RocksOptions rows(RocksOptions defaults, StorageConfig config, long diskBytes) {
+    long fitting =
+        diskBytes == 0
+            ? config.memtableBytes()
+            : Math.max(diskBytes / MEMTABLE_DISK_PART, MEMTABLE_BYTES_MIN);
+    return new RocksOptions(
+        Math.min(config.memtableBytes(), fitting),
+        defaults.memtables(),
+        config.blockCacheBytes(),
+        defaults.writeAheadLog());
+  }
+
+  /**
+   * Returns the disk space that client writes must leave free. It covers the memtables, which are
+   * eventually flushed, and requests accepted before the disk was found to be full.
+   */
+  static DiskReserve diskReserve(ServerConfig config, RocksOptions... stores) {
+    long memtables =
+        Stream.of(stores).mapToLong(store -> store.memtables() * store.memtableBytes()).sum();
+    return new DiskReserve(
+        config.storage().diskReservePercent(), memtables + config.limits().inFlightBytes());
+  }
+
+  /** Returns the temporary disk space for one compaction. {@code diskBytes} is 0 if unknown. */
+  static long compactionBytes(DiskReserve reserve, long diskBytes) {
+    return diskBytes == 0 ? Long.MAX_VALUE : reserve.of(diskBytes) / 2;
+  }
+
+  static RaftSettings raft(ServerConfig server) {
+    RaftConfig config = server.raft();
+    RaftSettings defaults = RaftSettings.defaults();
+    return defaults
+        .withListenHost(server.listen().host())
+        .withWaitersMax(server.limits().shardWaiters())
+        .withSpareDelay(config.spareFollowerDelay())
+        .withElections(
+            new RaftSettings.Elections(
+                config.electionTimeoutMin(),
+                config.electionTimeoutMax(),
+                config.firstElectionTimeoutMin(),
+                config.firstElectionTimeoutMax()))
+        .withLog(defaults.log().withBytes(config.logFlushBytes(), config.logBytesMax()))
+        .withShard(shard(server));
+  }
+
+  private static ShardSettings shard(ServerConfig config) {
+    return new ShardSettings(
+        config.raft().readMode() == RaftConfig.ReadMode.TERM_CHECK
+            ? ReadMode.TERM_CHECK
+            : ReadMode.BARRIER,
+        config.raft().batchOperations(),
+        config.raft().batchBytes(),
+        config.limits().shardQueueOperations(),
+        Math.toIntExact(config.limits().shardQueueBytes()),
+        config.limits().shardReads(),
+        RETRY_AFTER_MILLIS,
+        config.timeouts().termCheck(),
+        config.timeouts().sessionWaitMax());
+  }
+
+  /** Returns the minimum retention of tombstones, or zero to retain them indefinitely. */
+  static Duration purgeAfter(ServerConfig config) {
+    Duration wanted = config.eventual().purgeAfter();
+    Duration least = maxInFlightStampLag(config);
+    return wanted.isZero() || wanted.compareTo(least) > 0 ? wanted : least;
+  }
+
+  /** Returns how far the stamp of an in-flight write can lag behind any node's clock. */
+  static Duration maxInFlightStampLag(ServerConfig config) {
+    return config
+        .timeouts()
+        .requestDeadlineMax()
+        .plus(config.eventual().clockSkewMax().multipliedBy(2));
+  }
+
+  /** Returns the node addresses in the configuration: initial nodes and seeds. */
+  static List<String> configuredNodes(ServerConfig config) {
+    return Stream.concat(
+            config.cluster().initialNodes().stream().map(node -> node.address()),
+            config.cluster().joinSeeds().stream())
+        .map(HostPort::toString)
+        .distinct()
+        .toList();
+  }
+
+  /** Returns the member record with which this node introduces itself to peers. */
+  static Node introduction(ServerConfig config, String incarnation) {
+    ListenConfig listen = config.listen();
+    String host = listen.advertisedHost();
+    return Node.newBuilder()
+        .setId(config.node().id())
+        .setIncarnation(incarnation)
+        .setAddress(new HostPort(host, listen.port()).toString())
+        .setRaftAddress(new HostPort(host, listen.raftPort()).toString())
+        .setAdminAddress(new HostPort(host, listen.adminPort()).toString())
+        .setZone(config.node().zone())
+        .setWeight(config.node().weight())
+        .build();
+  }
+}

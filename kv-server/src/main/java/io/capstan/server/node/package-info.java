@@ -1,0 +1,5 @@
+/** The wiring and life cycle of a node. */
+@NullMarked
+package io.capstan.server.node;
+
+import org.jspecify.annotations.NullMarked;
