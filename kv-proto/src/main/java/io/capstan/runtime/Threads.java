@@ -51,8 +51,9 @@ public final class Threads {
 
   /**
    * Creates a single-threaded scheduler for short, non-blocking tasks. Canceled tasks are removed
-   * from the queue immediately. A periodic task keeps running after it throws, and the first of
-   * consecutive failures is reported to the thread's uncaught exception handler.
+   * from the queue immediately. The exception of a task goes to the thread's uncaught exception
+   * handler, so its future may be discarded. A periodic task keeps running after it throws, and
+   * only the first of consecutive failures is reported.
    */
   public static ScheduledExecutorService scheduler(String name) {
     ScheduledThreadPoolExecutor scheduler = new ResilientScheduler(unblocked(name));
