@@ -34,6 +34,12 @@
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty-shaded</artifactId>
     </dependency>
+    <!-- For JsonWriter, which the server and the tools use, but not the client library. -->
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-core</artifactId>
+      <optional>true</optional>
+    </dependency>
     <!-- Reads PKCS #1, SEC 1 and encrypted keys. Optional, because its signed jar would break
          applications that merge kv-client's dependencies into one jar. -->
     <dependency>

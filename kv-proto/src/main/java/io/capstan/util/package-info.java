@@ -1,4 +1,4 @@
-/** Small, stateless utilities that the client, the server and the tools share. */
+/** Small utilities that the client, the server and the tools share. */
 @NullMarked
 package io.capstan.util;
 
