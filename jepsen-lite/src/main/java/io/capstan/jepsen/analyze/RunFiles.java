@@ -5,7 +5,7 @@ import io.capstan.jepsen.history.Format;
 import io.capstan.jepsen.history.History;
 import io.capstan.jepsen.history.HistoryReader;
 import io.capstan.jepsen.nemesis.Faults;
-import io.capstan.jepsen.nemesis.UnsupportedFaultException;
+import io.capstan.jepsen.network.UnsupportedFaultException;
 import io.capstan.jepsen.run.Facts;
 import io.capstan.jepsen.run.FactsFile;
 import io.capstan.jepsen.run.Plan;

@@ -2,7 +2,7 @@ package io.capstan.jepsen.demo;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.jepsen.demo.Result.Verdict;
-import io.capstan.jepsen.nemesis.Link;
+import io.capstan.jepsen.network.Link;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;

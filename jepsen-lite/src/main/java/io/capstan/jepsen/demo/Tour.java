@@ -1,8 +1,8 @@
 package io.capstan.jepsen.demo;
 
 import io.capstan.jepsen.cluster.Await;
-import io.capstan.jepsen.nemesis.Link;
 import io.capstan.jepsen.nemesis.LinkAction;
+import io.capstan.jepsen.network.Link;
 import io.capstan.runtime.Ticker;
 import java.time.Duration;
 import java.util.Collection;

@@ -1,5 +1,6 @@
 package io.capstan.jepsen.nemesis;
 
+import io.capstan.jepsen.network.Link;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;

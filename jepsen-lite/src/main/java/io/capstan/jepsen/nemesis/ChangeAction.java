@@ -1,6 +1,7 @@
 package io.capstan.jepsen.nemesis;
 
 import io.capstan.jepsen.cluster.Node;
+import io.capstan.jepsen.store.NodeChange;
 import io.capstan.runtime.Ticker;
 import java.util.OptionalLong;
 import java.util.Set;

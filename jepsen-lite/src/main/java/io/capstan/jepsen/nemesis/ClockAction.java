@@ -1,5 +1,6 @@
 package io.capstan.jepsen.nemesis;
 
+import io.capstan.jepsen.store.NodeClock;
 import io.capstan.runtime.Ticker;
 import java.time.Duration;
 import java.util.Optional;

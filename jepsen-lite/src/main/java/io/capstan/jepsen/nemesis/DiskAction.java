@@ -1,7 +1,8 @@
 package io.capstan.jepsen.nemesis;
 
 import io.capstan.jepsen.cluster.Node;
-import io.capstan.jepsen.nemesis.NodeDisk.Condition;
+import io.capstan.jepsen.store.NodeDisk;
+import io.capstan.jepsen.store.NodeDisk.Condition;
 import io.capstan.runtime.Ticker;
 import java.util.Locale;
 import java.util.OptionalLong;

@@ -1,5 +1,7 @@
 package io.capstan.jepsen.nemesis;
 
+import io.capstan.jepsen.network.DroppedConnections;
+import io.capstan.jepsen.network.FaultyNetwork;
 import io.capstan.runtime.Ticker;
 import java.util.OptionalLong;
 

@@ -1,5 +1,8 @@
 package io.capstan.jepsen.nemesis;
 
+import io.capstan.jepsen.network.Disturbance;
+import io.capstan.jepsen.network.FaultyNetwork;
+import io.capstan.jepsen.network.Link;
 import io.capstan.runtime.Ticker;
 import java.util.List;
 import java.util.Map;

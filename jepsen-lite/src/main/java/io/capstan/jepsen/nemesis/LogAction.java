@@ -2,6 +2,7 @@ package io.capstan.jepsen.nemesis;
 
 import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.cluster.Node;
+import io.capstan.jepsen.store.NodeLogs;
 import io.capstan.runtime.Ticker;
 import java.time.Duration;
 import java.util.List;

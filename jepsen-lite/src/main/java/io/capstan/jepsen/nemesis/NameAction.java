@@ -1,6 +1,7 @@
 package io.capstan.jepsen.nemesis;
 
 import io.capstan.jepsen.cluster.Node;
+import io.capstan.jepsen.network.FaultyNetwork;
 import io.capstan.runtime.Ticker;
 import java.util.List;
 import java.util.OptionalLong;

@@ -1,6 +1,8 @@
 package io.capstan.jepsen.nemesis;
 
 import io.capstan.jepsen.cluster.Await;
+import io.capstan.jepsen.network.Link;
+import io.capstan.jepsen.network.UnsupportedFaultException;
 import io.capstan.jepsen.store.Target;
 import io.capstan.runtime.Ticker;
 import java.time.Duration;

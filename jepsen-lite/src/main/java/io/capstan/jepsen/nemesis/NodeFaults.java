@@ -1,8 +1,15 @@
 package io.capstan.jepsen.nemesis;
 
 import io.capstan.jepsen.cluster.Node;
-import io.capstan.jepsen.nemesis.NodeChange.Kind;
-import io.capstan.jepsen.nemesis.NodeDisk.Condition;
+import io.capstan.jepsen.network.FaultyNetwork;
+import io.capstan.jepsen.network.UnsupportedFaultException;
+import io.capstan.jepsen.store.NodeChange;
+import io.capstan.jepsen.store.NodeChange.Kind;
+import io.capstan.jepsen.store.NodeClock;
+import io.capstan.jepsen.store.NodeDisk;
+import io.capstan.jepsen.store.NodeDisk.Condition;
+import io.capstan.jepsen.store.NodeLogs;
+import io.capstan.jepsen.store.NodeTime;
 import io.capstan.jepsen.store.Target;
 import io.capstan.runtime.Ticker;
 import java.time.Duration;

@@ -1,5 +1,7 @@
 package io.capstan.jepsen.nemesis;
 
+import io.capstan.jepsen.store.ScalingChange;
+import io.capstan.jepsen.store.ScalingFault;
 import io.capstan.runtime.Ticker;
 import java.util.List;
 import java.util.Optional;

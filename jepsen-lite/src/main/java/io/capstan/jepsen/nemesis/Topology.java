@@ -1,5 +1,7 @@
 package io.capstan.jepsen.nemesis;
 
+import io.capstan.jepsen.network.Link;
+import io.capstan.jepsen.store.ScalingFault;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,8 +1,6 @@
 /**
- * Fault injection. Covers network partitions, delays, and message loss, duplication and reordering
- * ({@link io.capstan.jepsen.nemesis.ProxyNetwork}, {@link
- * io.capstan.jepsen.nemesis.netns.NetnsNetwork}), duplicated client requests, and process, clock,
- * disk and membership faults.
+ * Fault injection: the catalog of network, process, clock, disk and membership faults, their
+ * schedule, and the evidence that each took effect.
  */
 @NullMarked
 package io.capstan.jepsen.nemesis;

@@ -1,8 +1,8 @@
 package io.capstan.jepsen.run;
 
-import io.capstan.jepsen.nemesis.UnsupportedFaultException;
-import io.capstan.jepsen.nemesis.docker.DockerException;
-import io.capstan.jepsen.nemesis.netns.NamespacesUnavailableException;
+import io.capstan.jepsen.network.UnsupportedFaultException;
+import io.capstan.jepsen.network.docker.DockerException;
+import io.capstan.jepsen.network.netns.NamespacesUnavailableException;
 import java.util.function.Supplier;
 
 /** Thrown, before anything is started, if a plan is invalid or cannot run on this machine. */

@@ -104,7 +104,7 @@ public final class Run {
    * @param warmsUp whether to begin with a {@link WarmUp}
    * @param needsVerdict whether to abort after the warm-up if the store is too slow for a VALID
    *     verdict
-   * @throws io.capstan.jepsen.nemesis.UnsupportedFaultException if a fault is unsupported
+   * @throws io.capstan.jepsen.network.UnsupportedFaultException if a fault is unsupported
    * @throws io.capstan.client.shell.CommandFailed if the run is aborted after the warm-up
    */
   public Recorded execute(boolean warmsUp, boolean needsVerdict) {

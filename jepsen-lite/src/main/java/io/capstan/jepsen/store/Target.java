@@ -2,13 +2,6 @@ package io.capstan.jepsen.store;
 
 import io.capstan.jepsen.cluster.Node;
 import io.capstan.jepsen.cluster.SyncDelay;
-import io.capstan.jepsen.nemesis.NodeChange;
-import io.capstan.jepsen.nemesis.NodeClock;
-import io.capstan.jepsen.nemesis.NodeDisk;
-import io.capstan.jepsen.nemesis.NodeLogs;
-import io.capstan.jepsen.nemesis.NodeTime;
-import io.capstan.jepsen.nemesis.ScalingChange;
-import io.capstan.jepsen.nemesis.ScalingFault;
 import io.capstan.jepsen.workload.Lane;
 import java.util.List;
 import java.util.Optional;

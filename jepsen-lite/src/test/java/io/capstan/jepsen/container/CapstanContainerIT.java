@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 
 import io.capstan.client.CapstanClient;
 import io.capstan.client.Keyspace;
-import io.capstan.jepsen.nemesis.docker.Containers;
+import io.capstan.jepsen.network.docker.Containers;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

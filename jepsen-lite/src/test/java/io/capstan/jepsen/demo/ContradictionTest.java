@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.error.Failure;
-import io.capstan.jepsen.nemesis.Link;
+import io.capstan.jepsen.network.Link;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -3,8 +3,8 @@ package io.capstan.jepsen.demo;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.capstan.jepsen.nemesis.FakeNetwork;
-import io.capstan.jepsen.nemesis.Link;
 import io.capstan.jepsen.nemesis.ToldNode;
+import io.capstan.jepsen.network.Link;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

@@ -13,7 +13,7 @@ import io.capstan.jepsen.checker.CounterChecker;
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.history.Operation;
-import io.capstan.jepsen.nemesis.DuplicatingProxies;
+import io.capstan.jepsen.network.proxy.DuplicatingProxies;
 import io.capstan.runtime.Threads;
 import io.capstan.v1.Mode;
 import java.time.Duration;

@@ -3,6 +3,7 @@ package io.capstan.jepsen.nemesis;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.jepsen.store.NodeClock;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;

@@ -2,6 +2,9 @@ package io.capstan.jepsen.nemesis;
 
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.capstan.jepsen.network.Disturbance;
+import io.capstan.jepsen.network.FaultyNetwork;
+import io.capstan.jepsen.network.UnsupportedFaultException;
 import java.time.Duration;
 import java.util.List;
 

@@ -4,7 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.jepsen.cluster.Node;
-import io.capstan.jepsen.nemesis.NodeDisk.Condition;
+import io.capstan.jepsen.store.NodeDisk;
+import io.capstan.jepsen.store.NodeDisk.Condition;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;

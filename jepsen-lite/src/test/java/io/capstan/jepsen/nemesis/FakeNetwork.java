@@ -1,6 +1,10 @@
 package io.capstan.jepsen.nemesis;
 
 import io.capstan.jepsen.cluster.NodePlan;
+import io.capstan.jepsen.network.Disturbance;
+import io.capstan.jepsen.network.FaultyNetwork;
+import io.capstan.jepsen.network.Link;
+import io.capstan.jepsen.network.UnsupportedFaultException;
 import io.capstan.transport.ChannelFactory;
 import java.util.ArrayList;
 import java.util.Collection;

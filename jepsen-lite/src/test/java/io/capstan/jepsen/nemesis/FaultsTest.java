@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.cluster.ServerJvm;
+import io.capstan.jepsen.network.UnsupportedFaultException;
+import io.capstan.jepsen.network.proxy.ProxyNetwork;
 import io.capstan.jepsen.store.Target;
 import io.capstan.jepsen.store.capstan.CapstanTarget;
 import io.capstan.runtime.Randoms;

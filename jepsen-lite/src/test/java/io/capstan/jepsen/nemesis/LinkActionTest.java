@@ -2,6 +2,7 @@ package io.capstan.jepsen.nemesis;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.capstan.jepsen.network.Disturbance;
 import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;

@@ -2,6 +2,7 @@ package io.capstan.jepsen.nemesis;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.capstan.jepsen.store.NodeTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,6 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.jepsen.network.Disturbance;
+import io.capstan.jepsen.network.Link;
+import io.capstan.jepsen.network.UnsupportedFaultException;
 import io.capstan.runtime.Randoms;
 import java.util.ArrayList;
 import java.util.List;

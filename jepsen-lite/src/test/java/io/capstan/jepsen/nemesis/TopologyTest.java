@@ -3,6 +3,7 @@ package io.capstan.jepsen.nemesis;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.jepsen.network.Link;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

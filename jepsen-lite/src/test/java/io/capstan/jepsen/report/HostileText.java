@@ -5,7 +5,7 @@ import io.capstan.jepsen.checker.linear.KeyFinding;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.Operation;
 import io.capstan.jepsen.nemesis.Injection;
-import io.capstan.jepsen.nemesis.Link;
+import io.capstan.jepsen.network.Link;
 import io.capstan.jepsen.workload.Guarantee;
 import io.capstan.jepsen.workload.Judgement;
 import java.util.EnumMap;

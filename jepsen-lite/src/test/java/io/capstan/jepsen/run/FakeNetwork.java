@@ -2,9 +2,9 @@ package io.capstan.jepsen.run;
 
 import io.capstan.jepsen.cluster.LoopbackNetwork;
 import io.capstan.jepsen.cluster.NodePlan;
-import io.capstan.jepsen.nemesis.Disturbance;
-import io.capstan.jepsen.nemesis.FaultyNetwork;
-import io.capstan.jepsen.nemesis.Link;
+import io.capstan.jepsen.network.Disturbance;
+import io.capstan.jepsen.network.FaultyNetwork;
+import io.capstan.jepsen.network.Link;
 import io.capstan.transport.ChannelFactory;
 import java.util.Collection;
 import java.util.Map;

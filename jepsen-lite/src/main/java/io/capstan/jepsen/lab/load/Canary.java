@@ -8,7 +8,7 @@ import io.capstan.client.Quorum;
 import io.capstan.client.RequestOptions;
 import io.capstan.jepsen.cluster.Retried;
 import io.capstan.jepsen.lab.LabCluster;
-import io.capstan.jepsen.nemesis.ProxyNetwork;
+import io.capstan.jepsen.network.proxy.ProxyNetwork;
 import java.util.List;
 
 /**

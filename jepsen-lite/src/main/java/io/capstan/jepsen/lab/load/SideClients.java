@@ -6,7 +6,7 @@ import io.capstan.client.Level;
 import io.capstan.client.Quorum;
 import io.capstan.client.RequestOptions;
 import io.capstan.jepsen.lab.LabCluster;
-import io.capstan.jepsen.nemesis.ProxyNetwork;
+import io.capstan.jepsen.network.proxy.ProxyNetwork;
 import io.capstan.transport.ChannelFactory;
 import java.util.ArrayList;
 import java.util.List;

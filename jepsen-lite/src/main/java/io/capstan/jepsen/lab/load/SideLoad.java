@@ -3,7 +3,7 @@ package io.capstan.jepsen.lab.load;
 import io.capstan.client.bench.Workload;
 import io.capstan.jepsen.lab.LabCluster;
 import io.capstan.jepsen.lab.LabContext;
-import io.capstan.jepsen.nemesis.ProxyNetwork;
+import io.capstan.jepsen.network.proxy.ProxyNetwork;
 import io.capstan.runtime.Ticker;
 import java.time.Duration;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.capstan.jepsen.lab.load;
 
-import io.capstan.jepsen.nemesis.Disturbance;
-import io.capstan.jepsen.nemesis.FaultyNetwork;
-import io.capstan.jepsen.nemesis.Link;
+import io.capstan.jepsen.network.Disturbance;
+import io.capstan.jepsen.network.FaultyNetwork;
+import io.capstan.jepsen.network.Link;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

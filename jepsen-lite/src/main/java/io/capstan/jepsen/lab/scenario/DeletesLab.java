@@ -7,7 +7,7 @@ import io.capstan.jepsen.lab.LabContext;
 import io.capstan.jepsen.lab.Outcome;
 import io.capstan.jepsen.lab.Seeds;
 import io.capstan.jepsen.lab.load.DeletingClients;
-import io.capstan.jepsen.nemesis.ProxyNetwork;
+import io.capstan.jepsen.network.proxy.ProxyNetwork;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Ticker;
 import java.io.IOException;

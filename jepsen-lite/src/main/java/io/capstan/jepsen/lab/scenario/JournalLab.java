@@ -14,7 +14,7 @@ import io.capstan.jepsen.lab.load.LosingWrites.Journal;
 import io.capstan.jepsen.lab.load.LosingWrites.Write;
 import io.capstan.jepsen.lab.load.SideClients;
 import io.capstan.jepsen.lab.load.Sides;
-import io.capstan.jepsen.nemesis.ProxyNetwork;
+import io.capstan.jepsen.network.proxy.ProxyNetwork;
 import io.capstan.limits.Limits;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Ticker;

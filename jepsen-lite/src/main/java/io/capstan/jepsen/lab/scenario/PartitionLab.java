@@ -12,7 +12,7 @@ import io.capstan.jepsen.lab.load.BulkLoader;
 import io.capstan.jepsen.lab.load.Canary;
 import io.capstan.jepsen.lab.load.SideLoad;
 import io.capstan.jepsen.lab.load.Sides;
-import io.capstan.jepsen.nemesis.ProxyNetwork;
+import io.capstan.jepsen.network.proxy.ProxyNetwork;
 import io.capstan.jepsen.run.FaultsJar;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Ticker;

@@ -2,9 +2,9 @@ package io.capstan.jepsen.lab.scenario;
 
 import io.capstan.jepsen.lab.Outcome;
 import io.capstan.jepsen.lab.Seeds;
-import io.capstan.jepsen.nemesis.ScalingFault;
 import io.capstan.jepsen.run.Plan;
 import io.capstan.jepsen.run.RunResult;
+import io.capstan.jepsen.store.ScalingFault;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -4,7 +4,7 @@ import io.capstan.client.CapstanClient;
 import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.cluster.NodePlan;
 import io.capstan.jepsen.cluster.ProcessCluster;
-import io.capstan.jepsen.nemesis.NodeChange;
+import io.capstan.jepsen.store.NodeChange;
 import java.time.Duration;
 
 /**

@@ -1,6 +1,6 @@
 package io.capstan.jepsen.store.capstan;
 
-import io.capstan.jepsen.nemesis.NodeClock;
+import io.capstan.jepsen.store.NodeClock;
 import java.time.Duration;
 import java.util.Optional;
 

@@ -1,6 +1,6 @@
 package io.capstan.jepsen.store.capstan;
 
-import io.capstan.jepsen.nemesis.NodeDisk;
+import io.capstan.jepsen.store.NodeDisk;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package io.capstan.jepsen.store.capstan;
 
-import io.capstan.jepsen.nemesis.NodeTime;
+import io.capstan.jepsen.store.NodeTime;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

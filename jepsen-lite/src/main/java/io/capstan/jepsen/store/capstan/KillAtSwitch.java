@@ -5,7 +5,7 @@ import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.cluster.Members;
 import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.cluster.ServerProcess;
-import io.capstan.jepsen.nemesis.NodeChange;
+import io.capstan.jepsen.store.NodeChange;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.Shard;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.capstan.jepsen.store.capstan;
 
-import io.capstan.jepsen.nemesis.NodeLogs;
+import io.capstan.jepsen.store.NodeLogs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

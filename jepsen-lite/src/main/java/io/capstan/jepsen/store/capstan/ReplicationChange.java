@@ -2,7 +2,7 @@ package io.capstan.jepsen.store.capstan;
 
 import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.cluster.Members;
-import io.capstan.jepsen.nemesis.ScalingChange;
+import io.capstan.jepsen.store.ScalingChange;
 import java.time.Duration;
 import java.util.random.RandomGenerator;
 

@@ -3,7 +3,7 @@ package io.capstan.jepsen.store.capstan;
 import io.capstan.client.CapstanClient;
 import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.cluster.ProcessCluster;
-import io.capstan.jepsen.nemesis.NodeChange;
+import io.capstan.jepsen.store.NodeChange;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -5,7 +5,7 @@ import io.capstan.jepsen.cluster.Members;
 import io.capstan.jepsen.cluster.NodePlan;
 import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.cluster.ServerProcess;
-import io.capstan.jepsen.nemesis.NodeChange;
+import io.capstan.jepsen.store.NodeChange;
 import io.capstan.ring.ShardLayout;
 import io.capstan.v1.GetClusterResponse;
 import java.util.List;

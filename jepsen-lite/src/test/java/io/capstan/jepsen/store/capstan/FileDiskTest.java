@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.faults.DiskFault;
-import io.capstan.jepsen.nemesis.NodeDisk;
-import io.capstan.jepsen.nemesis.NodeDisk.Condition;
+import io.capstan.jepsen.store.NodeDisk;
+import io.capstan.jepsen.store.NodeDisk.Condition;
 import io.capstan.server.node.Seams;
 import io.capstan.server.node.config.Fault;
 import io.capstan.server.strong.log.LogDisk;

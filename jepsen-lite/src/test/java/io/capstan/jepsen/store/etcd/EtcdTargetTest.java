@@ -3,8 +3,8 @@ package io.capstan.jepsen.store.etcd;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.capstan.jepsen.nemesis.ProxyNetwork;
-import io.capstan.jepsen.nemesis.UnsupportedFaultException;
+import io.capstan.jepsen.network.UnsupportedFaultException;
+import io.capstan.jepsen.network.proxy.ProxyNetwork;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Ticker;
 import java.nio.file.Path;
