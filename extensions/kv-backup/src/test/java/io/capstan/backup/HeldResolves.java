@@ -5,9 +5,9 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
 import io.capstan.server.coordinator.ShardReplica;
 import io.capstan.server.node.Substitutes;
+import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.ReadPoint;
 import io.capstan.server.strong.request.ShardLog;
-import io.capstan.server.strong.request.Written;
 import io.capstan.v1.Level;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -37,7 +37,7 @@ final class HeldResolves implements Substitutes {
     }
 
     @Override
-    public CompletionStage<Written> write(Command command, long deadlineNanos) {
+    public CompletionStage<CommandResult> write(Command command, long deadlineNanos) {
       return command.getTransaction().hasResolve() && readsLeft.get() > 0
           ? CompletableFuture.failedFuture(CapstanException.of(Failure.UNAVAILABLE, "held"))
           : own.write(command, deadlineNanos);

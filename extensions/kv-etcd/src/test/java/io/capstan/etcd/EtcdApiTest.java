@@ -16,7 +16,7 @@ import io.capstan.etcd.store.EtcdError;
 import io.capstan.etcd.store.Stores;
 import io.capstan.etcd.watch.WatchService;
 import io.capstan.runtime.Threads;
-import io.capstan.server.coordinator.Response;
+import io.capstan.server.coordinator.OperationResponse;
 import io.capstan.v1.Operation;
 import io.etcd.jetcd.api.CompactionRequest;
 import io.etcd.jetcd.api.DeleteRangeRequest;
@@ -170,7 +170,8 @@ class EtcdApiTest {
     ExecutorService watching = Threads.fixed("watching", 1);
     // More refusals than both operations absorb before they fail.
     AtomicInteger refusals = new AtomicInteger(82);
-    Response overloaded = Response.refused(CapstanException.of(Failure.OVERLOADED, "").error());
+    OperationResponse overloaded =
+        OperationResponse.refused(CapstanException.of(Failure.OVERLOADED, "").error());
     try {
       Stores stores =
           node.stores(
@@ -217,7 +218,8 @@ class EtcdApiTest {
   void aLostResponseFailsAPutAsTimedOutButNeitherALockNorARenewal() throws Exception {
     long lease = lease(60);
     Set<Operation> seen = ConcurrentHashMap.newKeySet();
-    Response lost = Response.refused(CapstanException.of(Failure.OUTCOME_UNKNOWN, "").error());
+    OperationResponse lost =
+        OperationResponse.refused(CapstanException.of(Failure.OUTCOME_UNKNOWN, "").error());
     Stores stores =
         node.stores(
             64 << 20,

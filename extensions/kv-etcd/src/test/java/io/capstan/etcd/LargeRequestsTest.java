@@ -19,7 +19,7 @@ import io.capstan.etcd.kv.KvService;
 import io.capstan.etcd.store.Stores;
 import io.capstan.ring.KeyRanges;
 import io.capstan.runtime.Threads;
-import io.capstan.server.coordinator.Response;
+import io.capstan.server.coordinator.OperationResponse;
 import io.etcd.jetcd.api.DeleteRangeRequest;
 import io.etcd.jetcd.api.ElectionGrpc;
 import io.etcd.jetcd.api.KVGrpc;
@@ -128,7 +128,8 @@ class LargeRequestsTest {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     txn.addCompareBuilder().setKey(copyFromUtf8(key("wide/", 0))).setVersion(2);
     txn.addFailureBuilder().setRequestRange(range("wide/").setLimit(1));
-    Response denied = Response.refused(CapstanException.of(Failure.PERMISSION_DENIED, "").error());
+    OperationResponse denied =
+        OperationResponse.refused(CapstanException.of(Failure.PERMISSION_DENIED, "").error());
     Stores readOnly =
         node.stores(
             64 << 20,
@@ -247,8 +248,8 @@ class LargeRequestsTest {
   @Test
   void aReadOfTheCurrentRowsSurvivesACompactionBetweenItsPages() throws Exception {
     AtomicInteger pages = new AtomicInteger();
-    Response compacted =
-        Response.refused(CapstanException.of(Failure.REVISION_COMPACTED, "").error());
+    OperationResponse compacted =
+        OperationResponse.refused(CapstanException.of(Failure.REVISION_COMPACTED, "").error());
     var service =
         new KvService(
             node.stores(

@@ -97,7 +97,7 @@ public final class Coordinator {
   }
 
   /** Returns true if the request was routed before a migration, and needs the gateway. */
-  public boolean needsRelay(Request request) {
+  public boolean needsRelay(OperationRequest request) {
     return ShardAddress.ifStale(cluster.get(), request) != null;
   }
 
@@ -106,18 +106,18 @@ public final class Coordinator {
   }
 
   /** Executes a validated operation. The stage never fails: errors are reported in the outcome. */
-  public CompletionStage<Response> execute(Request received) {
+  public CompletionStage<OperationResponse> execute(OperationRequest received) {
     return execute(received, ticker.nanos());
   }
 
   /** Executes a queued operation, measuring latency from its arrival time {@code began}. */
-  public CompletionStage<Response> execute(Request received, long began) {
-    Request request = RequestSpans.begin(received, tracing);
+  public CompletionStage<OperationResponse> execute(OperationRequest received, long began) {
+    OperationRequest request = RequestSpans.begin(received, tracing);
     long entered = ticker.nanos();
     try {
       inFlight.enter(request.header().getKeyspace(), request.operation(), entered);
     } catch (CapstanException overloaded) {
-      Response refusal = Response.refused(overloaded.error());
+      OperationResponse refusal = OperationResponse.refused(overloaded.error());
       return CompletableFuture.completedFuture(measured(request, refusal, began, entered));
     }
     return routed(request)
@@ -143,18 +143,19 @@ public final class Coordinator {
    * @param first the get of the first key
    * @param began the arrival time, from which latency is measured
    */
-  public CompletionStage<PackedResponse> getAll(Request first, List<ByteString> keys, long began) {
+  public CompletionStage<PackedGetsResponse> getAll(
+      OperationRequest first, List<ByteString> keys, long began) {
     long size = sizeOf(keys);
     try {
       inFlight.enter(first.header().getKeyspace(), keys.size(), size, ticker.nanos());
     } catch (CapstanException overloaded) {
-      PackedResponse refusal = PackedResponse.refused(overloaded.error());
+      PackedGetsResponse refusal = PackedGetsResponse.refused(overloaded.error());
       measured(first, keys, refusal, began, ticker.nanos());
       return CompletableFuture.completedFuture(refusal);
     }
     return CompletableFuture.completedFuture(first)
         .thenCompose(request -> routeAll(cluster.get(), request, keys))
-        .exceptionally(failure -> PackedResponse.refused(refused(failure).outcome().getError()))
+        .exceptionally(failure -> PackedGetsResponse.refused(refused(failure).outcome().getError()))
         .thenApply(
             response -> {
               long now = ticker.nanos();
@@ -171,13 +172,14 @@ public final class Coordinator {
    * @param first the first put
    * @param began the arrival time, from which latency is measured
    */
-  public CompletionStage<PackedPutsResponse> putAll(Request first, PackedPuts puts, long began) {
+  public CompletionStage<PackedPutsResponse> putAll(
+      OperationRequest first, PackedPuts puts, long began) {
     int count = puts.getKeysCount();
     long size = sizeOf(puts.getKeysList()) + sizeOf(puts.getValuesList());
     try {
       inFlight.enter(first.header().getKeyspace(), count, size, ticker.nanos());
     } catch (CapstanException overloaded) {
-      Response refusal = Response.refused(overloaded.error());
+      OperationResponse refusal = OperationResponse.refused(overloaded.error());
       record(first, refusal, count, began, ticker.nanos());
       return CompletableFuture.completedFuture(new Answered(refusal, Set.of()));
     }
@@ -204,8 +206,8 @@ public final class Coordinator {
     return size;
   }
 
-  private CompletionStage<PackedResponse> routeAll(
-      ClusterState state, Request first, List<ByteString> keys) {
+  private CompletionStage<PackedGetsResponse> routeAll(
+      ClusterState state, OperationRequest first, List<ByteString> keys) {
     OperationHeader header = first.header();
     Routing.checkCluster(state, first.context());
     if (canServePacked(state, first)) {
@@ -218,11 +220,11 @@ public final class Coordinator {
         return strong.getAll(state, keyspace, first, keys);
       }
     }
-    return CompletableFuture.completedFuture(PackedResponse.ALL_DEFERRED);
+    return CompletableFuture.completedFuture(PackedGetsResponse.ALL_DEFERRED);
   }
 
   private CompletionStage<PackedPutsResponse> routeAll(
-      ClusterState state, Request first, PackedPuts puts) {
+      ClusterState state, OperationRequest first, PackedPuts puts) {
     OperationHeader header = first.header();
     try {
       Routing.checkCluster(state, first.context());
@@ -240,13 +242,13 @@ public final class Coordinator {
     return CompletableFuture.completedFuture(Deferred.UNSENT);
   }
 
-  private boolean canServePacked(ClusterState state, Request first) {
+  private boolean canServePacked(ClusterState state, OperationRequest first) {
     return !Routing.isBehind(state, first)
         && !rates.limits(first.header().getKeyspace())
         && first.header().getTraceparent().isEmpty();
   }
 
-  private CompletionStage<Response> routed(Request request) {
+  private CompletionStage<OperationResponse> routed(OperationRequest request) {
     try {
       return route(request);
     } catch (RuntimeException failure) {
@@ -254,7 +256,7 @@ public final class Coordinator {
     }
   }
 
-  private static Response refused(Throwable failure) {
+  private static OperationResponse refused(Throwable failure) {
     Throwable cause =
         failure instanceof CompletionException && failure.getCause() != null
             ? failure.getCause()
@@ -274,10 +276,10 @@ public final class Coordinator {
     if (!(cause instanceof CapstanException)) {
       LOG.error("an operation failed", cause);
     }
-    return Response.refused(refusal.error());
+    return OperationResponse.refused(refusal.error());
   }
 
-  private CompletionStage<Response> route(Request request) {
+  private CompletionStage<OperationResponse> route(OperationRequest request) {
     ClusterState state = cluster.get();
     Routing.checkCluster(state, request.context());
     return Routing.isBehind(state, request)
@@ -287,7 +289,7 @@ public final class Coordinator {
         : route(state, request);
   }
 
-  private CompletionStage<Response> route(ClusterState state, Request request) {
+  private CompletionStage<OperationResponse> route(ClusterState state, OperationRequest request) {
     Routing.checkEpoch(state, request);
     Operation operation = request.operation();
     if (Routing.isOnSession(operation)) {
@@ -357,7 +359,8 @@ public final class Coordinator {
     }
   }
 
-  private Response measured(Request request, Response response, long began, long now) {
+  private OperationResponse measured(
+      OperationRequest request, OperationResponse response, long began, long now) {
     RequestSpans.end(request.span(), response);
     metrics.history().record(request.operation(), response.outcome());
     if (!response.outcome().hasReadChanges()) { // long polls would distort the latency metrics
@@ -368,10 +371,14 @@ public final class Coordinator {
 
   /** Records the gets that were not deferred, and returns how many of them succeeded. */
   private int measured(
-      Request first, List<ByteString> keys, PackedResponse response, long began, long now) {
+      OperationRequest first,
+      List<ByteString> keys,
+      PackedGetsResponse response,
+      long began,
+      long now) {
     Error error = response.error();
     if (error != null) {
-      record(first, Response.refused(error), keys.size(), began, now);
+      record(first, OperationResponse.refused(error), keys.size(), began, now);
       return 0;
     }
     int served = 0;
@@ -382,7 +389,8 @@ public final class Coordinator {
       }
     }
     if (served > 0) {
-      Response shared = new Response(response.header(), Outcome.getDefaultInstance());
+      OperationResponse shared =
+          new OperationResponse(response.header(), Outcome.getDefaultInstance());
       record(first, shared, served, began, now);
     }
     return served;
@@ -391,7 +399,8 @@ public final class Coordinator {
   /**
    * Records {@code count} requests of the same kind and outcome in the metrics and the slow log.
    */
-  private void record(Request request, Response response, int count, long began, long now) {
+  private void record(
+      OperationRequest request, OperationResponse response, int count, long began, long now) {
     var operation = request.operation().getKindCase();
     Level level = request.header().getLevel();
     slow.note(request, response, began, now);

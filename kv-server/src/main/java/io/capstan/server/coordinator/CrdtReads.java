@@ -52,7 +52,7 @@ final class CrdtReads {
     this.skew = skew;
   }
 
-  CompletionStage<Response> get(EventualContext context, CrdtKey crdt) {
+  CompletionStage<OperationResponse> get(EventualContext context, CrdtKey crdt) {
     Level level = EventualReads.level(context);
     ReplicaKey key = context.key(context.request().operation().getGet().getKey());
     SessionToken session = context.session();
@@ -107,7 +107,7 @@ final class CrdtReads {
               if (context.header().getWantReceipt()) {
                 header.setReceipt(receipt(context, level, key, snapshot, needed));
               }
-              return new Response(
+              return new OperationResponse(
                   header.build(),
                   Outcome.newBuilder().setGet(GetResult.newBuilder().setCrdt(value)).build());
             });

@@ -7,7 +7,7 @@ import io.capstan.log.v1.CrdtState;
 import io.capstan.protocol.Feature;
 import io.capstan.ring.CrdtKey;
 import io.capstan.ring.PartKey;
-import io.capstan.server.coordinator.EventualWrites.Written;
+import io.capstan.server.coordinator.EventualWrites.CompletedWrite;
 import io.capstan.server.core.crdt.CrdtRows;
 import io.capstan.server.core.crdt.Part;
 import io.capstan.server.eventual.quorum.ReplicaKey;
@@ -40,12 +40,12 @@ final class CrdtWrites {
     this.requests = requests;
   }
 
-  CompletionStage<Response> write(EventualContext context, CrdtKey crdt) {
+  CompletionStage<OperationResponse> write(EventualContext context, CrdtKey crdt) {
     context.state().require(Feature.CRDT_STATES);
     Operation operation = context.request().operation();
     ReplicaKey key = context.key(EventualWrites.key(operation));
     Stamp stamp = writes.stamp(context, key);
-    CompletionStage<Written> written;
+    CompletionStage<CompletedWrite> written;
     if (crdt.isCounter() && operation.getPut().getCrdt().hasAddOnce()) {
       written = addOnce(context, crdt, operation.getPut().getCrdt().getAddOnce(), stamp);
     } else {
@@ -59,7 +59,7 @@ final class CrdtWrites {
     return written.thenApply(done -> response(context, key, stamp, done, true));
   }
 
-  private CompletionStage<Written> addOnce(
+  private CompletionStage<CompletedWrite> addOnce(
       EventualContext context, CrdtKey crdt, CrdtUpdate.AddOnce addition, Stamp stamp) {
     if (addition.getRequestId().isEmpty()) {
       throw CapstanException.of(Failure.INVALID_ARGUMENT, "the request id is empty");
@@ -70,7 +70,7 @@ final class CrdtWrites {
     return requests.add(context, request, BigInteger.valueOf(addition.getDelta()), stamp);
   }
 
-  private CompletionStage<Written> admitted(
+  private CompletionStage<CompletedWrite> admitted(
       EventualContext context, CrdtKey crdt, ReplicaKey key, CrdtState update) {
     List<String> nodes = new ArrayList<>(context.replicas(key.slice()));
     if (isOwnStateStale && nodes.remove(context.self())) {
@@ -85,7 +85,7 @@ final class CrdtWrites {
   }
 
   /** Sends an update to the replicas, regardless of limits. */
-  CompletionStage<Written> merge(EventualContext context, ReplicaKey key, CrdtState update) {
+  CompletionStage<CompletedWrite> merge(EventualContext context, ReplicaKey key, CrdtState update) {
     return writes
         .store(context, key, CrdtRows.encode(update))
         .thenApply(
@@ -101,8 +101,12 @@ final class CrdtWrites {
   }
 
   /** Returns the response to an update, given the key of the CRDT's state row. */
-  static Response response(
-      EventualContext context, ReplicaKey key, Stamp stamp, Written written, boolean existed) {
+  static OperationResponse response(
+      EventualContext context,
+      ReplicaKey key,
+      Stamp stamp,
+      CompletedWrite written,
+      boolean existed) {
     WriteResult done = written.done();
     WriteResult result = new WriteResult(done.stored(), done.hinted(), done.superseded(), existed);
     boolean settled = written.settled() && CrdtTokens.canSettle(context);
@@ -111,6 +115,6 @@ final class CrdtWrites {
         context,
         CrdtTokens.header(context, key.key(), Optional.of(stamp), floor, settled),
         stamp,
-        new Written(written.slice(), written.needed(), result, written.settled()));
+        new CompletedWrite(written.slice(), written.needed(), result, written.settled()));
   }
 }

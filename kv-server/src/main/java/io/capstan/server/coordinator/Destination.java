@@ -33,7 +33,7 @@ public record Destination(
    *
    * @throws CapstanException if the request does not fit this node's metadata
    */
-  public static Destination of(ClusterState state, Request request) {
+  public static Destination of(ClusterState state, OperationRequest request) {
     OperationHeader header = request.header();
     Keyspace keyspace = Routing.keyspace(state, request);
     boolean isWrite = StrongWrites.isWrite(request.operation());
@@ -61,7 +61,7 @@ public record Destination(
 
   /** Addresses a request to the shard to which its rows have migrated (protocols.md R21). */
   private static OperationHeader redirect(
-      Keyspace keyspace, Request request, ShardAddress address) {
+      Keyspace keyspace, OperationRequest request, ShardAddress address) {
     var header =
         request.header().toBuilder()
             .setShard(address.single().shard().getId())

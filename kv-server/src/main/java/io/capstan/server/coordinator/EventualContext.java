@@ -31,8 +31,12 @@ import java.util.function.LongPredicate;
  * @param memory is charged for the rows that the operation reads; see {@link RowBudget}
  */
 record EventualContext(
-    ClusterState state, String self, Keyspace keyspace, Request request, LongPredicate memory) {
-  EventualContext(ClusterState state, String self, Keyspace keyspace, Request request) {
+    ClusterState state,
+    String self,
+    Keyspace keyspace,
+    OperationRequest request,
+    LongPredicate memory) {
+  EventualContext(ClusterState state, String self, Keyspace keyspace, OperationRequest request) {
     this(state, self, keyspace, request, bytes -> true);
   }
 

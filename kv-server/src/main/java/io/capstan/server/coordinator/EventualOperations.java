@@ -74,7 +74,8 @@ public final class EventualOperations {
   }
 
   /** Executes one operation. The stage fails if it is rejected or its outcome is unknown. */
-  public CompletionStage<Response> execute(ClusterState state, Keyspace keyspace, Request request) {
+  public CompletionStage<OperationResponse> execute(
+      ClusterState state, Keyspace keyspace, OperationRequest request) {
     return UnstampedWrite.matches(request)
         ? new UnstampedWrite(state, keyspace, request, stamps, step -> run(state, keyspace, step))
             .execute()
@@ -82,8 +83,8 @@ public final class EventualOperations {
   }
 
   /** Executes packed gets. See {@link Coordinator#getAll}. */
-  public CompletionStage<PackedResponse> getAll(
-      ClusterState state, Keyspace keyspace, Request first, List<ByteString> keys) {
+  public CompletionStage<PackedGetsResponse> getAll(
+      ClusterState state, Keyspace keyspace, OperationRequest first, List<ByteString> keys) {
     return read(
         new EventualContext(state, self, keyspace, first),
         0,
@@ -92,7 +93,7 @@ public final class EventualOperations {
 
   /** Executes packed puts. See {@link Coordinator#putAll}. */
   public CompletionStage<PackedPutsResponse> putAll(
-      ClusterState state, Keyspace keyspace, Request first, PackedPuts puts) {
+      ClusterState state, Keyspace keyspace, OperationRequest first, PackedPuts puts) {
     long bytes = puts.getSerializedSize() + (long) puts.getKeysCount() * Footprints.REQUEST_BYTES;
     return write(
             new EventualContext(state, self, keyspace, first),
@@ -106,7 +107,8 @@ public final class EventualOperations {
                     : PackedPutsResponse.Deferred.SENT);
   }
 
-  private CompletionStage<Response> run(ClusterState state, Keyspace keyspace, Request stamped) {
+  private CompletionStage<OperationResponse> run(
+      ClusterState state, Keyspace keyspace, OperationRequest stamped) {
     return retries.run(
         state,
         keyspace,
@@ -114,7 +116,7 @@ public final class EventualOperations {
         (placed, found) -> admitted(new EventualContext(placed, self, found, stamped)));
   }
 
-  private CompletionStage<Response> admitted(EventualContext context) {
+  private CompletionStage<OperationResponse> admitted(EventualContext context) {
     Operation operation = context.request().operation();
     return switch (operation.getKindCase()) {
       // Gets of a CRDT wait for memory together, in SharedReads.
@@ -155,7 +157,7 @@ public final class EventualOperations {
             memory -> write.apply(context));
   }
 
-  private CompletionStage<Response> once(EventualContext context) {
+  private CompletionStage<OperationResponse> once(EventualContext context) {
     Operation.KindCase kind = context.request().operation().getKindCase();
     boolean hasSiblings = context.keyspace().getSiblings();
     return switch (kind) {

@@ -87,7 +87,7 @@ final class EventualReads {
     }
   }
 
-  CompletionStage<Response> get(EventualContext context) {
+  CompletionStage<OperationResponse> get(EventualContext context) {
     Level level = level(context);
     RequestSpans.noteLevel(context.request().span(), level);
     if (context.request().operation().getGet().getStampOnly()) {
@@ -107,7 +107,7 @@ final class EventualReads {
   }
 
   /** Reads several keys independently. The result is not a consistent snapshot. */
-  CompletionStage<Response> batchGet(EventualContext context) {
+  CompletionStage<OperationResponse> batchGet(EventualContext context) {
     Level level = level(context);
     RequestSpans.noteLevel(context.request().span(), level);
     SessionToken session = context.session();
@@ -251,7 +251,7 @@ final class EventualReads {
             .build();
   }
 
-  private static Response response(
+  private static OperationResponse response(
       EventualContext context, Level given, List<Seen> rows, Outcome outcome) {
     SessionToken seen = context.state().newSession();
     SessionToken unsettled = seen;
@@ -271,7 +271,7 @@ final class EventualReads {
     if (context.header().getWantReceipt()) {
       header.setReceipt(receipt(context, given, rows, replicas));
     }
-    return new Response(header.build(), outcome);
+    return new OperationResponse(header.build(), outcome);
   }
 
   private static Receipt receipt(

@@ -48,7 +48,7 @@ final class EventualScans {
   private final ClockSkew skew;
   private final Ticker ticker;
   private final KeyspaceScheduler workers;
-  private final PartScans parts;
+  private final LegacyPartScans parts;
 
   /** Merges pages on {@code workers}, as merging is too slow for the threads that receive them. */
   EventualScans(
@@ -61,10 +61,10 @@ final class EventualScans {
     this.skew = skew;
     this.ticker = ticker;
     this.workers = workers;
-    this.parts = new PartScans(crdts, workers);
+    this.parts = new LegacyPartScans(crdts, workers);
   }
 
-  CompletionStage<Response> scan(EventualContext context) {
+  CompletionStage<OperationResponse> scan(EventualContext context) {
     Level level = level(context);
     Scan scan = Scans.of(context.request().operation());
     List<Need> needs = needs(context, scan, level);
@@ -75,7 +75,7 @@ final class EventualScans {
     return mergedPage(context, needs, request, fill)
         .thenApply(
             merged ->
-                new Response(
+                new OperationResponse(
                     header(context, level, merged, fill, needs.get(0)),
                     Scans.outcome(
                         result(merged, request.order(), scan.getKeysOnly(), expiry),

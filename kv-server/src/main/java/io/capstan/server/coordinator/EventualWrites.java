@@ -36,14 +36,14 @@ final class EventualWrites {
   private final WriteStamps stamps;
 
   /** A completed quorum write, which is settled if a majority of the replicas has stored it. */
-  record Written(int slice, int needed, WriteResult done, boolean settled) {}
+  record CompletedWrite(int slice, int needed, WriteResult done, boolean settled) {}
 
   EventualWrites(SliceQuorums quorum, WriteStamps stamps) {
     this.quorum = quorum;
     this.stamps = stamps;
   }
 
-  CompletionStage<Response> write(EventualContext context) {
+  CompletionStage<OperationResponse> write(EventualContext context) {
     if (context.keyspace().getLinearizableRegister()) {
       Registers.checkWrite(context);
     }
@@ -54,7 +54,7 @@ final class EventualWrites {
   }
 
   /** Stores a row, and returns the response to the request's put or delete. */
-  CompletionStage<Response> write(EventualContext context, ReplicaKey key, Row row) {
+  CompletionStage<OperationResponse> write(EventualContext context, ReplicaKey key, Row row) {
     Stamp stamp = LastWriteWins.stamp(row);
     return store(context, key, row)
         .thenApply(
@@ -76,7 +76,7 @@ final class EventualWrites {
   }
 
   /** Stores a row with the request's write quorum, in both replica sets if its slice is moving. */
-  CompletionStage<Written> store(EventualContext context, ReplicaKey key, Row row) {
+  CompletionStage<CompletedWrite> store(EventualContext context, ReplicaKey key, Row row) {
     List<List<String>> sets = context.replicaSets(key.slice());
     int needed = needed(context, sets.get(0).size());
     RequestSpans.noteQuorum(context, key.slice(), needed);
@@ -97,7 +97,7 @@ final class EventualWrites {
         .thenApply(
             done -> {
               boolean settled = sets.stream().allMatch(nodes -> hasMajority(nodes, done.stored()));
-              return new Written(key.slice(), needed, done, settled);
+              return new CompletedWrite(key.slice(), needed, done, settled);
             });
   }
 
@@ -209,17 +209,17 @@ final class EventualWrites {
   }
 
   /** Returns the response to the request's put or delete, given a header with its tokens. */
-  static Response response(
-      EventualContext context, OutcomeHeader.Builder header, Stamp stamp, Written written) {
+  static OperationResponse response(
+      EventualContext context, OutcomeHeader.Builder header, Stamp stamp, CompletedWrite written) {
     if (context.header().getWantReceipt()) {
       header.setReceipt(receipt(context, written).setVersion(EventualContext.bytes(stamp)));
     }
-    return new Response(
+    return new OperationResponse(
         header.build(), outcome(context.request().operation(), stamp, written.done()));
   }
 
   /** Returns the receipt of a write, without its version. */
-  static Receipt.Builder receipt(EventualContext context, Written written) {
+  static Receipt.Builder receipt(EventualContext context, CompletedWrite written) {
     return context
         .receipt(written.slice(), written.done().stored(), written.needed())
         .setLevelAsked(Level.LEVEL_UNSPECIFIED)

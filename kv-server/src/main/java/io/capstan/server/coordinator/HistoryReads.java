@@ -124,8 +124,8 @@ record HistoryReads(
   }
 
   /** Adds a transaction's reads to its response. Never fails, because the write is committed. */
-  CompletionStage<Response> withRows(
-      Transaction transaction, HistoryOutcome outcome, Response response) {
+  CompletionStage<OperationResponse> withRows(
+      Transaction transaction, HistoryOutcome outcome, OperationResponse response) {
     if (!TransactionResults.wantRows(transaction, outcome)) {
       return CompletableFuture.completedFuture(response);
     }
@@ -143,7 +143,7 @@ record HistoryReads(
                 String reason = CapstanException.from(failure).error().getMessage();
                 builder.getHistoryWriteBuilder().getTransactionBuilder().setRowsMissing(reason);
               }
-              return new Response(response.header(), builder.build());
+              return new OperationResponse(response.header(), builder.build());
             });
   }
 }

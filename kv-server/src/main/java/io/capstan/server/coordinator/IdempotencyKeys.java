@@ -38,12 +38,12 @@ final class IdempotencyKeys {
 
   private IdempotencyKeys() {}
 
-  static boolean isKeyed(Request write) {
+  static boolean isKeyed(OperationRequest write) {
     return !write.header().getIdempotencyKey().isEmpty();
   }
 
   /** Returns the identity under which a shard records the outcome of a keyed write. */
-  static Idempotency identity(Keyspace keyspace, Request write) {
+  static Idempotency identity(Keyspace keyspace, OperationRequest write) {
     String user = write.user();
     String scoped = user.length() + ":" + user + write.header().getIdempotencyKey();
     Idempotency.Builder identity =
@@ -94,7 +94,7 @@ final class IdempotencyKeys {
    *
    * @throws CapstanException if the keyspace has siblings, or the key is not a UUIDv7
    */
-  static Stamp stamp(Keyspace keyspace, Request write) {
+  static Stamp stamp(Keyspace keyspace, OperationRequest write) {
     UUID key = uuid(keyspace, write.header().getIdempotencyKey());
     long fingerprint = digest(write.operation().toByteArray()).asReadOnlyByteBuffer().getLong();
     // The next sequence number stays free for the tombstone that a node derives from the row.

@@ -42,7 +42,7 @@ final class PackedEventualGets {
     this.checks = checks;
   }
 
-  CompletionStage<PackedResponse> getAll(EventualContext context, List<ByteString> userKeys) {
+  CompletionStage<PackedGetsResponse> getAll(EventualContext context, List<ByteString> userKeys) {
     Level level = EventualReads.level(context);
     List<ReplicaKey> keys = new ArrayList<>(userKeys.size());
     userKeys.forEach(key -> keys.add(context.key(key)));
@@ -50,11 +50,11 @@ final class PackedEventualGets {
         || context.keyspace().getSiblings()
         || context.keyspace().getOptions().getConflictJournal() != 0
         || !context.shareStableReplicas(keys)) {
-      return completedFuture(PackedResponse.ALL_DEFERRED);
+      return completedFuture(PackedGetsResponse.ALL_DEFERRED);
     }
     Read read = new Read(context, level, keys);
     if (read.floor(keys.get(0)).isMetByAllOnly()) { // a read quorum would rarely suffice
-      return completedFuture(PackedResponse.ALL_DEFERRED);
+      return completedFuture(PackedGetsResponse.ALL_DEFERRED);
     }
     return quorum
         .charging(context.memory())
@@ -85,9 +85,9 @@ final class PackedEventualGets {
       this.needed = EventualReads.needed(context, level, session, nodes.size());
     }
 
-    PackedResponse response(AgreedRows agreed) {
+    PackedGetsResponse response(AgreedRows agreed) {
       if (placements.now().slicesChanged() != context.state().slicesChanged()) {
-        return PackedResponse.ALL_DEFERRED; // the quorum may not overlap the new placement
+        return PackedGetsResponse.ALL_DEFERRED; // the quorum may not overlap the new placement
       }
       KeyRows rows = agreed.rows();
       boolean allAnswered = agreed.answered().size() == nodes.size();
@@ -97,7 +97,7 @@ final class PackedEventualGets {
         boolean served = rows.has(i) && floor(keys.get(i)).isMetBy(row, allAnswered);
         results.add(served ? result(keys.get(i), row) : null);
       }
-      return PackedResponse.of(header(agreed), results);
+      return PackedGetsResponse.of(header(agreed), results);
     }
 
     SessionFloor floor(ReplicaKey key) {

@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.coordinator.EventualWrites.Written;
+import io.capstan.server.coordinator.EventualWrites.CompletedWrite;
 import io.capstan.server.coordinator.PackedPutsResponse.Answered;
 import io.capstan.server.coordinator.PackedPutsResponse.Deferred;
 import io.capstan.server.core.quorum.LastWriteWins;
@@ -101,7 +101,7 @@ final class PackedEventualPuts {
     }
     return context.request().deadlineNanos() - ticker.nanos() > 0
         ? Deferred.SENT
-        : new Answered(Response.refused(failure.error()), Set.of());
+        : new Answered(OperationResponse.refused(failure.error()), Set.of());
   }
 
   private static Answered answer(
@@ -122,9 +122,10 @@ final class PackedEventualPuts {
             .setRowFloors(context.rowFloors(onMajority));
     if (context.header().getWantReceipt()) {
       header.setReceipt(
-          EventualWrites.receipt(context, new Written(0, needed, done.shared(), onMajority)));
+          EventualWrites.receipt(
+              context, new CompletedWrite(0, needed, done.shared(), onMajority)));
     }
     return new Answered(
-        new Response(header.build(), Outcome.getDefaultInstance()), done.superseded());
+        new OperationResponse(header.build(), Outcome.getDefaultInstance()), done.superseded());
   }
 }

@@ -29,7 +29,7 @@ final class PackedLookups {
   private final LockQueue locks;
   private final int keyspace;
   private final InstantSource clock;
-  private final AtomicLong bytesLeft = new AtomicLong(PackedResponse.BYTES_MAX);
+  private final AtomicLong bytesLeft = new AtomicLong(PackedGetsResponse.BYTES_MAX);
 
   PackedLookups(
       Function<ByteString, @Nullable Row> rows,

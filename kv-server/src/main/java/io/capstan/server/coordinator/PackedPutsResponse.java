@@ -10,13 +10,17 @@ public sealed interface PackedPutsResponse {
    * @param shared the session token and receipt of all puts, or their error
    * @param superseded the positions of the puts that lost to a later stamp
    */
-  record Answered(Response shared, Set<Integer> superseded) implements PackedPutsResponse {}
+  record Answered(OperationResponse shared, Set<Integer> superseded)
+      implements PackedPutsResponse {}
 
   /** A request to the caller to execute each put singly. */
   enum Deferred implements PackedPutsResponse {
     /** No replica has received the rows. */
     UNSENT,
-    /** Replicas may have the rows, so the caller must use {@link Response#afterEarlierAttempt}. */
+    /**
+     * Replicas may have the rows, so the caller must use {@link
+     * OperationResponse#afterEarlierAttempt}.
+     */
     SENT
   }
 }

@@ -30,7 +30,7 @@ final class PlacementRetries {
 
   /** One attempt of an operation under a given placement. */
   interface Attempt {
-    CompletionStage<Response> by(ClusterState state, Keyspace keyspace);
+    CompletionStage<OperationResponse> by(ClusterState state, Keyspace keyspace);
   }
 
   /** Runs retries on {@code workers}, because they may read from disk. */
@@ -41,14 +41,18 @@ final class PlacementRetries {
   }
 
   /** Runs an operation, retrying after placement changes. A write must already have its stamp. */
-  CompletionStage<Response> run(
-      ClusterState state, Keyspace keyspace, Request request, Attempt attempt) {
+  CompletionStage<OperationResponse> run(
+      ClusterState state, Keyspace keyspace, OperationRequest request, Attempt attempt) {
     return run(state, keyspace, request, attempt, false);
   }
 
   /** Makes an attempt. {@code written} is true if an earlier one may have stored the write. */
-  private CompletionStage<Response> run(
-      ClusterState state, Keyspace keyspace, Request request, Attempt attempt, boolean written) {
+  private CompletionStage<OperationResponse> run(
+      ClusterState state,
+      Keyspace keyspace,
+      OperationRequest request,
+      Attempt attempt,
+      boolean written) {
     long refusals = placements.refusals();
     return attempt
         .by(state, keyspace)
@@ -87,7 +91,8 @@ final class PlacementRetries {
   }
 
   /** Fails, with OUTCOME_UNKNOWN instead of a definite error if the write may have been stored. */
-  private static CompletableFuture<Response> failed(CapstanException failure, boolean written) {
+  private static CompletableFuture<OperationResponse> failed(
+      CapstanException failure, boolean written) {
     return CompletableFuture.failedFuture(
         written ? EventualWrites.afterEarlierAttempt(failure) : failure);
   }

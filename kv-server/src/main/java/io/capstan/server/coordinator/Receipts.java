@@ -5,8 +5,8 @@ import io.capstan.log.v1.LogFloor;
 import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.ReadPoint;
-import io.capstan.server.strong.request.Written;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
@@ -23,10 +23,10 @@ import java.util.List;
 final class Receipts {
   private final ClusterState state;
   private final String self;
-  private final Request request;
+  private final OperationRequest request;
   private final ShardReplica replica;
 
-  Receipts(ClusterState state, String self, Request request, ShardReplica replica) {
+  Receipts(ClusterState state, String self, OperationRequest request, ShardReplica replica) {
     this.state = state;
     this.self = self;
     this.request = request;
@@ -34,7 +34,7 @@ final class Receipts {
   }
 
   /** Builds the response to a write that this node proposed as leader and has applied. */
-  Response written(Operation operation, SliceRange slices, Written written) {
+  OperationResponse written(Operation operation, SliceRange slices, CommandResult written) {
     WriteOutcome done =
         operation.hasDeleteRange()
             ? RangeDeletes.forSlices(operation.getDeleteRange(), slices, written.outcome())
@@ -54,7 +54,7 @@ final class Receipts {
               .setVersion(written.outcome().getVersion())
               .setPath(Receipt.Path.PATH_LOG));
     }
-    return new Response(header.build(), outcome);
+    return new OperationResponse(header.build(), outcome);
   }
 
   /**
@@ -64,7 +64,8 @@ final class Receipts {
    * @param index a log index at or after everything that the read saw
    * @param version the row's version, or empty if there is not exactly one row
    */
-  Response read(ReadPoint point, Level given, long index, ByteString version, Outcome outcome) {
+  OperationResponse read(
+      ReadPoint point, Level given, long index, ByteString version, Outcome outcome) {
     var header = OutcomeHeader.newBuilder().setSession(sessionPart(index));
     if (request.header().getWantReceipt()) {
       Receipt.Builder receipt =
@@ -81,21 +82,21 @@ final class Receipts {
       point.stalenessBoundMillis().ifPresent(receipt::setStalenessBoundMillis);
       header.setReceipt(receipt);
     }
-    return new Response(header.build(), outcome);
+    return new OperationResponse(header.build(), outcome);
   }
 
   /**
    * Builds the response to a transaction without writes, whose primary had the given read point.
    */
-  Response snapshot(ReadPoint point, WriteOutcome rows) {
-    Response read =
+  OperationResponse snapshot(ReadPoint point, WriteOutcome rows) {
+    OperationResponse read =
         read(
             point,
             Level.LEVEL_STRONG,
             replica.log().visibleIndex(),
             ByteString.EMPTY,
             StrongWrites.outcome(request.operation(), rows));
-    return new Response(
+    return new OperationResponse(
         read.header().toBuilder().setSession(withFloors(read.header().getSession(), rows)).build(),
         read.outcome());
   }

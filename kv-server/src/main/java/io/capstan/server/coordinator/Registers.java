@@ -60,7 +60,7 @@ final class Registers {
   }
 
   /** Reads a key's latest stamp from a majority, and returns it in the session token. */
-  CompletionStage<Response> latestStamp(EventualContext context) {
+  CompletionStage<OperationResponse> latestStamp(EventualContext context) {
     ReplicaKey key = context.key(context.request().operation().getGet().getKey());
     List<String> nodes = context.replicas(key.slice());
     return context
@@ -78,7 +78,8 @@ final class Registers {
                   .map(LastWriteWins::stamp)
                   .ifPresent(latest -> header.setSession(context.seenTime(latest)));
               GetResult empty = GetResult.getDefaultInstance();
-              return new Response(header.build(), Outcome.newBuilder().setGet(empty).build());
+              return new OperationResponse(
+                  header.build(), Outcome.newBuilder().setGet(empty).build());
             });
   }
 

@@ -1,7 +1,7 @@
 package io.capstan.server.coordinator;
 
 import io.capstan.ring.PartKey;
-import io.capstan.server.coordinator.EventualWrites.Written;
+import io.capstan.server.coordinator.EventualWrites.CompletedWrite;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.crdt.Part;
 import io.capstan.server.eventual.quorum.ReplicaKey;
@@ -32,7 +32,7 @@ final class RequestAdditions {
   }
 
   /** Adds an amount. The stamp must have been checked against this node's clock. */
-  CompletionStage<Written> add(
+  CompletionStage<CompletedWrite> add(
       EventualContext context, PartKey request, BigInteger amount, Stamp stamp) {
     return rows.row(context, Part.marker(request).row(), 1)
         .thenComposeAsync(
@@ -49,7 +49,7 @@ final class RequestAdditions {
   }
 
   /** Stores the difference from the folded amount, unless there is none and never was. */
-  private CompletionStage<Written> repeat(
+  private CompletionStage<CompletedWrite> repeat(
       EventualContext context, PartKey request, BigInteger folded, BigInteger amount, Stamp stamp) {
     ReplicaKey correction = context.key(Part.correction(request).row());
     int needed = EventualWrites.needed(context, context.replicas(correction.slice()).size());
@@ -60,7 +60,7 @@ final class RequestAdditions {
               BigInteger difference = amount.subtract(amount(original).orElse(folded));
               return difference.signum() == 0 && amount(corrected).isEmpty()
                   ? CompletableFuture.completedFuture(
-                      new Written(
+                      new CompletedWrite(
                           correction.slice(),
                           needed,
                           new WriteResult(Set.of(), Set.of(), false, true),

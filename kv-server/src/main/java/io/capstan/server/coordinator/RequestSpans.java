@@ -16,7 +16,7 @@ final class RequestSpans {
   private RequestSpans() {}
 
   /** Starts a server span if the request is traced, and returns the request with that span. */
-  static Request begin(Request request, Tracing tracing) {
+  static OperationRequest begin(OperationRequest request, Tracing tracing) {
     OperationHeader header = request.header();
     Span sender = tracing.sender(header.getTraceparent());
     if (!sender.isTraced()) {
@@ -48,7 +48,7 @@ final class RequestSpans {
     context.request().span().note(SHARD, slice).note("capstan.replicas.needed", needed);
   }
 
-  static void end(Span span, Response response) {
+  static void end(Span span, OperationResponse response) {
     if (span.isTraced()) {
       span.end(
           response.outcome().hasError()

@@ -42,7 +42,7 @@ final class Routing {
   }
 
   /** Resolves a request's keyspace, or throws unless this node knows all that the sender knows. */
-  static Keyspace keyspace(ClusterState state, Request request) {
+  static Keyspace keyspace(ClusterState state, OperationRequest request) {
     checkCluster(state, request.context());
     checkKnown(state, request.context());
     OperationHeader header = request.header();
@@ -87,14 +87,14 @@ final class Routing {
    * Returns true if the request needs a later epoch than this node has. Reads at level EVENTUAL
    * accept any state, and replicas of EVENTUAL keyspaces check the placement themselves.
    */
-  static boolean isBehind(ClusterState state, Request request) {
+  static boolean isBehind(ClusterState state, OperationRequest request) {
     return Long.compareUnsigned(request.context().getEpoch(), state.epoch()) > 0
         && request.header().getLevel() != Level.LEVEL_EVENTUAL
         && !state.isEventual(request.header().getKeyspace());
   }
 
   /** Rejects a request that needs a later epoch than this node has. */
-  static void checkEpoch(ClusterState state, Request request) {
+  static void checkEpoch(ClusterState state, OperationRequest request) {
     if (isBehind(state, request)) {
       checkKnown(state, request.context());
     }

@@ -65,7 +65,7 @@ final class RowBudget {
     if (turn == null) {
       return lease.during(work);
     }
-    deadlines.add(new Waiter<>(turn, deadlineNanos, this::timeout));
+    deadlines.add(new QueuedRequest<>(turn, deadlineNanos, this::timeout));
     CompletionStage<T> result = turn.thenCompose(granted -> granted.during(work));
     resumeSoon(lease);
     return result;

@@ -34,7 +34,7 @@ public record ShardAddress(int named, List<Part> parts) {
    *
    * @throws CapstanException if the request contradicts this node's metadata
    */
-  public static ShardAddress of(ClusterState state, Keyspace keyspace, Request request) {
+  public static ShardAddress of(ClusterState state, Keyspace keyspace, OperationRequest request) {
     OperationHeader header = request.header();
     Operation operation = request.operation();
     return switch (operation.getKindCase()) {
@@ -55,7 +55,7 @@ public record ShardAddress(int named, List<Part> parts) {
   }
 
   /** Returns the address of a request that its named shard cannot complete alone, or else null. */
-  public static @Nullable ShardAddress ifStale(ClusterState state, Request request) {
+  public static @Nullable ShardAddress ifStale(ClusterState state, OperationRequest request) {
     if (!state.layout().hasChanged() || isCurrent(state.layout(), request.header())) {
       return null;
     }
@@ -171,7 +171,7 @@ public record ShardAddress(int named, List<Part> parts) {
   }
 
   private static ShardAddress ofHistory(
-      ClusterState state, Keyspace keyspace, Request request, int id) {
+      ClusterState state, Keyspace keyspace, OperationRequest request, int id) {
     ShardAddress address = ofShard(state, id);
     ShardLayout layout = state.layout();
     if (!layout.isInitial(id)) {
@@ -192,7 +192,8 @@ public record ShardAddress(int named, List<Part> parts) {
     return address;
   }
 
-  private static ShardAddress ofKeys(ClusterState state, Keyspace keyspace, Request request) {
+  private static ShardAddress ofKeys(
+      ClusterState state, Keyspace keyspace, OperationRequest request) {
     ShardLayout layout = state.layout();
     OperationHeader header = request.header();
     List<ByteString> keys = Routing.keys(request.operation());
@@ -214,7 +215,7 @@ public record ShardAddress(int named, List<Part> parts) {
    * Rejects a batch that spans shards and cannot run as a transaction from the shard of its first
    * key.
    */
-  private static void checkBatch(ClusterState state, Keyspace keyspace, Request request) {
+  private static void checkBatch(ClusterState state, Keyspace keyspace, OperationRequest request) {
     String remedy;
     if (keyspace.hasHistory()) {
       remedy = "use a keyspace without history";

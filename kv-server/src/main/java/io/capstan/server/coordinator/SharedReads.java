@@ -65,7 +65,8 @@ final class SharedReads<K, V> {
     resources
         .timers()
         .add(
-            new Waiter<>(member.result(), context.request().deadlineNanos(), SharedReads::timeout));
+            new QueuedRequest<>(
+                member.result(), context.request().deadlineNanos(), SharedReads::timeout));
     state.sweep(resources.ticker().nanos());
     return member.result();
   }

@@ -16,7 +16,7 @@ final class SiblingsOperations {
   private final EventualReads plainReads;
   private final CrdtReads reads;
   private final CrdtWrites updates;
-  private final PartWrites parts;
+  private final LegacyPartWrites parts;
 
   SiblingsOperations(
       CrdtSnapshots snapshots,
@@ -28,10 +28,10 @@ final class SiblingsOperations {
     RequestAdditions requests = new RequestAdditions(plainWrites, snapshots, workers);
     this.reads = new CrdtReads(snapshots, skew);
     this.updates = new CrdtWrites(plainWrites, snapshots, requests);
-    this.parts = new PartWrites(plainWrites, updates, requests, snapshots);
+    this.parts = new LegacyPartWrites(plainWrites, updates, requests, snapshots);
   }
 
-  CompletionStage<Response> get(EventualContext context) {
+  CompletionStage<OperationResponse> get(EventualContext context) {
     ByteString key = context.request().operation().getGet().getKey();
     Optional<CrdtKey> crdt = CrdtKey.parse(key);
     if (crdt.isPresent()) {
@@ -41,12 +41,12 @@ final class SiblingsOperations {
     return plainReads.get(context);
   }
 
-  CompletionStage<Response> batchGet(EventualContext context) {
+  CompletionStage<OperationResponse> batchGet(EventualContext context) {
     context.request().operation().getBatchGet().getKeysList().forEach(key -> part(context, key));
     return plainReads.batchGet(context);
   }
 
-  CompletionStage<Response> write(EventualContext context) {
+  CompletionStage<OperationResponse> write(EventualContext context) {
     ByteString key = EventualWrites.key(context.request().operation());
     Optional<CrdtKey> crdt = CrdtKey.parse(key);
     return crdt.isPresent()

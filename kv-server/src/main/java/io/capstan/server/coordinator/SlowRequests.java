@@ -35,7 +35,7 @@ public final class SlowRequests {
   }
 
   /** Logs a completed request if it was slow. Both times must come from the same ticker. */
-  void note(Request request, Response response, long began, long ended) {
+  void note(OperationRequest request, OperationResponse response, long began, long ended) {
     if (ended - began < slowNanos || !tryAcquire(ended)) {
       return;
     }

@@ -49,7 +49,8 @@ public final class StrongOperations {
     this.ticker = ticker;
   }
 
-  CompletionStage<Response> execute(ClusterState state, Keyspace keyspace, Request request) {
+  CompletionStage<OperationResponse> execute(
+      ClusterState state, Keyspace keyspace, OperationRequest request) {
     Operation operation = request.operation();
     Part part = ShardAddress.of(state, keyspace, request).direct();
     request.span().note(RequestSpans.SHARD, part.shard().getId());
@@ -62,14 +63,14 @@ public final class StrongOperations {
   }
 
   /** Executes packed gets of the shard that their header names. See {@link Coordinator#getAll}. */
-  CompletionStage<PackedResponse> getAll(
-      ClusterState state, Keyspace keyspace, Request first, List<ByteString> keys) {
+  CompletionStage<PackedGetsResponse> getAll(
+      ClusterState state, Keyspace keyspace, OperationRequest first, List<ByteString> keys) {
     return reads.getAll(
         state, replica(state.shard(first.header().getShard())), keyspace, first, keys);
   }
 
-  private CompletionStage<Response> transact(
-      ClusterState state, Part part, Keyspace keyspace, Request request) {
+  private CompletionStage<OperationResponse> transact(
+      ClusterState state, Part part, Keyspace keyspace, OperationRequest request) {
     ShardReplica primary = replica(part.shard());
     Plan plan = TransactionRequests.plan(state, keyspace, part, request);
     Receipts receipts = new Receipts(state, self, request, primary);
@@ -88,8 +89,8 @@ public final class StrongOperations {
         .thenCombine(rows, receipts::snapshot);
   }
 
-  private CompletionStage<Response> write(
-      ClusterState state, Part part, Keyspace keyspace, Request request) {
+  private CompletionStage<OperationResponse> write(
+      ClusterState state, Part part, Keyspace keyspace, OperationRequest request) {
     if (request.header().hasSlices() || request.header().getRequestId().hasShard()) {
       state.require(Feature.RESHARDING);
     }
@@ -108,7 +109,7 @@ public final class StrongOperations {
                 request.deadlineNanos()))
         .thenCompose(
             written -> {
-              Response response = receipts.written(operation, part.slices(), written);
+              OperationResponse response = receipts.written(operation, part.slices(), written);
               return response.outcome().getHistoryWrite().hasTransaction()
                   ? reads
                       .history(replica, keyspaceIncarnation)

@@ -73,12 +73,12 @@ public final class StrongReads {
     this.clock = clock;
   }
 
-  CompletionStage<Response> read(
+  CompletionStage<OperationResponse> read(
       ClusterState state,
       ShardReplica replica,
       Part part,
       Keyspace keyspace,
-      Request request,
+      OperationRequest request,
       Ticker ticker) {
     Answer answer = new Answer(state, replica, part, keyspace, request);
     if (isBulk(request.operation())) {
@@ -92,11 +92,11 @@ public final class StrongReads {
   }
 
   /** Reads keys of one shard at one read point. {@code first} is the get of the first key. */
-  CompletionStage<PackedResponse> getAll(
+  CompletionStage<PackedGetsResponse> getAll(
       ClusterState state,
       ShardReplica replica,
       Keyspace keyspace,
-      Request first,
+      OperationRequest first,
       List<ByteString> keys) {
     Shard shard = state.shard(first.header().getShard());
     Answer answer =
@@ -115,7 +115,7 @@ public final class StrongReads {
                   results ->
                       answer.served.servedAllSince(before)
                           ? answer.packed(at, results)
-                          : PackedResponse.ALL_DEFERRED);
+                          : PackedGetsResponse.ALL_DEFERRED);
         });
   }
 
@@ -144,12 +144,12 @@ public final class StrongReads {
    * Adds the current row to the outcome of a failed compare-and-set, if requested. The row is read
    * after the comparison, so it is at least as new as the one that was compared.
    */
-  CompletionStage<Response> withPresent(
+  CompletionStage<OperationResponse> withPresent(
       ShardReplica replica,
       ServedSlices served,
       Operation operation,
       Receipts receipts,
-      Response response) {
+      OperationResponse response) {
     CompareAndSet compareAndSet = operation.getCompareAndSet();
     CompareAndSetResult result = response.outcome().getCompareAndSet();
     if (!compareAndSet.getWantPresent() || result.getApplied() || result.getVersion().isEmpty()) {
@@ -164,7 +164,7 @@ public final class StrongReads {
               || !served.servedSince(before, operation)) {
             return response;
           }
-          return new Response(
+          return new OperationResponse(
               receipts.upTo(response.header(), replica.log().visibleIndex()),
               Outcome.newBuilder()
                   .setCompareAndSet(result.toBuilder().setPresent(found(row)))
@@ -193,7 +193,7 @@ public final class StrongReads {
 
   /** Returns the log index that a SESSION read must reflect, or {@code READ_STRONG}. */
   private static long floor(
-      ClusterState state, ShardReplica replica, Keyspace keyspace, Request request) {
+      ClusterState state, ShardReplica replica, Keyspace keyspace, OperationRequest request) {
     OperationHeader header = request.header();
     boolean floorMatchesShard =
         header.hasShard() || Scans.isScan(request.operation()) || !keyspace.getHashTags();
@@ -207,7 +207,7 @@ public final class StrongReads {
     private final ShardReplica replica;
     private final ServedSlices served;
     private final int incarnation;
-    private final Request request;
+    private final OperationRequest request;
     private final long floor;
     private final Level given;
     private final Receipts receipts;
@@ -219,7 +219,11 @@ public final class StrongReads {
     private ByteString pageEnd = ByteString.EMPTY;
 
     Answer(
-        ClusterState state, ShardReplica replica, Part part, Keyspace keyspace, Request request) {
+        ClusterState state,
+        ShardReplica replica,
+        Part part,
+        Keyspace keyspace,
+        OperationRequest request) {
       this.served = new ServedSlices(state.layout(), keyspace, part, replica.rows());
       this.replica = replica;
       this.incarnation = keyspace.getIncarnation();
@@ -246,7 +250,7 @@ public final class StrongReads {
       return reportsBound ? readPointWithBound() : readPoint();
     }
 
-    CompletionStage<Response> unlessLate(ReadPoint point, Ticker ticker) {
+    CompletionStage<OperationResponse> unlessLate(ReadPoint point, Ticker ticker) {
       if (request.deadlineNanos() - ticker.nanos() <= 0) {
         throw CapstanException.of(
             Failure.OVERLOADED,
@@ -270,19 +274,19 @@ public final class StrongReads {
     }
 
     /** Returns the response to packed gets, all of whose rows must have been read. */
-    PackedResponse packed(ReadPoint point, List<@Nullable GetResult> results) {
-      return PackedResponse.of(
+    PackedGetsResponse packed(ReadPoint point, List<@Nullable GetResult> results) {
+      return PackedGetsResponse.of(
           answer(point, ByteString.EMPTY, Outcome.newBuilder()).header(), results);
     }
 
-    CompletionStage<Response> at(ReadPoint point) {
-      Response response = readIfNoIntents(point);
+    CompletionStage<OperationResponse> at(ReadPoint point) {
+      OperationResponse response = readIfNoIntents(point);
       return response != null
           ? afterExpiry(response)
           : readPastIntents(point).thenCompose(this::afterExpiry);
     }
 
-    private CompletionStage<Response> afterExpiry(Response response) {
+    private CompletionStage<OperationResponse> afterExpiry(OperationResponse response) {
       return sawExpiredRow
           ? replica
               .log()
@@ -292,17 +296,17 @@ public final class StrongReads {
     }
 
     /** Returns null if the shard has an intent that might affect the read. */
-    private @Nullable Response readIfNoIntents(ReadPoint point) {
+    private @Nullable OperationResponse readIfNoIntents(ReadPoint point) {
       if (request.operation().hasHistoryRead()) {
         return read(point);
       }
       long stamp = locks.stamp();
-      Response response = locks.isFreeSince(stamp) ? read(point) : null;
+      OperationResponse response = locks.isFreeSince(stamp) ? read(point) : null;
       return locks.isFreeSince(stamp) ? response : null;
     }
 
     /** Reads once the intents that the level must observe are resolved (protocols.md R23). */
-    private CompletionStage<Response> readPastIntents(ReadPoint point) {
+    private CompletionStage<OperationResponse> readPastIntents(ReadPoint point) {
       mayHaveWaited = true;
       if (Scans.isScan(request.operation()) && locks.blocks(claim())) {
         // A trial read finds the end of the page, so that locks beyond it do not matter.
@@ -343,7 +347,7 @@ public final class StrongReads {
           : Claim.reading(incarnation, Routing.keys(read));
     }
 
-    CompletionStage<Response> changes(ReadPoint point, Ticker ticker) {
+    CompletionStage<OperationResponse> changes(ReadPoint point, Ticker ticker) {
       return history(replica, incarnation)
           .changes(request.operation().getReadChanges(), request.deadlineNanos(), ticker)
           .thenApply(this::withinMaxBytes)
@@ -362,11 +366,11 @@ public final class StrongReads {
           : page;
     }
 
-    private Response read(ReadPoint point) {
+    private OperationResponse read(ReadPoint point) {
       return served.read(request.operation(), () -> readRows(point));
     }
 
-    private Response readRows(ReadPoint point) {
+    private OperationResponse readRows(ReadPoint point) {
       ByteString version = ByteString.EMPTY;
       Outcome.Builder outcome = Outcome.newBuilder();
       switch (request.operation().getKindCase()) {
@@ -393,7 +397,7 @@ public final class StrongReads {
       return answer(point, version, outcome);
     }
 
-    private Response answer(ReadPoint point, ByteString version, Outcome.Builder outcome) {
+    private OperationResponse answer(ReadPoint point, ByteString version, Outcome.Builder outcome) {
       long seen = Math.max(point.index(), replica.log().visibleIndex());
       return receipts.read(point, given, seen, version, outcome.build());
     }

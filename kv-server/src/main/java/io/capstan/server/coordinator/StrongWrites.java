@@ -39,7 +39,7 @@ final class StrongWrites {
   private StrongWrites() {}
 
   /** Returns the command for the log of the shard to which a write was routed. */
-  static Command command(Keyspace keyspace, Part part, Request write) {
+  static Command command(Keyspace keyspace, Part part, OperationRequest write) {
     RequestId id = write.header().getRequestId();
     Command.Builder plain =
         command(write.operation(), id, keyspace.getIncarnation()).toBuilder()

@@ -98,7 +98,7 @@ public final class TransactionRequests {
   /**
    * Divides a validated request among the current shards. {@code first} is the header's keyspace.
    */
-  static Plan plan(ClusterState state, Keyspace first, Part primary, Request request) {
+  static Plan plan(ClusterState state, Keyspace first, Part primary, OperationRequest request) {
     Operation operation = request.operation();
     List<Write> writes = logSteps(operation);
     SortedMap<Integer, List<TransactionStep>> parts = new TreeMap<>();

@@ -2,7 +2,7 @@ package io.capstan.server.coordinator;
 
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.server.core.transaction.Plan;
-import io.capstan.server.strong.request.Written;
+import io.capstan.server.strong.request.CommandResult;
 import java.util.concurrent.CompletionStage;
 
 /** The executor of transactions whose primary has a replica on this node. Thread-safe. */
@@ -10,7 +10,7 @@ public interface TransactionRunner {
   /**
    * Commits a transaction with writes. Failures have the same meaning as for a write to the log.
    */
-  CompletionStage<Written> commit(Plan plan, ShardReplica primary, long deadlineNanos);
+  CompletionStage<CommandResult> commit(Plan plan, ShardReplica primary, long deadlineNanos);
 
   /** Evaluates a transaction without writes at one point in time. */
   CompletionStage<WriteOutcome> read(Plan plan, ShardReplica primary, long deadlineNanos);

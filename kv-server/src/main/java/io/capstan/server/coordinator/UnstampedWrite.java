@@ -29,16 +29,16 @@ import java.util.function.Function;
 record UnstampedWrite(
     ClusterState state,
     Keyspace keyspace,
-    Request request,
+    OperationRequest request,
     WriteStamps stamps,
-    Function<Request, CompletionStage<Response>> executor) {
+    Function<OperationRequest, CompletionStage<OperationResponse>> executor) {
 
-  static boolean matches(Request request) {
+  static boolean matches(OperationRequest request) {
     return (request.operation().hasPut() || request.operation().hasDelete())
         && request.header().getStamp().isEmpty();
   }
 
-  CompletionStage<Response> execute() {
+  CompletionStage<OperationResponse> execute() {
     SessionToken session = state.session(request.header().getSession());
     if (IdempotencyKeys.isKeyed(request)) {
       return writeKeyed(IdempotencyKeys.stamp(keyspace, request), session);
@@ -48,12 +48,12 @@ record UnstampedWrite(
         : writeAfter(session.latestStamp());
   }
 
-  private CompletionStage<Response> writeAfter(Optional<Stamp> predecessor) {
+  private CompletionStage<OperationResponse> writeAfter(Optional<Stamp> predecessor) {
     return write(predecessor.map(stamps::after).orElseGet(() -> stamps.of(ByteString.EMPTY)));
   }
 
   /** Writes with a stamp that cannot be raised, because every retry must have the same one. */
-  private CompletionStage<Response> writeKeyed(Stamp stamp, SessionToken session) {
+  private CompletionStage<OperationResponse> writeKeyed(Stamp stamp, SessionToken session) {
     checkClock(stamp);
     Optional<Stamp> seen =
         session.exact(
@@ -122,7 +122,7 @@ record UnstampedWrite(
         .thenApply(read -> state.session(read.header().getSession()).latestStamp());
   }
 
-  private CompletionStage<Response> write(Stamp stamp) {
+  private CompletionStage<OperationResponse> write(Stamp stamp) {
     var header =
         request.header().toBuilder()
             .setStamp(EventualContext.bytes(stamp))

@@ -27,7 +27,7 @@ public record Evaluation(WriteOutcome outcome, List<Intent.Lock> locks) {
     List<Intent.Lock> locks = new ArrayList<>(steps.size());
     for (TransactionStep step : steps) {
       Row current = Transition.readsCurrent(step.getWrite()) ? rows.apply(step) : null;
-      Applied applied = Transition.apply(step.getWrite(), current, Steps.UNDECIDED, nowMillis);
+      AppliedWrite applied = Transition.apply(step.getWrite(), current, Steps.UNDECIDED, nowMillis);
       if (!applied.outcome().getApplied()) {
         return failed(step, applied.outcome());
       }

@@ -70,12 +70,12 @@ final class Histories {
     return heads.values().stream().mapToLong(HistoryHead::getRevision).max().orElse(0);
   }
 
-  void raiseRevision(int keyspace, long floor, Rows rows) {
+  void raiseRevision(int keyspace, long floor, MutableRows rows) {
     history(keyspace, rows).raiseRevision(floor);
   }
 
   /** Begins an entry at the given lease time ({@link ShardTime}) and runs any due maintenance. */
-  void begin(long leaseTimeMillis, long index, Rows rows) {
+  void begin(long leaseTimeMillis, long index, MutableRows rows) {
     timeMillis = leaseTimeMillis;
     budget = new Budget();
     heads.forEach(
@@ -108,7 +108,7 @@ final class Histories {
 
   /** Applies one command. A range delete removes at most {@code rangeRowsMax} rows. */
   WriteOutcome apply(
-      HistoryCommand command, int keyspace, LogVersion at, int rangeRowsMax, Rows rows) {
+      HistoryCommand command, int keyspace, LogVersion at, int rangeRowsMax, MutableRows rows) {
     History history = history(keyspace, rows);
     if (history.mustPostpone(command)) {
       return Outcomes.refused(
@@ -121,7 +121,7 @@ final class Histories {
       case WRITE -> {
         Write write = command.getWrite();
         Row current = Transition.readsCurrent(write) ? rows.get(keyspace, write.getKey()) : null;
-        Applied applied = Transition.apply(write, current, at, timeMillis);
+        AppliedWrite applied = Transition.apply(write, current, at, timeMillis);
         history.apply(writes(List.of(write), Map.of(write.getKey(), applied.effect())), latest);
         yield applied.outcome();
       }
@@ -194,13 +194,13 @@ final class Histories {
     return keys.build();
   }
 
-  private History history(int keyspace, Rows rows) {
+  private History history(int keyspace, MutableRows rows) {
     return open.computeIfAbsent(
         keyspace,
         unused -> new History(rows.history(keyspace), heads.get(keyspace), timeMillis, budget));
   }
 
-  private static History.LatestValues latest(int keyspace, LogVersion at, Rows rows) {
+  private static History.LatestValues latest(int keyspace, LogVersion at, MutableRows rows) {
     return (key, value) ->
         rows.change(
             keyspace, key, value == null ? Effect.REMOVE : new Effect.Store(Row.of(at, value)));

@@ -74,7 +74,7 @@ public final class IdempotencyTable {
   WriteOutcome once(
       Command command,
       long nowMillis,
-      Rows rows,
+      MutableRows rows,
       Set<Integer> dropped,
       Supplier<WriteOutcome> write) {
     Idempotency key = command.getIdempotency();
@@ -114,7 +114,8 @@ public final class IdempotencyTable {
   }
 
   /** Adds a record from another shard, unless its id is in use here. */
-  void merge(int keyspace, ByteString id, IdempotencyRecord record, long nowMillis, Rows rows) {
+  void merge(
+      int keyspace, ByteString id, IdempotencyRecord record, long nowMillis, MutableRows rows) {
     Records.Writable records = rows.idempotency(keyspace);
     if (records.get(OUTCOMES.concat(id), IdempotencyRecord.parser()) == null) {
       store(keyspace, id, record, nowMillis + RETENTION_MILLIS, records);
@@ -148,7 +149,7 @@ public final class IdempotencyTable {
   }
 
   /** Deletes up to {@code max} expired records, ordered by keyspace and then by expiry. */
-  void expire(long nowMillis, int max, Rows rows) {
+  void expire(long nowMillis, int max, MutableRows rows) {
     if (dueMillis() > nowMillis) {
       return;
     }
@@ -159,7 +160,7 @@ public final class IdempotencyTable {
   }
 
   /** Deletes up to {@code max} expired records of one keyspace, and returns their number. */
-  private int expireKeyspace(int keyspace, long nowMillis, int max, Rows rows) {
+  private int expireKeyspace(int keyspace, long nowMillis, int max, MutableRows rows) {
     long earliest = earliestExpiries.getOrDefault(keyspace, Long.MAX_VALUE);
     if (earliest > nowMillis || max == 0) {
       return 0;

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The effects of migration steps on a shard's data: storing chunks, and deleting slices. */
 record MigratedRows(
-    Rows rows,
+    MutableRows rows,
     ShardSessions sessions,
     IdempotencyTable idempotency,
     Set<Integer> dropped,

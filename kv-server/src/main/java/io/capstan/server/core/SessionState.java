@@ -74,21 +74,25 @@ public final class SessionState {
    * @param firstIncompleteSeen the window start in the request, which is outdated in a delayed
    *     duplicate
    */
-  public Admission admit(long sequence, long firstIncompleteSeen) {
+  public DeduplicationResult admit(long sequence, long firstIncompleteSeen) {
     forgetBelow(firstIncompleteSeen);
     if (sequence < firstIncomplete) {
-      return new Admission.Refused(
+      return new DeduplicationResult.Refused(
           Failure.DUPLICATE_EXPIRED,
           "sequence " + sequence + " is below the session's first incomplete " + firstIncomplete);
     }
     if (sequence - firstIncomplete >= Limits.SESSION_WINDOW) {
-      return new Admission.Refused(Failure.SEQUENCE_TOO_FAR, tooFar(sequence));
+      return new DeduplicationResult.Refused(Failure.SEQUENCE_TOO_FAR, tooFar(sequence));
     }
     Remembered first = remembered.get(sequence);
-    return first == null ? Admission.FRESH : new Admission.Duplicate(first.getOutcome());
+    return first == null
+        ? DeduplicationResult.FRESH
+        : new DeduplicationResult.Duplicate(first.getOutcome());
   }
 
-  /** Records the outcome of a request that was just admitted as {@link Admission.Fresh}. */
+  /**
+   * Records the outcome of a request that was just admitted as {@link DeduplicationResult.Fresh}.
+   */
   public void remember(long sequence, WriteOutcome outcome) {
     if (sequence < firstIncomplete || sequence - firstIncomplete >= Limits.SESSION_WINDOW) {
       throw new IllegalStateException(

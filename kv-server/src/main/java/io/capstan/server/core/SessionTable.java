@@ -102,16 +102,16 @@ public final class SessionTable {
   }
 
   /** Looks up a user's request and updates its session's time of last use. */
-  public Admission admit(
+  public DeduplicationResult admit(
       long session, String user, long sequence, long firstIncomplete, long shardTimeMillis) {
     SessionState state = sessions.get(session);
     if (state != null && !state.isFor(user)) {
-      return new Admission.Refused(
+      return new DeduplicationResult.Refused(
           Failure.PERMISSION_DENIED,
           "session " + Long.toUnsignedString(session) + " belongs to another user");
     }
     if (state == null) {
-      return new Admission.Refused(
+      return new DeduplicationResult.Refused(
           Failure.SESSION_EXPIRED,
           "the shard has no session " + Long.toUnsignedString(session) + "; open a new one");
     }
@@ -119,7 +119,9 @@ public final class SessionTable {
     return state.admit(sequence, firstIncomplete);
   }
 
-  /** Records the outcome of a request that was just admitted as {@link Admission.Fresh}. */
+  /**
+   * Records the outcome of a request that was just admitted as {@link DeduplicationResult.Fresh}.
+   */
   public void remember(long session, long sequence, WriteOutcome outcome) {
     SessionState state = find(session);
     if (state == null) {

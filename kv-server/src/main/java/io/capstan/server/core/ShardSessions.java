@@ -63,14 +63,14 @@ final class ShardSessions {
   WriteOutcome once(Command command, long nowMillis, Supplier<WriteOutcome> effect) {
     SessionTable table = command.hasSessionShard() ? table(SessionKey.of(command)) : own;
     long id = command.getSession();
-    Admission admission =
+    DeduplicationResult admission =
         table.admit(
             id, command.getUser(), command.getSequence(), command.getFirstIncomplete(), nowMillis);
-    if (admission instanceof Admission.Refused refused) {
+    if (admission instanceof DeduplicationResult.Refused refused) {
       return Outcomes.refused(refused.failure(), refused.message());
     }
     SessionState session = Objects.requireNonNull(table.find(id));
-    if (admission instanceof Admission.Duplicate duplicate) {
+    if (admission instanceof DeduplicationResult.Duplicate duplicate) {
       // A fence says nothing about slices in which the write may have been applied and forgotten.
       return Outcomes.isFence(duplicate.outcome()) && !session.covers(command)
           ? INCOMPLETE

@@ -174,7 +174,7 @@ public final class ShardState {
    * @return one outcome per command, in order; the outcome of opening a session has the id in its
    *     number field
    */
-  public List<WriteOutcome> apply(ShardEntry entry, long index, Rows rows) {
+  public List<WriteOutcome> apply(ShardEntry entry, long index, MutableRows rows) {
     if (entry.getCommandsCount() > SessionTable.ENTRY_COMMANDS_MAX) {
       throw new UnknownCommandException(
           "%d commands in entry %d, limit ENTRY_COMMANDS_MAX = %d"
@@ -219,7 +219,7 @@ public final class ShardState {
     return (int) Math.max(1, RANGE_ROWS_MAX / Math.max(1, ranges));
   }
 
-  private WriteOutcome apply(Command command, LogVersion at, ShardEntry entry, Rows rows) {
+  private WriteOutcome apply(Command command, LogVersion at, ShardEntry entry, MutableRows rows) {
     if (ownership != null && !Footprint.isWithin(Footprint.of(command), ownership.getServed())) {
       return Outcomes.MIGRATING;
     }
@@ -247,7 +247,7 @@ public final class ShardState {
     };
   }
 
-  private TransactionTable.At context(LogVersion at, Rows rows) {
+  private TransactionTable.At context(LogVersion at, MutableRows rows) {
     return new TransactionTable.At(
         entryIndex,
         at,
@@ -268,7 +268,7 @@ public final class ShardState {
     return retires ? transactions.hasCommitRecords() : transactions.blocks(command);
   }
 
-  private WriteOutcome migrate(MigrationStep step, LogVersion at, Rows rows) {
+  private WriteOutcome migrate(MigrationStep step, LogVersion at, MutableRows rows) {
     OwnershipRecord before = ownership == null ? Ownership.initial(step.getInitial()) : ownership;
     OwnershipRecord after = Ownership.apply(before, step);
     if (after == null) {
@@ -296,7 +296,7 @@ public final class ShardState {
     return WriteOutcome.newBuilder().setApplied(true).setNumber(session).build();
   }
 
-  private WriteOutcome raiseVersions(RaiseVersions raise, LogVersion at, Rows rows) {
+  private WriteOutcome raiseVersions(RaiseVersions raise, LogVersion at, MutableRows rows) {
     versionOffset += Math.max(0, raise.getFloor() - at.index());
     for (int keyspace : raise.getHistoriesList()) {
       if (!droppedKeyspaces.contains(keyspace)) {
@@ -306,7 +306,7 @@ public final class ShardState {
     return Outcomes.DONE;
   }
 
-  private WriteOutcome dropKeyspace(int incarnation, Rows rows) {
+  private WriteOutcome dropKeyspace(int incarnation, MutableRows rows) {
     boolean existed = droppedKeyspaces.add(incarnation);
     if (existed) {
       rows.drop(incarnation);
@@ -316,7 +316,7 @@ public final class ShardState {
     return WriteOutcome.newBuilder().setApplied(true).setExisted(existed).build();
   }
 
-  private WriteOutcome deduplicatedWrite(Command command, LogVersion at, Rows rows) {
+  private WriteOutcome deduplicatedWrite(Command command, LogVersion at, MutableRows rows) {
     if (command.getSession() != 0) {
       return sessions.once(command, time.millis(), () -> write(command, at, rows));
     }
@@ -327,7 +327,7 @@ public final class ShardState {
         : write(command, at, rows);
   }
 
-  private WriteOutcome write(Command command, LogVersion at, Rows rows) {
+  private WriteOutcome write(Command command, LogVersion at, MutableRows rows) {
     int keyspace = command.getKeyspaceIncarnation();
     if (droppedKeyspaces.contains(keyspace)) {
       return Outcomes.dropped(keyspace);
@@ -349,16 +349,16 @@ public final class ShardState {
         : writeOne(command.getWrite(), keyspace, at, rows);
   }
 
-  private WriteOutcome writeOne(Write write, int keyspace, LogVersion at, Rows rows) {
+  private WriteOutcome writeOne(Write write, int keyspace, LogVersion at, MutableRows rows) {
     Row current = Transition.readsCurrent(write) ? rows.get(keyspace, write.getKey()) : null;
-    Applied applied = Transition.apply(write, current, at, time.millis());
+    AppliedWrite applied = Transition.apply(write, current, at, time.millis());
     rows.change(keyspace, write.getKey(), applied.effect());
     return applied.outcome();
   }
 
-  private WriteOutcome deleteRange(Command command, Rows rows) {
+  private WriteOutcome deleteRange(Command command, MutableRows rows) {
     SliceRange slices = command.hasSlices() ? command.getSlices() : SliceRanges.ALL;
-    Rows.Removed removed =
+    MutableRows.Removed removed =
         rows.removeRange(
             command.getKeyspaceIncarnation(),
             command.getDeleteRange(),
@@ -370,7 +370,7 @@ public final class ShardState {
     return (format2 && command.hasSlices() ? outcome.setSlices(slices) : outcome).build();
   }
 
-  private WriteOutcome writeBatch(Command command, LogVersion at, Rows rows) {
+  private WriteOutcome writeBatch(Command command, LogVersion at, MutableRows rows) {
 
     int keyspace = command.getKeyspaceIncarnation();
     BatchApplied applied =

@@ -48,7 +48,7 @@ public final class TransactionTable {
       long index,
       LogVersion version,
       long nowMillis,
-      Rows rows,
+      MutableRows rows,
       Set<Integer> dropped,
       Consumer<LogVersion> raiseVersions) {
     WriteOutcome.Builder withVersion(WriteOutcome outcome) {

@@ -38,7 +38,7 @@ public final class Transition {
    * @param version the version of the new row, unique among all writes of this key
    * @param shardTimeMillis the time from which the row's TTL is counted
    */
-  public static Applied apply(
+  public static AppliedWrite apply(
       Write write, @Nullable Row current, LogVersion version, long shardTimeMillis) {
     Row live = current != null && current.isLiveAt(shardTimeMillis) ? current : null;
     long expiryMillis =
@@ -80,7 +80,7 @@ public final class Transition {
     WriteOutcome.Builder outcome = WriteOutcome.newBuilder().setApplied(true);
     for (Write write : batch.getWritesList()) {
       Row current = readsCurrent(write) ? rowAfter(effects, write.getKey(), read) : null;
-      Applied applied = apply(write, current, version, shardTimeMillis);
+      AppliedWrite applied = apply(write, current, version, shardTimeMillis);
       if (Outcomes.isRefusal(applied.outcome())) {
         return undoneByRefusal(applied.outcome(), outcome.getPartsCount(), batch);
       }
@@ -104,33 +104,33 @@ public final class Transition {
     return beyond ? Long.MAX_VALUE : shardTimeMillis + ttlMillis;
   }
 
-  private static Applied stored(ByteString payload, long expiryMillis, LogVersion version) {
+  private static AppliedWrite stored(ByteString payload, long expiryMillis, LogVersion version) {
     Row row = new Row(0, expiryMillis, version, payload);
-    return new Applied(done(version).build(), new Effect.Store(row));
+    return new AppliedWrite(done(version).build(), new Effect.Store(row));
   }
 
-  private static Applied delete(@Nullable Row current, LogVersion version) {
+  private static AppliedWrite delete(@Nullable Row current, LogVersion version) {
     boolean existed = current != null;
     WriteOutcome outcome = done(version).setExisted(existed).build();
-    return new Applied(outcome, existed ? Effect.REMOVE : Effect.NONE);
+    return new AppliedWrite(outcome, existed ? Effect.REMOVE : Effect.NONE);
   }
 
-  private static Applied compareAndSet(
+  private static AppliedWrite compareAndSet(
       CompareAndSet change, long expiryMillis, @Nullable Row current, LogVersion version) {
     if (!holds(change, current)) {
       return unchanged(false, current);
     }
     return switch (change.getUpdateCase()) {
       case VALUE -> stored(change.getValue(), expiryMillis, version);
-      case DELETE -> new Applied(Outcomes.DONE, current == null ? Effect.NONE : Effect.REMOVE);
+      case DELETE -> new AppliedWrite(Outcomes.DONE, current == null ? Effect.NONE : Effect.REMOVE);
       case UPDATE_NOT_SET ->
           throw new UnknownCommandException("unknown kind of compare-and-set update");
     };
   }
 
-  private static Applied unchanged(boolean holds, @Nullable Row current) {
+  private static AppliedWrite unchanged(boolean holds, @Nullable Row current) {
     ByteString version = current == null ? ByteString.EMPTY : bytes(current);
-    return new Applied(
+    return new AppliedWrite(
         WriteOutcome.newBuilder().setApplied(holds).setVersion(version).build(), Effect.NONE);
   }
 
@@ -146,7 +146,7 @@ public final class Transition {
   }
 
   /** Applies an increment. An existing row keeps its expiry; a new one gets the given one. */
-  private static Applied increment(
+  private static AppliedWrite increment(
       long delta, long firstExpiryMillis, @Nullable Row current, LogVersion version) {
     OptionalLong before =
         current == null ? OptionalLong.of(0) : DecimalNumber.parse(current.payload());
@@ -165,19 +165,19 @@ public final class Transition {
     }
     long expiryMillis = current == null ? firstExpiryMillis : current.expiryMillis();
     Row sum = new Row(0, expiryMillis, version, DecimalNumber.format(after));
-    return new Applied(done(version).setNumber(after).build(), new Effect.Store(sum));
+    return new AppliedWrite(done(version).setNumber(after).build(), new Effect.Store(sum));
   }
 
-  private static Applied touch(long expiryMillis, @Nullable Row current, LogVersion version) {
+  private static AppliedWrite touch(long expiryMillis, @Nullable Row current, LogVersion version) {
     if (current == null) {
-      return new Applied(Outcomes.DONE, Effect.NONE);
+      return new AppliedWrite(Outcomes.DONE, Effect.NONE);
     }
-    Applied stored = stored(current.payload(), expiryMillis, version);
-    return new Applied(stored.outcome().toBuilder().setExisted(true).build(), stored.effect());
+    AppliedWrite stored = stored(current.payload(), expiryMillis, version);
+    return new AppliedWrite(stored.outcome().toBuilder().setExisted(true).build(), stored.effect());
   }
 
   /** Adds the previous value to the outcome, or rejects the change if that value is too large. */
-  private static Applied withOldValue(@Nullable Row before, Applied change) {
+  private static AppliedWrite withOldValue(@Nullable Row before, AppliedWrite change) {
     if (before == null) {
       return change;
     }
@@ -192,7 +192,7 @@ public final class Transition {
               + "; get it, then write with a compare-and-set");
     }
     WriteOutcome outcome = change.outcome().toBuilder().setExisted(true).setOldValue(value).build();
-    return new Applied(outcome, change.effect());
+    return new AppliedWrite(outcome, change.effect());
   }
 
   /** Returns true if the sum's sign differs from that of both operands (Hacker's Delight, 2-13). */
@@ -233,8 +233,8 @@ public final class Transition {
     return new BatchApplied(outcome.addParts(mismatch).build(), Map.of());
   }
 
-  private static Applied refused(Failure failure, String message) {
-    return new Applied(Outcomes.refused(failure, message), Effect.NONE);
+  private static AppliedWrite refused(Failure failure, String message) {
+    return new AppliedWrite(Outcomes.refused(failure, message), Effect.NONE);
   }
 
   private static WriteOutcome.Builder done(LogVersion version) {

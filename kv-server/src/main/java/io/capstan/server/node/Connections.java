@@ -14,7 +14,7 @@ import io.capstan.server.security.Authenticator;
 import io.capstan.server.security.CallerInterceptor;
 import io.capstan.server.security.InboundHandshakes;
 import io.capstan.server.security.NodeCertificates;
-import io.capstan.server.security.OpenConnections;
+import io.capstan.server.security.RevocableConnections;
 import io.capstan.server.strong.raft.transport.RaftTransport;
 import io.capstan.server.transport.NettyServers;
 import io.capstan.server.transport.ServerFactory;
@@ -47,7 +47,7 @@ final class Connections {
   private final Optional<Tls> tls;
   private final GrpcMemory memory = GrpcMemory.ofThisProcess();
 
-  private record Tls(NodeCertificates certificates, OpenConnections open) {
+  private record Tls(NodeCertificates certificates, RevocableConnections open) {
     X509ExtendedKeyManager identity() {
       return certificates.store().identity().orElseThrow();
     }
@@ -97,7 +97,8 @@ final class Connections {
     // TLS validates dates by the system clock, even if a test skews the node's clock.
     var certificates = new NodeCertificates(config, hasData, Clocks.system());
     return new Connections(
-        security, Optional.of(new Tls(certificates, new OpenConnections(certificates.store()))));
+        security,
+        Optional.of(new Tls(certificates, new RevocableConnections(certificates.store()))));
   }
 
   /** Keeps Netty from resuming a session, which would skip the revocation check of the peer. */

@@ -2,7 +2,7 @@ package io.capstan.server.node;
 
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.metadata.MetadataGroup;
-import io.capstan.server.coordinator.Response;
+import io.capstan.server.coordinator.OperationResponse;
 import io.capstan.server.frontend.etcd.NodeHealth;
 import io.capstan.server.frontend.grpc.AdminService;
 import io.capstan.server.frontend.http.HttpServer;
@@ -57,7 +57,7 @@ public interface EtcdProvider {
   /** The signature of {@link io.capstan.server.coordinator.gateway.Gateway#execute}. */
   @FunctionalInterface
   interface Operations {
-    CompletionStage<Response> execute(
+    CompletionStage<OperationResponse> execute(
         Caller caller, OperationHeader header, Operation operation, Duration timeout);
   }
 

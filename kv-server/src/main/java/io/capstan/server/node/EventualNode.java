@@ -10,10 +10,10 @@ import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.placement.SliceMoves;
 import io.capstan.server.cluster.placement.SliceTransfers;
+import io.capstan.server.coordinator.OperationRequest;
+import io.capstan.server.coordinator.OperationResponse;
+import io.capstan.server.coordinator.PackedGetsResponse;
 import io.capstan.server.coordinator.PackedPutsResponse;
-import io.capstan.server.coordinator.PackedResponse;
-import io.capstan.server.coordinator.Request;
-import io.capstan.server.coordinator.Response;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.remote.ReplicaRequests;
 import io.capstan.server.eventual.replica.ClosedStamps;
@@ -144,8 +144,8 @@ public final class EventualNode {
   }
 
   /** Executes a client request. The stage never fails: errors are returned in the response. */
-  public CompletionStage<Response> execute(Request request) {
-    CompletionStage<Response> response;
+  public CompletionStage<OperationResponse> execute(OperationRequest request) {
+    CompletionStage<OperationResponse> response;
     try {
       ClusterState state = view.get();
       OperationHeader header = request.header();
@@ -155,11 +155,11 @@ public final class EventualNode {
       response = CompletableFuture.failedFuture(refusal);
     }
     return response.exceptionally(
-        failure -> Response.refused(CapstanException.from(failure).error()));
+        failure -> OperationResponse.refused(CapstanException.from(failure).error()));
   }
 
   /** Executes a plain get as a pack of one. Any error defers the get to {@link #execute}. */
-  public CompletionStage<PackedResponse> getPacked(Request get) {
+  public CompletionStage<PackedGetsResponse> getPacked(OperationRequest get) {
     return CompletableFuture.completedFuture(view.get())
         .thenCompose(
             state -> {
@@ -170,11 +170,11 @@ public final class EventualNode {
                   .operations()
                   .getAll(state, keyspace, get, List.of(get.operation().getGet().getKey()));
             })
-        .exceptionally(failure -> PackedResponse.ALL_DEFERRED);
+        .exceptionally(failure -> PackedGetsResponse.ALL_DEFERRED);
   }
 
   /** Executes packed puts, of which {@code first} is the first. A rejection defers them. */
-  public CompletionStage<PackedPutsResponse> putPacked(Request first, PackedPuts puts) {
+  public CompletionStage<PackedPutsResponse> putPacked(OperationRequest first, PackedPuts puts) {
     try {
       ClusterState state = view.get();
       OperationHeader header = first.header();

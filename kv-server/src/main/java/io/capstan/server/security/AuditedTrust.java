@@ -17,9 +17,9 @@ import javax.net.ssl.X509ExtendedTrustManager;
  */
 public final class AuditedTrust extends X509ExtendedTrustManager {
   private final X509ExtendedTrustManager trust;
-  private final OpenConnections open;
+  private final RevocableConnections open;
 
-  public AuditedTrust(X509ExtendedTrustManager trust, OpenConnections open) {
+  public AuditedTrust(X509ExtendedTrustManager trust, RevocableConnections open) {
     this.open = open;
     this.trust = trust;
   }

@@ -29,13 +29,13 @@ public final class InboundHandshakes implements Consumer<Channel> {
   private static final int LINES_PER_WINDOW = 10;
   private static final int LINE_MAX = 500;
 
-  private final Optional<OpenConnections> open;
+  private final Optional<RevocableConnections> open;
   private final Ticker ticker;
   private final Set<String> logged = new HashSet<>();
   private long windowStartNanos;
 
   /** Creates an observer. {@code open} is empty if the node does not use TLS. */
-  public InboundHandshakes(Optional<OpenConnections> open, Ticker ticker) {
+  public InboundHandshakes(Optional<RevocableConnections> open, Ticker ticker) {
     this.open = open;
     this.ticker = ticker;
     this.windowStartNanos = ticker.nanos();

@@ -1,6 +1,6 @@
 package io.capstan.server.storage;
 
-import static io.capstan.server.storage.Garbage.KEY_ORDER;
+import static io.capstan.server.storage.GarbageEstimate.KEY_ORDER;
 
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
@@ -53,14 +53,15 @@ final class CompactionPlan {
    *
    * @param garbage the ledger's entries in key order
    */
-  static List<Span> select(List<Garbage> garbage, List<Table> tables, boolean isDiskFull) {
-    long bytes = garbage.stream().mapToLong(Garbage::bytes).sum();
+  static List<Span> select(List<GarbageEstimate> garbage, List<Table> tables, boolean isDiskFull) {
+    long bytes = garbage.stream().mapToLong(GarbageEstimate::bytes).sum();
     return bytes < GARBAGE_BYTES_MIN ? List.of() : best(garbage, tables, isDiskFull).spans();
   }
 
   /** Chooses between one span for all entries and the best choices for each half of them. */
-  private static Choice best(List<Garbage> garbage, List<Table> tables, boolean isDiskFull) {
-    ByteString to = garbage.stream().map(Garbage::to).max(KEY_ORDER).orElseThrow();
+  private static Choice best(
+      List<GarbageEstimate> garbage, List<Table> tables, boolean isDiskFull) {
+    ByteString to = garbage.stream().map(GarbageEstimate::to).max(KEY_ORDER).orElseThrow();
     Span span = new Span(garbage.get(0).from(), to);
     List<Table> rewritten = span.overlapping(tables);
     long allowance =
@@ -76,7 +77,7 @@ final class CompactionPlan {
     return gain > halves.gain() ? new Choice(List.of(span), gain) : halves;
   }
 
-  private static int allowance(Garbage garbage, boolean isDiskFull) {
+  private static int allowance(GarbageEstimate garbage, boolean isDiskFull) {
     if (isDiskFull) {
       return ALLOWANCE_DISK_FULL;
     }

@@ -16,8 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The {@link Garbage} of a store, per keyspace and shard. RocksDB's own statistics cannot replace
- * this ledger, because they do not distinguish a put that shrinks a row from one that adds a row.
+ * The {@link GarbageEstimate} of a store, per keyspace and shard. RocksDB's own statistics cannot
+ * replace this ledger, because they do not distinguish a put that shrinks a row from one that adds
+ * a row.
  *
  * <p>The ledger is advisory. It is saved without syncing, and losing it only leaves the garbage to
  * RocksDB's automatic compaction. Thread-safe.
@@ -27,9 +28,10 @@ final class GarbageLedger {
   private static final String FILE = "GARBAGE";
 
   private final Path file;
-  private final NavigableMap<ByteString, Garbage> entries = new TreeMap<>(Garbage.KEY_ORDER);
+  private final NavigableMap<ByteString, GarbageEstimate> entries =
+      new TreeMap<>(GarbageEstimate.KEY_ORDER);
   private final Object saving = new Object();
-  private List<Garbage> saved = List.of(); // guarded by saving
+  private List<GarbageEstimate> saved = List.of(); // guarded by saving
 
   /** Loads the ledger of the store in a directory. */
   GarbageLedger(Path directory) {
@@ -37,7 +39,9 @@ final class GarbageLedger {
     try {
       CodedInputStream in = CodedInputStream.newInstance(Files.readAllBytes(file));
       while (!in.isAtEnd()) {
-        add(new Garbage(in.readBytes(), in.readBytes(), in.readInt64(), in.readInt64(), false));
+        add(
+            new GarbageEstimate(
+                in.readBytes(), in.readBytes(), in.readInt64(), in.readInt64(), false));
       }
       saved = all();
     } catch (NoSuchFileException e) {
@@ -48,8 +52,9 @@ final class GarbageLedger {
   }
 
   /** Returns the garbage that results from deleting or shrinking one row. */
-  static Garbage ofRow(byte[] key, long bytes) {
-    return new Garbage(shardOf(key), ByteString.copyFrom(RowKey.successor(key)), bytes, 0, true);
+  static GarbageEstimate ofRow(byte[] key, long bytes) {
+    return new GarbageEstimate(
+        shardOf(key), ByteString.copyFrom(RowKey.successor(key)), bytes, 0, true);
   }
 
   /** Returns the prefix at which the entry for a row's garbage starts. */
@@ -57,32 +62,33 @@ final class GarbageLedger {
     return ByteString.copyFrom(key, 0, Math.min(key.length, RowKey.PREFIX_BYTES));
   }
 
-  synchronized void add(Garbage garbage) {
-    if (garbage.bytes() > 0 && Garbage.KEY_ORDER.compare(garbage.from(), garbage.to()) < 0) {
-      entries.merge(garbage.from(), garbage, Garbage::plus);
+  synchronized void add(GarbageEstimate garbage) {
+    if (garbage.bytes() > 0
+        && GarbageEstimate.KEY_ORDER.compare(garbage.from(), garbage.to()) < 0) {
+      entries.merge(garbage.from(), garbage, GarbageEstimate::plus);
     }
   }
 
   /** Returns all entries in key order. */
-  synchronized List<Garbage> all() {
+  synchronized List<GarbageEstimate> all() {
     return List.copyOf(entries.values());
   }
 
   /** Returns the entries that start in the range [from, to), in key order. */
-  synchronized List<Garbage> within(ByteString from, ByteString to) {
+  synchronized List<GarbageEstimate> within(ByteString from, ByteString to) {
     return List.copyOf(entries.subMap(from, to).values());
   }
 
   /** Returns all entries in key order, and then marks them as no longer growing. */
-  synchronized List<Garbage> settle() {
-    List<Garbage> all = all();
+  synchronized List<GarbageEstimate> settle() {
+    List<GarbageEstimate> all = all();
     entries.replaceAll((from, garbage) -> garbage.settled());
     return all;
   }
 
   /** Subtracts garbage that was compacted away. Garbage added in the meantime remains. */
-  synchronized void subtract(List<Garbage> reclaimed) {
-    for (Garbage each : reclaimed) {
+  synchronized void subtract(List<GarbageEstimate> reclaimed) {
+    for (GarbageEstimate each : reclaimed) {
       entries.computeIfPresent(
           each.from(), (from, now) -> now.bytes() > each.bytes() ? now.minus(each) : null);
     }
@@ -93,10 +99,10 @@ final class GarbageLedger {
    *
    * @param pinned further garbage, which open views keep and a restart makes reclaimable
    */
-  void save(List<Garbage> pinned) {
+  void save(List<GarbageEstimate> pinned) {
     synchronized (saving) {
-      List<Garbage> now =
-          Stream.concat(all().stream(), pinned.stream()).map(Garbage::settled).toList();
+      List<GarbageEstimate> now =
+          Stream.concat(all().stream(), pinned.stream()).map(GarbageEstimate::settled).toList();
       if (now.equals(saved)) {
         return;
       }
@@ -111,10 +117,10 @@ final class GarbageLedger {
     }
   }
 
-  private static byte[] encode(List<Garbage> all) throws IOException {
+  private static byte[] encode(List<GarbageEstimate> all) throws IOException {
     ByteString.Output bytes = ByteString.newOutput();
     CodedOutputStream out = CodedOutputStream.newInstance(bytes);
-    for (Garbage each : all) {
+    for (GarbageEstimate each : all) {
       out.writeBytesNoTag(each.from());
       out.writeBytesNoTag(each.to());
       out.writeInt64NoTag(each.rowBytes());

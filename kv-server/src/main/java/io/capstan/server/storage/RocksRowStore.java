@@ -97,8 +97,9 @@ public final class RocksRowStore implements RowStore {
     runWhileOpen(
         open -> {
           try (WriteBatch nativeBatch = new WriteBatch()) {
-            Map<ByteString, Garbage> garbage = new HashMap<>();
-            Consumer<Garbage> sum = more -> garbage.merge(more.from(), more, Garbage::plus);
+            Map<ByteString, GarbageEstimate> garbage = new HashMap<>();
+            Consumer<GarbageEstimate> sum =
+                more -> garbage.merge(more.from(), more, GarbageEstimate::plus);
             batch.shrinkage().forEach(sum);
             batch.forEach(
                 change -> {

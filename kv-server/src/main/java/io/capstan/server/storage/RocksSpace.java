@@ -36,9 +36,9 @@ final class RocksSpace implements DiskSpace {
   private final Queue<Pinned> pinned = new ConcurrentLinkedQueue<>();
 
   /** Garbage that survived a compaction, because a view from before the sequence was open. */
-  private record Pinned(List<Garbage> garbage, long sequence) {}
+  private record Pinned(List<GarbageEstimate> garbage, long sequence) {}
 
-  private record State(List<Garbage> garbage, boolean isDiskFull) {}
+  private record State(List<GarbageEstimate> garbage, boolean isDiskFull) {}
 
   RocksSpace(RocksRowStore store, Path directory, ManualCompaction compaction, long stepBytes) {
     this.store = store;
@@ -48,13 +48,13 @@ final class RocksSpace implements DiskSpace {
   }
 
   /** Reports the garbage that a change will create. Must be called before it is written. */
-  static void measure(Change change, OpenRocks open, Consumer<Garbage> garbage) {
+  static void measure(Change change, OpenRocks open, Consumer<GarbageEstimate> garbage) {
     if (change instanceof Change.Delete delete) {
       garbage.accept(GarbageLedger.ofRow(delete.key(), storedBytes(open, delete.key())));
     } else if (change instanceof Change.DeleteRange range) {
       Span span = span(new KeyRange(range.from(), range.to()));
-      if (Garbage.KEY_ORDER.compare(span.from(), span.to()) < 0) {
-        garbage.accept(new Garbage(span.from(), span.to(), 0, bytes(open, span), true));
+      if (GarbageEstimate.KEY_ORDER.compare(span.from(), span.to()) < 0) {
+        garbage.accept(new GarbageEstimate(span.from(), span.to(), 0, bytes(open, span), true));
       }
     }
   }
@@ -71,7 +71,7 @@ final class RocksSpace implements DiskSpace {
     }
   }
 
-  void record(Collection<Garbage> garbage) {
+  void record(Collection<GarbageEstimate> garbage) {
     garbage.forEach(ledger::add);
   }
 
@@ -101,9 +101,9 @@ final class RocksSpace implements DiskSpace {
 
   private SpaceUsage usage(OpenRocks open, Span span) throws RocksDBException {
     long bytes = bytes(open, span);
-    List<Garbage> garbage = ledger.within(span.from(), span.to());
-    long rows = garbage.stream().mapToLong(Garbage::rowBytes).sum();
-    long ranges = garbage.stream().mapToLong(Garbage::rangeBytes).sum();
+    List<GarbageEstimate> garbage = ledger.within(span.from(), span.to());
+    long rows = garbage.stream().mapToLong(GarbageEstimate::rowBytes).sum();
+    long ranges = garbage.stream().mapToLong(GarbageEstimate::rangeBytes).sum();
     long compressed = rows == 0 ? 0 : Math.round(rows * compressionRatio(open, span));
     long reclaimable = Math.min(bytes, ranges + compressed);
     return new SpaceUsage(bytes - reclaimable, reclaimable);
@@ -152,9 +152,9 @@ final class RocksSpace implements DiskSpace {
   }
 
   private boolean compactInSteps(Span span, LongSupplier freeBytes, LongConsumer progress) {
-    List<Garbage> garbage =
+    List<GarbageEstimate> garbage =
         ledger.within(span.from(), span.to()).stream()
-            .filter(each -> Garbage.KEY_ORDER.compare(each.to(), span.to()) <= 0)
+            .filter(each -> GarbageEstimate.KEY_ORDER.compare(each.to(), span.to()) <= 0)
             .toList();
     long sequence = store.whileOpen(open -> open.db().getLatestSequenceNumber());
     long memtables =

@@ -208,7 +208,7 @@ public interface RowStore extends AutoCloseable {
   /** An ordered list of changes that is applied atomically. The last change to a key wins. */
   final class Batch {
     private final List<Change> changes = new ArrayList<>();
-    private final List<Garbage> shrinkage = new ArrayList<>();
+    private final List<GarbageEstimate> shrinkage = new ArrayList<>();
     private final List<Consumer<Consumer<Change>>> generators = new ArrayList<>();
 
     public Batch put(byte[] key, byte[] value) {
@@ -238,7 +238,7 @@ public interface RowStore extends AutoCloseable {
       return this;
     }
 
-    List<Garbage> shrinkage() {
+    List<GarbageEstimate> shrinkage() {
       return shrinkage;
     }
 

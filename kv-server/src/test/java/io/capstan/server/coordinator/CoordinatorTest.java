@@ -44,7 +44,7 @@ class CoordinatorTest {
 
   @Test
   void aWriteGoesIntoTheLogOfItsShardAndComesBackWithASessionPart() {
-    Response response = node.execute(OneNode.header().setWantReceipt(true), put("k", "v"));
+    OperationResponse response = node.execute(OneNode.header().setWantReceipt(true), put("k", "v"));
     assertTrue(response.outcome().hasPut());
     assertEquals(1, node.shard.written.get(0).getKeyspaceIncarnation());
     Receipt receipt = response.header().getReceipt();
@@ -151,7 +151,7 @@ class CoordinatorTest {
         node.outcome(Operation.newBuilder().setCompareAndSet(cas).build())
             .getCompareAndSet()
             .hasPresent());
-    Response response =
+    OperationResponse response =
         node.execute(
             OneNode.header(),
             Operation.newBuilder().setCompareAndSet(cas.setWantPresent(true)).build());

@@ -109,7 +109,7 @@ class CrdtOperationsTest {
     nodes.addOnce(HITS, "order", 10);
     OperationHeader.Builder session = header(Level.LEVEL_SESSION, Quorum.QUORUM_ONE);
     nodes.only(nodes.n1, nodes.n2);
-    Response first = nodes.run(session, get(HITS.row()));
+    OperationResponse first = nodes.run(session, get(HITS.row()));
     assertEquals(15, first.outcome().getGet().getCrdt().getCount());
     assertTrue(first.header().getUnsettled().isEmpty());
     nodes.only(nodes.n2, nodes.n3);
@@ -119,7 +119,7 @@ class CrdtOperationsTest {
   @Test
   void aSessionWithAnUnsettledUpdateReadsAllReplicas() {
     nodes.only(nodes.n3);
-    Response added =
+    OperationResponse added =
         nodes.run(
             header(Level.LEVEL_UNSPECIFIED, Quorum.QUORUM_ONE),
             nodes.add(CART, "", text("mine"), List.of()));
@@ -131,7 +131,7 @@ class CrdtOperationsTest {
         assertThrows(CapstanException.class, () -> nodes.run(session, get(CART.row())));
     assertTrue(refusal.error().getMessage().contains("needs all replicas"), refusal::toString);
     nodes.heal();
-    Response read = nodes.run(session, get(CART.row()));
+    OperationResponse read = nodes.run(session, get(CART.row()));
     assertEquals(List.of("later", "mine"), values(read.outcome()));
     assertTrue(read.header().getUnsettled().isEmpty());
   }
@@ -140,7 +140,7 @@ class CrdtOperationsTest {
   void withASyncIntervalASessionKeepsNeedingAllReplicasAndIsToldWhy() {
     try (ThreeCrdtNodes unsynced =
         new ThreeCrdtNodes(KeyspaceOptions.newBuilder().setSyncIntervalMillis(100).build())) {
-      Response added =
+      OperationResponse added =
           unsynced.run(
               header(Level.LEVEL_UNSPECIFIED, Quorum.QUORUM_ALL),
               unsynced.add(CART, "", text("mine"), List.of()));
@@ -160,7 +160,8 @@ class CrdtOperationsTest {
   void aReadAtQuorumOneDoesNotMakeTheSessionNeedAllReplicas() {
     nodes.add(CART, "", "a");
     nodes.only(nodes.n1, nodes.n2);
-    Response weak = nodes.run(header(Level.LEVEL_EVENTUAL, Quorum.QUORUM_ONE), get(CART.row()));
+    OperationResponse weak =
+        nodes.run(header(Level.LEVEL_EVENTUAL, Quorum.QUORUM_ONE), get(CART.row()));
     OperationHeader.Builder session =
         header(Level.LEVEL_SESSION, Quorum.QUORUM_ONE).setSession(weak.header().getSession());
     assertEquals(List.of("a"), values(nodes.run(session, get(CART.row())).outcome()));

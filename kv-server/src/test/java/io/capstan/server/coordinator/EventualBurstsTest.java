@@ -163,7 +163,7 @@ class EventualBurstsTest {
     };
   }
 
-  private List<CompletableFuture<Response>> burst(
+  private List<CompletableFuture<OperationResponse>> burst(
       int count, String keyspace, IntFunction<Operation.Builder> operations) {
     var header = header(Level.LEVEL_EVENTUAL, Quorum.QUORUM_MAJORITY).setKeyspace(keyspace);
     var started =
@@ -180,7 +180,7 @@ class EventualBurstsTest {
     }
   }
 
-  private void await(List<CompletableFuture<Response>> burst) {
+  private void await(List<CompletableFuture<OperationResponse>> burst) {
     Await.until(
         "the burst is served",
         () -> {
@@ -190,7 +190,7 @@ class EventualBurstsTest {
     burst.forEach(CompletableFuture::join);
   }
 
-  private List<String> values(List<CompletableFuture<Response>> read) {
+  private List<String> values(List<CompletableFuture<OperationResponse>> read) {
     await(read);
     return ThreeCrdtNodes.values(read.get(0).join().outcome());
   }

@@ -55,7 +55,7 @@ class EventualOperationsTest {
     return OperationHeader.newBuilder().setKeyspace("eventual").setDeadlineMillis(1000);
   }
 
-  private Response run(OperationHeader.Builder header, Operation operation) {
+  private OperationResponse run(OperationHeader.Builder header, Operation operation) {
     return node.execute(header, operation);
   }
 
@@ -106,7 +106,7 @@ class EventualOperationsTest {
     assertFalse(isSettled(run(one, put("k", "v"))));
   }
 
-  private static boolean isSettled(Response response) {
+  private static boolean isSettled(OperationResponse response) {
     assertTrue(response.header().hasUnsettled());
     return response.header().getUnsettled().isEmpty();
   }
@@ -274,7 +274,7 @@ class EventualOperationsTest {
     node.n2.outOfReach(true);
     assertEquals(Failure.UNAVAILABLE, refused(header(), put("k", "v")));
     OperationHeader.Builder one = header().setQuorum(Quorum.QUORUM_ONE).setWantReceipt(true);
-    Response done = run(one, put("k", "v"));
+    OperationResponse done = run(one, put("k", "v"));
     Receipt receipt = done.header().getReceipt();
     assertEquals(List.of("n1"), receipt.getReplicasList());
     assertEquals(List.of("n2"), receipt.getHintedList());
@@ -288,7 +288,7 @@ class EventualOperationsTest {
   @Test
   @Timeout(30)
   void aRefusalSaysHowManyReplicasItTakesWhoIsThereAndWhatToDo() {
-    Response put = run(header(), put("k", "v"));
+    OperationResponse put = run(header(), put("k", "v"));
     node.n2.outOfReach(true);
     int slice = Token.sliceOf(key("k").key().toByteArray());
     assertEquals(
@@ -323,7 +323,7 @@ class EventualOperationsTest {
     run(header(), put("k", "v"));
     node.n1.mute(true);
     OperationHeader.Builder one = header().setQuorum(Quorum.QUORUM_ONE).setWantReceipt(true);
-    Response page = run(one, scan(10, ByteString.EMPTY));
+    OperationResponse page = run(one, scan(10, ByteString.EMPTY));
     assertEquals(1, page.outcome().getScan().getRowsCount());
     assertEquals(List.of("n2"), page.header().getReceipt().getReplicasList());
     assertEquals(1, page.header().getReceipt().getReplicasNeeded());
@@ -373,7 +373,7 @@ class EventualOperationsTest {
 
   @Test
   void aSessionNeverReadsOlderThanItWrote() {
-    Response put = run(header(), put("k", "mine"));
+    OperationResponse put = run(header(), put("k", "mine"));
     ByteString token = put.header().getSession();
     OperationHeader.Builder one =
         header().setQuorum(Quorum.QUORUM_ONE).setLevel(Level.LEVEL_SESSION).setSession(token);
@@ -459,7 +459,7 @@ class EventualOperationsTest {
     OperationHeader.Builder one = header().setQuorum(Quorum.QUORUM_ONE);
     ByteString told = run(one, scan(10, ByteString.EMPTY)).header().getSession();
     node.n2.outOfReach(true);
-    Response next = run(one.setSession(told), scan(10, ByteString.EMPTY));
+    OperationResponse next = run(one.setSession(told), scan(10, ByteString.EMPTY));
     assertEquals(1, next.outcome().getScan().getRowsCount());
   }
 
@@ -518,7 +518,7 @@ class EventualOperationsTest {
 
   @Test
   void aSessionsScanMergesAllReplicasAndIsRefusedWithoutThem() {
-    Response put = run(header(), put("k", "v"));
+    OperationResponse put = run(header(), put("k", "v"));
     node.nowMillis++;
     node.n2.with(key("k"), newer("newer"));
     OperationHeader.Builder session =

@@ -152,13 +152,13 @@ class EventualScansTest {
     Operation all = Operation.newBuilder().setScan(scan(10)).build();
     OperationHeader.Builder one = header().setQuorum(Quorum.QUORUM_ONE);
     node.n1.outOfReach(true);
-    Response first = node.execute(one, all);
+    OperationResponse first = node.execute(one, all);
     assertEquals(List.of(name(0)), keys(first.outcome().getScan()));
-    Response eventual = node.execute(one.clone().setLevel(Level.LEVEL_EVENTUAL), all);
+    OperationResponse eventual = node.execute(one.clone().setLevel(Level.LEVEL_EVENTUAL), all);
     assertFalse(node.state().session(eventual.header().getSession()).hasSettled(INCARNATION));
 
     node.n1.outOfReach(false);
-    Response second = node.execute(one.setSession(first.header().getSession()), all);
+    OperationResponse second = node.execute(one.setSession(first.header().getSession()), all);
     assertEquals(List.of(name(0)), keys(second.outcome().getScan()));
     assertEquals(2, second.header().getReceipt().getReplicasNeeded());
   }

@@ -5,9 +5,9 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.ReadPoint;
 import io.capstan.server.strong.request.ShardLog;
-import io.capstan.server.strong.request.Written;
 import io.capstan.v1.Level;
 import java.util.ArrayList;
 import java.util.List;
@@ -67,9 +67,9 @@ public final class FakeShard implements ShardLog {
   }
 
   @Override
-  public synchronized CompletionStage<Written> write(Command command, long deadlineNanos) {
+  public synchronized CompletionStage<CommandResult> write(Command command, long deadlineNanos) {
     written.add(command);
-    return CompletableFuture.completedFuture(new Written(outcome, new LogPosition(3, 40)));
+    return CompletableFuture.completedFuture(new CommandResult(outcome, new LogPosition(3, 40)));
   }
 
   @Override

@@ -103,6 +103,6 @@ class IdempotencyKeysTest {
     OperationHeader header = OneNode.header().setIdempotencyKey(key).build();
     return IdempotencyKeys.identity(
         Keyspace.newBuilder().setHashTags(true).build(),
-        new Request(RequestContext.getDefaultInstance(), header, write, user, 0));
+        new OperationRequest(RequestContext.getDefaultInstance(), header, write, user, 0));
   }
 }

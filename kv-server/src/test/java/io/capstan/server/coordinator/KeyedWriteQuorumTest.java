@@ -88,7 +88,7 @@ class KeyedWriteQuorumTest {
     return assertThrows(CapstanException.class, () -> keyedPut(SEEN, session)).failure();
   }
 
-  private Response keyedPut(ByteString key, SessionToken session) {
+  private OperationResponse keyedPut(ByteString key, SessionToken session) {
     UUID behind = new UUID(((nodes.nowMillis - 2000) << 16) | 0x7000, Long.MIN_VALUE);
     return nodes.run(
         plain(Quorum.QUORUM_ONE)

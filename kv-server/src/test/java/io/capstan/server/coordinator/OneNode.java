@@ -319,12 +319,14 @@ public final class OneNode {
     rows.close();
   }
 
-  Response execute(OperationHeader.Builder header, Operation operation) {
+  OperationResponse execute(OperationHeader.Builder header, Operation operation) {
     return execute(RequestContext.getDefaultInstance(), header, operation);
   }
 
-  Response execute(RequestContext context, OperationHeader.Builder header, Operation operation) {
-    Request request = new Request(context, header.build(), operation, "", Long.MAX_VALUE);
+  OperationResponse execute(
+      RequestContext context, OperationHeader.Builder header, Operation operation) {
+    OperationRequest request =
+        new OperationRequest(context, header.build(), operation, "", Long.MAX_VALUE);
     return coordinator.execute(request).toCompletableFuture().join();
   }
 

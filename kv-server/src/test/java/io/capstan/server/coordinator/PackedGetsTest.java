@@ -59,9 +59,9 @@ class PackedGetsTest {
         .setWantReceipt(true);
   }
 
-  private PackedResponse getAll(OperationHeader.Builder header, List<String> keys) {
-    Request first =
-        new Request(
+  private PackedGetsResponse getAll(OperationHeader.Builder header, List<String> keys) {
+    OperationRequest first =
+        new OperationRequest(
             RequestContext.getDefaultInstance(),
             header.build(),
             get(keys.get(0)),
@@ -71,7 +71,7 @@ class PackedGetsTest {
     return node.coordinator.getAll(first, bytes, System.nanoTime()).toCompletableFuture().join();
   }
 
-  private static long served(PackedResponse response) {
+  private static long served(PackedGetsResponse response) {
     return response.results().stream().filter(result -> result != null).count();
   }
 
@@ -100,10 +100,10 @@ class PackedGetsTest {
       node.nowMillis += 10;
       OperationHeader.Builder header = strong().setLevel(levels.get(step % levels.size()));
 
-      PackedResponse packed = getAll(header, KEYS);
+      PackedGetsResponse packed = getAll(header, KEYS);
 
       for (int i = 0; i < KEYS.size(); i++) {
-        Response single = node.execute(header, get(KEYS.get(i)));
+        OperationResponse single = node.execute(header, get(KEYS.get(i)));
         GetResult result = packed.result(i);
         assertEquals(single.outcome().hasError(), result == null, "step " + step);
         if (result != null) {
@@ -117,7 +117,7 @@ class PackedGetsTest {
     assertTrue(served > 2_000 && served < 300L * KEYS.size(), served + " served");
   }
 
-  private static Receipt receipt(PackedResponse packed, GetResult result, int shard) {
+  private static Receipt receipt(PackedGetsResponse packed, GetResult result, int shard) {
     return packed.header().getReceipt().toBuilder()
         .setVersion(result.getVersion())
         .setShard(shard)
@@ -143,7 +143,7 @@ class PackedGetsTest {
               .setSession(randomSession(random, changed, (Stamp) row.version()));
       node.nowMillis += 10;
 
-      PackedResponse packed = getAll(header, KEYS);
+      PackedGetsResponse packed = getAll(header, KEYS);
 
       for (int i = 0; i < KEYS.size(); i++) {
         GetResult result = packed.result(i);
@@ -174,8 +174,8 @@ class PackedGetsTest {
   }
 
   private void assertEqualsSingle(
-      OperationHeader.Builder header, String key, PackedResponse packed, GetResult result) {
-    Response single = node.execute(header, get(key));
+      OperationHeader.Builder header, String key, PackedGetsResponse packed, GetResult result) {
+    OperationResponse single = node.execute(header, get(key));
     assertFalse(single.outcome().hasError(), single::toString);
     GetResult visible = result.getFound() ? result : GetResult.getDefaultInstance();
     assertEquals(single.outcome().getGet(), visible);
@@ -188,7 +188,7 @@ class PackedGetsTest {
 
   @Test
   void allKeysShareOneReadPointAndEachIsCounted() {
-    PackedResponse packed = getAll(strong(), KEYS);
+    PackedGetsResponse packed = getAll(strong(), KEYS);
 
     assertEquals(KEYS.size(), served(packed));
     assertEquals(1, node.shard.asked.size());
@@ -205,14 +205,14 @@ class PackedGetsTest {
   void aDroppedKeyspaceRefusesAllKeys() {
     node.dropped.add(1);
 
-    PackedResponse packed = getAll(strong(), KEYS);
+    PackedGetsResponse packed = getAll(strong(), KEYS);
 
     assertEquals(Failure.KEYSPACE_GONE, Failure.of(requireNonNull(packed.error()).getCode()));
   }
 
   @Test
   void keysBeyondTheSizeLimitAreDeferred() {
-    byte[] large = new byte[PackedResponse.BYTES_MAX / 2];
+    byte[] large = new byte[PackedGetsResponse.BYTES_MAX / 2];
     for (String key : KEYS.subList(0, 3)) {
       node.row(key, large);
       node.n1.with(key(key), Row.of(stamp(1), ByteString.copyFrom(large)));
@@ -232,7 +232,7 @@ class PackedGetsTest {
             .map(result -> requireNonNull(result).getValue().toStringUtf8())
             .toList());
 
-    keys.forEach(key -> node.row(key, new byte[PackedResponse.BYTES_MAX / 128]));
+    keys.forEach(key -> node.row(key, new byte[PackedGetsResponse.BYTES_MAX / 128]));
     assertEquals(128, served(getAll(strong(), keys)));
   }
 
@@ -240,7 +240,7 @@ class PackedGetsTest {
   void aKeyThatNeedsReadRepairIsDeferredAlone() {
     node.n2.with(key(KEYS.get(1)), Row.of(stamp(1), ByteString.EMPTY));
 
-    PackedResponse packed = getAll(eventual(Quorum.QUORUM_MAJORITY), KEYS);
+    PackedGetsResponse packed = getAll(eventual(Quorum.QUORUM_MAJORITY), KEYS);
 
     assertNull(packed.result(1));
     assertEquals(KEYS.size() - 1, served(packed));
@@ -252,7 +252,7 @@ class PackedGetsTest {
     node.compareClocks("n2", "n3");
     node.clockErrorMillis = 60_000;
 
-    PackedResponse packed = getAll(eventual(Quorum.QUORUM_ONE), KEYS);
+    PackedGetsResponse packed = getAll(eventual(Quorum.QUORUM_ONE), KEYS);
 
     assertNull(packed.result(0));
     assertNotNull(packed.result(1));

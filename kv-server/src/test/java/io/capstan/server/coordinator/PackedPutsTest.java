@@ -63,13 +63,14 @@ class PackedPutsTest {
     return puts;
   }
 
-  private static Request single(OperationHeader.Builder header, PackedPuts.Builder puts, int i) {
+  private static OperationRequest single(
+      OperationHeader.Builder header, PackedPuts.Builder puts, int i) {
     var put =
         Put.newBuilder()
             .setKey(puts.getKeys(i))
             .setValue(puts.getValues(i))
             .setTtlMillis(puts.getTtlMillis());
-    return new Request(
+    return new OperationRequest(
         RequestContext.getDefaultInstance(),
         header.clone().setStamp(puts.getStamps(i)).build(),
         Operation.newBuilder().setPut(put).build(),
@@ -77,7 +78,7 @@ class PackedPutsTest {
         Long.MAX_VALUE);
   }
 
-  private static Response execute(OneNode on, Request request) {
+  private static OperationResponse execute(OneNode on, OperationRequest request) {
     return on.coordinator.execute(request).toCompletableFuture().join();
   }
 
@@ -85,7 +86,7 @@ class PackedPutsTest {
     return putAll(single(header, puts, 0), puts);
   }
 
-  private PackedPutsResponse putAll(Request first, PackedPuts.Builder puts) {
+  private PackedPutsResponse putAll(OperationRequest first, PackedPuts.Builder puts) {
     return node.coordinator
         .putAll(first, puts.build(), System.nanoTime())
         .toCompletableFuture()
@@ -133,7 +134,7 @@ class PackedPutsTest {
   }
 
   private static void assertAnswers(
-      Response single, Answered packed, PackedPuts.Builder puts, int i) {
+      OperationResponse single, Answered packed, PackedPuts.Builder puts, int i) {
     OutcomeHeader shared = packed.shared().header();
     assertEquals(single.outcome().getPut().getVersion(), puts.getStamps(i));
     assertEquals(single.outcome().getPut().getSuperseded(), packed.superseded().contains(i));
@@ -221,7 +222,7 @@ class PackedPutsTest {
 
     assertEquals(Deferred.SENT, putAll(header, puts));
 
-    Response again = execute(node, single(header, puts, 0)).afterEarlierAttempt();
+    OperationResponse again = execute(node, single(header, puts, 0)).afterEarlierAttempt();
     assertFalse(again.outcome().hasError());
     assertFalse(again.outcome().getPut().getSuperseded());
   }
@@ -234,7 +235,7 @@ class PackedPutsTest {
     assertEquals(Deferred.SENT, putAll(header, puts));
     node.n2.outOfReach(true);
 
-    Response again = execute(node, single(header, puts, 0));
+    OperationResponse again = execute(node, single(header, puts, 0));
 
     assertEquals(Failure.UNAVAILABLE, failure(again));
     assertEquals(Failure.OUTCOME_UNKNOWN, failure(again.afterEarlierAttempt()));
@@ -244,15 +245,16 @@ class PackedPutsTest {
   void putsThatReachTheirDeadlineAreNotSentAgain() {
     node.n2.mute(true);
     PackedPuts.Builder puts = puts("a", "b");
-    Request put = single(header(Quorum.QUORUM_ALL), puts, 0);
-    Request late = new Request(put.context(), put.header(), put.operation(), "", System.nanoTime());
+    OperationRequest put = single(header(Quorum.QUORUM_ALL), puts, 0);
+    OperationRequest late =
+        new OperationRequest(put.context(), put.header(), put.operation(), "", System.nanoTime());
 
     Answered packed = assertInstanceOf(Answered.class, putAll(late, puts));
 
     assertEquals(Failure.OUTCOME_UNKNOWN, failure(packed.shared()));
   }
 
-  private static Failure failure(Response response) {
+  private static Failure failure(OperationResponse response) {
     return Failure.of(response.outcome().getError().getCode());
   }
 }

@@ -35,8 +35,8 @@ class PlacementRetriesTest {
       Operation.newBuilder().setGet(Get.newBuilder().setKey(KEY)).build();
   private static final Operation PUT =
       Operation.newBuilder().setPut(Put.newBuilder().setKey(KEY)).build();
-  private static final Response DONE =
-      new Response(OutcomeHeader.getDefaultInstance(), Outcome.getDefaultInstance());
+  private static final OperationResponse DONE =
+      new OperationResponse(OutcomeHeader.getDefaultInstance(), Outcome.getDefaultInstance());
 
   private static final List<String> OLD = List.of("n1", "n2", "n3");
   private static final List<String> NEW = List.of("n2", "n3", "n4");
@@ -69,17 +69,17 @@ class PlacementRetriesTest {
 
   @Test
   void whatMayBeStoredIsNotSaidToBeRefused() {
-    CompletionStage<Response> refused =
+    CompletionStage<OperationResponse> refused =
         CompletableFuture.failedFuture(CapstanException.of(Failure.NOT_A_REPLICA, "not here"));
     assertEquals(Failure.OUTCOME_UNKNOWN, Await.code(run(PUT, BOTH_WRITTEN, refused)));
     assertEquals(Failure.NOT_A_REPLICA, Await.code(run(GET, MOVED, refused)));
   }
 
   /** The slice takes a step during the first attempt, which succeeds. */
-  private CompletionStage<Response> run(
-      Operation operation, Slice step, CompletionStage<Response> second) {
-    Request request =
-        new Request(
+  private CompletionStage<OperationResponse> run(
+      Operation operation, Slice step, CompletionStage<OperationResponse> second) {
+    OperationRequest request =
+        new OperationRequest(
             RequestContext.getDefaultInstance(),
             OperationHeader.getDefaultInstance(),
             operation,

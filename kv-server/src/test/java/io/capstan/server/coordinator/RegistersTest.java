@@ -59,8 +59,8 @@ class RegistersTest {
     return OperationHeader.newBuilder().setKeyspace("registers").setWantReceipt(true);
   }
 
-  private Response run(OperationHeader.Builder header, Operation operation) {
-    Response response = node.execute(header, operation);
+  private OperationResponse run(OperationHeader.Builder header, Operation operation) {
+    OperationResponse response = node.execute(header, operation);
     assertFalse(response.outcome().hasError(), response::toString);
     return response;
   }
@@ -91,7 +91,7 @@ class RegistersTest {
   @Test
   void whatAReadShowsIsOnAMajorityFromThenOn() {
     node.n2.with(key("k"), row(0, "of one replica"));
-    Response read = run(header(), get("k"));
+    OperationResponse read = run(header(), get("k"));
     assertEquals("of one replica", read.outcome().getGet().getValue().toStringUtf8());
     assertEquals(Level.LEVEL_STRONG, read.header().getReceipt().getLevelGiven());
     assertEquals(Optional.of(row(0, "of one replica")), node.n1.held(key("k")));
@@ -119,7 +119,7 @@ class RegistersTest {
   @Test
   void aWriteWithoutAStampIsLaterThanWhatIsThere() {
     node.n2.with(key("k"), row(4000, "of a writer whose clock is ahead"));
-    Response put = run(header(), put("k", "later"));
+    OperationResponse put = run(header(), put("k", "later"));
     assertFalse(put.outcome().getPut().getSuperseded());
     assertEquals(Level.LEVEL_STRONG, put.header().getReceipt().getLevelGiven());
     assertEquals("later", read());
@@ -132,7 +132,7 @@ class RegistersTest {
     node.n2.with(key("k"), Row.tombstone(stamp(7)));
     Operation.Builder question = get("k").toBuilder();
     question.getGetBuilder().setStampOnly(true);
-    Response told = run(header(), question.build());
+    OperationResponse told = run(header(), question.build());
     assertEquals(GetResult.getDefaultInstance(), told.outcome().getGet());
     SessionToken seen = SessionToken.parse(told.header().getSession().toByteArray());
     assertEquals(Optional.of(stamp(7)), seen.latestStamp());
@@ -174,7 +174,7 @@ class RegistersTest {
     put.getPutBuilder().setTtlMillis(1000);
     run(header(), put.build());
     node.nowMillis += 1000 + 2 * CLOCK_SKEW_MAX_MILLIS + 1;
-    Response read = run(header(), get("k"));
+    OperationResponse read = run(header(), get("k"));
     assertFalse(read.outcome().getGet().getFound());
     assertFalse(node.n1.held(key("k")).orElseThrow().isDeleted());
     assertFalse(node.n2.held(key("k")).orElseThrow().isDeleted());
@@ -202,7 +202,7 @@ class RegistersTest {
     scan.getScanBuilder().addSlices(key("k").slice());
     assertEquals(
         Failure.LEVEL_UNSUPPORTED, refused(header().setLevel(Level.LEVEL_STRONG), scan.build()));
-    Response page = run(header(), scan.build());
+    OperationResponse page = run(header(), scan.build());
     assertEquals(1, page.outcome().getScan().getRowsCount());
     assertEquals(Level.LEVEL_SESSION, page.header().getReceipt().getLevelGiven());
   }

@@ -69,8 +69,8 @@ class SlowRequestsTest {
   }
 
   private void note(long millis) {
-    Request request =
-        new Request(
+    OperationRequest request =
+        new OperationRequest(
             RequestContext.getDefaultInstance(),
             OperationHeader.newBuilder().setKeyspace("orders").build(),
             Operation.newBuilder()
@@ -78,8 +78,8 @@ class SlowRequestsTest {
                 .build(),
             "",
             0);
-    Response response =
-        new Response(OutcomeHeader.getDefaultInstance(), Outcome.getDefaultInstance());
+    OperationResponse response =
+        new OperationResponse(OutcomeHeader.getDefaultInstance(), Outcome.getDefaultInstance());
     slow.note(request, response, 0, millis * MILLI);
   }
 }

@@ -53,7 +53,8 @@ class StrongReadsTest {
   void aBurstOfScansTakesOnePlaceInTheWorkersQueue() {
     Queue<Runnable> tasks = new ArrayDeque<>();
     node.readers = tasks::add;
-    Request scan = new Request(NO_CONTEXT, STRONG, READS.get(2), "", Long.MAX_VALUE);
+    OperationRequest scan =
+        new OperationRequest(NO_CONTEXT, STRONG, READS.get(2), "", Long.MAX_VALUE);
     var burst = Stream.generate(() -> node.coordinator.execute(scan)).limit(100).toList();
 
     for (var each : burst) {
@@ -112,7 +113,7 @@ class StrongReadsTest {
   @Test
   void aReadAtAReplicaThatHasAppliedNothingAddsNothingToTheSession() {
     node.shard.hasAppliedNothing();
-    Response response = read(OneNode.header().setWantReceipt(true));
+    OperationResponse response = read(OneNode.header().setWantReceipt(true));
     assertFalse(response.outcome().hasError(), response.outcome().toString());
     assertTrue(response.header().getSession().isEmpty());
     assertEquals(0, response.header().getReceipt().getLogIndex());
@@ -135,7 +136,7 @@ class StrongReadsTest {
   @Test
   void theSessionPartOfAReadIsWhatWasVisibleAfterIt() {
     node.row("k", text("v").toByteArray());
-    Response response = read(OneNode.header());
+    OperationResponse response = read(OneNode.header());
     assertEquals(text("v"), response.outcome().getGet().getValue());
     SessionToken part = SessionToken.parse(response.header().getSession().toByteArray());
     assertEquals(42, part.strongFloor(lineage));
@@ -191,7 +192,8 @@ class StrongReadsTest {
     CompletableFuture<Void> gate = new CompletableFuture<>();
     node.shard.readsWaitFor(gate);
     var read =
-        node.coordinator.execute(new Request(NO_CONTEXT, STRONG, get("k"), "", Long.MAX_VALUE));
+        node.coordinator.execute(
+            new OperationRequest(NO_CONTEXT, STRONG, get("k"), "", Long.MAX_VALUE));
     node.dropped.add(1);
     gate.complete(null);
     Outcome outcome = read.toCompletableFuture().join().outcome();
@@ -202,8 +204,8 @@ class StrongReadsTest {
     return OneNode.header().setSession(ByteString.copyFrom(token.toBytes()));
   }
 
-  private Response read(OperationHeader.Builder header) {
-    Response response = node.execute(header, get("k"));
+  private OperationResponse read(OperationHeader.Builder header) {
+    OperationResponse response = node.execute(header, get("k"));
     assertFalse(response.outcome().hasError(), response::toString);
     return response;
   }

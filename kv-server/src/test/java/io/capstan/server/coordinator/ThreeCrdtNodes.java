@@ -157,7 +157,7 @@ final class ThreeCrdtNodes implements AutoCloseable {
   }
 
   /** Runs an operation, and throws its failure. */
-  Response run(OperationHeader.Builder header, Operation.Builder operation) {
+  OperationResponse run(OperationHeader.Builder header, Operation.Builder operation) {
     try {
       return start(header, operation, Duration.ofHours(1)).join();
     } catch (CompletionException e) {
@@ -166,10 +166,10 @@ final class ThreeCrdtNodes implements AutoCloseable {
   }
 
   /** Starts an operation in the keyspace that its header names. */
-  CompletableFuture<Response> start(
+  CompletableFuture<OperationResponse> start(
       OperationHeader.Builder header, Operation.Builder operation, Duration timeout) {
-    Request request =
-        new Request(
+    OperationRequest request =
+        new OperationRequest(
             RequestContext.getDefaultInstance(),
             header.build(),
             operation.build(),

@@ -50,7 +50,7 @@ class UnstampedWriteTest {
   @ValueSource(strings = {"eventual", "registers"})
   void aRetryIsTheSameWrite(String keyspace) {
     var header = keyed(keyspace, 0);
-    Response first = run(header, put("k", "v"));
+    OperationResponse first = run(header, put("k", "v"));
     node.nowMillis += 30_000;
     header.setSession(first.header().getSession());
     assertEquals(first.outcome(), run(header, put("k", "v")).outcome());
@@ -98,7 +98,7 @@ class UnstampedWriteTest {
   @Test
   void aKeyedWriteNeedsOnlyItsQuorum() {
     node.n2.outOfReach(true);
-    Response done = run(keyed("eventual", 0).setQuorum(Quorum.QUORUM_ONE), put("k", "v"));
+    OperationResponse done = run(keyed("eventual", 0).setQuorum(Quorum.QUORUM_ONE), put("k", "v"));
     assertTrue(done.outcome().hasPut());
   }
 
@@ -154,8 +154,8 @@ class UnstampedWriteTest {
     return in(keyspace).setIdempotencyKey(key.toString());
   }
 
-  private Response run(OperationHeader.Builder header, Operation operation) {
-    Response response = node.execute(header, operation);
+  private OperationResponse run(OperationHeader.Builder header, Operation operation) {
+    OperationResponse response = node.execute(header, operation);
     assertFalse(response.outcome().hasError(), response::toString);
     return response;
   }

@@ -13,11 +13,11 @@ class SessionStateTest {
 
   @Test
   void aRequestIsFreshOnceAndADuplicateEverAfter() {
-    assertEquals(Admission.FRESH, state.admit(1, 1));
+    assertEquals(DeduplicationResult.FRESH, state.admit(1, 1));
     state.remember(1, outcome(11));
 
-    assertEquals(new Admission.Duplicate(outcome(11)), state.admit(1, 1));
-    assertEquals(Admission.FRESH, state.admit(2, 1));
+    assertEquals(new DeduplicationResult.Duplicate(outcome(11)), state.admit(1, 1));
+    assertEquals(DeduplicationResult.FRESH, state.admit(2, 1));
   }
 
   @Test
@@ -25,8 +25,8 @@ class SessionStateTest {
     run(5, 1);
     run(2, 1);
 
-    assertEquals(new Admission.Duplicate(outcome(5)), state.admit(5, 1));
-    assertEquals(Admission.FRESH, state.admit(3, 1));
+    assertEquals(new DeduplicationResult.Duplicate(outcome(5)), state.admit(5, 1));
+    assertEquals(DeduplicationResult.FRESH, state.admit(3, 1));
   }
 
   @Test
@@ -60,14 +60,14 @@ class SessionStateTest {
 
   @Test
   void theWindowEndsExactlyItsLengthFromTheFirstIncomplete() {
-    assertEquals(Admission.FRESH, state.admit(10 + Limits.SESSION_WINDOW - 1, 10));
+    assertEquals(DeduplicationResult.FRESH, state.admit(10 + Limits.SESSION_WINDOW - 1, 10));
     assertRefused(Failure.SEQUENCE_TOO_FAR, state.admit(10 + Limits.SESSION_WINDOW, 10));
     assertRefused(Failure.SEQUENCE_TOO_FAR, state.admit(Long.MAX_VALUE, 10));
   }
 
   @Test
   void theHighestSequencesDoNotWrapAround() {
-    assertEquals(Admission.FRESH, state.admit(Long.MAX_VALUE, Long.MAX_VALUE));
+    assertEquals(DeduplicationResult.FRESH, state.admit(Long.MAX_VALUE, Long.MAX_VALUE));
   }
 
   @Test
@@ -89,7 +89,7 @@ class SessionStateTest {
 
     assertEquals(state.toRecord(), back.toRecord());
     assertEquals(7_000, back.lastUsedMillis());
-    assertEquals(new Admission.Duplicate(outcome(5)), back.admit(5, 2));
+    assertEquals(new DeduplicationResult.Duplicate(outcome(5)), back.admit(5, 2));
     assertRefused(Failure.DUPLICATE_EXPIRED, back.admit(1, 1));
   }
 
@@ -104,7 +104,7 @@ class SessionStateTest {
   }
 
   private void run(long sequence, long firstIncomplete) {
-    assertEquals(Admission.FRESH, state.admit(sequence, firstIncomplete));
+    assertEquals(DeduplicationResult.FRESH, state.admit(sequence, firstIncomplete));
     state.remember(sequence, outcome(sequence));
   }
 
@@ -112,7 +112,7 @@ class SessionStateTest {
     return WriteOutcome.newBuilder().setApplied(true).setNumber(number).build();
   }
 
-  private static void assertRefused(Failure failure, Admission admission) {
-    assertEquals(failure, ((Admission.Refused) admission).failure());
+  private static void assertRefused(Failure failure, DeduplicationResult admission) {
+    assertEquals(failure, ((DeduplicationResult.Refused) admission).failure());
   }
 }

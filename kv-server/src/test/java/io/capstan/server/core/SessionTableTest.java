@@ -25,17 +25,17 @@ class SessionTableTest {
   void aSessionIsForWhoeverOpenedItAndForTheAdministrator() {
     table.open(8, "ann", 1_000, SAME_USER);
 
-    assertEquals(Admission.FRESH, table.admit(8, "ann", 1, 1, 1_000));
-    assertEquals(Admission.FRESH, table.admit(8, "admin", 1, 1, 1_000));
-    assertInstanceOf(Admission.Refused.class, table.admit(8, "bob", 1, 1, 1_000));
-    assertInstanceOf(Admission.Refused.class, table.admit(8, "", 1, 1, 1_000));
+    assertEquals(DeduplicationResult.FRESH, table.admit(8, "ann", 1, 1, 1_000));
+    assertEquals(DeduplicationResult.FRESH, table.admit(8, "admin", 1, 1, 1_000));
+    assertInstanceOf(DeduplicationResult.Refused.class, table.admit(8, "bob", 1, 1, 1_000));
+    assertInstanceOf(DeduplicationResult.Refused.class, table.admit(8, "", 1, 1, 1_000));
   }
 
   @Test
   void aSessionThatWasNeverOpenedIsExpired() {
-    Admission admission = table.admit(7, "", 1, 1, 0);
+    DeduplicationResult admission = table.admit(7, "", 1, 1, 0);
 
-    assertEquals(Failure.SESSION_EXPIRED, ((Admission.Refused) admission).failure());
+    assertEquals(Failure.SESSION_EXPIRED, ((DeduplicationResult.Refused) admission).failure());
     assertEquals(Map.of(), table.takeChanges());
   }
 

@@ -43,7 +43,7 @@ class TransitionTest {
 
   @Test
   void aPutStoresTheValueUnderTheNewVersion() {
-    Applied applied = apply(put("k", "new"), row(1, "old"));
+    AppliedWrite applied = apply(put("k", "new"), row(1, "old"));
 
     assertEquals(new Effect.Store(Row.of(NOW, text("new"))), applied.effect());
     assertTrue(applied.outcome().getApplied());
@@ -58,7 +58,7 @@ class TransitionTest {
 
   @Test
   void aDeleteTakesTheRowAwayAndSaysThatItExisted() {
-    Applied applied = apply(delete("k"), row(1, "old"));
+    AppliedWrite applied = apply(delete("k"), row(1, "old"));
 
     assertEquals(Effect.REMOVE, applied.effect());
     assertTrue(applied.outcome().getApplied());
@@ -67,7 +67,7 @@ class TransitionTest {
 
   @Test
   void aDeleteOfAnAbsentKeyIsDoneAndChangesNothing() {
-    Applied applied = apply(delete("k"), null);
+    AppliedWrite applied = apply(delete("k"), null);
 
     assertEquals(Effect.NONE, applied.effect());
     assertTrue(applied.outcome().getApplied());
@@ -86,8 +86,8 @@ class TransitionTest {
 
   @Test
   void aCompareAndSetThatDoesNotHoldNamesTheVersionThatIsThere() {
-    Applied present = apply(putIfAbsent("k", "new"), row(1, "old"));
-    Applied absent = apply(putIfVersion("k", version(1, 0), "new"), null);
+    AppliedWrite present = apply(putIfAbsent("k", "new"), row(1, "old"));
+    AppliedWrite absent = apply(putIfVersion("k", version(1, 0), "new"), null);
 
     assertEquals(WriteOutcome.newBuilder().setVersion(version(1, 0)).build(), present.outcome());
     assertEquals(Effect.NONE, present.effect());
@@ -124,7 +124,7 @@ class TransitionTest {
 
   @Test
   void aCompareAndSetMayDeleteAndThenThereIsNoVersion() {
-    Applied applied = apply(deleteIfVersion("k", version(1, 0)), row(1, "old"));
+    AppliedWrite applied = apply(deleteIfVersion("k", version(1, 0)), row(1, "old"));
 
     assertEquals(Effect.REMOVE, applied.effect());
     assertEquals(WriteOutcome.newBuilder().setApplied(true).build(), applied.outcome());
@@ -141,7 +141,7 @@ class TransitionTest {
     "-9223372036854775807, -1, -9223372036854775808"
   })
   void anIncrementAddsToADecimalNumber(String before, long delta, long after) {
-    Applied applied = apply(increment("k", delta), row(1, before));
+    AppliedWrite applied = apply(increment("k", delta), row(1, before));
 
     assertEquals(after, applied.outcome().getNumber());
     assertEquals(new Effect.Store(Row.of(NOW, text(Long.toString(after)))), applied.effect());
@@ -170,7 +170,7 @@ class TransitionTest {
         "000000000000000000001"
       })
   void anIncrementOfSomethingElseIsRefusedAndChangesNothing(String before) {
-    Applied applied = apply(increment("k", 1), row(1, before));
+    AppliedWrite applied = apply(increment("k", 1), row(1, before));
 
     assertEquals(ErrorCode.ERROR_CODE_NOT_A_NUMBER, applied.outcome().getError());
     assertFalse(applied.outcome().getApplied());
@@ -185,7 +185,7 @@ class TransitionTest {
     "-9223372036854775808, -9223372036854775808"
   })
   void anIncrementBeyond64BitsIsRefusedAndChangesNothing(String before, long delta) {
-    Applied applied = apply(increment("k", delta), row(1, before));
+    AppliedWrite applied = apply(increment("k", delta), row(1, before));
 
     assertEquals(ErrorCode.ERROR_CODE_NUMBER_OVERFLOW, applied.outcome().getError());
     assertEquals(Effect.NONE, applied.effect());
@@ -317,23 +317,23 @@ class TransitionTest {
   @Test
   void aTouchGivesARowThatIsThereAnotherLifeAndLeavesItsValue() {
     for (Row there : List.of(row(1, "7"), expiring(TIME + 5, "7"))) {
-      Applied touched = apply(touch("k", 9), there);
+      AppliedWrite touched = apply(touch("k", 9), there);
       assertEquals(new Effect.Store(new Row(0, TIME + 9, NOW, text("7"))), touched.effect());
       assertTrue(touched.outcome().getExisted());
       assertEquals(version(9, 3), touched.outcome().getVersion());
       assertEquals(new Effect.Store(Row.of(NOW, text("7"))), apply(touch("k", 0), there).effect());
     }
-    assertEquals(new Applied(Outcomes.DONE, Effect.NONE), apply(touch("k", 9), null));
+    assertEquals(new AppliedWrite(Outcomes.DONE, Effect.NONE), apply(touch("k", 9), null));
   }
 
   @Test
   void aGetAndSetIsAPutOrADeleteThatTellsWhatWasThere() {
-    Applied set = apply(withTtl(getAndSet("k", "new"), 9), row(1, "old"));
-    Applied deleted = apply(getAndDelete("k"), row(1, "old"));
+    AppliedWrite set = apply(withTtl(getAndSet("k", "new"), 9), row(1, "old"));
+    AppliedWrite deleted = apply(getAndDelete("k"), row(1, "old"));
 
     assertEquals(new Effect.Store(new Row(0, TIME + 9, NOW, text("new"))), set.effect());
     assertEquals(Effect.REMOVE, deleted.effect());
-    for (Applied applied : List.of(set, deleted)) {
+    for (AppliedWrite applied : List.of(set, deleted)) {
       assertTrue(applied.outcome().getApplied());
       assertTrue(applied.outcome().getExisted());
       assertEquals(text("old"), applied.outcome().getOldValue());
@@ -348,7 +348,7 @@ class TransitionTest {
     String longest = "x".repeat(Limits.OLD_VALUE_BYTES_MAX);
     for (Write write : List.of(getAndSet("k", "new"), getAndDelete("k"))) {
       assertTrue(apply(write, row(1, longest)).outcome().getApplied());
-      Applied refused = apply(write, row(1, longest + "x"));
+      AppliedWrite refused = apply(write, row(1, longest + "x"));
       assertEquals(ErrorCode.ERROR_CODE_OLD_VALUE_TOO_LARGE, refused.outcome().getError());
       assertEquals(Effect.NONE, refused.effect());
     }
@@ -358,7 +358,7 @@ class TransitionTest {
     return new Row(0, expiryMillis, new LogVersion(1, 0), text(payload));
   }
 
-  private static Applied apply(Write write, @Nullable Row current) {
+  private static AppliedWrite apply(Write write, @Nullable Row current) {
     return Transition.apply(write, current, NOW, TIME);
   }
 

@@ -9,10 +9,10 @@ import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.SliceQuorums;
 import io.capstan.server.eventual.quorum.WriteResult;
 import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.ForwardingShardLog;
 import io.capstan.server.strong.request.ReadPoint;
 import io.capstan.server.strong.request.ShardLog;
-import io.capstan.server.strong.request.Written;
 import io.capstan.v1.Level;
 import io.capstan.version.LogVersion;
 import java.util.List;
@@ -67,23 +67,25 @@ public final class AnswerBeforeQuorum implements BrokenMode {
     }
 
     @Override
-    public CompletionStage<Written> write(Command command, long deadlineNanos) {
+    public CompletionStage<CommandResult> write(Command command, long deadlineNanos) {
       return command.getWrite().hasPut()
           ? super.readPoint(Level.LEVEL_EVENTUAL, 0, 0, deadlineNanos)
               .thenCompose(local -> put(command, local, deadlineNanos))
           : super.write(command, deadlineNanos);
     }
 
-    private CompletionStage<Written> put(Command command, ReadPoint local, long deadlineNanos) {
-      CompletableFuture<Written> queued = super.write(command, deadlineNanos).toCompletableFuture();
+    private CompletionStage<CommandResult> put(
+        Command command, ReadPoint local, long deadlineNanos) {
+      CompletableFuture<CommandResult> queued =
+          super.write(command, deadlineNanos).toCompletableFuture();
       return !local.byLeader() || queued.isCompletedExceptionally()
           ? queued
           : CompletableFuture.completedFuture(guessed(local));
     }
 
-    private static Written guessed(ReadPoint local) {
+    private static CommandResult guessed(ReadPoint local) {
       LogVersion next = new LogVersion(Math.max(0, local.index()) + 1, 0);
-      return new Written(
+      return new CommandResult(
           WriteOutcome.newBuilder()
               .setApplied(true)
               .setVersion(ByteString.copyFrom(next.toBytes()))

@@ -6,9 +6,9 @@ import io.capstan.log.v1.CompareAndSet;
 import io.capstan.log.v1.Write;
 import io.capstan.server.coordinator.ShardReplica;
 import io.capstan.server.core.Row;
+import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.ForwardingShardLog;
 import io.capstan.server.strong.request.ShardLog;
-import io.capstan.server.strong.request.Written;
 import io.capstan.version.LogVersion;
 import java.util.Map;
 import java.util.Optional;
@@ -50,7 +50,7 @@ public final class DirtyRead implements BrokenMode {
     }
 
     @Override
-    public CompletionStage<Written> write(Command command, long deadlineNanos) {
+    public CompletionStage<CommandResult> write(Command command, long deadlineNanos) {
       Optional<ByteString> value = value(command.getWrite());
       if (value.isEmpty()) {
         return super.write(command, deadlineNanos);

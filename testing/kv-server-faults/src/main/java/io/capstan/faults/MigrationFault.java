@@ -12,9 +12,9 @@ import io.capstan.server.node.Substitutes;
 import io.capstan.server.node.config.ConfigException;
 import io.capstan.server.node.config.Fault;
 import io.capstan.server.strong.migration.ShardWriter;
+import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.ForwardingShardLog;
 import io.capstan.server.strong.request.ShardLog;
-import io.capstan.server.strong.request.Written;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -123,7 +123,7 @@ public final class MigrationFault implements FaultProvider {
       ShardLog log =
           new ForwardingShardLog(own.log()) {
             @Override
-            public CompletionStage<Written> write(Command command, long deadlineNanos) {
+            public CompletionStage<CommandResult> write(Command command, long deadlineNanos) {
               return super.write(command, deadlineNanos)
                   .thenApply(written -> respond(own.shard().getId(), command, written));
             }
@@ -131,7 +131,7 @@ public final class MigrationFault implements FaultProvider {
       return new ShardReplica(own.shard(), log, own.rows());
     }
 
-    private Written respond(int shard, Command command, Written written) {
+    private CommandResult respond(int shard, Command command, CommandResult written) {
       if (command.getSequence() > 0 && losesResponses(shard)) {
         recordHit("lose-responses");
         throw CapstanException.of(Failure.OUTCOME_UNKNOWN, "the response was lost");

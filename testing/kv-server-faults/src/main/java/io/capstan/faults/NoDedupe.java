@@ -2,9 +2,9 @@ package io.capstan.faults;
 
 import io.capstan.log.v1.Command;
 import io.capstan.server.coordinator.ShardReplica;
+import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.ForwardingShardLog;
 import io.capstan.server.strong.request.ShardLog;
-import io.capstan.server.strong.request.Written;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongPredicate;
 
@@ -40,7 +40,7 @@ public final class NoDedupe implements BrokenMode {
     }
 
     @Override
-    public CompletionStage<Written> write(Command command, long deadlineNanos) {
+    public CompletionStage<CommandResult> write(Command command, long deadlineNanos) {
       Command nameless =
           command.toBuilder()
               .clearSession()

@@ -3,9 +3,9 @@ package io.capstan.faults;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.Write;
 import io.capstan.server.coordinator.ShardReplica;
+import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.ForwardingShardLog;
 import io.capstan.server.strong.request.ShardLog;
-import io.capstan.server.strong.request.Written;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -31,7 +31,7 @@ public final class NoReadValidation implements BrokenMode {
     }
 
     @Override
-    public CompletionStage<Written> write(Command command, long deadlineNanos) {
+    public CompletionStage<CommandResult> write(Command command, long deadlineNanos) {
       Command.Builder blind = command.toBuilder();
       if (command.hasTransaction()) {
         blind

@@ -9,7 +9,7 @@ import io.capstan.log.v1.Command;
 import io.capstan.log.v1.Write;
 import io.capstan.server.eventual.quorum.WriteResult;
 import io.capstan.server.node.Substitutes;
-import io.capstan.server.strong.request.Written;
+import io.capstan.server.strong.request.CommandResult;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -22,7 +22,8 @@ class AnswerBeforeQuorumTest {
   void aPutIsAnsweredWhenItIsQueuedAndAnHonestReplicaWaitsForTheLog() {
     Command put = OneReplica.put("k", "v");
     assertFalse(OneReplica.write(replica.honest, put).toCompletableFuture().isDone());
-    CompletableFuture<Written> early = OneReplica.write(replica.broken, put).toCompletableFuture();
+    CompletableFuture<CommandResult> early =
+        OneReplica.write(replica.broken, put).toCompletableFuture();
     assertTrue(early.join().outcome().getApplied());
     assertEquals(put, replica.log.commands.get(1));
     assertFalse(replica.log.answers.get(1).isDone());

@@ -3,9 +3,9 @@ package io.capstan.faults;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
+import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.ReadPoint;
 import io.capstan.server.strong.request.ShardLog;
-import io.capstan.server.strong.request.Written;
 import io.capstan.v1.Level;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +18,7 @@ final class FakeLog implements ShardLog {
   static final long APPLIED = 5;
 
   final List<Command> commands = new ArrayList<>();
-  final List<CompletableFuture<Written>> answers = new ArrayList<>();
+  final List<CompletableFuture<CommandResult>> answers = new ArrayList<>();
 
   /** Whether it leads as far as it knows. */
   boolean leads = true;
@@ -30,8 +30,8 @@ final class FakeLog implements ShardLog {
   String leader = "";
 
   @Override
-  public CompletionStage<Written> write(Command command, long deadlineNanos) {
-    CompletableFuture<Written> answer = new CompletableFuture<>();
+  public CompletionStage<CommandResult> write(Command command, long deadlineNanos) {
+    CompletableFuture<CommandResult> answer = new CompletableFuture<>();
     commands.add(command);
     answers.add(answer);
     return answer;

@@ -10,8 +10,8 @@ import io.capstan.log.v1.ShardEntry;
 import io.capstan.log.v1.Write;
 import io.capstan.server.coordinator.ShardReplica;
 import io.capstan.server.core.Effect;
+import io.capstan.server.core.MutableRows;
 import io.capstan.server.core.Row;
-import io.capstan.server.core.Rows;
 import io.capstan.server.core.SessionTable;
 import io.capstan.server.core.ShardState;
 import io.capstan.server.core.history.Records;
@@ -49,7 +49,7 @@ class NoDedupeTest {
     return sum == null ? 0 : Long.parseLong(sum.payload().toStringUtf8());
   }
 
-  private static final class MapRows implements Rows {
+  private static final class MapRows implements MutableRows {
     @Override
     public Records.Writable history(int keyspaceIncarnation) {
       throw new AssertionError("no command of this test has history");

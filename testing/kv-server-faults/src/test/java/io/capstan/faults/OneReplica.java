@@ -16,7 +16,7 @@ import io.capstan.server.storage.ShardKeys;
 import io.capstan.server.strong.apply.ChangeWaiters;
 import io.capstan.server.strong.apply.ShardRows;
 import io.capstan.server.strong.log.LogPosition;
-import io.capstan.server.strong.request.Written;
+import io.capstan.server.strong.request.CommandResult;
 import io.capstan.v1.Level;
 import io.capstan.v1.Shard;
 import io.capstan.version.LogVersion;
@@ -62,13 +62,15 @@ final class OneReplica {
     return command(Write.newBuilder().setKey(bytes(key)).setPut(bytes(value)));
   }
 
-  static CompletionStage<Written> write(ShardReplica replica, Command command) {
+  static CompletionStage<CommandResult> write(ShardReplica replica, Command command) {
     return replica.log().write(command, DEADLINE);
   }
 
   /** Lets the log answer its first write. */
   void answer(WriteOutcome outcome) {
-    log.answers.get(0).complete(new Written(outcome, new LogPosition(1, FakeLog.APPLIED + 1)));
+    log.answers
+        .get(0)
+        .complete(new CommandResult(outcome, new LogPosition(1, FakeLog.APPLIED + 1)));
   }
 
   /** The value of a key; null: there is none. */

@@ -6,7 +6,7 @@ import io.capstan.ring.CrdtKey;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.crdt.Part;
 import io.capstan.server.core.crdt.PartView;
-import io.capstan.server.core.quorum.Garbage;
+import io.capstan.server.core.quorum.GcTimes;
 import io.capstan.server.eventual.crdt.PartPages;
 import io.capstan.server.eventual.quorum.RowPage;
 import io.capstan.server.storage.RowCodec;
@@ -98,7 +98,7 @@ final class CrdtJudge {
         return Optional.of("CRDT %d differs between replicas".formatted(key));
       } else if (plan.purges()
           && replicas.get(0).stream()
-              .anyMatch(entry -> Garbage.collectableFromMillis(entry.row()) != Long.MAX_VALUE)) {
+              .anyMatch(entry -> GcTimes.collectableFromMillis(entry.row()) != Long.MAX_VALUE)) {
         return Optional.of("CRDT %d is not folded".formatted(key));
       }
     }

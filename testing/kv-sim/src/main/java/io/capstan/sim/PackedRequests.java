@@ -4,10 +4,10 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
 import io.capstan.ring.Token;
+import io.capstan.server.coordinator.OperationRequest;
+import io.capstan.server.coordinator.OperationResponse;
 import io.capstan.server.coordinator.PackedPutsResponse.Answered;
 import io.capstan.server.coordinator.PackedPutsResponse.Deferred;
-import io.capstan.server.coordinator.Request;
-import io.capstan.server.coordinator.Response;
 import io.capstan.server.node.EventualNode;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.GetResult;
@@ -26,7 +26,7 @@ import java.util.function.Supplier;
 final class PackedRequests {
   private PackedRequests() {}
 
-  static boolean isPossible(Request request) {
+  static boolean isPossible(OperationRequest request) {
     Operation operation = request.operation();
     return operation.hasPut()
         ? !operation.getPut().hasCrdt() && !request.header().getStamp().isEmpty()
@@ -34,14 +34,17 @@ final class PackedRequests {
   }
 
   /** Executes the request, and executes it singly on {@code threads} if the node defers it. */
-  static CompletionStage<Response> execute(EventualNode node, Request request, Executor threads) {
-    Supplier<CompletionStage<Response>> singly =
+  static CompletionStage<OperationResponse> execute(
+      EventualNode node, OperationRequest request, Executor threads) {
+    Supplier<CompletionStage<OperationResponse>> singly =
         () -> completedFuture(request).thenComposeAsync(node::execute, threads);
     return request.operation().hasPut() ? put(node, request, singly) : get(node, request, singly);
   }
 
-  private static CompletionStage<Response> get(
-      EventualNode node, Request get, Supplier<CompletionStage<Response>> singly) {
+  private static CompletionStage<OperationResponse> get(
+      EventualNode node,
+      OperationRequest get,
+      Supplier<CompletionStage<OperationResponse>> singly) {
     return node.getPacked(get)
         .thenCompose(
             packed -> {
@@ -52,15 +55,17 @@ final class PackedRequests {
               ByteString key = get.operation().getGet().getKey();
               GetResult visible = result.getFound() ? result : GetResult.getDefaultInstance();
               return completedFuture(
-                  new Response(
+                  new OperationResponse(
                       unpacked(packed.header(), key, result.getVersion()),
                       io.capstan.v1.Outcome.newBuilder().setGet(visible).build()));
             });
   }
 
   /** Packs the put twice, which is idempotent, so that replicas receive several rows at once. */
-  private static CompletionStage<Response> put(
-      EventualNode node, Request request, Supplier<CompletionStage<Response>> singly) {
+  private static CompletionStage<OperationResponse> put(
+      EventualNode node,
+      OperationRequest request,
+      Supplier<CompletionStage<OperationResponse>> singly) {
     Put put = request.operation().getPut();
     ByteString stamp = request.header().getStamp();
     var puts = PackedPuts.newBuilder().setTtlMillis(put.getTtlMillis());
@@ -74,18 +79,18 @@ final class PackedRequests {
                 return completedFuture(unpacked(answered, put.getKey(), stamp));
               }
               return packed == Deferred.SENT
-                  ? singly.get().thenApply(Response::afterEarlierAttempt)
+                  ? singly.get().thenApply(OperationResponse::afterEarlierAttempt)
                   : singly.get();
             });
   }
 
-  private static Response unpacked(Answered packed, ByteString key, ByteString stamp) {
+  private static OperationResponse unpacked(Answered packed, ByteString key, ByteString stamp) {
     if (packed.shared().outcome().hasError()) {
       return packed.shared();
     }
     var result =
         PutResult.newBuilder().setVersion(stamp).setSuperseded(packed.superseded().contains(0));
-    return new Response(
+    return new OperationResponse(
         unpacked(packed.shared().header(), key, stamp),
         io.capstan.v1.Outcome.newBuilder().setPut(result).build());
   }

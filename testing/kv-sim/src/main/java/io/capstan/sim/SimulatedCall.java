@@ -2,8 +2,8 @@ package io.capstan.sim;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.coordinator.Request;
-import io.capstan.server.coordinator.Response;
+import io.capstan.server.coordinator.OperationRequest;
+import io.capstan.server.coordinator.OperationResponse;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.RequestContext;
@@ -50,7 +50,7 @@ final class SimulatedCall {
   private boolean mayHaveHappened;
 
   /** A node's response, and the range of the node's clock during the attempt. */
-  record Answer(Response response, ClockSpan clock) {}
+  record Answer(OperationResponse response, ClockSpan clock) {}
 
   interface End {
     /**
@@ -109,8 +109,8 @@ final class SimulatedCall {
     if (attempt > 1 && (operation.hasPut() || operation.hasDelete())) {
       cluster.coverage().saw(Mechanism.WRITE_RETRIED);
     }
-    Request request =
-        new Request(
+    OperationRequest request =
+        new OperationRequest(
             RequestContext.getDefaultInstance(), header, operation, "", now + DEADLINE_NANOS);
     SimulatedClock.Reading sent = cluster.node(node).clock().read();
     Network network = cluster.network();
@@ -136,7 +136,8 @@ final class SimulatedCall {
     }
   }
 
-  private void answered(int attempt, String node, SimulatedClock.Reading sent, Response response) {
+  private void answered(
+      int attempt, String node, SimulatedClock.Reading sent, OperationResponse response) {
     if (attempt != awaitedAttempt) {
       return;
     }
@@ -161,7 +162,7 @@ final class SimulatedCall {
     }
   }
 
-  private void recordFailure(String node, Failure failure, Response response) {
+  private void recordFailure(String node, Failure failure, OperationResponse response) {
     switch (failure) {
       case INTERNAL ->
           cluster.judge().violated(node + " failed: " + response.outcome().getError().getMessage());

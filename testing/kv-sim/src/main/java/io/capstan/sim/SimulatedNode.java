@@ -6,8 +6,8 @@ import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.ring.Token;
 import io.capstan.server.cluster.metadata.SliceHolders;
-import io.capstan.server.coordinator.Request;
-import io.capstan.server.coordinator.Response;
+import io.capstan.server.coordinator.OperationRequest;
+import io.capstan.server.coordinator.OperationResponse;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.replica.ClosedStamps;
 import io.capstan.server.eventual.replica.Completeness;
@@ -214,7 +214,7 @@ final class SimulatedNode {
   }
 
   /** Executes a client request, and packs every other get or put. Does nothing while down. */
-  void execute(Request request, Consumer<Response> answer) {
+  void execute(OperationRequest request, Consumer<OperationResponse> answer) {
     inProcess(
         (on, target) -> {
           boolean packs = PackedRequests.isPossible(request) && packable++ % 2 == 0;

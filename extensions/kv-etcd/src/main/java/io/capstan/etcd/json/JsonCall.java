@@ -5,7 +5,7 @@ import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.capstan.server.frontend.etcd.CallAbort;
-import io.capstan.server.frontend.http.Response;
+import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.server.node.config.Listener;
 import io.capstan.server.security.Caller;
 import io.capstan.server.transport.budget.StreamMemory;
@@ -58,7 +58,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements JsonReply.Progres
   }
 
   /** Starts the call, on the event loop. Canceling the result cancels the call. */
-  CompletableFuture<Response> start(Metadata headers, ByteString body) {
+  CompletableFuture<WebResponse> start(Metadata headers, ByteString body) {
     run(
         () -> {
           listener = memory.asCurrent(() -> method.getServerCallHandler().startCall(this, headers));

@@ -6,10 +6,10 @@ import io.capstan.error.CapstanException;
 import io.capstan.etcd.auth.EtcdCallers;
 import io.capstan.etcd.store.EtcdError;
 import io.capstan.etcd.store.EtcdOutcomes;
-import io.capstan.server.frontend.http.Admission;
+import io.capstan.server.frontend.http.HeaderDecision;
 import io.capstan.server.frontend.http.HttpServer;
-import io.capstan.server.frontend.http.Request;
-import io.capstan.server.frontend.http.Response;
+import io.capstan.server.frontend.http.WebRequest;
+import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.server.observability.metrics.ClientRequest;
 import io.capstan.server.observability.metrics.FrontEnd;
 import io.capstan.server.security.Caller;
@@ -75,26 +75,26 @@ public final class JsonGateway implements HttpServer.Handler {
   }
 
   @Override
-  public Admission admit(Request head) {
+  public HeaderDecision admit(WebRequest head) {
     Optional<String> name = Routes.method(head.rawPath());
     if (name.isEmpty()) {
-      return new Admission.Accepted(0, this);
+      return new HeaderDecision.Accepted(0, this);
     }
     if (!head.method().equals("POST")) {
-      return new Admission.Refused(wrongMethod("POST"));
+      return new HeaderDecision.Refused(wrongMethod("POST"));
     }
     if (probes.isStopping()) {
-      return new Admission.Refused(JsonResponses.error(JsonResponses.STOPPED));
+      return new HeaderDecision.Refused(JsonResponses.error(JsonResponses.STOPPED));
     }
     try {
       refuseBrowsers(head);
       return admit(head, name.get());
     } catch (StatusRuntimeException | CapstanException refusal) {
-      return new Admission.Refused(JsonResponses.error(EtcdError.of(refusal)));
+      return new HeaderDecision.Refused(JsonResponses.error(EtcdError.of(refusal)));
     }
   }
 
-  private Admission admit(Request head, String name) {
+  private HeaderDecision admit(WebRequest head, String name) {
     ServerMethodDefinition<?, ?> method = methods.get(name);
     if (method == null) {
       throw Status.UNIMPLEMENTED
@@ -104,7 +104,7 @@ public final class JsonGateway implements HttpServer.Handler {
     String fullName = method.getMethodDescriptor().getFullMethodName();
     Caller caller = callers.caller(fullName, token(head), head.certificates(), head.address());
     int limit = bodyLimit(caller, name);
-    return new Admission.Accepted(
+    return new HeaderDecision.Accepted(
         limit,
         request ->
             request.body().size() > limit
@@ -125,7 +125,7 @@ public final class JsonGateway implements HttpServer.Handler {
    * page's own origin, so this also covers DNS rebinding. The content type proves nothing, because
    * etcd's clients send any.
    */
-  private static void refuseBrowsers(Request head) {
+  private static void refuseBrowsers(WebRequest head) {
     if (!head.headerValues("Origin").isEmpty() || !head.headerValues("Sec-Fetch-Site").isEmpty()) {
       throw Status.PERMISSION_DENIED
           .withDescription(
@@ -134,13 +134,13 @@ public final class JsonGateway implements HttpServer.Handler {
     }
   }
 
-  private static String token(Request head) {
+  private static String token(WebRequest head) {
     String token = head.header("Grpc-Metadata-Token");
     return token.isEmpty() ? head.header("Authorization") : token;
   }
 
   /** Passes on the header with which a client asks a node without a leader to fail at once. */
-  private static Metadata metadata(Request request) {
+  private static Metadata metadata(WebRequest request) {
     Metadata metadata = new Metadata();
     if (request.header("Grpc-Metadata-Hasleader").equals("true")) {
       metadata.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
@@ -150,7 +150,7 @@ public final class JsonGateway implements HttpServer.Handler {
 
   /** Serves the paths that are not gRPC methods. */
   @Override
-  public CompletableFuture<Response> handle(Request request) {
+  public CompletableFuture<WebResponse> handle(WebRequest request) {
     boolean reads = request.method().equals("GET") || request.method().equals("HEAD");
     return completedFuture(
         probes
@@ -158,30 +158,30 @@ public final class JsonGateway implements HttpServer.Handler {
             .map(page -> reads ? page : wrongMethod("GET, HEAD"))
             .orElseGet(
                 () ->
-                    Response.text(
+                    WebResponse.text(
                         404,
                         "Not found. This port serves /v3/..., /version, /health, /livez and /readyz."
                             + " Metrics are on the admin port.\n")));
   }
 
   @Override
-  public boolean waitsIndefinitely(Request request) {
+  public boolean waitsIndefinitely(WebRequest request) {
     return Routes.method(request.rawPath())
         .filter(Set.of("Lock", "Campaign", "Observe")::contains)
         .isPresent();
   }
 
   @Override
-  public Response reject(Request head, int status, String message) {
+  public WebResponse reject(WebRequest head, int status, String message) {
     Status error =
         status == 429
             ? EtcdError.TOO_MANY_REQUESTS.status()
             : (status < 500 ? Status.INVALID_ARGUMENT : Status.INTERNAL)
                 .withDescription("capstan: " + message);
-    return new Response(status, JsonResponses.HEADERS, JsonResponses.error(error).body());
+    return new WebResponse(status, JsonResponses.HEADERS, JsonResponses.error(error).body());
   }
 
-  private static Response wrongMethod(String allowed) {
-    return Response.text(405, "Method Not Allowed\n").withHeader("Allow", allowed);
+  private static WebResponse wrongMethod(String allowed) {
+    return WebResponse.text(405, "Method Not Allowed\n").withHeader("Allow", allowed);
   }
 }

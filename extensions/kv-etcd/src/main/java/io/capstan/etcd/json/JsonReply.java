@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.capstan.etcd.store.EtcdError;
 import io.capstan.server.frontend.http.BodyStream;
-import io.capstan.server.frontend.http.Response;
+import io.capstan.server.frontend.http.WebResponse;
 import io.grpc.Status;
 import java.util.ArrayDeque;
 import java.util.Map;
@@ -36,7 +36,7 @@ final class JsonReply implements BodyStream {
 
   private final boolean unary;
   private final Progress progress;
-  private final CompletableFuture<Response> response = new CompletableFuture<>();
+  private final CompletableFuture<WebResponse> response = new CompletableFuture<>();
   private final Queue<Message> messages = new ArrayDeque<>();
   private @Nullable CompletableFuture<Optional<ByteString>> wanted;
   private @Nullable JsonPrinter printing;
@@ -57,7 +57,7 @@ final class JsonReply implements BodyStream {
             });
   }
 
-  CompletableFuture<Response> response() {
+  CompletableFuture<WebResponse> response() {
     return response;
   }
 
@@ -83,7 +83,7 @@ final class JsonReply implements BodyStream {
       stream();
     } else {
       respond(
-          new Response(
+          new WebResponse(
                   JsonResponses.httpStatus(result),
                   JsonResponses.HEADERS,
                   JsonResponses.errorLine(result))
@@ -110,14 +110,14 @@ final class JsonReply implements BodyStream {
     }
   }
 
-  private void respond(Response whole) {
+  private void respond(WebResponse whole) {
     complete = response.complete(whole);
     close();
   }
 
   private void stream() {
     if (!response.isDone()) {
-      response.complete(Response.streaming(200, JsonResponses.HEADERS, this));
+      response.complete(WebResponse.streaming(200, JsonResponses.HEADERS, this));
     }
     CompletableFuture<Optional<ByteString>> chunk = wanted;
     if (chunk != null && (status != null || printing != null || !messages.isEmpty())) {

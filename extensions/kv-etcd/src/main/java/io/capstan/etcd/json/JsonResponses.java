@@ -4,7 +4,7 @@ import static com.google.protobuf.ByteString.copyFromUtf8;
 
 import com.google.protobuf.ByteString;
 import io.capstan.etcd.store.EtcdError;
-import io.capstan.server.frontend.http.Response;
+import io.capstan.server.frontend.http.WebResponse;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.Map;
@@ -20,11 +20,11 @@ final class JsonResponses {
 
   private JsonResponses() {}
 
-  static Response of(int status, Object body) {
-    return new Response(status, HEADERS, JsonPrinter.print(body));
+  static WebResponse of(int status, Object body) {
+    return new WebResponse(status, HEADERS, JsonPrinter.print(body));
   }
 
-  static Response error(Status status) {
+  static WebResponse error(Status status) {
     String text = text(status);
     return of(
             httpStatus(status),

@@ -1,7 +1,7 @@
 package io.capstan.etcd.json;
 
 import io.capstan.server.frontend.etcd.NodeHealth;
-import io.capstan.server.frontend.http.Response;
+import io.capstan.server.frontend.http.WebResponse;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -24,7 +24,7 @@ public final class Probes {
   }
 
   /** Returns the page at a path, or empty if there is none. */
-  Optional<Response> get(String path, String query) {
+  Optional<WebResponse> get(String path, String query) {
     List<String> parameters = List.of(query.split("&", -1));
     return switch (path) {
       case "/version" -> Optional.of(version());
@@ -35,12 +35,12 @@ public final class Probes {
     };
   }
 
-  private Response version() {
+  private WebResponse version() {
     String cluster = version.substring(0, version.lastIndexOf('.')) + ".0";
     return JsonResponses.of(200, JsonPrinter.object("etcdserver", version, "etcdcluster", cluster));
   }
 
-  private Response health(List<String> parameters) {
+  private WebResponse health(List<String> parameters) {
     NodeHealth node = health.get();
     Optional<String> problem = node.notLive();
     if (node.diskFull() && !parameters.contains("exclude=NOSPACE")) {
@@ -54,9 +54,9 @@ public final class Probes {
             "health", String.valueOf(problem.isEmpty()), "reason", problem.orElse("")));
   }
 
-  private static Response check(String name, Optional<String> problem) {
+  private static WebResponse check(String name, Optional<String> problem) {
     return problem
-        .map(reason -> Response.text(503, "[-]" + name + " failed: " + reason + "\n"))
-        .orElseGet(() -> Response.text(200, "ok\n"));
+        .map(reason -> WebResponse.text(503, "[-]" + name + " failed: " + reason + "\n"))
+        .orElseGet(() -> WebResponse.text(200, "ok\n"));
   }
 }

@@ -10,8 +10,8 @@ import io.capstan.etcd.store.Store;
 import io.capstan.etcd.store.Stores;
 import io.capstan.ring.KeyRanges;
 import io.capstan.server.frontend.etcd.CallAbort;
+import io.capstan.server.transport.budget.CallReservation;
 import io.capstan.server.transport.budget.GrpcMemory;
-import io.capstan.server.transport.budget.Reservation;
 import io.capstan.server.transport.budget.StreamMemory;
 import io.capstan.v1.Change;
 import io.capstan.v1.ChangesResult;
@@ -217,7 +217,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     private final CompletableFuture<?> cancelled;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private final Map<ByteString, RowRevision> members = new HashMap<>();
-    private final Reservation memberMemory;
+    private final CallReservation memberMemory;
     private final Supplier<MemoryAccount> accounts;
     private volatile MemoryAccount unsent;
     private @Nullable RowRevision lastSent;
@@ -230,7 +230,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         WaitQueue queue,
         ServerCallStreamObserver<LeaderResponse> answers,
         CompletableFuture<?> cancelled,
-        Reservation memberMemory,
+        CallReservation memberMemory,
         Supplier<MemoryAccount> accounts) {
       this.store = store;
       this.queue = queue;

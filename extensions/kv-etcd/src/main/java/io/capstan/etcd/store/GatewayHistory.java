@@ -7,7 +7,7 @@ import io.capstan.error.Failure;
 import io.capstan.history.SharedPolls;
 import io.capstan.protocol.Feature;
 import io.capstan.runtime.Randoms;
-import io.capstan.server.coordinator.Response;
+import io.capstan.server.coordinator.OperationResponse;
 import io.capstan.server.security.Caller;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.HistoryRead;
@@ -211,7 +211,7 @@ public final class GatewayHistory implements HistoryOperations {
       return operation.hasHistoryWrite() ? WRITE_TIMEOUT : TIMEOUT;
     }
 
-    private void answered(Response response) {
+    private void answered(OperationResponse response) {
       Outcome outcome = response.outcome();
       if (outcome.hasHistoryWrite()) {
         store.stores.acknowledged.add(
@@ -226,12 +226,12 @@ public final class GatewayHistory implements HistoryOperations {
       }
     }
 
-    private void failed(Response response, Failure failure) {
+    private void failed(OperationResponse response, Failure failure) {
       mayHaveHappened |= !failure.definite();
       if (shouldRepeat(failure)) {
         var unused = Calls.pause(OVERLOAD_PAUSE_MILLIS).thenRun(this::send);
       } else {
-        Response last =
+        OperationResponse last =
             mayHaveHappened && !failure.recorded() ? response.afterEarlierAttempt() : response;
         result.completeExceptionally(CapstanException.from(last.outcome().getError()));
       }

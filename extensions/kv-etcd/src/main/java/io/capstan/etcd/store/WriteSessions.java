@@ -5,7 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.ring.SliceRanges;
-import io.capstan.server.coordinator.Response;
+import io.capstan.server.coordinator.OperationResponse;
 import io.capstan.server.node.EtcdProvider.Operations;
 import io.capstan.server.security.Caller;
 import io.capstan.v1.OpenSession;
@@ -42,7 +42,7 @@ final class WriteSessions {
   }
 
   /** Executes a history write. After SESSION_EXPIRED or OVERLOADED, the caller should repeat it. */
-  CompletionStage<Response> execute(
+  CompletionStage<OperationResponse> execute(
       Caller caller, OperationHeader header, Operation write, Supplier<Duration> timeLeft) {
     int shard = write.getHistoryWrite().getShard();
     var opened =
@@ -77,7 +77,7 @@ final class WriteSessions {
     return admitted;
   }
 
-  private CompletionStage<Response> send(
+  private CompletionStage<OperationResponse> send(
       Session session,
       Caller caller,
       OperationHeader.Builder header,
@@ -88,7 +88,7 @@ final class WriteSessions {
     }
     if (timeout.toMillis() == 0) {
       return completedFuture(
-          Response.refused(
+          OperationResponse.refused(
               CapstanException.of(Failure.DEADLINE_EXCEEDED, "the deadline passed").error()));
     }
     RequestId id = session.take();
@@ -108,9 +108,9 @@ final class WriteSessions {
   }
 
   /** Returns a definite error, because the write itself was not sent. */
-  private static Response notOpened(Outcome opening) {
+  private static OperationResponse notOpened(Outcome opening) {
     boolean definite = Failure.of(opening.getError().getCode()).definite();
-    return Response.refused(
+    return OperationResponse.refused(
         definite
             ? opening.getError()
             : opening.getError().toBuilder().setCode(Failure.UNAVAILABLE.proto()).build());

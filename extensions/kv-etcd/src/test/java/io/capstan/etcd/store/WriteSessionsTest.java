@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.coordinator.Response;
+import io.capstan.server.coordinator.OperationResponse;
 import io.capstan.server.security.Caller;
 import io.capstan.v1.OpenSessionResult;
 import io.capstan.v1.Operation;
@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 
 /** The request ids of etcd writes, in sessions with a window of two. */
 class WriteSessionsTest {
-  private static final Response SUCCESS =
-      new Response(OutcomeHeader.getDefaultInstance(), Outcome.getDefaultInstance());
+  private static final OperationResponse SUCCESS =
+      new OperationResponse(OutcomeHeader.getDefaultInstance(), Outcome.getDefaultInstance());
 
   private final WriteSessions sessions =
       new WriteSessions(
@@ -33,7 +33,7 @@ class WriteSessionsTest {
                   ? completedFuture(refusal(Failure.OUTCOME_UNKNOWN))
                   : serve(header.getRequestId(), operation));
   private final List<String> ids = new ArrayList<>();
-  private final List<CompletableFuture<Response>> writes = new ArrayList<>();
+  private final List<CompletableFuture<OperationResponse>> writes = new ArrayList<>();
   private Duration timeLeft = Duration.ofSeconds(1);
   private Duration latency = Duration.ZERO;
   private int opened;
@@ -78,7 +78,7 @@ class WriteSessionsTest {
   }
 
   /** Starts a write, and returns its response if it is immediate. */
-  private Response write(String user) {
+  private OperationResponse write(String user) {
     Caller caller = new Caller(user, Caller.Proof.CERTIFICATE, ByteString.EMPTY, "");
     return sessions
         .execute(
@@ -90,21 +90,22 @@ class WriteSessionsTest {
         .getNow(SUCCESS);
   }
 
-  private CompletionStage<Response> serve(RequestId id, Operation operation) {
+  private CompletionStage<OperationResponse> serve(RequestId id, Operation operation) {
     if (leaderless) {
       return completedFuture(refusal(Failure.OUTCOME_UNKNOWN));
     }
     if (operation.hasOpenSession()) {
       var session = OpenSessionResult.newBuilder().setSession(++opened).setWindow(2);
       return completedFuture(
-          new Response(SUCCESS.header(), Outcome.newBuilder().setOpenSession(session).build()));
+          new OperationResponse(
+              SUCCESS.header(), Outcome.newBuilder().setOpenSession(session).build()));
     }
     ids.add("%d:%d from %d".formatted(id.getSession(), id.getSequence(), id.getFirstIncomplete()));
     writes.add(new CompletableFuture<>());
     return writes.get(writes.size() - 1);
   }
 
-  private static Response refusal(Failure failure) {
-    return Response.refused(CapstanException.of(failure, "").error());
+  private static OperationResponse refusal(Failure failure) {
+    return OperationResponse.refused(CapstanException.of(failure, "").error());
   }
 }

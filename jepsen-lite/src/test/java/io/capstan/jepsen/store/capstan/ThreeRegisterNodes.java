@@ -14,9 +14,9 @@ import io.capstan.server.cluster.metadata.MetadataTransition;
 import io.capstan.server.coordinator.ClockSkew;
 import io.capstan.server.coordinator.EventualOperations;
 import io.capstan.server.coordinator.GuardedStamps;
+import io.capstan.server.coordinator.OperationRequest;
+import io.capstan.server.coordinator.OperationResponse;
 import io.capstan.server.coordinator.Placements;
-import io.capstan.server.coordinator.Request;
-import io.capstan.server.coordinator.Response;
 import io.capstan.server.coordinator.StalenessChecks;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
@@ -227,7 +227,7 @@ final class ThreeRegisterNodes implements AutoCloseable {
                 });
   }
 
-  private static Request request(@Nullable String written) {
+  private static OperationRequest request(@Nullable String written) {
     ByteString key = ByteString.copyFromUtf8(KEY);
     Operation.Builder operation = Operation.newBuilder();
     if (written == null) {
@@ -237,11 +237,11 @@ final class ThreeRegisterNodes implements AutoCloseable {
     }
     OperationHeader header =
         OperationHeader.newBuilder().setKeyspace(KEYSPACE).setLevel(Level.LEVEL_STRONG).build();
-    return new Request(
+    return new OperationRequest(
         RequestContext.getDefaultInstance(), header, operation.build(), "", Long.MAX_VALUE);
   }
 
-  private static @Nullable String value(Response response) {
+  private static @Nullable String value(OperationResponse response) {
     GetResult row = response.outcome().getGet();
     return row.getFound() ? row.getValue().toStringUtf8() : null;
   }

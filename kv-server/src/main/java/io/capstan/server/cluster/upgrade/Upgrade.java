@@ -11,9 +11,9 @@ import io.capstan.server.core.FirstRelease;
 import io.capstan.server.storage.files.DowngradeGuard;
 import io.capstan.server.storage.files.Identity;
 import io.capstan.server.storage.files.NodeDirectory;
+import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.ForwardingShardLog;
 import io.capstan.server.strong.request.ShardLog;
-import io.capstan.server.strong.request.Written;
 import io.capstan.v1.Node;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -110,7 +110,7 @@ public final class Upgrade {
     }
 
     @Override
-    public CompletionStage<Written> write(Command command, long deadlineNanos) {
+    public CompletionStage<CommandResult> write(Command command, long deadlineNanos) {
       Optional<CapstanException> refusal =
           FirstRelease.knows(command)
               ? Optional.empty()

@@ -2,8 +2,8 @@ package io.capstan.server.coordinator.gateway;
 
 import io.capstan.server.coordinator.Destination;
 import io.capstan.server.coordinator.InboundQueue;
-import io.capstan.server.coordinator.Request;
-import io.capstan.server.coordinator.Response;
+import io.capstan.server.coordinator.OperationRequest;
+import io.capstan.server.coordinator.OperationResponse;
 import io.capstan.server.security.Caller;
 import io.capstan.server.security.ForwardedCallers;
 import io.capstan.server.transport.Forwarder;
@@ -56,7 +56,7 @@ public final class Dispatcher {
     return self;
   }
 
-  void check(Caller caller, Request request) {
+  void check(Caller caller, OperationRequest request) {
     local.check(caller, request);
   }
 
@@ -104,10 +104,12 @@ public final class Dispatcher {
   }
 
   /** Makes one attempt at a node. */
-  CompletionStage<Response> send(String node, Caller caller, Request request, long nowNanos) {
+  CompletionStage<OperationResponse> send(
+      String node, Caller caller, OperationRequest request, long nowNanos) {
     if (node.equals(self)) {
-      CompletableFuture<Request> dequeued = new CompletableFuture<>();
-      CompletionStage<Response> response = dequeued.thenCompose(it -> local.execute(it, nowNanos));
+      CompletableFuture<OperationRequest> dequeued = new CompletableFuture<>();
+      CompletionStage<OperationResponse> response =
+          dequeued.thenCompose(it -> local.execute(it, nowNanos));
       inbound.add(1, () -> dequeued.complete(request));
       return response;
     }
@@ -119,6 +121,6 @@ public final class Dispatcher {
     forwarded.increment();
     return forwarder
         .forward(node, item, request.deadlineNanos())
-        .thenApply(answer -> new Response(answer.getHeader(), answer.getOutcome()));
+        .thenApply(answer -> new OperationResponse(answer.getHeader(), answer.getOutcome()));
   }
 }

@@ -3,8 +3,8 @@ package io.capstan.server.coordinator.gateway;
 import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
 import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.coordinator.OperationResponse;
 import io.capstan.server.coordinator.RangeDeletes;
-import io.capstan.server.coordinator.Response;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.DeleteRange;
 import io.capstan.v1.DeleteRangeResult;
@@ -33,22 +33,23 @@ final class DividedWrites {
 
   private DividedWrites() {}
 
-  static Response combine(ClusterState state, Operation operation, List<Response> parts) {
+  static OperationResponse combine(
+      ClusterState state, Operation operation, List<OperationResponse> parts) {
     SessionToken session = state.newSession();
-    for (Response part : parts) {
+    for (OperationResponse part : parts) {
       session = Sessions.merge(state, session, part.header());
     }
-    Response combined =
+    OperationResponse combined =
         operation.hasFindOutcome()
             ? lookup(operation.getFindOutcome(), parts)
             : deletion(operation.getDeleteRange(), parts);
     return Sessions.with(session, combined);
   }
 
-  private static Response lookup(FindOutcome request, List<Response> parts) {
-    Response best = Collections.min(parts, Comparator.comparing(DividedWrites::knowledge));
+  private static OperationResponse lookup(FindOutcome request, List<OperationResponse> parts) {
+    OperationResponse best = Collections.min(parts, Comparator.comparing(DividedWrites::knowledge));
     if (!best.outcome().getFindOutcome().getOutcome().hasDeleteRange()
-        || parts.stream().map(Response::outcome).allMatch(best.outcome()::equals)) {
+        || parts.stream().map(OperationResponse::outcome).allMatch(best.outcome()::equals)) {
       return best;
     }
     // The other shards may not have deleted their rows.
@@ -58,10 +59,10 @@ final class DividedWrites {
         .getOutcomeBuilder()
         .getDeleteRangeBuilder()
         .setNext(RangeDeletes.start(request.getWrite().getDeleteRange()));
-    return new Response(best.header(), partial.build());
+    return new OperationResponse(best.header(), partial.build());
   }
 
-  private static Knowledge knowledge(Response lookup) {
+  private static Knowledge knowledge(OperationResponse lookup) {
     Outcome found = lookup.outcome().getFindOutcome().getOutcome();
     if (lookup.outcome().hasError()) {
       return Knowledge.NO_ANSWER;
@@ -77,10 +78,10 @@ final class DividedWrites {
   /**
    * A refusal would hide the rows that other shards deleted, so the caller then repeats the step.
    */
-  private static Response deletion(DeleteRange range, List<Response> parts) {
+  private static OperationResponse deletion(DeleteRange range, List<OperationResponse> parts) {
     long deleted =
         parts.stream().mapToLong(part -> part.outcome().getDeleteRange().getDeleted()).sum();
-    Optional<Response> failed =
+    Optional<OperationResponse> failed =
         parts.stream()
             .filter(part -> part.outcome().hasError())
             .min(Comparator.comparing(part -> failure(part.outcome()).definite()));
@@ -97,9 +98,9 @@ final class DividedWrites {
             .filter(key -> !key.isEmpty())
             .min(ByteString.unsignedLexicographicalComparator())
             .orElse(ByteString.EMPTY);
-    Response served =
+    OperationResponse served =
         parts.stream().filter(part -> !part.outcome().hasError()).findFirst().orElseThrow();
-    return new Response(
+    return new OperationResponse(
         served.header(),
         Outcome.newBuilder()
             .setDeleteRange(DeleteRangeResult.newBuilder().setDeleted(deleted).setNext(next))

@@ -4,8 +4,8 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.coordinator.Request;
-import io.capstan.server.coordinator.Response;
+import io.capstan.server.coordinator.OperationRequest;
+import io.capstan.server.coordinator.OperationResponse;
 import io.capstan.server.node.config.Timeouts;
 import io.capstan.server.security.Caller;
 import io.capstan.server.strong.migration.ShardWriter;
@@ -70,13 +70,13 @@ public final class Gateway {
   }
 
   /** Validates, authorizes and executes an operation. */
-  public CompletionStage<Response> execute(
+  public CompletionStage<OperationResponse> execute(
       Caller caller, OperationHeader header, Operation operation, Duration timeout) {
     return execute(caller, request(caller, header, operation, timeout));
   }
 
   /** Executes a request that may state its caller's view of the cluster. */
-  public CompletionStage<Response> execute(Caller caller, Request request) {
+  public CompletionStage<OperationResponse> execute(Caller caller, OperationRequest request) {
     return admit(
         caller,
         request,
@@ -100,7 +100,7 @@ public final class Gateway {
   }
 
   /** Executes a pipelined request that was routed before a migration. */
-  public CompletionStage<Response> relay(Caller caller, Request request) {
+  public CompletionStage<OperationResponse> relay(Caller caller, OperationRequest request) {
     relayed.increment();
     return execute(caller, request);
   }
@@ -111,20 +111,21 @@ public final class Gateway {
   }
 
   /** Executes an operation on this node only. */
-  public CompletionStage<Response> executeLocally(
+  public CompletionStage<OperationResponse> executeLocally(
       Caller caller, OperationHeader header, Operation operation, Duration timeout) {
     return execute(caller, header.toBuilder().setNoForwarding(true).build(), operation, timeout);
   }
 
   /** Reads a page of a whole keyspace. In either direction, the page is {@code Outcome.scan}. */
-  public CompletionStage<Response> scan(
+  public CompletionStage<OperationResponse> scan(
       Caller caller, OperationHeader header, Scan scan, boolean reverse, Duration timeout) {
     Operation operation = Operation.newBuilder().setScan(scan).build();
     return scan(caller, request(caller, header, operation, timeout), reverse);
   }
 
   /** Reads a page of a whole keyspace, as specified by the request's {@code Operation.scan}. */
-  public CompletionStage<Response> scan(Caller caller, Request request, boolean reverse) {
+  public CompletionStage<OperationResponse> scan(
+      Caller caller, OperationRequest request, boolean reverse) {
     String keyspace = request.header().getKeyspace();
     Scan scan = request.operation().getScan();
     return admit(
@@ -133,19 +134,21 @@ public final class Gateway {
         state -> split(state, caller, request, KeyspaceScan.of(state, keyspace, scan, reverse)));
   }
 
-  private CompletionStage<Response> split(
-      ClusterState state, Caller caller, Request request, SplitRead read) {
+  private CompletionStage<OperationResponse> split(
+      ClusterState state, Caller caller, OperationRequest request, SplitRead read) {
     OperationHeader header = request.header().toBuilder().clearSlices().build();
     return relay.read(state, caller, request, read, part -> header);
   }
 
-  private CompletionStage<Response> admit(
-      Caller caller, Request request, Function<ClusterState, CompletionStage<Response>> work) {
+  private CompletionStage<OperationResponse> admit(
+      Caller caller,
+      OperationRequest request,
+      Function<ClusterState, CompletionStage<OperationResponse>> work) {
     long bytes =
         (long) OVERHEAD_BYTES
             + request.operation().getSerializedSize()
             + request.header().getSerializedSize();
-    CompletionStage<Response> started;
+    CompletionStage<OperationResponse> started;
     try {
       pending.admit(bytes);
       environment.nodes().check(caller, request);
@@ -169,24 +172,25 @@ public final class Gateway {
     return state;
   }
 
-  private Request request(
+  private OperationRequest request(
       Caller caller, OperationHeader header, Operation operation, Duration timeout) {
     Duration allowed = timeout.compareTo(timeoutMax) < 0 ? timeout : timeoutMax;
     long deadlineNanos = environment.ticker().nanos() + allowed.toNanos();
-    return new Request(
+    return new OperationRequest(
         RequestContext.getDefaultInstance(), header, operation, caller.name(), deadlineNanos);
   }
 
-  static Request derive(Request request, OperationHeader header, Operation operation) {
-    return new Request(
+  static OperationRequest derive(
+      OperationRequest request, OperationHeader header, Operation operation) {
+    return new OperationRequest(
         request.context(), header, operation, request.user(), request.deadlineNanos());
   }
 
-  static Response refused(Throwable thrown) {
+  static OperationResponse refused(Throwable thrown) {
     CapstanException failure = CapstanException.from(thrown);
     if (failure.failure() == Failure.INTERNAL) {
       LOG.error("A request failed", thrown);
     }
-    return Response.refused(failure.error());
+    return OperationResponse.refused(failure.error());
   }
 }

@@ -1,18 +1,18 @@
 package io.capstan.server.coordinator.gateway;
 
-import io.capstan.server.coordinator.Request;
-import io.capstan.server.coordinator.Response;
+import io.capstan.server.coordinator.OperationRequest;
+import io.capstan.server.coordinator.OperationResponse;
 import io.capstan.server.security.Caller;
 import java.util.concurrent.CompletionStage;
 
 /** This node's own request checks and coordinator. Thread-safe. */
 public interface LocalOperations {
   /** Throws a {@code CapstanException} if the request is malformed or not authorized. */
-  void check(Caller caller, Request request);
+  void check(Caller caller, OperationRequest request);
 
   /**
    * Executes a checked request that has been queued since {@code arrivedNanos}. May read from disk.
    * The stage never fails: errors are reported in the outcome.
    */
-  CompletionStage<Response> execute(Request request, long arrivedNanos);
+  CompletionStage<OperationResponse> execute(OperationRequest request, long arrivedNanos);
 }

@@ -2,7 +2,7 @@ package io.capstan.server.coordinator.gateway;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.coordinator.Response;
+import io.capstan.server.coordinator.OperationResponse;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** The limit on the memory of the gateway's pending requests. Thread-safe. */
@@ -22,7 +22,7 @@ final class PendingBytes {
   }
 
   /** Counts the rows that a split read holds while it waits. They may use half of the limit. */
-  Response hold(AtomicLong held, Response part) {
+  OperationResponse hold(AtomicLong held, OperationResponse part) {
     check(bytes.get() - held.get(), max / 2);
     held.addAndGet(part.outcome().getSerializedSize());
     bytes.addAndGet(part.outcome().getSerializedSize());

@@ -4,8 +4,8 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
 import io.capstan.ring.SliceRanges;
 import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.coordinator.Request;
-import io.capstan.server.coordinator.Response;
+import io.capstan.server.coordinator.OperationRequest;
+import io.capstan.server.coordinator.OperationResponse;
 import io.capstan.server.coordinator.Scans;
 import io.capstan.server.coordinator.ShardAddress;
 import io.capstan.server.security.Caller;
@@ -42,7 +42,7 @@ final class Relay {
   }
 
   /** Executes a checked request. The stage never fails. */
-  CompletionStage<Response> execute(Caller caller, Request request) {
+  CompletionStage<OperationResponse> execute(Caller caller, OperationRequest request) {
     ClusterState state = environment.cluster().get();
     ShardAddress address = ShardAddress.ifStale(state, request);
     if (address != null && request.operation().hasOpenSession()) {
@@ -61,7 +61,7 @@ final class Relay {
                     : CompletableFuture.completedFuture(response));
   }
 
-  private boolean wasDividedMeanwhile(Request request, Response response) {
+  private boolean wasDividedMeanwhile(OperationRequest request, OperationResponse response) {
     if (response.outcome().getError().getCode() != Failure.EPOCH_STALE.proto()) {
       return false;
     }
@@ -70,15 +70,15 @@ final class Relay {
   }
 
   /** Executes the parts of a read, each with the header that {@code headers} returns for it. */
-  CompletionStage<Response> read(
+  CompletionStage<OperationResponse> read(
       ClusterState state,
       Caller caller,
-      Request request,
+      OperationRequest request,
       SplitRead read,
       IntFunction<OperationHeader> headers) {
     SessionToken session = state.session(request.header().getSession());
     AtomicLong held = new AtomicLong();
-    IntFunction<CompletionStage<Response>> part =
+    IntFunction<CompletionStage<OperationResponse>> part =
         i ->
             execute(caller, Gateway.derive(request, headers.apply(i), read.part(i)))
                 .thenApply(response -> pending.hold(held, response));
@@ -87,8 +87,8 @@ final class Relay {
         .whenComplete((response, failure) -> pending.release(held.get()));
   }
 
-  private CompletionStage<Response> divide(
-      ClusterState state, Caller caller, Request request, ShardAddress address) {
+  private CompletionStage<OperationResponse> divide(
+      ClusterState state, Caller caller, OperationRequest request, ShardAddress address) {
     Operation operation = request.operation();
 
     List<OperationHeader> headers =
@@ -100,7 +100,7 @@ final class Relay {
       return read(state, caller, request, pages, headers::get)
           .thenApply(page -> reverse ? asReverseScan(page) : page);
     }
-    List<CompletableFuture<Response>> parts =
+    List<CompletableFuture<OperationResponse>> parts =
         headers.stream()
             .map(
                 header ->
@@ -114,18 +114,19 @@ final class Relay {
                     state, operation, parts.stream().map(CompletableFuture::join).toList()));
   }
 
-  private static OperationHeader narrow(Request request, ShardAddress address, SliceRange slices) {
+  private static OperationHeader narrow(
+      OperationRequest request, ShardAddress address, SliceRange slices) {
     return request.header().toBuilder().setShard(address.named()).setSlices(slices).build();
   }
 
-  private static Response asReverseScan(Response page) {
-    return new Response(
+  private static OperationResponse asReverseScan(OperationResponse page) {
+    return new OperationResponse(
         page.header(), Outcome.newBuilder().setReverseScan(page.outcome().getScan()).build());
   }
 
-  private CompletionStage<Response> openSession(
-      Caller caller, Request request, ShardAddress address) {
-    Request inNamedShard =
+  private CompletionStage<OperationResponse> openSession(
+      Caller caller, OperationRequest request, ShardAddress address) {
+    OperationRequest inNamedShard =
         Gateway.derive(request, narrow(request, address, SliceRanges.NONE), request.operation());
     return RoutedCall.start(environment, caller, inNamedShard)
         .thenCompose(
@@ -135,7 +136,8 @@ final class Relay {
                     : adopt(opened, request.user(), address));
   }
 
-  private CompletionStage<Response> adopt(Response opened, String user, ShardAddress address) {
+  private CompletionStage<OperationResponse> adopt(
+      OperationResponse opened, String user, ShardAddress address) {
     Command.Builder adopt =
         Command.newBuilder()
             .setAdoptSession(true)

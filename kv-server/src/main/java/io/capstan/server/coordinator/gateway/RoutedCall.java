@@ -8,8 +8,8 @@ import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.Coordinator;
 import io.capstan.server.coordinator.Destination;
 import io.capstan.server.coordinator.KeptExpiries;
-import io.capstan.server.coordinator.Request;
-import io.capstan.server.coordinator.Response;
+import io.capstan.server.coordinator.OperationRequest;
+import io.capstan.server.coordinator.OperationResponse;
 import io.capstan.server.security.Caller;
 import io.capstan.v1.Error;
 import io.capstan.v1.Level;
@@ -72,23 +72,26 @@ final class RoutedCall {
 
   /** An attempt, whose response never fails and arrives by the deadline. */
   private record Attempt(
-      String node, Destination destination, long sentNanos, CompletableFuture<Response> response) {}
+      String node,
+      Destination destination,
+      long sentNanos,
+      CompletableFuture<OperationResponse> response) {}
 
   private final Environment environment;
   private final Caller caller;
   private final long retryLimitNanos;
-  private final CompletableFuture<Response> result = new CompletableFuture<>();
+  private final CompletableFuture<OperationResponse> result = new CompletableFuture<>();
   private final List<String> tried = new ArrayList<>(1);
   private final List<Attempt> overdue = new ArrayList<>(0);
   private final AtomicReference<@Nullable Attempt> current = new AtomicReference<>();
-  private volatile Request request;
+  private volatile OperationRequest request;
   private long retriesSinceNanos;
   private long pauseMillis = FIRST_PAUSE_MILLIS;
   private boolean mayHaveHappened;
   private boolean awaitedKeyspace;
   private @Nullable Error lastError;
 
-  private RoutedCall(Environment environment, Caller caller, Request request) {
+  private RoutedCall(Environment environment, Caller caller, OperationRequest request) {
     this.environment = environment;
     this.caller = caller;
     this.request = request;
@@ -99,7 +102,8 @@ final class RoutedCall {
   }
 
   /** Executes a checked request. The stage never fails. */
-  static CompletionStage<Response> start(Environment environment, Caller caller, Request request) {
+  static CompletionStage<OperationResponse> start(
+      Environment environment, Caller caller, OperationRequest request) {
     RoutedCall call = new RoutedCall(environment, caller, request);
     call.attempt("");
     return call.result;
@@ -234,9 +238,9 @@ final class RoutedCall {
     return !request.header().getIdempotencyKey().isEmpty();
   }
 
-  private CompletableFuture<Response> send(
+  private CompletableFuture<OperationResponse> send(
       String node, @Nullable Destination destination, long nowNanos) {
-    Request sent =
+    OperationRequest sent =
         destination == null
             ? request
             : Gateway.derive(request, destination.header(), request.operation());
@@ -248,20 +252,20 @@ final class RoutedCall {
   }
 
   /** Restores the requested level in the receipt of a read that was relayed as STRONG. */
-  private Response withLevelAsked(Destination destination, Response response) {
+  private OperationResponse withLevelAsked(Destination destination, OperationResponse response) {
     Level asked = request.header().getLevel();
     if (!response.header().hasReceipt() || destination.header().getLevel() == asked) {
       return response;
     }
     var header = response.header().toBuilder();
     header.getReceiptBuilder().setLevelAsked(asked);
-    return new Response(header.build(), response.outcome());
+    return new OperationResponse(header.build(), response.outcome());
   }
 
   /**
    * Retries once if the keyspace is unknown: it may just have been created through another node.
    */
-  private void finishLocal(Response response) {
+  private void finishLocal(OperationResponse response) {
     boolean unknown = response.outcome().getError().getCode() == Failure.KEYSPACE_UNKNOWN.proto();
     if (unknown && !awaitedKeyspace && hasTime(PAUSE_MILLIS_MAX)) {
       awaitedKeyspace = true;
@@ -271,7 +275,7 @@ final class RoutedCall {
     }
   }
 
-  private Response withUpgradeAdvice(Response response) {
+  private OperationResponse withUpgradeAdvice(OperationResponse response) {
     Error error = response.outcome().getError();
     if (error.getTryNode().isEmpty() || environment.cluster().get().supports(Feature.FORWARDING)) {
       return response;
@@ -279,11 +283,12 @@ final class RoutedCall {
     String advice =
         "; use node %s, or enable forwarding with kv admin upgrade --finish"
             .formatted(error.getTryNode());
-    return Response.refused(error.toBuilder().setMessage(error.getMessage() + advice).build());
+    return OperationResponse.refused(
+        error.toBuilder().setMessage(error.getMessage() + advice).build());
   }
 
   /** Handles a response. Any thread may report a success. */
-  private void answered(Attempt attempt, Response response) {
+  private void answered(Attempt attempt, OperationResponse response) {
     Destination destination = attempt.destination();
     if (!response.outcome().hasError()) {
       Shard shard = destination.shard();
@@ -300,7 +305,7 @@ final class RoutedCall {
     }
   }
 
-  private void failed(Destination destination, Response response) {
+  private void failed(Destination destination, OperationResponse response) {
     Error error = response.outcome().getError();
     Failure failure = Failure.of(error.getCode());
     boolean isWrite = Coordinator.isWrite(request.operation());
@@ -367,7 +372,7 @@ final class RoutedCall {
     } else if (failure == Failure.OUTCOME_UNKNOWN && !mayHaveHappened) {
       finishUnavailable(last.getMessage()); // a read has no effect
     } else {
-      finish(Response.refused(last));
+      finish(OperationResponse.refused(last));
     }
   }
 
@@ -375,7 +380,7 @@ final class RoutedCall {
     finish(Gateway.refused(CapstanException.of(Failure.UNAVAILABLE, message)));
   }
 
-  private void finish(Response response) {
+  private void finish(OperationResponse response) {
     if (overdue.isEmpty() || !response.outcome().hasError()) {
       result.complete(mayHaveHappened ? response.afterEarlierAttempt() : response);
     } else {

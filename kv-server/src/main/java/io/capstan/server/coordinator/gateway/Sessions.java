@@ -3,7 +3,7 @@ package io.capstan.server.coordinator.gateway;
 import com.google.protobuf.ByteString;
 import io.capstan.protocol.Feature;
 import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.coordinator.Response;
+import io.capstan.server.coordinator.OperationResponse;
 import io.capstan.session.SessionToken;
 import io.capstan.session.UnsettledFloors;
 import io.capstan.v1.OutcomeHeader;
@@ -49,16 +49,17 @@ final class Sessions {
   }
 
   /** Replaces the token fragments of a response with the merged token. */
-  static Response merged(ClusterState state, SessionToken sent, Response response) {
+  static OperationResponse merged(
+      ClusterState state, SessionToken sent, OperationResponse response) {
     if (sent.isEmpty() && !response.header().hasUnsettled()) {
       return response;
     }
     return with(merge(state, sent, response.header()), response);
   }
 
-  static Response with(SessionToken token, Response response) {
+  static OperationResponse with(SessionToken token, OperationResponse response) {
     ByteString bytes = token.isEmpty() ? ByteString.EMPTY : ByteString.copyFrom(token.toBytes());
-    return new Response(
+    return new OperationResponse(
         response.header().toBuilder().setSession(bytes).clearUnsettled().clearCrdt().build(),
         response.outcome());
   }

@@ -2,7 +2,7 @@ package io.capstan.server.coordinator.gateway;
 
 import io.capstan.error.CapstanException;
 import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.coordinator.Response;
+import io.capstan.server.coordinator.OperationResponse;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.OutcomeHeader;
 import io.capstan.v1.Receipt;
@@ -23,7 +23,7 @@ final class SplitCall {
 
   private final ClusterState state;
   private final SplitRead read;
-  private final IntFunction<CompletionStage<Response>> execute;
+  private final IntFunction<CompletionStage<OperationResponse>> execute;
   private SessionToken session;
 
   /** The header of the part with the highest staleness bound, whose receipt stands for the read. */
@@ -33,24 +33,24 @@ final class SplitCall {
       ClusterState state,
       SessionToken session,
       SplitRead read,
-      IntFunction<CompletionStage<Response>> execute) {
+      IntFunction<CompletionStage<OperationResponse>> execute) {
     this.state = state;
     this.session = session;
     this.read = read;
     this.execute = execute;
   }
 
-  CompletionStage<Response> run() {
+  CompletionStage<OperationResponse> run() {
     return runFrom(0);
   }
 
-  private CompletionStage<Response> runFrom(int first) {
+  private CompletionStage<OperationResponse> runFrom(int first) {
     if (first == read.parts()) {
       return CompletableFuture.completedFuture(
-          Sessions.with(session, new Response(stalest, read.outcome())));
+          Sessions.with(session, new OperationResponse(stalest, read.outcome())));
     }
     int end = Math.min(read.parts(), first + Math.min(Math.max(1, first), WAVE_MAX));
-    List<CompletableFuture<Response>> wave =
+    List<CompletableFuture<OperationResponse>> wave =
         IntStream.range(first, end).mapToObj(i -> execute.apply(i).toCompletableFuture()).toList();
     return CompletableFuture.allOf(wave.toArray(CompletableFuture<?>[]::new))
         .thenCompose(
@@ -62,7 +62,7 @@ final class SplitCall {
             });
   }
 
-  private void add(int index, Response part) {
+  private void add(int index, OperationResponse part) {
     if (part.outcome().hasError()) {
       throw CapstanException.from(part.outcome().getError());
     }

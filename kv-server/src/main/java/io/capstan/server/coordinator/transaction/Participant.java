@@ -14,8 +14,8 @@ import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.Steps;
 import io.capstan.server.storage.files.DiskGuard;
 import io.capstan.server.strong.apply.LockQueue;
+import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.LockWaits;
-import io.capstan.server.strong.request.Written;
 import io.capstan.server.strong.shard.ShardCalls;
 import io.capstan.v1.Level;
 import java.time.InstantSource;
@@ -43,7 +43,7 @@ public final class Participant implements ShardCalls {
   private final DiskGuard disk;
   private final InstantSource clock;
   private final Executor workers;
-  private final Pauses pauses;
+  private final BackupPauses pauses;
   private final Map<Preparation, CompletionStage<?>> preparing = new ConcurrentHashMap<>();
 
   private record Preparation(int shard, AttemptId attempt) {
@@ -68,7 +68,7 @@ public final class Participant implements ShardCalls {
     this.disk = disk;
     this.clock = clock;
     this.workers = workers;
-    this.pauses = new Pauses(waits);
+    this.pauses = new BackupPauses(waits);
   }
 
   @Override
@@ -99,7 +99,7 @@ public final class Participant implements ShardCalls {
           replica
               .log()
               .write(requireRepeatable(command), deadlineNanos)
-              .thenApply(Written::outcome);
+              .thenApply(CommandResult::outcome);
     };
   }
 
@@ -156,7 +156,7 @@ public final class Participant implements ShardCalls {
     CompletionStage<WriteOutcome> vote =
         waits
             .prepare(replica.log(), locks, command, rows::wouldFail, deadlineNanos)
-            .thenApply(Written::outcome)
+            .thenApply(CommandResult::outcome)
             .thenApply(
                 outcome ->
                     outcome.getConflict() && locks.has(message.getAttempt()) ? DUPLICATE : outcome);
@@ -187,7 +187,7 @@ public final class Participant implements ShardCalls {
             : vote.handle((outcome, failure) -> true);
     return prepared
         .thenCompose(done -> waits.resolve(replica.log(), locks, command, deadlineNanos))
-        .thenApply(Written::outcome);
+        .thenApply(CommandResult::outcome);
   }
 
   /** Adds the log indexes that a session has observed through the outcome. */

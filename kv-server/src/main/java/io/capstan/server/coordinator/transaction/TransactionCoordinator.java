@@ -12,8 +12,8 @@ import io.capstan.server.core.transaction.Plan;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.LockWaits;
-import io.capstan.server.strong.request.Written;
 import io.capstan.server.strong.shard.ShardCalls;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -67,14 +67,15 @@ public final class TransactionCoordinator implements TransactionRunner {
   }
 
   @Override
-  public CompletionStage<Written> commit(Plan plan, ShardReplica primary, long deadlineNanos) {
+  public CompletionStage<CommandResult> commit(
+      Plan plan, ShardReplica primary, long deadlineNanos) {
     leaders.requireLeading(plan.primary());
     Execution execution = new Execution(plan, primary, deadlineNanos);
     CompletionStage<WriteOutcome> outcome =
         plan.parts().size() == 1
             ? execution.decide(plan.asOneCommand())
             : execution.attempt(false).thenCompose(execution::retryIfContended);
-    return outcome.thenApply(done -> new Written(counted(done), execution.decidedAt));
+    return outcome.thenApply(done -> new CommandResult(counted(done), execution.decidedAt));
   }
 
   @Override

@@ -2,7 +2,7 @@ package io.capstan.server.eventual.merkle;
 
 import io.capstan.ring.Token;
 import io.capstan.server.core.Row;
-import io.capstan.server.core.quorum.Garbage;
+import io.capstan.server.core.quorum.GcTimes;
 import io.capstan.server.storage.EncodedRow;
 import io.capstan.server.storage.RowKey;
 import java.security.MessageDigest;
@@ -25,8 +25,8 @@ record HashedRow(
         part,
         SliceSum.EMPTY.plus(diskKey, stored.value(), sha256),
         row.isDeleted(),
-        Garbage.collectableFromMillis(row),
-        Garbage.expiresMillis(row));
+        GcTimes.collectableFromMillis(row),
+        GcTimes.expiresMillis(row));
   }
 
   static int partOf(RowKey key) {

@@ -10,7 +10,7 @@ import io.capstan.server.core.Row;
 import io.capstan.server.core.crdt.CrdtRows;
 import io.capstan.server.core.crdt.Entries;
 import io.capstan.server.core.quorum.ExpiryMark;
-import io.capstan.server.core.quorum.Garbage;
+import io.capstan.server.core.quorum.GcTimes;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.core.quorum.PurgeHorizon;
 import io.capstan.server.eventual.crdt.CrdtFolder;
@@ -315,7 +315,7 @@ public final class Purge {
       for (RowPage.Entry entry : page.rows()) {
         ReplicaKey key = new ReplicaKey(slice.keyspaceIncarnation(), slice.slice(), entry.key());
         Row row = entry.row();
-        long expires = Garbage.expiresMillis(row);
+        long expires = GcTimes.expiresMillis(row);
         rows++;
         expiredRows += expires < expiredMillis ? 1 : 0;
         if (LastWriteWins.removableFromMillis(row) < purgedMillis) {
@@ -325,7 +325,7 @@ public final class Purge {
         } else if (expires < expiredMillis) {
           changes.add(retriedLater(expire(key, row, expiredMillis), row, tree));
         } else {
-          tree.lowerBounds(Garbage.collectableFromMillis(row), expires);
+          tree.lowerBounds(GcTimes.collectableFromMillis(row), expires);
         }
         if (CrdtRows.foldableFromMillis(row) < purgedMillis) {
           CrdtKey.containing(key.key()).ifPresent(foldable::add);
@@ -348,7 +348,7 @@ public final class Purge {
     return change.exceptionally(
         failure -> {
           LOG.debug("Cannot reclaim a row now; will retry", failure);
-          tree.lowerBounds(Garbage.collectableFromMillis(row), Garbage.expiresMillis(row));
+          tree.lowerBounds(GcTimes.collectableFromMillis(row), GcTimes.expiresMillis(row));
           return null;
         });
   }

@@ -6,13 +6,13 @@ import com.google.protobuf.ByteString;
 import io.capstan.server.frontend.console.playground.Playground;
 import io.capstan.server.frontend.console.playground.PostRequest;
 import io.capstan.server.frontend.console.playground.Reply;
-import io.capstan.server.frontend.http.Admission;
 import io.capstan.server.frontend.http.FairExecutor;
+import io.capstan.server.frontend.http.HeaderDecision;
 import io.capstan.server.frontend.http.HttpLimits;
 import io.capstan.server.frontend.http.HttpServer;
-import io.capstan.server.frontend.http.Request;
-import io.capstan.server.frontend.http.Response;
 import io.capstan.server.frontend.http.ServerTls;
+import io.capstan.server.frontend.http.WebRequest;
+import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.server.frontend.rest.RestApi;
 import io.capstan.server.node.config.HostPort;
 import io.capstan.server.node.config.Listener;
@@ -155,30 +155,30 @@ public final class AdminHttp implements AutoCloseable {
     }
 
     @Override
-    public Admission admit(Request head) {
+    public HeaderDecision admit(WebRequest head) {
       if (RestApi.owns(head.rawPath())) {
         return pages.api().admit(head);
       }
       Playground playground = pages.playground();
       return playground
           .admitRelayed(head)
-          .orElseGet(() -> new Admission.Accepted(playground.bodyBytesMax(), this));
+          .orElseGet(() -> new HeaderDecision.Accepted(playground.bodyBytesMax(), this));
     }
 
     @Override
-    public Response reject(Request head, int status, String message) {
+    public WebResponse reject(WebRequest head, int status, String message) {
       return RestApi.owns(head.rawPath())
           ? RestApi.reject(status, message)
           : HttpServer.Handler.super.reject(head, status, message);
     }
 
     @Override
-    public CompletableFuture<Response> handle(Request request) {
+    public CompletableFuture<WebResponse> handle(WebRequest request) {
       return servePage(request);
     }
   }
 
-  private CompletableFuture<Response> servePage(Request request) {
+  private CompletableFuture<WebResponse> servePage(WebRequest request) {
     String client = request.address();
     boolean acceptsPost = pages.playground().takes(request.path());
     if (acceptsPost && request.method().equals("POST")) {
@@ -201,7 +201,7 @@ public final class AdminHttp implements AutoCloseable {
     return draining ? Optional.of("the node is stopping") : pages.notReady().get();
   }
 
-  private CompletionStage<Response> get(Request request) {
+  private CompletionStage<WebResponse> get(WebRequest request) {
     String path = request.path();
     return pages
         .console()
@@ -211,7 +211,7 @@ public final class AdminHttp implements AutoCloseable {
         .orElseGet(() -> completedFuture(page(request)));
   }
 
-  private CompletionStage<Response> post(Request request) {
+  private CompletionStage<WebResponse> post(WebRequest request) {
     PostRequest posted =
         new PostRequest(
             request.path(),
@@ -227,7 +227,7 @@ public final class AdminHttp implements AutoCloseable {
         .thenApply(AdminHttp::reply);
   }
 
-  private Response page(Request request) {
+  private WebResponse page(WebRequest request) {
     return switch (request.path()) {
       case "/" -> wantsHtml(request) ? file(ConsoleFiles.page()) : response(200, TEXT, INDEX);
       case "/metrics" -> response(200, PROMETHEUS, pages.metrics().get());
@@ -238,26 +238,26 @@ public final class AdminHttp implements AutoCloseable {
     };
   }
 
-  private static boolean wantsHtml(Request request) {
+  private static boolean wantsHtml(WebRequest request) {
     return request.headerValues("Accept").stream().anyMatch(types -> types.contains("text/html"));
   }
 
-  private static CompletableFuture<Response> status(Optional<String> problem) {
+  private static CompletableFuture<WebResponse> status(Optional<String> problem) {
     return completedFuture(
         problem
             .map(reason -> response(503, JSON, JsonStatus.down(reason)))
             .orElseGet(() -> response(200, JSON, JsonStatus.UP)));
   }
 
-  private static Response file(ConsoleFiles.File file) {
+  private static WebResponse file(ConsoleFiles.File file) {
     return response(200, file.contentType(), file.text());
   }
 
-  private static Response reply(Reply reply) {
+  private static WebResponse reply(Reply reply) {
     return response(reply.status(), JSON, reply.json());
   }
 
-  private static Response response(int status, String contentType, String text) {
+  private static WebResponse response(int status, String contentType, String text) {
     Map<String, String> headers =
         Map.of(
             "Content-Type", contentType,
@@ -265,6 +265,6 @@ public final class AdminHttp implements AutoCloseable {
             "Vary", "Accept",
             "Content-Security-Policy", CONTENT_SECURITY,
             "X-Content-Type-Options", "nosniff");
-    return new Response(status, headers, ByteString.copyFromUtf8(text));
+    return new WebResponse(status, headers, ByteString.copyFromUtf8(text));
   }
 }

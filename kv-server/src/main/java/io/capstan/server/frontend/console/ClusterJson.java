@@ -26,7 +26,7 @@ final class ClusterJson {
     json.writeNumberField("epoch", answers.state().epoch());
     json.writeStringField("answered_by", answers.askedNode());
     json.writeNumberField("moves_left", answers.state().movesLeft());
-    strings(json, "alarms", Alarms.of(answers, shards));
+    strings(json, "alarms", ClusterProblems.of(answers, shards));
     json.writeArrayFieldStart("nodes");
     for (Member member : answers.members()) {
       member(json, member);

@@ -3,8 +3,8 @@ package io.capstan.server.frontend.grpc;
 import io.capstan.error.CapstanException;
 import io.capstan.protocol.TransactSteps;
 import io.capstan.server.coordinator.Coordinator;
-import io.capstan.server.coordinator.Request;
-import io.capstan.server.coordinator.Response;
+import io.capstan.server.coordinator.OperationRequest;
+import io.capstan.server.coordinator.OperationResponse;
 import io.capstan.server.coordinator.gateway.LocalOperations;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.Caller;
@@ -29,12 +29,12 @@ public final class CheckedOperations implements LocalOperations {
   }
 
   @Override
-  public CompletionStage<Response> execute(Request request, long arrivedNanos) {
+  public CompletionStage<OperationResponse> execute(OperationRequest request, long arrivedNanos) {
     return coordinator.execute(request, arrivedNanos);
   }
 
   @Override
-  public void check(Caller caller, Request request) {
+  public void check(Caller caller, OperationRequest request) {
     Validation.check(request.header(), request.operation());
     check(caller, request.context(), request.header(), request.operation());
   }

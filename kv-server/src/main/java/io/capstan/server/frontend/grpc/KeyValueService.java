@@ -3,8 +3,8 @@ package io.capstan.server.frontend.grpc;
 import io.capstan.error.CapstanException;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.coordinator.Coordinator;
-import io.capstan.server.coordinator.Request;
-import io.capstan.server.coordinator.Response;
+import io.capstan.server.coordinator.OperationRequest;
+import io.capstan.server.coordinator.OperationResponse;
 import io.capstan.server.coordinator.gateway.Gateway;
 import io.capstan.server.node.config.Timeouts;
 import io.capstan.server.observability.metrics.CallOutcomes;
@@ -296,13 +296,14 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
   public void scanKeyspace(ScanKeyspaceRequest request, StreamObserver<ScanResponse> answer) {
     Caller caller = Caller.current();
     Operation scan = Operation.newBuilder().setScan(request.getScan()).build();
-    Request whole =
-        new Request(request.getContext(), request.getHeader(), scan, caller.name(), deadline());
+    OperationRequest whole =
+        new OperationRequest(
+            request.getContext(), request.getHeader(), scan, caller.name(), deadline());
     respond(
         whole, gateway.scan(caller, whole, request.getReverse()), answer, KeyValueService::page);
   }
 
-  private static ScanResponse page(Response done) {
+  private static ScanResponse page(OperationResponse done) {
     Outcome outcome = done.outcome();
     return ScanResponse.newBuilder()
         .setHeader(done.header())
@@ -350,23 +351,25 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
       OperationHeader header,
       Operation operation,
       StreamObserver<R> answer,
-      Function<Response, R> encode) {
+      Function<OperationResponse, R> encode) {
     Caller caller = Caller.current();
-    Request request = new Request(context, header, operation, caller.name(), deadline());
+    OperationRequest request =
+        new OperationRequest(context, header, operation, caller.name(), deadline());
     respond(request, gateway.execute(caller, request), answer, encode);
   }
 
   private static <R> void respond(
-      Request request,
-      CompletionStage<Response> result,
+      OperationRequest request,
+      CompletionStage<OperationResponse> result,
       StreamObserver<R> answer,
-      Function<Response, R> encode) {
+      Function<OperationResponse, R> encode) {
     ClientRequest counted =
         CallOutcomes.current().describe(request.operation().getKindCase(), request.header());
     Responses.send(() -> result.thenApply(done -> encoded(done, counted, encode)), answer);
   }
 
-  private static <R> R encoded(Response done, ClientRequest counted, Function<Response, R> encode) {
+  private static <R> R encoded(
+      OperationResponse done, ClientRequest counted, Function<OperationResponse, R> encode) {
     if (done.outcome().hasError()) {
       CapstanException error = CapstanException.from(done.outcome().getError());
       counted.answered(error.failure());

@@ -2,9 +2,9 @@ package io.capstan.server.frontend.grpc;
 
 import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
+import io.capstan.server.coordinator.OperationResponse;
+import io.capstan.server.coordinator.PackedGetsResponse;
 import io.capstan.server.coordinator.PackedPutsResponse.Answered;
-import io.capstan.server.coordinator.PackedResponse;
-import io.capstan.server.coordinator.Response;
 import io.capstan.v1.Error;
 import io.capstan.v1.Get;
 import io.capstan.v1.GetResult;
@@ -96,7 +96,7 @@ final class PackedItems {
   }
 
   /** Returns the item that gives all operations of a packed or single item the same error. */
-  static ResponseFrame.Item refused(RequestFrame.Item item, Response refusal) {
+  static ResponseFrame.Item refused(RequestFrame.Item item, OperationResponse refusal) {
     var answer = ResponseFrame.Item.newBuilder().setOutcome(refusal.outcome());
     if (item.hasGets()) {
       answer.getGetsBuilder().addAllIds(item.getGets().getIdsList());
@@ -121,7 +121,7 @@ final class PackedItems {
   }
 
   /** Returns the item that answers all gets that were not deferred, which may be none. */
-  static ResponseFrame.Item answered(RequestFrame.Item packed, PackedResponse response) {
+  static ResponseFrame.Item answered(RequestFrame.Item packed, PackedGetsResponse response) {
     PackedGets gets = packed.getGets();
     var results = PackedGetResults.newBuilder();
     var item = ResponseFrame.Item.newBuilder();
@@ -141,7 +141,7 @@ final class PackedItems {
   }
 
   /** Returns the gets that a response without an error has deferred. */
-  static List<RequestFrame.Item> deferred(RequestFrame.Item packed, PackedResponse response) {
+  static List<RequestFrame.Item> deferred(RequestFrame.Item packed, PackedGetsResponse response) {
     List<RequestFrame.Item> deferred = new ArrayList<>();
     for (int i = 0; i < operations(packed); i++) {
       if (response.result(i) == null) {

@@ -1,6 +1,6 @@
 package io.capstan.server.frontend.grpc;
 
-import io.capstan.server.transport.budget.Reservation;
+import io.capstan.server.transport.budget.CallReservation;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -12,13 +12,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class PipelineIntake {
   private final int operationsMax;
-  private final Reservation memory;
+  private final CallReservation memory;
   private final AtomicInteger inFlight = new AtomicInteger();
   private final AtomicLong finishedBytes = new AtomicLong();
   private final AtomicReference<@Nullable Runnable> paused = new AtomicReference<>();
   private volatile boolean dividing;
 
-  PipelineIntake(int operationsMax, Reservation memory) {
+  PipelineIntake(int operationsMax, CallReservation memory) {
     this.operationsMax = operationsMax;
     this.memory = memory;
   }

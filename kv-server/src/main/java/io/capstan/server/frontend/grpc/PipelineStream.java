@@ -7,12 +7,12 @@ import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.coordinator.Coordinator;
 import io.capstan.server.coordinator.InboundQueue;
+import io.capstan.server.coordinator.OperationRequest;
+import io.capstan.server.coordinator.OperationResponse;
+import io.capstan.server.coordinator.PackedGetsResponse;
 import io.capstan.server.coordinator.PackedPutsResponse;
 import io.capstan.server.coordinator.PackedPutsResponse.Answered;
 import io.capstan.server.coordinator.PackedPutsResponse.Deferred;
-import io.capstan.server.coordinator.PackedResponse;
-import io.capstan.server.coordinator.Request;
-import io.capstan.server.coordinator.Response;
 import io.capstan.server.coordinator.gateway.Gateway;
 import io.capstan.server.node.config.Timeouts;
 import io.capstan.server.observability.metrics.ClientMeters;
@@ -177,8 +177,8 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
   private void refuse(Received frame, List<RequestFrame.Item> items) {
     Error error = memory.requests().shortage().error();
     // With a message each, the refusals of a very large frame would be larger than the frame.
-    Response shortage =
-        Response.refused(
+    OperationResponse shortage =
+        OperationResponse.refused(
             items.size() > FrameParts.OPERATIONS_MAX
                 ? error.toBuilder().clearMessage().build()
                 : error);
@@ -251,7 +251,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
       startUnpacked(frame, index, PackedItems.singles(packed));
       return;
     }
-    Request request = request(frame, first);
+    OperationRequest request = request(frame, first);
     var unused =
         packed.hasGets()
             ? coordinator
@@ -286,14 +286,14 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
   }
 
   private void finishGets(
-      Received frame, int index, RequestFrame.Item packed, PackedResponse done) {
+      Received frame, int index, RequestFrame.Item packed, PackedGetsResponse done) {
     ResponseFrame.Item item = PackedItems.answered(packed, done);
     int answered = PackedItems.operations(item);
     if (backlog.overflows(item)) {
       answer(
           frame,
           index,
-          PackedItems.answered(packed, PackedResponse.refused(backlog.refusal().error())));
+          PackedItems.answered(packed, PackedGetsResponse.refused(backlog.refusal().error())));
       return;
     }
     if (answered > 0) {
@@ -310,11 +310,11 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     try {
       check(frame, item);
     } catch (CapstanException refusal) {
-      answer(frame, index, PackedItems.refused(item, Response.refused(refusal.error())));
+      answer(frame, index, PackedItems.refused(item, OperationResponse.refused(refusal.error())));
       return;
     }
-    Request request = request(frame, item);
-    CompletionStage<Response> response =
+    OperationRequest request = request(frame, item);
+    CompletionStage<OperationResponse> response =
         coordinator.needsRelay(request)
             ? gateway.relay(ForwardedCallers.of(sender, item), request)
             : coordinator.execute(request, frame.arrivedNanos());
@@ -327,15 +327,15 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
                     backlog.sendable(item.getOperation(), answered(item.getId(), done))));
   }
 
-  private Request request(Received frame, RequestFrame.Item item) {
+  private OperationRequest request(Received frame, RequestFrame.Item item) {
     long requestedNanos = item.getHeader().getDeadlineMillis() * 1_000_000L;
     long left = requestedNanos == 0 ? deadlineMaxNanos : Math.min(requestedNanos, deadlineMaxNanos);
     String user = ForwardedCallers.of(sender, item).name();
-    return new Request(
+    return new OperationRequest(
         frame.context(), item.getHeader(), item.getOperation(), user, frame.arrivedNanos() + left);
   }
 
-  private static ResponseFrame.Item answered(long id, Response done) {
+  private static ResponseFrame.Item answered(long id, OperationResponse done) {
     return ResponseFrame.Item.newBuilder()
         .setId(id)
         .setHeader(done.header())

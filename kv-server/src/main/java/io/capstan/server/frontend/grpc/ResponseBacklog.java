@@ -4,7 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.server.coordinator.Coordinator;
-import io.capstan.server.coordinator.Response;
+import io.capstan.server.coordinator.OperationResponse;
 import io.capstan.server.coordinator.Scans;
 import io.capstan.server.transport.budget.StreamMemory;
 import io.capstan.v1.Operation;
@@ -59,13 +59,13 @@ final class ResponseBacklog {
           // Only a compare-and-set that was not applied returns a row.
           return item.toBuilder()
               .clearHeader()
-              .setOutcome(Response.refused(refusal().error()).outcome())
+              .setOutcome(OperationResponse.refused(refusal().error()).outcome())
               .build();
         }
         if (item.getOutcome().getHistoryWrite().hasTransaction()
             && (operation.getHistoryWrite().getLarge()
                 || !memory.canQueue(item.getSerializedSize()))) {
-          Response applied = new Response(item.getHeader(), item.getOutcome());
+          OperationResponse applied = new OperationResponse(item.getHeader(), item.getOutcome());
           return item.toBuilder()
               .setOutcome(applied.withoutRows(refusal().error().getMessage()).outcome())
               .build();
@@ -74,7 +74,7 @@ final class ResponseBacklog {
       Limits.checkAnswer(item.getSerializedSize());
       return item;
     } catch (CapstanException refusal) {
-      Response error = Response.refused(refusal.error());
+      OperationResponse error = OperationResponse.refused(refusal.error());
       Outcome outcome = (isRead(operation) ? error : error.afterEarlierAttempt()).outcome();
       return item.toBuilder().clearHeader().setOutcome(outcome).build();
     }

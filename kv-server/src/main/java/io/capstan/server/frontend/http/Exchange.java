@@ -38,19 +38,19 @@ final class Exchange {
   private static final Pattern ABSOLUTE_FORM = Pattern.compile("(?i)^https?://[^/?]*");
 
   private final HttpRequest head;
-  private final Request request;
+  private final WebRequest request;
   private final HttpServer.Handler handler;
   private final int bodyBytesMax;
   private final BodyBuffer body = new BodyBuffer();
   private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
-  private Admission admission;
+  private HeaderDecision admission;
   private boolean inputAbandoned;
 
   Exchange(
       HttpRequest head,
       String address,
       List<X509Certificate> certificates,
-      Reservation memory,
+      BodyReservation memory,
       int bodyBytesMax,
       HttpServer.Handler handler) {
     this.head = head;
@@ -59,7 +59,7 @@ final class Exchange {
     String[] target = ABSOLUTE_FORM.matcher(head.uri()).replaceFirst("").split("\\?", 2);
     String query = target.length > 1 ? target[1] : "";
     this.request =
-        new Request(
+        new WebRequest(
             head.method().name(),
             target[0],
             query,
@@ -72,7 +72,7 @@ final class Exchange {
     this.admission = admit();
   }
 
-  private Admission admit() {
+  private HeaderDecision admit() {
     if (head.decoderResult().isFailure()) {
       return rejection(head.decoderResult().cause());
     }
@@ -87,13 +87,13 @@ final class Exchange {
     try {
       return handler.admit(request);
     } catch (RuntimeException e) {
-      return new Admission.Accepted(0, unused -> CompletableFuture.failedFuture(e));
+      return new HeaderDecision.Accepted(0, unused -> CompletableFuture.failedFuture(e));
     }
   }
 
   /** Returns true if the client waits for status 100, and its body is wanted. */
   boolean invitesBody() {
-    return admission instanceof Admission.Accepted && HttpUtil.is100ContinueExpected(head);
+    return admission instanceof HeaderDecision.Accepted && HttpUtil.is100ContinueExpected(head);
   }
 
   /** Adds a part of the request, and returns true if no more will follow. */
@@ -114,7 +114,7 @@ final class Exchange {
    * the connection, and the client would not see the error.
    */
   private void keep(ByteBuf bytes) {
-    if (admission instanceof Admission.Accepted accepted) {
+    if (admission instanceof HeaderDecision.Accepted accepted) {
       int room = Math.min(bodyBytesMax, accepted.bodyBytes()) + 1 - body.size();
       int kept = Math.min(bytes.readableBytes(), room);
       if (request.memory().tryAdd(kept)) {
@@ -136,11 +136,11 @@ final class Exchange {
   }
 
   /** Passes the request to its handler, unless it was refused. Never throws. */
-  CompletableFuture<Response> dispatch() {
+  CompletableFuture<WebResponse> dispatch() {
     try {
-      return admission instanceof Admission.Accepted accepted
+      return admission instanceof HeaderDecision.Accepted accepted
           ? accepted.handler().handle(request.withBody(body.toByteString()))
-          : CompletableFuture.completedFuture(((Admission.Refused) admission).response());
+          : CompletableFuture.completedFuture(((HeaderDecision.Refused) admission).response());
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -151,9 +151,9 @@ final class Exchange {
   }
 
   /** Records the outcome of the request, unless the client has stopped waiting for it. */
-  void answered(Response response) {
+  void answered(WebResponse response) {
     Failure failure = response.failure();
-    if (failure == null && admission instanceof Admission.Refused) {
+    if (failure == null && admission instanceof HeaderDecision.Refused) {
       failure = response.status() == 429 ? Failure.OVERLOADED : Failure.INVALID_ARGUMENT;
     }
     request.counted().answered(failure);
@@ -161,7 +161,7 @@ final class Exchange {
 
   /** Records that the client has stopped waiting, unless the request has been answered. */
   void abandoned() {
-    if (admission instanceof Admission.Refused refused) {
+    if (admission instanceof HeaderDecision.Refused refused) {
       answered(refused.response());
     } else {
       request.counted().abandoned();
@@ -181,7 +181,7 @@ final class Exchange {
   }
 
   /** Returns the whole response, or only its head if the body is a stream. */
-  HttpResponse encode(Response response, boolean keepAlive) {
+  HttpResponse encode(WebResponse response, boolean keepAlive) {
     HttpResponseStatus status = HttpResponseStatus.valueOf(response.status());
     HttpResponse message =
         response.stream().isPresent()
@@ -213,7 +213,7 @@ final class Exchange {
     return headers;
   }
 
-  private Admission rejection(Throwable cause) {
+  private HeaderDecision rejection(Throwable cause) {
     if (cause instanceof TooLongHttpHeaderException) {
       return rejection(431, "The headers are too large: " + cause.getMessage());
     }
@@ -223,7 +223,7 @@ final class Exchange {
     return rejection(400, "The request is not valid HTTP/1.1.");
   }
 
-  private Admission rejection(int status, String message) {
-    return new Admission.Refused(handler.reject(request, status, message));
+  private HeaderDecision rejection(int status, String message) {
+    return new HeaderDecision.Refused(handler.reject(request, status, message));
   }
 }

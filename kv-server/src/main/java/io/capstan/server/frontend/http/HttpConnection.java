@@ -50,14 +50,14 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   private final Channel channel;
   private final String address;
   private final HttpLimits limits;
-  private final OpenConnections connections;
+  private final ConnectionLimits connections;
   private final HttpServer.Handler handler;
 
   // Completely received requests. The first one is being served.
   private final Queue<Exchange> unanswered = new ArrayDeque<>();
   private @Nullable Exchange receiving;
   private Future<?> deadline = new CompletableFuture<>();
-  private CompletableFuture<Response> response = new CompletableFuture<>();
+  private CompletableFuture<WebResponse> response = new CompletableFuture<>();
   private @Nullable StreamWriter stream;
   private volatile boolean serving;
   private long servingSinceNanos;
@@ -69,7 +69,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
       Channel channel,
       String address,
       HttpLimits limits,
-      OpenConnections connections,
+      ConnectionLimits connections,
       HttpServer.Handler handler) {
     this.channel = channel;
     this.address = address;
@@ -233,13 +233,13 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
             channel.eventLoop());
   }
 
-  private Response internalError(Throwable failure) {
+  private WebResponse internalError(Throwable failure) {
     LOG.error("Failed to serve an HTTP request from {}", address, failure);
-    return Response.text(500, "Internal error. See the server log for details.\n")
+    return WebResponse.text(500, "Internal error. See the server log for details.\n")
         .withFailure(Failure.INTERNAL);
   }
 
-  private void send(Response result) {
+  private void send(WebResponse result) {
     response = new CompletableFuture<>(); // An idle connection must not retain the body.
     Exchange exchange = unanswered.element();
     exchange.answered(result);

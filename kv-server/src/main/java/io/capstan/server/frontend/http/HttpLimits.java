@@ -9,7 +9,7 @@ import java.time.Duration;
  * @param connections the maximum number of open connections
  * @param bodyBytes the size above which a request body is truncated, for the handler to reject
  * @param unsentBytes the maximum total size of the responses that wait for their clients to read,
- *     and also the budget for {@link Reservation}s
+ *     and also the budget for {@link BodyReservation}s
  * @param request the time for the handshake and first request, and for the body of each later one
  * @param response the time for computing and sending a response, or for sending one chunk of a
  *     stream

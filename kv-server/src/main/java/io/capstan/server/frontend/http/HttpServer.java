@@ -32,7 +32,7 @@ public final class HttpServer implements AutoCloseable {
      * future if the connection closes, and responds with status 500 if it fails. The handler must
      * close a stream that it cannot deliver because the future was canceled.
      */
-    CompletableFuture<Response> handle(Request request);
+    CompletableFuture<WebResponse> handle(WebRequest request);
 
     /**
      * Begins a request in the metrics. The server records its outcome. The path may be malformed.
@@ -42,18 +42,18 @@ public final class HttpServer implements AutoCloseable {
     }
 
     /** Decides whether to read the body of a request. {@code head} has an empty body. */
-    default Admission admit(Request head) {
-      return new Admission.Accepted(Integer.MAX_VALUE, this);
+    default HeaderDecision admit(WebRequest head) {
+      return new HeaderDecision.Accepted(Integer.MAX_VALUE, this);
     }
 
     /** Returns true if a request's response has no deadline, and draining must not wait for it. */
-    default boolean waitsIndefinitely(Request head) {
+    default boolean waitsIndefinitely(WebRequest head) {
       return false;
     }
 
     /** Formats an error that the server has detected. The path of {@code head} may be malformed. */
-    default Response reject(Request head, int status, String message) {
-      return Response.text(status, message + "\n");
+    default WebResponse reject(WebRequest head, int status, String message) {
+      return WebResponse.text(status, message + "\n");
     }
   }
 

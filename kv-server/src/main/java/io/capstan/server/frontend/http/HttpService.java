@@ -16,12 +16,12 @@ public final class HttpService {
 
   private final HttpLimits limits;
   private final HttpServer.Handler handler;
-  private final OpenConnections connections;
+  private final ConnectionLimits connections;
 
   public HttpService(HttpLimits limits, HttpServer.Handler handler) {
     this.limits = limits;
     this.handler = handler;
-    this.connections = new OpenConnections(limits);
+    this.connections = new ConnectionLimits(limits);
   }
 
   /** Appends the HTTP handlers to a connected channel's pipeline. Must run on its event loop. */

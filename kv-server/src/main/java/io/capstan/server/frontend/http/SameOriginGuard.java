@@ -40,7 +40,7 @@ public record SameOriginGuard(Set<String> names) {
   private static final Pattern SCHEME = Pattern.compile("(?i)^https?://");
 
   /** Throws PERMISSION_DENIED if the Host or Origin header shows a cross-site request. */
-  public void check(Request request) {
+  public void check(WebRequest request) {
     check(
         String.join(",", request.headerValues("Host")),
         request.header("Origin"),

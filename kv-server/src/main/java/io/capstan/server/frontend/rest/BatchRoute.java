@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
 import io.capstan.protocol.Feature;
 import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.frontend.http.Response;
+import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.v1.BatchGet;
 import io.capstan.v1.BatchWrite;
 import io.capstan.v1.BatchWriteResult;
@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
 
 /** Atomic writes and multi-gets in one keyspace. */
 record BatchRoute(Call call, BulkWork work) {
-  CompletionStage<Response> serve() {
+  CompletionStage<WebResponse> serve() {
     return work.compute(call, () -> BatchParser.batch(call.request.body()))
         .thenCompose(
             batch ->
@@ -34,20 +34,20 @@ record BatchRoute(Call call, BulkWork work) {
                     : work.read(call, () -> get(batch.getBatchGet().getKeysList())));
   }
 
-  private CompletionStage<Response> write(Operation batch) {
+  private CompletionStage<WebResponse> write(Operation batch) {
     Errors.require(!call.query.has("level"), "a level applies only to reads");
     call.reserve(batch.getSerializedSize());
     return call.write(batch)
         .thenApply(outcome -> written(batch.getBatchWrite(), outcome.getBatchWrite()));
   }
 
-  private static Response written(BatchWrite batch, BatchWriteResult result) {
+  private static WebResponse written(BatchWrite batch, BatchWriteResult result) {
     if (!result.getApplied()) {
       return Errors.conditionFailed("writes", result.getResultsCount() - 1);
     }
     List<Json.Fields> results =
         IntStream.range(0, batch.getWritesCount())
-            .mapToObj(i -> Written.of(batch.getWrites(i), result.getResults(i)))
+            .mapToObj(i -> WriteResultJson.of(batch.getWrites(i), result.getResults(i)))
             .toList();
     return Json.response(
         200, json -> Json.objects(json, "results", results, (out, fields) -> fields.write(out)));

@@ -7,7 +7,7 @@ import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.server.frontend.http.BodyBuffer;
 import io.capstan.server.frontend.http.FairExecutor;
-import io.capstan.server.frontend.http.Response;
+import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.server.node.config.HttpConfig;
 import io.capstan.v1.Level;
 import io.capstan.v1.Mode;
@@ -42,7 +42,7 @@ final class BulkWork implements AutoCloseable {
   @FunctionalInterface
   interface Encoder {
     /** Writes to a buffer that reserves memory as it grows: JSON can be six times its rows. */
-    Response encode(BodyBuffer body);
+    WebResponse encode(BodyBuffer body);
   }
 
   private final FairExecutor threads = new FairExecutor("capstan-http", THREADS);
@@ -60,7 +60,7 @@ final class BulkWork implements AutoCloseable {
   }
 
   /** Waits for a permit, runs a read, and encodes its result. */
-  CompletionStage<Response> read(Call call, Supplier<CompletionStage<Json.Fields>> read) {
+  CompletionStage<WebResponse> read(Call call, Supplier<CompletionStage<Json.Fields>> read) {
     return queue(
         call,
         dependency(call),
@@ -68,11 +68,11 @@ final class BulkWork implements AutoCloseable {
   }
 
   /** Runs a STRONG read like {@link #read}, but lets its result choose the status. */
-  CompletionStage<Response> readStrong(Call call, Supplier<CompletionStage<Encoder>> read) {
+  CompletionStage<WebResponse> readStrong(Call call, Supplier<CompletionStage<Encoder>> read) {
     return queue(call, Dependency.LEADER, read);
   }
 
-  private CompletionStage<Response> queue(
+  private CompletionStage<WebResponse> queue(
       Call call, Dependency dependency, Supplier<CompletionStage<Encoder>> read) {
     return new Read(call, Objects.requireNonNull(permits.get(dependency)), read).queue(FIRST_TURN);
   }
@@ -101,7 +101,7 @@ final class BulkWork implements AutoCloseable {
       this.rows = rows;
     }
 
-    CompletionStage<Response> queue(Duration turn) {
+    CompletionStage<WebResponse> queue(Duration turn) {
       CompletableFuture<Boolean> permit = pool.acquire();
       var unused = call.ended.thenRun(() -> permit.complete(false));
       return permit
@@ -116,7 +116,7 @@ final class BulkWork implements AutoCloseable {
               });
     }
 
-    private CompletionStage<Response> run(Duration turn) {
+    private CompletionStage<WebResponse> run(Duration turn) {
       Duration next = turn.multipliedBy(2);
       boolean isLast = call.remaining().compareTo(next) < 0;
       call.limitOperations(isLast ? call.timeout : turn);

@@ -5,8 +5,8 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.frontend.http.Request;
-import io.capstan.server.frontend.http.Response;
+import io.capstan.server.frontend.http.WebRequest;
+import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.server.security.Caller;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
@@ -37,7 +37,7 @@ final class Call {
   private static final long DEFAULT_TIMEOUT_MILLIS = 10_000;
 
   final Backend backend;
-  final Request request;
+  final WebRequest request;
   final Caller caller;
   final Query query;
   final Duration timeout;
@@ -56,7 +56,7 @@ final class Call {
   /** Parses the options that all routes share, or throws. */
   Call(
       Backend backend,
-      Request request,
+      WebRequest request,
       Caller caller,
       Target target,
       Query query,
@@ -93,7 +93,7 @@ final class Call {
         .setQuorum(query.choice("quorum", quorums, Quorum.QUORUM_UNSPECIFIED));
   }
 
-  private static ByteString session(Request request) {
+  private static ByteString session(WebRequest request) {
     return Scalars.decodeBase64(onlyHeader(request, SESSION).orElse(""))
         .orElseThrow(
             () ->
@@ -101,7 +101,7 @@ final class Call {
                     Failure.TOKEN_MALFORMED, "send Capstan-Session exactly as it was received"));
   }
 
-  private static boolean forbidsForwarding(Request request) {
+  private static boolean forbidsForwarding(WebRequest request) {
     Optional<String> forward = onlyHeader(request, "Capstan-Forward");
     Errors.require(
         forward.orElse("never").equalsIgnoreCase("never"), "Capstan-Forward can only be 'never'");
@@ -109,7 +109,7 @@ final class Call {
   }
 
   /** Returns a header that may appear at most once. */
-  static Optional<String> onlyHeader(Request request, String name) {
+  static Optional<String> onlyHeader(WebRequest request, String name) {
     List<String> values = request.headerValues(name);
     if (values.size() > 1) {
       throw Errors.invalid("the header " + name + " appears twice");
@@ -232,7 +232,7 @@ final class Call {
   /**
    * Reserves memory for a read's response, or throws OVERLOADED. A write must not be refused now.
    */
-  Response reserved(Response response) {
+  WebResponse reserved(WebResponse response) {
     reserve(response.body().size());
     return response;
   }
@@ -244,11 +244,11 @@ final class Call {
     }
   }
 
-  Response failed(Throwable failure) {
+  WebResponse failed(Throwable failure) {
     return Errors.of(failure, repeatable);
   }
 
-  Response withHeaders(Response response) {
+  WebResponse withHeaders(WebResponse response) {
     if (!header.getSession().isEmpty()) {
       responseHeaders.put(SESSION, Scalars.token(header.getSession()));
     }

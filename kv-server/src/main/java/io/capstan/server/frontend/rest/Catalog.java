@@ -3,7 +3,7 @@ package io.capstan.server.frontend.rest;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.protobuf.ByteString;
 import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.frontend.http.Response;
+import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.v1.Keyspace;
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,8 +14,8 @@ import java.util.Objects;
 
 /** The routes that describe the API and the keyspaces. */
 final class Catalog {
-  static final Response OPENAPI =
-      new Response(200, Map.of("Content-Type", "application/json"), document());
+  static final WebResponse OPENAPI =
+      new WebResponse(200, Map.of("Content-Type", "application/json"), document());
 
   private Catalog() {}
 
@@ -27,7 +27,7 @@ final class Catalog {
     }
   }
 
-  static Response keyspaces(ClusterState state) {
+  static WebResponse keyspaces(ClusterState state) {
     List<Keyspace> keyspaces = state.metadata().getKeyspacesList();
     return Json.response(
         200, json -> Json.objects(json, "keyspaces", keyspaces, Catalog::keyspace));

@@ -3,7 +3,7 @@ package io.capstan.server.frontend.rest;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.frontend.http.Response;
+import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.v1.Error;
 import java.io.IOException;
 import java.util.List;
@@ -21,14 +21,14 @@ public final class Errors {
    *
    * @param repeatable whether the request is safe to repeat even if it has taken effect
    */
-  public static Response of(Throwable thrown, boolean repeatable) {
+  public static WebResponse of(Throwable thrown, boolean repeatable) {
     CapstanException cause = CapstanException.from(thrown);
     Failure failure = cause.failure();
     if (failure == Failure.INTERNAL) {
       LOG.error("An HTTP request failed", thrown);
     }
     Error error = cause.error();
-    Response response =
+    WebResponse response =
         response(
                 status(failure),
                 failure.name(),
@@ -73,15 +73,15 @@ public final class Errors {
   }
 
   /** Returns a refusal that a retry cannot change. */
-  static Response refusal(int status, String code, String message) {
+  static WebResponse refusal(int status, String code, String message) {
     return response(status, code, message, json -> outcome(json, true, false));
   }
 
-  static Response conditionFailed(String message) {
+  static WebResponse conditionFailed(String message) {
     return refusal(412, "CONDITION_FAILED", message);
   }
 
-  static Response conditionFailed(String array, int index) {
+  static WebResponse conditionFailed(String array, int index) {
     String message =
         "the condition of %s[%d] does not hold; nothing was written".formatted(array, index);
     return response(
@@ -94,7 +94,7 @@ public final class Errors {
         });
   }
 
-  private static Response response(int status, String code, String message, Json.Fields more) {
+  private static WebResponse response(int status, String code, String message, Json.Fields more) {
     return Json.response(
         status,
         json -> {

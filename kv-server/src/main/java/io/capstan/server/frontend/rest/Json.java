@@ -4,7 +4,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.protobuf.ByteString;
 import io.capstan.server.frontend.http.BodyBuffer;
-import io.capstan.server.frontend.http.Response;
+import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.v1.GetResult;
 import io.capstan.v1.Receipt;
 import java.io.IOException;
@@ -50,12 +50,12 @@ public final class Json {
     return bytes.toByteString();
   }
 
-  static Response response(int status, Fields fields) {
+  static WebResponse response(int status, Fields fields) {
     return response(status, fields, new BodyBuffer());
   }
 
-  static Response response(int status, Fields fields, BodyBuffer body) {
-    return new Response(status, Map.of("Content-Type", "application/json"), line(fields, body));
+  static WebResponse response(int status, Fields fields, BodyBuffer body) {
+    return new WebResponse(status, Map.of("Content-Type", "application/json"), line(fields, body));
   }
 
   static <T> void objects(JsonGenerator json, String name, List<T> elements, Element<T> fields)

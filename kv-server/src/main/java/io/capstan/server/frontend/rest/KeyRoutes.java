@@ -5,7 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
-import io.capstan.server.frontend.http.Response;
+import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.v1.CompareAndSet;
 import io.capstan.v1.Delete;
 import io.capstan.v1.Get;
@@ -23,23 +23,24 @@ import java.util.concurrent.CompletionStage;
 final class KeyRoutes {
   private KeyRoutes() {}
 
-  static CompletionStage<Response> get(Call call) {
+  static CompletionStage<WebResponse> get(Call call) {
     Preconditions conditions = Preconditions.of(call.request);
     return call.execute(Operation.newBuilder().setGet(Get.newBuilder().setKey(call.key())).build())
         .thenApply(outcome -> call.reserved(row(outcome.getGet(), conditions)));
   }
 
-  private static Response row(GetResult row, Preconditions conditions) {
+  private static WebResponse row(GetResult row, Preconditions conditions) {
     if (!row.getFound()) {
       return Errors.refusal(404, Failure.ROW_ABSENT.name(), "the key does not exist");
     }
     if (conditions.failsMatch(row.getVersion())) {
       return conditionFailed(row.getVersion());
     }
-    Response response =
+    WebResponse response =
         conditions.isUnmodified(row.getVersion())
-            ? new Response(304, Map.of(), ByteString.EMPTY)
-            : new Response(200, Map.of("Content-Type", "application/octet-stream"), row.getValue());
+            ? new WebResponse(304, Map.of(), ByteString.EMPTY)
+            : new WebResponse(
+                200, Map.of("Content-Type", "application/octet-stream"), row.getValue());
     if (row.getExpiresAtMillis() != 0) {
       String expiry = Instant.ofEpochMilli(row.getExpiresAtMillis()).toString();
       response = response.withHeader("Capstan-Expires-At", expiry);
@@ -47,7 +48,7 @@ final class KeyRoutes {
     return Preconditions.tagged(response, row.getVersion());
   }
 
-  static CompletionStage<Response> put(Call call) {
+  static CompletionStage<WebResponse> put(Call call) {
     ByteString value = call.request.body();
     boolean keep = call.query.flag("keep_expiry");
     Preconditions conditions = Preconditions.of(call.request);
@@ -65,29 +66,29 @@ final class KeyRoutes {
             .setKeepExpiry(keep);
     return call.write(Operation.newBuilder().setPut(put).build())
         .thenApply(Outcome::getPut)
-        .thenApply(result -> written(Written.of(result), result.getVersion()));
+        .thenApply(result -> written(WriteResultJson.of(result), result.getVersion()));
   }
 
-  static CompletionStage<Response> delete(Call call) {
+  static CompletionStage<WebResponse> delete(Call call) {
     Preconditions conditions = Preconditions.of(call.request);
     if (!conditions.isEmpty()) {
       return compareAndSet(call, conditions, CompareAndSet.newBuilder().setDelete(true));
     }
     Delete.Builder delete = Delete.newBuilder().setKey(call.key());
     return call.write(Operation.newBuilder().setDelete(delete).build())
-        .thenApply(outcome -> Json.response(200, Written.of(outcome.getDelete())));
+        .thenApply(outcome -> Json.response(200, WriteResultJson.of(outcome.getDelete())));
   }
 
-  static CompletionStage<Response> increment(Call call) {
+  static CompletionStage<WebResponse> increment(Call call) {
     long delta = call.query.integer("by", Long.MIN_VALUE, Long.MAX_VALUE, 1);
     Increment.Builder increment =
         Increment.newBuilder().setKey(call.key()).setDelta(delta).setTtlMillis(ttl(call));
     return call.write(Operation.newBuilder().setIncrement(increment).build())
         .thenApply(Outcome::getIncrement)
-        .thenApply(result -> written(Written.of(result), result.getVersion()));
+        .thenApply(result -> written(WriteResultJson.of(result), result.getVersion()));
   }
 
-  private static CompletionStage<Response> compareAndSet(
+  private static CompletionStage<WebResponse> compareAndSet(
       Call call, Preconditions conditions, CompareAndSet.Builder update) {
     update.setKey(call.key());
     Optional<CompareAndSet.Builder> condition = conditions.condition();
@@ -102,16 +103,16 @@ final class KeyRoutes {
             result ->
                 result.getApplied()
                     ? written(
-                        Written.of(write, result),
+                        WriteResultJson.of(write, result),
                         write.hasDelete() ? ByteString.EMPTY : result.getVersion())
                     : conditionFailed(result.getVersion()));
   }
 
-  private static Response written(Json.Fields result, ByteString version) {
+  private static WebResponse written(Json.Fields result, ByteString version) {
     return Preconditions.tagged(Json.response(200, result), version);
   }
 
-  private static Response conditionFailed(ByteString current) {
+  private static WebResponse conditionFailed(ByteString current) {
     String state = current.isEmpty() ? "does not exist" : "has version " + Scalars.hex(current);
     return Preconditions.tagged(
         Errors.conditionFailed("the condition does not hold: the key " + state), current);

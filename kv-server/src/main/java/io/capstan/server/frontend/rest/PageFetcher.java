@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
-import io.capstan.server.frontend.http.Reservation;
+import io.capstan.server.frontend.http.BodyReservation;
 import io.capstan.v1.Change;
 import io.capstan.v1.WatchPosition;
 import java.util.List;
@@ -32,14 +32,15 @@ final class PageFetcher {
   /** A page, and the bytes that its consumer must release after sending it. */
   record Arrival(ChangeFeed.Source source, ChangeFeed.Page page, long reservedBytes) {}
 
-  private final Reservation memory;
+  private final BodyReservation memory;
   private final long headroom;
   private final long eventBytes;
   private final Consumer<Arrival> arrivals;
   private volatile boolean stopped;
 
   /** Creates a fetcher that leaves {@code headroom} bytes of the budget to other requests. */
-  PageFetcher(Reservation memory, long headroom, WatchPosition start, Consumer<Arrival> arrivals) {
+  PageFetcher(
+      BodyReservation memory, long headroom, WatchPosition start, Consumer<Arrival> arrivals) {
     this.memory = memory;
     this.headroom = headroom;
     this.eventBytes = EVENT_BYTES + 2L * start.getSerializedSize();

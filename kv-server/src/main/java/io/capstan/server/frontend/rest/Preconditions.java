@@ -1,8 +1,8 @@
 package io.capstan.server.frontend.rest;
 
 import com.google.protobuf.ByteString;
-import io.capstan.server.frontend.http.Request;
-import io.capstan.server.frontend.http.Response;
+import io.capstan.server.frontend.http.WebRequest;
+import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.v1.CompareAndSet;
 import java.util.List;
 import java.util.Optional;
@@ -16,7 +16,7 @@ record Preconditions(List<String> match, List<String> noneMatch) {
   private static final String ANY = "*";
   private static final String WEAK = "W/";
 
-  static Preconditions of(Request request) {
+  static Preconditions of(WebRequest request) {
     List<String> match = tags(request, "If-Match");
     Errors.require(
         match.stream().noneMatch(tag -> tag.startsWith(WEAK)),
@@ -24,7 +24,7 @@ record Preconditions(List<String> match, List<String> noneMatch) {
     return new Preconditions(match, tags(request, "If-None-Match"));
   }
 
-  private static List<String> tags(Request request, String name) {
+  private static List<String> tags(WebRequest request, String name) {
     List<String> tags =
         request.headerValues(name).stream()
             .flatMap(line -> Stream.of(line.split(",", -1)))
@@ -35,7 +35,7 @@ record Preconditions(List<String> match, List<String> noneMatch) {
   }
 
   /** Adds the ETag header, unless the version is empty because there is no row. */
-  static Response tagged(Response response, ByteString version) {
+  static WebResponse tagged(WebResponse response, ByteString version) {
     return version.isEmpty()
         ? response
         : response.withHeader("ETag", '"' + Scalars.hex(version) + '"');

@@ -5,11 +5,11 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
-import io.capstan.server.frontend.http.Admission;
 import io.capstan.server.frontend.http.BodyStream;
-import io.capstan.server.frontend.http.Request;
-import io.capstan.server.frontend.http.Response;
+import io.capstan.server.frontend.http.HeaderDecision;
 import io.capstan.server.frontend.http.SameOriginGuard;
+import io.capstan.server.frontend.http.WebRequest;
+import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.server.node.config.ServerConfig;
 import io.capstan.server.observability.metrics.ClientRequest;
 import io.capstan.server.observability.metrics.ClientRequest.Kind;
@@ -73,8 +73,8 @@ public final class RestApi implements AutoCloseable {
   }
 
   /** Formats an error that the HTTP server has detected. */
-  public static Response reject(int status, String message) {
-    Response response =
+  public static WebResponse reject(int status, String message) {
+    WebResponse response =
         status == 429
             ? Errors.of(Errors.memoryExhausted(), true)
             : Errors.refusal(status, Failure.INVALID_ARGUMENT.name(), message);
@@ -89,7 +89,7 @@ public final class RestApi implements AutoCloseable {
   }
 
   /** Decides on a request for a path that the API {@link #owns}. */
-  public Admission admit(Request head) {
+  public HeaderDecision admit(WebRequest head) {
     try {
       checkEnabled(head);
       sameOrigin.check(head);
@@ -109,11 +109,11 @@ public final class RestApi implements AutoCloseable {
     work.close();
   }
 
-  private static boolean isPlayground(Request request) {
+  private static boolean isPlayground(WebRequest request) {
     return request.rawPath().startsWith(PLAYGROUND);
   }
 
-  private void checkEnabled(Request head) {
+  private void checkEnabled(WebRequest head) {
     if (!(isPlayground(head) ? config.console().playground() : config.http().api())) {
       throw CapstanException.of(
           Failure.PERMISSION_DENIED,
@@ -125,7 +125,7 @@ public final class RestApi implements AutoCloseable {
     }
   }
 
-  private Admission route(Request head) {
+  private HeaderDecision route(WebRequest head) {
     boolean playground = isPlayground(head);
     Target target = Target.parse(head.rawPath().substring(playground ? PLAYGROUND.length() : 0));
     List<Route> routes =
@@ -151,14 +151,14 @@ public final class RestApi implements AutoCloseable {
     return route.method.equals(method) || (isListing && method.equals("HEAD"));
   }
 
-  private static Admission wrongMethod(List<Route> routes) {
+  private static HeaderDecision wrongMethod(List<Route> routes) {
     String methods = routes.stream().map(route -> route.method).collect(Collectors.joining(", "));
     return refused(
         Errors.refusal(405, "METHOD_NOT_ALLOWED", "this path supports only " + methods)
             .withHeader("Allow", methods));
   }
 
-  private Admission accept(Request head, Route route, Target target) {
+  private HeaderDecision accept(WebRequest head, Route route, Target target) {
     head.counted()
         .describe(
             route.operation(), OperationHeader.newBuilder().setKeyspace(target.keyspace()).build());
@@ -177,13 +177,13 @@ public final class RestApi implements AutoCloseable {
     checkBody(
         route, length.isEmpty() ? 0 : Scalars.integer("Content-Length", length, 0, Long.MAX_VALUE));
     Duration timeoutMax = config.timeouts().requestDeadlineMax();
-    return new Admission.Accepted(
+    return new HeaderDecision.Accepted(
         route.bodyBytesMax(),
         request ->
             respond(route, () -> new Call(backend, request, caller, target, query, timeoutMax)));
   }
 
-  private Caller authorize(Request head, Route route, Target target) {
+  private Caller authorize(WebRequest head, Route route, Target target) {
     if (route != Route.OPENAPI) {
       var unused = backend.state(); // A node that knows no users yet must not reject their tokens.
     }
@@ -211,8 +211,8 @@ public final class RestApi implements AutoCloseable {
     }
   }
 
-  private CompletableFuture<Response> respond(Route route, Supplier<Call> parse) {
-    CompletableFuture<Response> result = new CompletableFuture<>();
+  private CompletableFuture<WebResponse> respond(Route route, Supplier<Call> parse) {
+    CompletableFuture<WebResponse> result = new CompletableFuture<>();
     var unused =
         completedFuture(parse)
             .thenApply(Supplier::get)
@@ -227,7 +227,8 @@ public final class RestApi implements AutoCloseable {
     return result;
   }
 
-  private CompletionStage<Response> run(Route route, Call call, CompletionStage<Response> result) {
+  private CompletionStage<WebResponse> run(
+      Route route, Call call, CompletionStage<WebResponse> result) {
     var unused = result.whenComplete((response, canceled) -> call.ended.complete(true));
     return completedFuture(call)
         .thenCompose(it -> dispatch(route, it))
@@ -235,7 +236,7 @@ public final class RestApi implements AutoCloseable {
         .thenApply(call::withHeaders);
   }
 
-  private CompletionStage<Response> dispatch(Route route, Call call) {
+  private CompletionStage<WebResponse> dispatch(Route route, Call call) {
     checkBody(route, call.request.body().size());
     return switch (route) {
       case OPENAPI -> completedFuture(Catalog.OPENAPI);
@@ -251,7 +252,7 @@ public final class RestApi implements AutoCloseable {
     };
   }
 
-  private static Admission refused(Response response) {
-    return new Admission.Refused(response.withHeaders(INERT));
+  private static HeaderDecision refused(WebResponse response) {
+    return new HeaderDecision.Refused(response.withHeaders(INERT));
   }
 }

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
-import io.capstan.server.frontend.http.Response;
+import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.v1.Scan;
 import io.capstan.v1.ScanResult;
 import java.io.IOException;
@@ -18,7 +18,7 @@ import java.util.zip.CRC32C;
  * the range and direction, so that a changed query cannot silently skip or add rows.
  */
 record ScanRoute(String keyspace, Scan range, boolean reverse) {
-  static CompletionStage<Response> serve(Call call, BulkWork work) {
+  static CompletionStage<WebResponse> serve(Call call, BulkWork work) {
     Query query = call.query;
     Scan range =
         Scan.newBuilder()

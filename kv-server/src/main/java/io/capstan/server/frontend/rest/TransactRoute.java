@@ -3,7 +3,7 @@ package io.capstan.server.frontend.rest;
 import com.google.protobuf.ByteString;
 import io.capstan.protocol.TransactSteps;
 import io.capstan.server.frontend.http.BodyBuffer;
-import io.capstan.server.frontend.http.Response;
+import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.v1.CompareAndSetResult;
 import io.capstan.v1.DeleteResult;
 import io.capstan.v1.IncrementResult;
@@ -18,13 +18,13 @@ import java.util.stream.IntStream;
 
 /** Conditional batches across shards and keyspaces. The gateway authorizes each step. */
 record TransactRoute(Call call, BulkWork work) {
-  CompletionStage<Response> serve() {
+  CompletionStage<WebResponse> serve() {
     return work.compute(
             call, () -> BatchParser.transaction(call.request.body(), call.keyspace().getName()))
         .thenCompose(this::execute);
   }
 
-  private CompletionStage<Response> execute(Operation transaction) {
+  private CompletionStage<WebResponse> execute(Operation transaction) {
     List<Transact.Step> steps = transaction.getTransact().getStepsList();
     call.reserve(transaction.getSerializedSize());
     call.routeTo(steps.get(0).getKeyspace());
@@ -38,7 +38,7 @@ record TransactRoute(Call call, BulkWork work) {
     return call.write(transaction).thenApply(outcome -> response(steps, outcome, new BodyBuffer()));
   }
 
-  private static Response response(List<Transact.Step> steps, Outcome outcome, BodyBuffer body) {
+  private static WebResponse response(List<Transact.Step> steps, Outcome outcome, BodyBuffer body) {
     TransactResult result = outcome.getTransact();
     if (!result.getApplied()) {
       return Errors.conditionFailed("steps", result.getFailedStep());
@@ -56,19 +56,19 @@ record TransactRoute(Call call, BulkWork work) {
   private static Json.Fields fields(Transact.Step step, TransactResult.StepResult result) {
     ByteString version = result.getVersion();
     return switch (step.getKindCase()) {
-      case PUT -> Written.of(PutResult.newBuilder().setVersion(version).build());
+      case PUT -> WriteResultJson.of(PutResult.newBuilder().setVersion(version).build());
       case DELETE ->
-          Written.of(
+          WriteResultJson.of(
               DeleteResult.newBuilder()
                   .setVersion(version)
                   .setExisted(result.getExisted())
                   .build());
       case COMPARE_AND_SET ->
-          Written.of(
+          WriteResultJson.of(
               step.getCompareAndSet(),
               CompareAndSetResult.newBuilder().setVersion(version).build());
       case INCREMENT ->
-          Written.of(
+          WriteResultJson.of(
               IncrementResult.newBuilder().setVersion(version).setValue(result.getValue()).build());
       case CHECK -> json -> Json.version(json, version);
       case GET -> json -> Json.row(json, step.getGet().getKey(), result.getRow());

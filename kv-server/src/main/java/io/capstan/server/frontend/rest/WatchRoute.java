@@ -7,7 +7,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.ring.KeyRanges;
-import io.capstan.server.frontend.http.Response;
+import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.server.node.config.HttpConfig;
 import io.capstan.server.security.Need;
 import io.capstan.v1.KeyRange;
@@ -36,7 +36,7 @@ final class WatchRoute {
     this.work = work;
   }
 
-  CompletionStage<Response> serve(Call call) {
+  CompletionStage<WebResponse> serve(Call call) {
     Keyspace keyspace = watchable(call.keyspace());
     Need need = Route.WATCH.need(keyspace.getName());
     if (open.incrementAndGet() > config.watchers()) {
@@ -51,7 +51,7 @@ final class WatchRoute {
         .thenCompose(it -> openFeed(it, keyspace))
         .thenApply(feed -> new WatchStream(call, need, feed, work, headroom, open::decrementAndGet))
         .whenComplete((stream, failure) -> open.addAndGet(failure == null ? 0 : -1))
-        .thenApply(stream -> Response.streaming(200, HEADERS, stream));
+        .thenApply(stream -> WebResponse.streaming(200, HEADERS, stream));
   }
 
   private static Keyspace watchable(Keyspace keyspace) {

@@ -20,11 +20,11 @@ final class ConfigFile {
   private ConfigFile() {}
 
   /** Returns the values by key. The last of several lines with the same key takes effect. */
-  static Map<String, Written> read(Path file, Consumer<String> warnings) {
-    Map<String, Written> values = new HashMap<>();
+  static Map<String, RawSetting> read(Path file, Consumer<String> warnings) {
+    Map<String, RawSetting> values = new HashMap<>();
     for (Entry entry : SettingsFile.parse(text(file))) {
       String origin = "%s in %s:%d".formatted(entry.key(), file, entry.line());
-      Written earlier = values.put(keyOf(entry, origin), new Written(entry.text(), origin));
+      RawSetting earlier = values.put(keyOf(entry, origin), new RawSetting(entry.text(), origin));
       if (earlier != null && !earlier.text().value().equals(entry.text().value())) {
         warnings.accept(
             "%s is a duplicate and overrides %s. Remove one of them."

@@ -15,8 +15,8 @@ final class Flags {
   private Flags() {}
 
   /** Returns the values by key. Throws {@link ConfigException} for an unknown or repeated flag. */
-  static Map<String, Written> parse(List<String> arguments) {
-    Map<String, Written> given = new HashMap<>();
+  static Map<String, RawSetting> parse(List<String> arguments) {
+    Map<String, RawSetting> given = new HashMap<>();
     int at = 0;
     while (at < arguments.size()) {
       at += read(arguments, at, given);
@@ -25,7 +25,7 @@ final class Flags {
   }
 
   /** Parses the flag at the given index and returns the number of arguments consumed. */
-  private static int read(List<String> arguments, int at, Map<String, Written> given) {
+  private static int read(List<String> arguments, int at, Map<String, RawSetting> given) {
     String argument = arguments.get(at);
     int equals = argument.indexOf('=');
     String flag = equals < 0 ? argument : argument.substring(0, equals);
@@ -61,8 +61,8 @@ final class Flags {
     return key;
   }
 
-  private static void put(Map<String, Written> given, String key, SettingText text) {
-    if (given.put(key, new Written(text, DASHES + key)) != null) {
+  private static void put(Map<String, RawSetting> given, String key, SettingText text) {
+    if (given.put(key, new RawSetting(text, DASHES + key)) != null) {
       throw new ConfigException("--%s is given twice. Keep one of them.".formatted(key));
     }
   }

@@ -25,9 +25,9 @@ record Interpreter(PathSettings paths, Consumer<String> warnings) {
   private static final Pattern ITEM_AFTER_SEMICOLON =
       Pattern.compile(";\\s*([^\\s;,=:]*[=:][^\\s;,]+)");
 
-  Map<String, Given> interpret(Map<String, Written> values) {
+  Map<String, Given> interpret(Map<String, RawSetting> values) {
     Map<String, Given> given = new HashMap<>();
-    Written written = values.get(NodeConfig.DIRECTORY.key());
+    RawSetting written = values.get(NodeConfig.DIRECTORY.key());
     Given directory =
         written == null ? Values.defaultOf(NodeConfig.DIRECTORY) : paths.directory(written);
     given.put(NodeConfig.DIRECTORY.key(), directory);
@@ -37,7 +37,7 @@ record Interpreter(PathSettings paths, Consumer<String> warnings) {
     return given;
   }
 
-  private Given interpret(String key, Written written, boolean hasData) {
+  private Given interpret(String key, RawSetting written, boolean hasData) {
     Setting<?> setting = requireNonNull(Settings.byKey().get(key));
     if (setting.type().name().equals(ValueTypes.path().name())) {
       return paths.file(written);

@@ -32,7 +32,7 @@ public final class LoadedConfig {
       Path workingDirectory,
       Consumer<String> warnings) {
     var paths = new PathSettings(workingDirectory, environment, warnings);
-    Map<String, Written> written = new Sources(paths, warnings).merge(Flags.parse(arguments));
+    Map<String, RawSetting> written = new Sources(paths, warnings).merge(Flags.parse(arguments));
     Map<String, Given> given = new Interpreter(paths, warnings).interpret(written);
     return new LoadedConfig(Values.of(given));
   }

@@ -46,7 +46,7 @@ record PathSettings(
   private static final Pattern PATH_LIKE_COMMENT = Pattern.compile("[#;](\\d|[^\\s/]+/)");
 
   /** Returns the path of a file that the node reads. */
-  Given file(Written written) {
+  Given file(RawSetting written) {
     SettingText text = written.text();
     String intended = text.withHome(environment);
     if (exists(text.literal())) {
@@ -62,7 +62,7 @@ record PathSettings(
   }
 
   /** Returns the path of the data directory. */
-  Given directory(Written written) {
+  Given directory(RawSetting written) {
     SettingText text = written.text();
     String intended = text.withHome(environment);
     if (hasData(text.literal())) {
@@ -89,7 +89,7 @@ record PathSettings(
   }
 
   /** Keeps a node from starting empty because the quotes or comment of its setting were edited. */
-  private void requireNoDataLeftBehind(Written written, String intended) {
+  private void requireNoDataLeftBehind(RawSetting written, String intended) {
     if (resolve(intended).isEmpty()) {
       return;
     }
@@ -102,7 +102,7 @@ record PathSettings(
     }
   }
 
-  private void checkNewDirectory(Written written, String intended) {
+  private void checkNewDirectory(RawSetting written, String intended) {
     SettingText text = written.text();
     if (text.quoted()) {
       return;
@@ -121,7 +121,7 @@ record PathSettings(
     }
   }
 
-  private void requireClear(Written written, String intended) {
+  private void requireClear(RawSetting written, String intended) {
     Optional<String> problem = problem(written.text(), missingPart(intended));
     if (problem.isPresent()) {
       throw written.refusal(problem.get());

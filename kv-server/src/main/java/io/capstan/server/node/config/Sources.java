@@ -22,10 +22,10 @@ record Sources(PathSettings paths, Consumer<String> warnings) {
   static final String FILE_KEY = "config";
 
   /** Merges all sources. Throws {@link ConfigException} for an unknown key or unreadable file. */
-  Map<String, Written> merge(Map<String, Written> flags) {
-    Map<String, Written> aboveFile = variables();
+  Map<String, RawSetting> merge(Map<String, RawSetting> flags) {
+    Map<String, RawSetting> aboveFile = variables();
     aboveFile.putAll(flags);
-    Map<String, Written> merged = new TreeMap<>(file(aboveFile.remove(FILE_KEY)));
+    Map<String, RawSetting> merged = new TreeMap<>(file(aboveFile.remove(FILE_KEY)));
     String directory = NodeConfig.DIRECTORY.key();
     warnIfOverridden(merged.get(directory), aboveFile.get(directory));
     merged.putAll(aboveFile);
@@ -33,7 +33,7 @@ record Sources(PathSettings paths, Consumer<String> warnings) {
   }
 
   /** Warns of an ignored line, since the systemd unit and the image set the directory unseen. */
-  private void warnIfOverridden(@Nullable Written inFile, @Nullable Written above) {
+  private void warnIfOverridden(@Nullable RawSetting inFile, @Nullable RawSetting above) {
     if (inFile != null && above != null && !inFile.text().value().equals(above.text().value())) {
       warnings.accept(
           "%s has no effect, because %s overrides it with [%s]."
@@ -41,14 +41,14 @@ record Sources(PathSettings paths, Consumer<String> warnings) {
     }
   }
 
-  private Map<String, Written> variables() {
-    Map<String, Written> given = new HashMap<>();
+  private Map<String, RawSetting> variables() {
+    Map<String, RawSetting> given = new HashMap<>();
     for (Map.Entry<String, String> variable : paths.environment().entrySet()) {
       String name = variable.getKey();
       Optional<String> key = Setting.keyOfVariable(name);
       if (key.isPresent()) {
         refuseUnknown(key.get(), name);
-        given.put(key.get(), new Written(SettingText.ofVariable(variable.getValue()), name));
+        given.put(key.get(), new RawSetting(SettingText.ofVariable(variable.getValue()), name));
       } else if (name.toLowerCase(Locale.ROOT).contains("capstan")) {
         Setting<?> meant = Settings.byKey().get(SettingText.canonicalKey(name));
         if (meant != null) {
@@ -60,7 +60,7 @@ record Sources(PathSettings paths, Consumer<String> warnings) {
     return given;
   }
 
-  private Map<String, Written> file(@Nullable Written named) {
+  private Map<String, RawSetting> file(@Nullable RawSetting named) {
     if (named == null) {
       Path file = paths.workingDirectory().resolve(DEFAULT_FILE);
       return Files.exists(file) ? ConfigFile.read(file, warnings) : Map.of();

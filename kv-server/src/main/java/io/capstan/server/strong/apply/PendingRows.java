@@ -3,8 +3,8 @@ package io.capstan.server.strong.apply;
 import com.google.protobuf.ByteString;
 import io.capstan.log.v1.DeleteRange;
 import io.capstan.server.core.Effect;
+import io.capstan.server.core.MutableRows;
 import io.capstan.server.core.Row;
-import io.capstan.server.core.Rows;
 import io.capstan.server.core.history.Records;
 import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowKey;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The {@link ExpiryIndex} is updated together with the rows. Confined to the apply thread.
  */
-final class PendingRows implements Rows {
+final class PendingRows implements MutableRows {
   /**
    * The per-row byte budget of a range deletion. Rows are read before they are deleted, so fewer
    * large rows are deleted at a time.

@@ -14,10 +14,10 @@ import java.util.concurrent.ScheduledExecutorService;
  * @param entries admits small log entries, one per two CPUs
  */
 public record ShardScheduler(
-    Alarms alarms, Completions completions, Executor submits, ShardTurns entries) {
+    SharedTimeouts alarms, Completions completions, Executor submits, ShardTurns entries) {
 
   static ShardScheduler create(Ticker ticker, ScheduledExecutorService timers, Executor workers) {
-    Alarms alarms = new Alarms(ticker, timers);
+    SharedTimeouts alarms = new SharedTimeouts(ticker, timers);
     CpuSaturation saturated = new CpuSaturation(ticker, CpuSaturation::systemLoad, workers);
     int rounds = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
     return new ShardScheduler(

@@ -1,7 +1,7 @@
 package io.capstan.server.strong.log;
 
 import io.capstan.runtime.Ticker;
-import io.capstan.server.strong.log.Alarms.Alarm;
+import io.capstan.server.strong.log.SharedTimeouts.Alarm;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -21,7 +21,7 @@ public final class ShardTurns {
 
   private final int roundsMax;
   private final BooleanSupplier saturated;
-  private final Alarms alarms;
+  private final SharedTimeouts alarms;
   private final Ticker ticker;
 
   // Guarded by this.
@@ -29,7 +29,7 @@ public final class ShardTurns {
   private final Set<Turn> waiting = new LinkedHashSet<>();
 
   /** Creates the admission for at most {@code roundsMax} rounds in flight. */
-  ShardTurns(int roundsMax, BooleanSupplier saturated, Alarms alarms, Ticker ticker) {
+  ShardTurns(int roundsMax, BooleanSupplier saturated, SharedTimeouts alarms, Ticker ticker) {
     this.roundsMax = roundsMax;
     this.saturated = saturated;
     this.alarms = alarms;

@@ -13,8 +13,8 @@ import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.Hellos;
 import io.capstan.server.cluster.metadata.MetadataGroup;
 import io.capstan.server.observability.metrics.WorkerLagProbe;
+import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.LockWaits;
-import io.capstan.server.strong.request.Written;
 import io.capstan.server.strong.shard.LeaderCalls;
 import io.capstan.server.strong.shard.LocalShard;
 import io.capstan.server.strong.shard.LocalShards;
@@ -191,7 +191,7 @@ public final class Migrations {
                   source.applier().transactions().locks(),
                   command,
                   ticker.nanos() + LeaderCalls.TIMEOUT.toNanos())
-              .thenApply(Written::outcome)
+              .thenApply(CommandResult::outcome)
           : leaders.write(shard, command);
     }
 

@@ -205,7 +205,8 @@ public final class RatisStateMachine extends BaseStateMachine {
     rows.applied(entry.getSerializedSize());
     // Only the leader has a submitter; a follower's result would only fill Ratis's retry cache.
     boolean submitted = transaction.getServerRole() == RaftPeerRole.LEADER;
-    return CompletableFuture.completedFuture(submitted ? new Applied(result.get()) : Message.EMPTY);
+    return CompletableFuture.completedFuture(
+        submitted ? new ApplyResultMessage(result.get()) : Message.EMPTY);
   }
 
   @Override

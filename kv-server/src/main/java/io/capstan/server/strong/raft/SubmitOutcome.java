@@ -57,7 +57,8 @@ final class SubmitOutcome {
   }
 
   private static Object result(long lineage, RaftClientReply response) {
-    Object result = response.getMessage() instanceof Applied applied ? applied.take() : null;
+    Object result =
+        response.getMessage() instanceof ApplyResultMessage applied ? applied.take() : null;
     if (result == null) {
       throw CapstanException.of(
           Failure.OUTCOME_UNKNOWN,

@@ -13,7 +13,7 @@ public abstract class ForwardingShardLog implements ShardLog {
   }
 
   @Override
-  public CompletionStage<Written> write(Command command, long deadlineNanos) {
+  public CompletionStage<CommandResult> write(Command command, long deadlineNanos) {
     return own.write(command, deadlineNanos);
   }
 

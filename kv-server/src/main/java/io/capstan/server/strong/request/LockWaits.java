@@ -31,7 +31,8 @@ public final class LockWaits {
   private static final long RESOLVE_DELAY_MILLIS = 10;
 
   /** The result of a command that was never submitted. */
-  private static final Written LOCKED = new Written(Steps.CONFLICT, LogPosition.NOTHING);
+  private static final CommandResult LOCKED =
+      new CommandResult(Steps.CONFLICT, LogPosition.NOTHING);
 
   private final Ticker ticker;
   private final Executor workers;
@@ -49,7 +50,7 @@ public final class LockWaits {
   }
 
   /** Writes a command once its keys are free. If they stay locked, the outcome is a conflict. */
-  public CompletionStage<Written> write(
+  public CompletionStage<CommandResult> write(
       ShardLog log, LockQueue locks, Command command, long deadlineNanos) {
     if (locks.count() > 0) {
       return writeInTurn(log, locks, command, deadlineNanos);
@@ -69,7 +70,7 @@ public final class LockWaits {
    *     take no locks, so it gives up its turn at once, and a whole queue of them fails in one
    *     entry
    */
-  public CompletionStage<Written> prepare(
+  public CompletionStage<CommandResult> prepare(
       ShardLog log, LockQueue locks, Command command, BooleanSupplier isStale, long deadlineNanos) {
     LockQueue.Turn turn = locks.enter(Claim.of(command), true);
     return writeInTurn(
@@ -78,7 +79,7 @@ public final class LockWaits {
         deadlineNanos,
         () -> {
           boolean yields = turn.hasWaited() && Threads.mayBlock() && isStale.getAsBoolean();
-          CompletionStage<Written> written = log.write(command, deadlineNanos);
+          CompletionStage<CommandResult> written = log.write(command, deadlineNanos);
           if (yields) {
             turn.close();
           }
@@ -87,7 +88,7 @@ public final class LockWaits {
   }
 
   /** Writes the resolution of an intent, briefly deferring it unless a request needs its keys. */
-  public CompletionStage<Written> resolve(
+  public CompletionStage<CommandResult> resolve(
       ShardLog log, LockQueue locks, Command command, long deadlineNanos) {
     return locks
         .whenNeeded(command.getTransaction().getAttempt())
@@ -95,7 +96,7 @@ public final class LockWaits {
         .thenComposeAsync(due -> log.write(command, deadlineNanos), Flushes.hereOr(workers));
   }
 
-  private CompletionStage<Written> writeInTurn(
+  private CompletionStage<CommandResult> writeInTurn(
       ShardLog log, LockQueue locks, Command command, long deadlineNanos) {
     return writeInTurn(
         locks.enter(Claim.of(command), false),
@@ -104,11 +105,11 @@ public final class LockWaits {
         () -> log.write(command, deadlineNanos));
   }
 
-  private CompletionStage<Written> writeInTurn(
+  private CompletionStage<CommandResult> writeInTurn(
       LockQueue.Turn turn,
       Command command,
       long deadlineNanos,
-      Supplier<CompletionStage<Written>> write) {
+      Supplier<CompletionStage<CommandResult>> write) {
     turn.queue().flush();
     long until = command.getTransaction().getNoWait() ? ticker.nanos() : waitUntil(deadlineNanos);
     return inTurn(turn, until, write, written -> written.outcome().getConflict())

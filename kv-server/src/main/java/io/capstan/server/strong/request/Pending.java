@@ -22,7 +22,8 @@ sealed interface Pending {
     return null;
   }
 
-  record Write(Command command, int bytes, long deadlineNanos, CompletableFuture<Written> promise)
+  record Write(
+      Command command, int bytes, long deadlineNanos, CompletableFuture<CommandResult> promise)
       implements Pending {
     Write(Command command, long deadlineNanos) {
       this(command, command.getSerializedSize(), deadlineNanos, new CompletableFuture<>());

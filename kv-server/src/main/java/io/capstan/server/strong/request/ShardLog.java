@@ -20,7 +20,7 @@ public interface ShardLog {
    * @return the result; fails with NOT_LEADER, OVERLOADED, UNAVAILABLE or REPLICA_FAILED if the
    *     write definitely had no effect, and with OUTCOME_UNKNOWN otherwise
    */
-  CompletionStage<Written> write(Command command, long deadlineNanos);
+  CompletionStage<CommandResult> write(Command command, long deadlineNanos);
 
   /**
    * Obtains permission to read this replica's rows at a consistency level.

@@ -68,7 +68,7 @@ public final class StrongShard implements ShardLog, AutoCloseable {
   }
 
   @Override
-  public CompletionStage<Written> write(Command command, long deadlineNanos) {
+  public CompletionStage<CommandResult> write(Command command, long deadlineNanos) {
     return batcher.write(command, deadlineNanos);
   }
 

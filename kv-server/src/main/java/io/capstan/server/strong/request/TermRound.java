@@ -2,8 +2,8 @@ package io.capstan.server.strong.request;
 
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
-import io.capstan.server.strong.log.Alarms;
-import io.capstan.server.strong.log.Alarms.Alarm;
+import io.capstan.server.strong.log.SharedTimeouts;
+import io.capstan.server.strong.log.SharedTimeouts.Alarm;
 import io.capstan.server.strong.raft.Leadership;
 import io.capstan.server.strong.raft.transport.RaftPeerSpec;
 import java.util.ArrayList;
@@ -41,7 +41,8 @@ final class TermRound {
   private boolean decided;
 
   /** Creates a round for a request that has one group and a fresh nonce. */
-  TermRound(Leadership leadership, TermCheckRequest request, PeerTerms peers, Alarms alarms) {
+  TermRound(
+      Leadership leadership, TermCheckRequest request, PeerTerms peers, SharedTimeouts alarms) {
     this.leadership = leadership;
     this.votes =
         new TermVotes(

@@ -7,13 +7,13 @@ import io.capstan.log.v1.ShardEntry;
 import io.capstan.runtime.Flushes;
 import io.capstan.server.core.EntryCodec;
 import io.capstan.server.strong.apply.ShardApplied;
-import io.capstan.server.strong.log.Alarms.Alarm;
 import io.capstan.server.strong.log.EntryLog;
 import io.capstan.server.strong.log.LogPosition;
 import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.log.ShardScheduler;
 import io.capstan.server.strong.log.ShardSettings;
 import io.capstan.server.strong.log.ShardTurns;
+import io.capstan.server.strong.log.SharedTimeouts.Alarm;
 import io.capstan.server.strong.request.BatchQueue.Batch;
 import io.capstan.server.strong.request.BatchQueue.Expired;
 import java.util.HashSet;
@@ -77,7 +77,7 @@ public final class WriteBatcher implements AutoCloseable {
   }
 
   /** Queues a command and returns its outcome together with the position of its entry. */
-  public CompletionStage<Written> write(Command command, long deadlineNanos) {
+  public CompletionStage<CommandResult> write(Command command, long deadlineNanos) {
     Pending.Write write = new Pending.Write(command, deadlineNanos);
     enqueue(write);
     return write.promise();
@@ -232,7 +232,9 @@ public final class WriteBatcher implements AutoCloseable {
     int next = 0;
     for (Pending pending : batch) {
       if (pending instanceof Pending.Write write) {
-        write.promise().complete(new Written(applied.outcomes().get(next++), applied.position()));
+        write
+            .promise()
+            .complete(new CommandResult(applied.outcomes().get(next++), applied.position()));
       } else if (pending instanceof Pending.Barrier barrier) {
         barrier.promise().complete(applied.position());
       } else {

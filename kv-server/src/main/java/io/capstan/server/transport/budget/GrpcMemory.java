@@ -61,7 +61,7 @@ public final class GrpcMemory {
    */
   public StreamMemory openStream() {
     return new StreamMemory(
-        new Reservation(detachedCalls), requests.new Share(), responses.new Share(), () -> {});
+        new CallReservation(detachedCalls), requests.new Share(), responses.new Share(), () -> {});
   }
 
   /** Returns the bytes in use in all pools. */

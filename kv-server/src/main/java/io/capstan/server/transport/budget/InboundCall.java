@@ -33,8 +33,8 @@ final class InboundCall<Q, R> extends ServerCall.Listener<InputStream> {
   private final BoundedParser<Q> parser;
   private final BudgetedConnection connection;
   private final boolean unary;
-  private final Reservation slot;
-  private final Reservation received;
+  private final CallReservation slot;
+  private final CallReservation received;
   private ServerCall.@Nullable Listener<Q> service;
   private @Nullable StreamMemory streamMemory;
   private long bufferedBytes;
@@ -49,8 +49,8 @@ final class InboundCall<Q, R> extends ServerCall.Listener<InputStream> {
     this.parser = parser;
     this.connection = connection;
     this.unary = outbound.getMethodDescriptor().getType().clientSendsOneMessage();
-    this.slot = new Reservation(connection.calls);
-    this.received = new Reservation(unary ? connection.requests : connection.streamBuffers);
+    this.slot = new CallReservation(connection.calls);
+    this.received = new CallReservation(unary ? connection.requests : connection.streamBuffers);
     this.progressNanos = connection.ticker.nanos();
   }
 

@@ -26,7 +26,7 @@ final class OutboundCall<Q, R> extends ServerCall<Q, R> {
   private final MethodDescriptor<Q, R> method;
   private final PortPolicy policy;
   private final BudgetedConnection connection;
-  private final Reservation unsent;
+  private final CallReservation unsent;
   private final ClientRequest counted = CallOutcomes.current();
   private volatile long progressNanos;
 
@@ -43,7 +43,7 @@ final class OutboundCall<Q, R> extends ServerCall<Q, R> {
     this.policy = policy;
     this.connection = connection;
     this.stream = connection.newestStream();
-    this.unsent = new Reservation(connection.responses);
+    this.unsent = new CallReservation(connection.responses);
   }
 
   @Override

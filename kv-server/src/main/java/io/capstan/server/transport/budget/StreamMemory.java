@@ -12,21 +12,21 @@ import java.util.function.Supplier;
 public final class StreamMemory {
   private static final Context.Key<StreamMemory> CURRENT = Context.key("capstan-stream-memory");
 
-  private final Reservation state;
-  private final Reservation requests;
-  private final Reservation backlog;
+  private final CallReservation state;
+  private final CallReservation requests;
+  private final CallReservation backlog;
   private final Runnable backlogGrew;
 
   private volatile long messageBytes;
 
   StreamMemory(
-      Reservation state,
+      CallReservation state,
       MemoryPool.Share requests,
       MemoryPool.Share responses,
       Runnable backlogGrew) {
     this.state = state;
-    this.requests = new Reservation(requests);
-    this.backlog = new Reservation(responses);
+    this.requests = new CallReservation(requests);
+    this.backlog = new CallReservation(responses);
     this.backlogGrew = backlogGrew;
   }
 
@@ -38,7 +38,7 @@ public final class StreamMemory {
     }
     var own = new MemoryPool("streams", Integer.MAX_VALUE, /* heapWeight= */ 0, () -> {});
     return new StreamMemory(
-        new Reservation(own.new Share()), own.new Share(), own.new Share(), () -> {});
+        new CallReservation(own.new Share()), own.new Share(), own.new Share(), () -> {});
   }
 
   /** Starts a stream whose service finds this memory as {@link #current}. */
@@ -62,11 +62,11 @@ public final class StreamMemory {
   }
 
   /** Returns the reservation for long-lived state, such as watchers. */
-  public Reservation state() {
+  public CallReservation state() {
     return state;
   }
 
-  public Reservation requests() {
+  public CallReservation requests() {
     return requests;
   }
 

@@ -12,8 +12,8 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.coordinator.Request;
-import io.capstan.server.coordinator.Response;
+import io.capstan.server.coordinator.OperationRequest;
+import io.capstan.server.coordinator.OperationResponse;
 import io.capstan.server.security.Caller;
 import io.capstan.server.strong.log.Await;
 import io.capstan.server.transport.Forwarder;
@@ -231,7 +231,7 @@ class GatewayTest {
     assertNull(failureIn(write));
   }
 
-  private CompletionStage<Response> writeWithRefusedHedge(
+  private CompletionStage<OperationResponse> writeWithRefusedHedge(
       CompletableFuture<ResponseFrame.Item> late) {
     header.setIdempotencyKey("a");
     nodes.failures.add(Failure.DISK_FULL);
@@ -242,7 +242,7 @@ class GatewayTest {
     return write;
   }
 
-  private CompletionStage<Response> held(
+  private CompletionStage<OperationResponse> held(
       Gateway gateway, Operation operation, CompletableFuture<ResponseFrame.Item> response) {
     nodes.held.add(response);
     return gateway.execute(Caller.current(), header.build(), operation, Duration.ofSeconds(20));
@@ -265,7 +265,7 @@ class GatewayTest {
         Gateways.TIMER);
   }
 
-  private CompletionStage<Response> execute(Gateway gateway, Operation operation) {
+  private CompletionStage<OperationResponse> execute(Gateway gateway, Operation operation) {
     return gateway.execute(Caller.current(), header.build(), operation, Duration.ofSeconds(4));
   }
 
@@ -274,7 +274,7 @@ class GatewayTest {
     return failureIn(execute(gateway(Runnable::run), operation));
   }
 
-  private static @Nullable Failure failureIn(CompletionStage<Response> response) {
+  private static @Nullable Failure failureIn(CompletionStage<OperationResponse> response) {
     Outcome outcome = Await.result(response).outcome();
     return outcome.hasError() ? Failure.of(outcome.getError().getCode()) : null;
   }
@@ -291,12 +291,12 @@ class GatewayTest {
     final List<String> visited = new CopyOnWriteArrayList<>();
 
     @Override
-    public void check(Caller caller, Request request) {}
+    public void check(Caller caller, OperationRequest request) {}
 
     @Override
-    public CompletionStage<Response> execute(Request request, long arrivedNanos) {
+    public CompletionStage<OperationResponse> execute(OperationRequest request, long arrivedNanos) {
       return completedFuture(
-          new Response(OutcomeHeader.getDefaultInstance(), visit("n1", request.header())));
+          new OperationResponse(OutcomeHeader.getDefaultInstance(), visit("n1", request.header())));
     }
 
     @Override

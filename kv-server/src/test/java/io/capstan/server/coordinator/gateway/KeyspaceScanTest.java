@@ -8,7 +8,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.OneNode;
-import io.capstan.server.coordinator.Response;
+import io.capstan.server.coordinator.OperationResponse;
 import io.capstan.server.strong.log.Await;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
@@ -93,7 +93,7 @@ class KeyspaceScanTest {
     return keys;
   }
 
-  private CompletionStage<Response> read(Operation operation) {
+  private CompletionStage<OperationResponse> read(Operation operation) {
     boolean reverse = operation.hasReverseScan();
     Scan scan = reverse ? operation.getReverseScan() : operation.getScan();
     String end = scan.getEnd().isEmpty() ? "z" : scan.getEnd().toStringUtf8();
@@ -111,6 +111,7 @@ class KeyspaceScanTest {
     }
     var outcome =
         reverse ? Outcome.newBuilder().setReverseScan(page) : Outcome.newBuilder().setScan(page);
-    return completedFuture(new Response(OutcomeHeader.getDefaultInstance(), outcome.build()));
+    return completedFuture(
+        new OperationResponse(OutcomeHeader.getDefaultInstance(), outcome.build()));
   }
 }

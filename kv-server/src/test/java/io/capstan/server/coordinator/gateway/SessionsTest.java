@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.coordinator.Response;
+import io.capstan.server.coordinator.OperationResponse;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.OutcomeHeader;
@@ -86,7 +86,8 @@ class SessionsTest {
   }
 
   private void receive(OutcomeHeader.Builder header) {
-    Response response = new Response(header.build(), Outcome.getDefaultInstance());
+    OperationResponse response =
+        new OperationResponse(header.build(), Outcome.getDefaultInstance());
     token = CLUSTER.session(Sessions.merged(state, token, response).header().getSession());
   }
 

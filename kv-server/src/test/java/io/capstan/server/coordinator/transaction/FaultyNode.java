@@ -18,9 +18,9 @@ import io.capstan.server.node.Seams;
 import io.capstan.server.node.Substitutes;
 import io.capstan.server.node.TestNode;
 import io.capstan.server.strong.log.Await;
+import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.ForwardingShardLog;
 import io.capstan.server.strong.request.ShardLog;
-import io.capstan.server.strong.request.Written;
 import io.capstan.server.strong.shard.ShardCalls;
 import io.capstan.v1.AdminGrpc;
 import io.capstan.v1.Check;
@@ -85,7 +85,7 @@ final class FaultyNode implements Substitutes, AutoCloseable {
     ShardLog log =
         new ForwardingShardLog(own.log()) {
           @Override
-          public CompletionStage<Written> write(Command command, long deadlineNanos) {
+          public CompletionStage<CommandResult> write(Command command, long deadlineNanos) {
             return dropped.test(command.getTransaction())
                 ? CompletableFuture.failedFuture(
                     CapstanException.of(Failure.DISK_FULL, "dropped by the test"))

@@ -36,7 +36,7 @@ class FairnessTest {
   void theAddressWithTheMostConnectionsLosesOne() {
     Duration never = Duration.ofHours(1);
     HttpLimits limits = new HttpLimits(3, 0, 0, never, never, never);
-    OpenConnections connections = new OpenConnections(limits);
+    ConnectionLimits connections = new ConnectionLimits(limits);
     List<EmbeddedChannel> channels = new ArrayList<>();
     for (String address : List.of("probe", "busy", "busy", "busy", "other")) {
       EmbeddedChannel channel = new EmbeddedChannel();

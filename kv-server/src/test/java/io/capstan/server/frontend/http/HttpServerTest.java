@@ -30,7 +30,7 @@ class HttpServerTest {
 
   private final RawClients clients = new RawClients();
   private final List<HttpServer> servers = new ArrayList<>();
-  private final CompletableFuture<Response> slow = new CompletableFuture<>();
+  private final CompletableFuture<WebResponse> slow = new CompletableFuture<>();
   private int port;
 
   @BeforeEach
@@ -96,7 +96,7 @@ class HttpServerTest {
     Socket socket = send("GET /slow HTTP/1.1\r\n\r\nGET /next HTTP/1.1\r\n\r\n");
     socket.shutdownOutput();
     Await.until("the server waits", () -> slow.getNumberOfDependents() > 0);
-    slow.complete(Response.text(200, "first"));
+    slow.complete(WebResponse.text(200, "first"));
 
     assertTrue(rest(socket).matches("(?s).*first.*\\[/next]"));
   }
@@ -143,7 +143,7 @@ class HttpServerTest {
     port = server.listen(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
   }
 
-  private CompletableFuture<Response> handle(Request request) {
+  private CompletableFuture<WebResponse> handle(WebRequest request) {
     String path = request.path();
     String text =
         path.equals("/large")
@@ -151,7 +151,7 @@ class HttpServerTest {
             : "[" + path + request.body().toStringUtf8() + "]";
     return path.equals("/slow")
         ? slow
-        : CompletableFuture.completedFuture(Response.text(200, text));
+        : CompletableFuture.completedFuture(WebResponse.text(200, text));
   }
 
   private Socket send(String text) throws IOException {

@@ -36,7 +36,7 @@ class StreamingTest implements HttpServer.Handler, BodyStream {
   private final RawClients clients = new RawClients();
   private final Queue<Optional<ByteString>> chunks = new ConcurrentLinkedQueue<>();
   private final AtomicInteger closes = new AtomicInteger();
-  private final CompletableFuture<Response> slow = new CompletableFuture<>();
+  private final CompletableFuture<WebResponse> slow = new CompletableFuture<>();
   private HttpServer server;
   private int port;
 
@@ -103,7 +103,7 @@ class StreamingTest implements HttpServer.Handler, BodyStream {
     Await.until("the server waits", () -> slow.getNumberOfDependents() > 0);
     assertFalse(server.drain(Duration.ofMillis(50)));
 
-    slow.complete(Response.text(200, "done"));
+    slow.complete(WebResponse.text(200, "done"));
     assertTrue(server.drain(NEVER));
     server.close();
     assertTrue(rest(waiting).endsWith("done"));
@@ -124,7 +124,7 @@ class StreamingTest implements HttpServer.Handler, BodyStream {
     assertTrue(rest(post("/", BUDGET)).startsWith("HTTP/1.1 429"));
     assertTrue(rest(post("/", 1000)).endsWith("1000 bytes"));
 
-    slow.complete(Response.text(200, "done"));
+    slow.complete(WebResponse.text(200, "done"));
     assertTrue(rest(holder).endsWith("done"));
     assertTrue(rest(post("/", BUDGET)).endsWith(BUDGET + " bytes"));
   }
@@ -137,18 +137,18 @@ class StreamingTest implements HttpServer.Handler, BodyStream {
   }
 
   @Override
-  public Admission admit(Request head) {
+  public HeaderDecision admit(WebRequest head) {
     return head.path().equals("/refused")
-        ? new Admission.Refused(Response.text(401, ""))
-        : new Admission.Accepted(BUDGET, this);
+        ? new HeaderDecision.Refused(WebResponse.text(401, ""))
+        : new HeaderDecision.Accepted(BUDGET, this);
   }
 
   @Override
-  public CompletableFuture<Response> handle(Request request) {
+  public CompletableFuture<WebResponse> handle(WebRequest request) {
     return switch (request.path()) {
       case "/slow" -> slow;
-      case "/stream" -> completedFuture(Response.streaming(200, Map.of(), this));
-      default -> completedFuture(Response.text(200, request.body().size() + " bytes"));
+      case "/stream" -> completedFuture(WebResponse.streaming(200, Map.of(), this));
+      default -> completedFuture(WebResponse.text(200, request.body().size() + " bytes"));
     };
   }
 

@@ -10,8 +10,8 @@ import io.capstan.error.Failure;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.OneNode;
-import io.capstan.server.coordinator.Request;
-import io.capstan.server.coordinator.Response;
+import io.capstan.server.coordinator.OperationRequest;
+import io.capstan.server.coordinator.OperationResponse;
 import io.capstan.server.coordinator.gateway.Gateways;
 import io.capstan.server.coordinator.gateway.LocalOperations;
 import io.capstan.server.frontend.console.AdminHttp;
@@ -51,12 +51,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** The admin port in front of a coordinator that fails on demand. */
 @Timeout(60)
 class ErrorStatusTest implements LocalOperations {
-  private static final Response EMPTY =
-      new Response(OutcomeHeader.getDefaultInstance(), Outcome.getDefaultInstance());
+  private static final OperationResponse EMPTY =
+      new OperationResponse(OutcomeHeader.getDefaultInstance(), Outcome.getDefaultInstance());
 
   private final Metrics metrics = new Metrics();
   private final List<AdminHttp> servers = new ArrayList<>();
-  private final CompletableFuture<Response> outcome = new CompletableFuture<>();
+  private final CompletableFuture<OperationResponse> outcome = new CompletableFuture<>();
 
   @AfterEach
   void stop() {
@@ -175,16 +175,16 @@ class ErrorStatusTest implements LocalOperations {
   }
 
   @Override
-  public void check(Caller caller, Request request) {}
+  public void check(Caller caller, OperationRequest request) {}
 
   @Override
-  public CompletionStage<Response> execute(Request request, long arrivedNanos) {
+  public CompletionStage<OperationResponse> execute(OperationRequest request, long arrivedNanos) {
     return request.header().getLevel() == Level.LEVEL_EVENTUAL ? completedFuture(EMPTY) : outcome;
   }
 
   private void failWith(Failure failure) {
     outcome.complete(
-        Response.refused(
+        OperationResponse.refused(
             CapstanException.of(failure, "injected").withRetryAfterMillis(1500).error()));
   }
 

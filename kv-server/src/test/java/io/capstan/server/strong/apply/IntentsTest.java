@@ -19,10 +19,10 @@ import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.Plans;
 import io.capstan.server.core.transaction.Steps;
 import io.capstan.server.storage.MemoryRowStore;
+import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.LockWaits;
 import io.capstan.server.strong.request.ReadPoint;
 import io.capstan.server.strong.request.ShardLog;
-import io.capstan.server.strong.request.Written;
 import io.capstan.v1.Level;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -210,7 +210,7 @@ class IntentsTest {
     int submitted;
 
     @Override
-    public CompletionStage<Written> write(Command command, long deadlineNanos) {
+    public CompletionStage<CommandResult> write(Command command, long deadlineNanos) {
       submitted++;
       return new CompletableFuture<>();
     }

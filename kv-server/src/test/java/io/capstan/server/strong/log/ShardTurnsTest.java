@@ -20,7 +20,7 @@ class ShardTurnsTest {
   private final List<String> granted = new CopyOnWriteArrayList<>();
   private boolean saturated = true;
   private final ShardTurns turns =
-      new ShardTurns(1, () -> saturated, new Alarms(now::get, timers), now::get);
+      new ShardTurns(1, () -> saturated, new SharedTimeouts(now::get, timers), now::get);
   private final ShardTurns.Turn a = turns.create(() -> granted.add("a"));
   private final ShardTurns.Turn b = turns.create(() -> granted.add("b"));
   private final ShardTurns.Turn c = turns.create(() -> granted.add("c"));

@@ -83,12 +83,12 @@ class StrongShardTest {
 
   @Test
   void manyWritesAtOnceShareFewEntries() {
-    List<CompletionStage<Written>> writes = new ArrayList<>();
+    List<CompletionStage<CommandResult>> writes = new ArrayList<>();
     for (int i = 0; i < 500; i++) {
       writes.add(leader.write(ShardEntries.put("k" + i), cluster.inSeconds(30)));
     }
     for (int i = 0; i < 500; i++) {
-      Written written = Await.result(writes.get(i));
+      CommandResult written = Await.result(writes.get(i));
       assertEquals("k" + i, written.outcome().getVersion().toStringUtf8());
     }
     long entries = leader.batcher().entryCount();
@@ -111,7 +111,8 @@ class StrongShardTest {
 
   @Test
   void aSessionReadWaitsForWhatTheSessionHasSeen() {
-    Written written = Await.result(leader.write(ShardEntries.put("k"), cluster.inSeconds(30)));
+    CommandResult written =
+        Await.result(leader.write(ShardEntries.put("k"), cluster.inSeconds(30)));
     long floor = written.position().index();
     ReadPoint point = Await.result(read(follower, Level.LEVEL_SESSION, floor, 0));
     assertEquals(ReadPoint.Path.LOCAL, point.path());
@@ -174,7 +175,8 @@ class StrongShardTest {
     try (FreshnessProbe probe = probeOf(follower)) {
       follower.onFreshnessDemand(() -> probe.wake(follower));
       probe.start(Duration.ofHours(1), false);
-      Written written = Await.result(leader.write(ShardEntries.put("k"), cluster.inSeconds(30)));
+      CommandResult written =
+          Await.result(leader.write(ShardEntries.put("k"), cluster.inSeconds(30)));
       ReadPoint point = Await.result(read(follower, Level.LEVEL_BOUNDED, 0, 60_000));
       assertEquals(ReadPoint.Path.LOCAL, point.path());
       assertTrue(point.index() >= written.position().index());

@@ -64,9 +64,9 @@ class WriteBatcherTest {
 
   @Test
   void whatArrivesWhileAnEntryIsOnItsWayGoesIntoTheNextOneTogether() {
-    CompletionStage<Written> first = write("first");
+    CompletionStage<CommandResult> first = write("first");
     Handed one = log.next();
-    List<CompletionStage<Written>> rest = new ArrayList<>();
+    List<CompletionStage<CommandResult>> rest = new ArrayList<>();
     for (int i = 0; i < 50; i++) {
       rest.add(write("k" + i));
     }
@@ -76,7 +76,7 @@ class WriteBatcherTest {
     assertEquals(50, two.entry().getCommandsCount());
     two.succeed(11);
     for (int i = 0; i < 50; i++) {
-      Written written = Await.result(rest.get(i));
+      CommandResult written = Await.result(rest.get(i));
       assertEquals("k" + i, written.outcome().getVersion().toStringUtf8());
       assertEquals(11, written.position().index());
     }
@@ -145,7 +145,7 @@ class WriteBatcherTest {
     Command once = ShardEntries.put("k").toBuilder().setSession(7).setSequence(1).build();
     batcher.write(once, fake.in(LONG));
     log.next();
-    CompletionStage<Written> twin = batcher.write(once, fake.in(Duration.ofMillis(100)));
+    CompletionStage<CommandResult> twin = batcher.write(once, fake.in(Duration.ofMillis(100)));
     fake.advance(Duration.ofMillis(101));
     assertEquals(Failure.OUTCOME_UNKNOWN, Await.code(twin));
   }
@@ -156,7 +156,8 @@ class WriteBatcherTest {
     keyed.getIdempotencyBuilder().setId(keyed.getWrite().getKey());
     batcher.write(keyed.build(), fake.in(LONG));
     log.next();
-    CompletionStage<Written> retry = batcher.write(keyed.build(), fake.in(Duration.ofMillis(100)));
+    CompletionStage<CommandResult> retry =
+        batcher.write(keyed.build(), fake.in(Duration.ofMillis(100)));
     fake.advance(Duration.ofMillis(101));
     assertEquals(Failure.OUTCOME_UNKNOWN, Await.code(retry));
   }
@@ -165,11 +166,11 @@ class WriteBatcherTest {
   void aCommandWhoseDeadlinePassesInTheQueueCertainlyNeverHappens() {
     write("first");
     Handed one = log.next();
-    CompletionStage<Written> late =
+    CompletionStage<CommandResult> late =
         batcher.write(ShardEntries.put("late"), fake.in(Duration.ofMillis(100)));
     fake.advance(Duration.ofMillis(200));
     assertEquals(Failure.UNAVAILABLE, Await.code(late));
-    CompletionStage<Written> next = write("next");
+    CompletionStage<CommandResult> next = write("next");
     one.succeed(1);
     Handed two = log.next();
     assertEquals(List.of(ShardEntries.put("next")), two.entry().getCommandsList());
@@ -179,7 +180,7 @@ class WriteBatcherTest {
 
   @Test
   void aCommandWhoseDeadlinePassesOnItsWayMayHaveHappened() {
-    CompletionStage<Written> late =
+    CompletionStage<CommandResult> late =
         batcher.write(ShardEntries.put("late"), fake.in(Duration.ofMillis(100)));
     log.next();
     fake.advance(Duration.ofMillis(200));
@@ -190,8 +191,8 @@ class WriteBatcherTest {
   void anUnknownEntryMakesEachOfItsCommandsUnknown() {
     write("first");
     Handed one = log.next();
-    CompletionStage<Written> a = write("a");
-    CompletionStage<Written> b = write("b");
+    CompletionStage<CommandResult> a = write("a");
+    CompletionStage<CommandResult> b = write("b");
     one.succeed(1);
     log.next().fail(Failure.OUTCOME_UNKNOWN);
     assertEquals(Failure.OUTCOME_UNKNOWN, Await.code(a));
@@ -200,17 +201,17 @@ class WriteBatcherTest {
 
   @Test
   void aRefusedEntryRefusesItsCommands() {
-    CompletionStage<Written> write = write("k");
+    CompletionStage<CommandResult> write = write("k");
     log.next().fail(Failure.NOT_LEADER);
     assertEquals(Failure.NOT_LEADER, Await.code(write));
   }
 
   @Test
   void aResultOfAnotherSizeIsNotTakenForSuccess() {
-    CompletionStage<Written> write = write("k");
+    CompletionStage<CommandResult> write = write("k");
     log.next().promise().complete(new ShardApplied(List.of(), new LogPosition(1, 1)));
     assertEquals(Failure.OUTCOME_UNKNOWN, Await.code(write));
-    CompletionStage<Written> next = write("next");
+    CompletionStage<CommandResult> next = write("next");
     log.next().succeed(2);
     Await.result(next);
   }
@@ -246,9 +247,9 @@ class WriteBatcherTest {
 
   @Test
   void closingRefusesWhatWaitsAndLeavesUnknownWhatIsOnItsWay() {
-    CompletionStage<Written> onItsWay = write("first");
+    CompletionStage<CommandResult> onItsWay = write("first");
     log.next();
-    CompletionStage<Written> waiting = write("second");
+    CompletionStage<CommandResult> waiting = write("second");
     batcher.close();
     assertEquals(Failure.UNAVAILABLE, Await.code(waiting));
     assertEquals(Failure.OUTCOME_UNKNOWN, Await.code(onItsWay));
@@ -320,11 +321,11 @@ class WriteBatcherTest {
     return queued;
   }
 
-  private CompletionStage<Written> write(String key) {
+  private CompletionStage<CommandResult> write(String key) {
     return write(ShardEntries.put(key));
   }
 
-  private CompletionStage<Written> write(Command command) {
+  private CompletionStage<CommandResult> write(Command command) {
     return batcher.write(command, fake.in(LONG));
   }
 

@@ -34,7 +34,7 @@ import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.log.ShardSettings;
 import io.capstan.server.strong.raft.host.RaftHost;
 import io.capstan.server.strong.raft.transport.RaftTransport;
-import io.capstan.server.strong.request.Written;
+import io.capstan.server.strong.request.CommandResult;
 import io.capstan.session.SessionToken;
 import io.capstan.transport.UnusedPorts;
 import io.capstan.v1.ErrorCode;
@@ -347,7 +347,7 @@ class LocalShardsTest {
     return Await.result(submit(keyspace)).outcome();
   }
 
-  private CompletionStage<Written> submit(int keyspace) {
+  private CompletionStage<CommandResult> submit(int keyspace) {
     long deadline = runtime.ticker().nanos() + Duration.ofSeconds(30).toNanos();
     return shards.logs().iterator().next().write(in(keyspace, put("k", "v")), deadline);
   }

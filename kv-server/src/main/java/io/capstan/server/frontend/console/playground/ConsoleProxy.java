@@ -6,8 +6,8 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
-import io.capstan.server.frontend.http.Request;
-import io.capstan.server.frontend.http.Response;
+import io.capstan.server.frontend.http.WebRequest;
+import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.server.frontend.rest.Errors;
 import io.capstan.server.frontend.rest.RestApi;
 import io.capstan.server.node.config.HostPort;
@@ -89,8 +89,9 @@ final class ConsoleProxy {
   }
 
   /** Relays a request to the playground's part of another node's HTTP API. Never fails. */
-  CompletableFuture<Response> relay(String node, HostPort address, String path, Request request) {
-    CompletionStage<Response> relayed =
+  CompletableFuture<WebResponse> relay(
+      String node, HostPort address, String path, WebRequest request) {
+    CompletionStage<WebResponse> relayed =
         CompletableFuture.supplyAsync(() -> outbound(address, path, request), workers)
             .thenCompose(
                 outbound ->
@@ -109,7 +110,7 @@ final class ConsoleProxy {
         .toCompletableFuture();
   }
 
-  private HttpRequest outbound(HostPort address, String path, Request request) {
+  private HttpRequest outbound(HostPort address, String path, WebRequest request) {
     // Covers the copy of the request's value, or the response's value and its copy.
     if (!request.memory().tryAdd(2L * Limits.VALUE_BYTES_MAX)) {
       throw Errors.memoryExhausted();
@@ -128,10 +129,10 @@ final class ConsoleProxy {
     }
   }
 
-  private static Response inbound(HttpResponse<byte[]> answer) {
+  private static WebResponse inbound(HttpResponse<byte[]> answer) {
     Map<String, String> headers = new HashMap<>();
     copyHeaders(answer.headers().map(), headers::put);
-    return new Response(answer.statusCode(), headers, ByteString.copyFrom(answer.body()));
+    return new WebResponse(answer.statusCode(), headers, ByteString.copyFrom(answer.body()));
   }
 
   private static void copyHeaders(Map<String, List<String>> from, BiConsumer<String, String> to) {

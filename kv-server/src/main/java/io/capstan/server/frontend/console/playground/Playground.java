@@ -5,9 +5,9 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.server.coordinator.gateway.LocalOperations;
-import io.capstan.server.frontend.http.Admission;
-import io.capstan.server.frontend.http.Request;
+import io.capstan.server.frontend.http.HeaderDecision;
 import io.capstan.server.frontend.http.SameOriginGuard;
+import io.capstan.server.frontend.http.WebRequest;
 import io.capstan.server.frontend.rest.Backend;
 import io.capstan.server.frontend.rest.Errors;
 import io.capstan.server.frontend.rest.Json;
@@ -66,7 +66,7 @@ public final class Playground {
   private final boolean httpApi;
   private final Authenticator callers;
   private final SameOriginGuard sameOrigin;
-  private final Rows rows;
+  private final LegacyRowApi rows;
   private final ConsoleProxy proxy;
   private final Links links;
   private final Executor workers;
@@ -90,7 +90,7 @@ public final class Playground {
     this.httpApi = config.http().api();
     this.callers = new Authenticator(backend.access(), config.security());
     this.sameOrigin = SameOriginGuard.of(config.http().hosts());
-    this.rows = new Rows(self, backend, operations);
+    this.rows = new LegacyRowApi(self, backend, operations);
     this.proxy = new ConsoleProxy(tls, workers);
     this.links =
         new Links(self, config.console().links(), proxy, backend.cluster(), backend.access());
@@ -140,12 +140,12 @@ public final class Playground {
               callers.identify(posted.authorization(), List.of(), posted.address(), posted.path());
           return posted.path().equals(LINKS)
               ? links.change(caller, posted.body())
-              : rows.answer(caller, RowRequest.parse(posted.body()), counted, reserve);
+              : rows.answer(caller, LegacyRowRequest.parse(posted.body()), counted, reserve);
         });
   }
 
   /** Decides on an API request for another node, or returns empty if the path is not one. */
-  public Optional<Admission> admitRelayed(Request head) {
+  public Optional<HeaderDecision> admitRelayed(WebRequest head) {
     Matcher path = RELAYED.matcher(head.rawPath());
     if (!path.matches() || head.method().equals("HEAD")) {
       return Optional.empty();
@@ -159,12 +159,12 @@ public final class Playground {
       String node = path.group(1);
       HostPort address = address(node);
       return Optional.of(
-          new Admission.Accepted(
+          new HeaderDecision.Accepted(
               Limits.VALUE_BYTES_MAX,
               request -> proxy.relay(node, address, path.group(2), request)));
     } catch (CapstanException refusal) {
       return Optional.of(
-          new Admission.Refused(Errors.of(refusal, true).withHeaders(RestApi.INERT)));
+          new HeaderDecision.Refused(Errors.of(refusal, true).withHeaders(RestApi.INERT)));
     }
   }
 

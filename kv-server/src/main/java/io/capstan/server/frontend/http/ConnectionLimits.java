@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>At a limit, an old connection is closed. Refusing the new one would let idle clients lock out
  * everyone else.
  */
-final class OpenConnections {
+final class ConnectionLimits {
   private final HttpLimits limits;
   // Each set starts with its least recently used connection. No set is empty.
   private final Map<String, Set<HttpConnection>> byAddress = new LinkedHashMap<>();
@@ -26,13 +26,13 @@ final class OpenConnections {
   private int count;
   private long unsentBytes;
 
-  OpenConnections(HttpLimits limits) {
+  ConnectionLimits(HttpLimits limits) {
     this.limits = limits;
     this.unreservedBytes = new AtomicLong(limits.unsentBytes());
   }
 
-  Reservation newReservation() {
-    return new Reservation(unreservedBytes);
+  BodyReservation newReservation() {
+    return new BodyReservation(unreservedBytes);
   }
 
   /** Turns keep-alive off, and returns the open connections. */

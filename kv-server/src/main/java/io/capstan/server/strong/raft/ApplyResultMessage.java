@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Ratis keeps the message in its retry cache after the reply, so the result is released when
  * taken. Thread-safe.
  */
-final class Applied implements Message {
+final class ApplyResultMessage implements Message {
   private @Nullable Object result;
 
-  Applied(Object result) {
+  ApplyResultMessage(Object result) {
     this.result = result;
   }
 

@@ -8,7 +8,7 @@ import io.capstan.protocol.Feature;
 import io.capstan.ring.CrdtKey;
 import io.capstan.ring.PartKey;
 import io.capstan.ring.Token;
-import io.capstan.server.coordinator.EventualWrites.Written;
+import io.capstan.server.coordinator.EventualWrites.CompletedWrite;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.crdt.Counters;
 import io.capstan.server.core.crdt.Entries;
@@ -33,13 +33,13 @@ import java.util.function.Function;
  * restores. Scans present a CRDT's state as parts, so a write to such a part must change the state
  * (protocols.md Q10). No limit of CRDTs applies. Thread-safe.
  */
-final class PartWrites {
+final class LegacyPartWrites {
   private final EventualWrites writes;
   private final CrdtWrites updates;
   private final RequestAdditions requests;
   private final CrdtSnapshots rows;
 
-  PartWrites(
+  LegacyPartWrites(
       EventualWrites writes, CrdtWrites updates, RequestAdditions requests, CrdtSnapshots rows) {
     this.writes = writes;
     this.updates = updates;
@@ -47,7 +47,7 @@ final class PartWrites {
     this.rows = rows;
   }
 
-  CompletionStage<Response> write(EventualContext context, PartKey part) {
+  CompletionStage<OperationResponse> write(EventualContext context, PartKey part) {
     ReplicaKey key = context.key(part.row());
     if (!context.state().supports(Feature.CRDT_STATES)
         || key.slice() != Token.sliceOf(part.key().toByteArray())) {
@@ -90,7 +90,8 @@ final class PartWrites {
    * Stores a part, and reports it as superseded if the state has removed its id. The removal has to
    * win, because the put may be a delayed retry from a client of release 2.
    */
-  private CompletionStage<Response> putEntry(EventualContext context, CrdtKey crdt, PartKey part) {
+  private CompletionStage<OperationResponse> putEntry(
+      EventualContext context, CrdtKey crdt, PartKey part) {
     return writes
         .write(context)
         .thenCombine(
@@ -102,17 +103,17 @@ final class PartWrites {
             (response, isRemoved) -> isRemoved ? asSuperseded(response) : response);
   }
 
-  private static Response asSuperseded(Response put) {
+  private static OperationResponse asSuperseded(OperationResponse put) {
     Outcome.Builder outcome = put.outcome().toBuilder();
     outcome.getPutBuilder().setSuperseded(true);
-    return new Response(put.header(), outcome.build());
+    return new OperationResponse(put.header(), outcome.build());
   }
 
   /**
    * Sets the amount that a counter's share shows. A repeated attempt keeps the row of the first
    * one, because the state may include later additions by then.
    */
-  private CompletionStage<Response> putShare(
+  private CompletionStage<OperationResponse> putShare(
       EventualContext context, CrdtKey crdt, ReplicaKey share, BigInteger amount, Stamp stamp) {
     return view(context, crdt)
         .thenApply(view -> Row.of(stamp, Part.payload(view.storedShare(amount))))
@@ -126,7 +127,7 @@ final class PartWrites {
   }
 
   /** Deletes the stored part if there is one, and otherwise removes the entry from the state. */
-  private CompletionStage<Response> deleteEntry(
+  private CompletionStage<OperationResponse> deleteEntry(
       EventualContext context, CrdtKey crdt, PartKey part) {
     Stamp stamp = writes.stamp(context, context.key(part.row()));
     CrdtState removal = Entries.removal(List.of(part.id()), stamp.time().millis());
@@ -149,7 +150,7 @@ final class PartWrites {
    * the share. The share is read last, so that an attempt that observes an addition from after the
    * acknowledgment also finds the tombstone.
    */
-  private CompletionStage<Response> deleteCounter(
+  private CompletionStage<OperationResponse> deleteCounter(
       EventualContext context, CrdtKey crdt, ReplicaKey share) {
     Stamp stamp = writes.stamp(context, share);
     int needed = needed(context, crdt);
@@ -165,7 +166,7 @@ final class PartWrites {
   }
 
   /** Subtracts what a read of a counter found, and then writes the request's tombstone. */
-  private CompletionStage<Response> subtractAll(
+  private CompletionStage<OperationResponse> subtractAll(
       EventualContext context, CrdtKey crdt, CrdtSnapshots.Snapshot found, Stamp stamp) {
     CounterState observed = found.view().observed(found.stored(), stamp.time().millis());
     return merge(context, crdt, Counters.deletion(observed), stamp, true)
@@ -195,13 +196,13 @@ final class PartWrites {
    * fold of the row and with a deletion of the counter that has observed it, and would let a
    * repetition write the correction again.
    */
-  private CompletionStage<Response> deleteRequest(
+  private CompletionStage<OperationResponse> deleteRequest(
       EventualContext context, CrdtKey crdt, PartKey key) {
     Stamp stamp = writes.stamp(context, context.key(key.row()));
     return rows.row(context, key.row(), needed(context, crdt))
         .thenCompose(
             stored -> {
-              if (stored.filter(PartWrites::isNeverFolded).isPresent()) {
+              if (stored.filter(LegacyPartWrites::isNeverFolded).isPresent()) {
                 return writes.write(context);
               }
               Optional<Row> live = stored.filter(row -> !row.isDeleted());
@@ -217,17 +218,19 @@ final class PartWrites {
   }
 
   /** Returns the response to a delete that wrote nothing, because its row has a later stamp. */
-  private static Response supersededDelete(EventualContext context, CrdtKey crdt, Stamp stamp) {
+  private static OperationResponse supersededDelete(
+      EventualContext context, CrdtKey crdt, Stamp stamp) {
     ReplicaKey key = context.key(crdt.row());
     WriteResult lost = new WriteResult(Set.of(), Set.of(), true, true);
-    Written nothing = new Written(key.slice(), needed(context, crdt), lost, true);
+    CompletedWrite nothing = new CompletedWrite(key.slice(), needed(context, crdt), lost, true);
     return CrdtWrites.response(context, key, stamp, nothing, true);
   }
 
   /**
    * Writes a marker from a backup, whose share includes the amount, and subtracts any row of it.
    */
-  private CompletionStage<Response> restoreMarker(EventualContext context, PartKey marker) {
+  private CompletionStage<OperationResponse> restoreMarker(
+      EventualContext context, PartKey marker) {
     CrdtKey counter = new CrdtKey(marker.key(), PartKey.Kind.COUNT);
     PartKey request = Part.request(marker.key(), marker.name());
     Stamp stamp = writes.stamp(context, context.key(marker.row()));
@@ -244,13 +247,13 @@ final class PartWrites {
             });
   }
 
-  private CompletionStage<Response> subtract(
+  private CompletionStage<OperationResponse> subtract(
       EventualContext context, CrdtKey counter, List<Part> requests, Stamp stamp) {
     CounterState observed = new PartView(counter, null).observed(requests, stamp.time().millis());
     return merge(context, counter, Counters.deletion(observed), stamp, !requests.isEmpty());
   }
 
-  private CompletionStage<Response> merge(
+  private CompletionStage<OperationResponse> merge(
       EventualContext context, CrdtKey crdt, CrdtState update, Stamp stamp, boolean existed) {
     ReplicaKey key = context.key(crdt.row());
     return updates

@@ -10,4 +10,4 @@ import io.capstan.server.strong.log.LogPosition;
  * @param position the position of the entry that contained the command, even if it was deduplicated
  *     as a retry
  */
-public record Written(WriteOutcome outcome, LogPosition position) {}
+public record CommandResult(WriteOutcome outcome, LogPosition position) {}

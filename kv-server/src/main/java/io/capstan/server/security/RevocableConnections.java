@@ -17,14 +17,14 @@ import javax.net.ssl.SSLEngine;
  * A registry of open TLS connections that ends those whose peer's certificate is revoked.
  * Thread-safe.
  */
-public final class OpenConnections {
+public final class RevocableConnections {
   private final CertificateStore store;
   private final Map<Channel, List<X509Certificate>> inbound = new ConcurrentHashMap<>();
 
   /** Only the TLS engines of outbound connections are visible, and not when they close. */
   private final Map<SSLEngine, List<X509Certificate>> outbound = new WeakHashMap<>();
 
-  public OpenConnections(CertificateStore store) {
+  public RevocableConnections(CertificateStore store) {
     this.store = store;
   }
 

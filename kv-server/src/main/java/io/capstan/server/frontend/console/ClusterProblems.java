@@ -7,8 +7,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Human-readable descriptions of a cluster's problems. */
-final class Alarms {
-  private Alarms() {}
+final class ClusterProblems {
+  private ClusterProblems() {}
 
   /** Returns one sentence per problem, or an empty list if the cluster is healthy. */
   static List<String> of(ClusterAnswers answers, List<ShardReport> shards) {

@@ -7,23 +7,23 @@ import io.capstan.v1.Outcome;
 import io.capstan.v1.OutcomeHeader;
 
 /** The result of an operation. Errors are also outcomes; see {@link Outcome#getError}. */
-public record Response(OutcomeHeader header, Outcome outcome) {
-  public static Response refused(Error error) {
-    return new Response(
+public record OperationResponse(OutcomeHeader header, Outcome outcome) {
+  public static OperationResponse refused(Error error) {
+    return new OperationResponse(
         OutcomeHeader.getDefaultInstance(), Outcome.newBuilder().setError(error).build());
   }
 
   /** Drops the rows of an applied transaction. The etcd API then reads them from the history. */
-  public Response withoutRows(String reason) {
+  public OperationResponse withoutRows(String reason) {
     Outcome.Builder reduced = outcome.toBuilder();
     var result = reduced.getHistoryWriteBuilder();
     result.setTransaction(
         TransactionResults.withoutRows(result.getTransaction()).toBuilder().setRowsMissing(reason));
-    return new Response(header, reduced.build());
+    return new OperationResponse(header, reduced.build());
   }
 
   /** Returns this response to a write that an earlier attempt may have stored. */
-  public Response afterEarlierAttempt() {
+  public OperationResponse afterEarlierAttempt() {
     return outcome.hasError()
         ? refused(
             EventualWrites.afterEarlierAttempt(CapstanException.from(outcome.getError())).error())

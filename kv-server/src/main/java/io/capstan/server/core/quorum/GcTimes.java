@@ -4,8 +4,8 @@ import io.capstan.server.core.Row;
 import io.capstan.server.core.crdt.CrdtRows;
 
 /** The times from which a row needs the attention of garbage collection (protocols.md Q4, Q10). */
-public final class Garbage {
-  private Garbage() {}
+public final class GcTimes {
+  private GcTimes() {}
 
   /** Returns the GC horizon above which a row can be removed or its CRDT folded. */
   public static long collectableFromMillis(Row row) {

@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * One request's share of the memory that a server allows for bodies. The server releases it when
  * the response has been sent or the connection closes. Thread-safe.
  */
-public final class Reservation {
+public final class BodyReservation {
   /**
    * The size that every request gets outside the budget, so large ones cannot starve small ones.
    */
@@ -18,7 +18,7 @@ public final class Reservation {
   private long bytes;
   private int holders = 1;
 
-  Reservation(AtomicLong available) {
+  BodyReservation(AtomicLong available) {
     this.available = available;
   }
 

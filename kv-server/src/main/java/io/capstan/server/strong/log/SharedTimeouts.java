@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
  * place, so that setting a later alarm needs no scheduling. Each run of the task visits every alarm
  * that is set, which suits a few alarms per shard. Thread-safe.
  */
-public final class Alarms {
-  private static final Logger LOG = LoggerFactory.getLogger(Alarms.class);
+public final class SharedTimeouts {
+  private static final Logger LOG = LoggerFactory.getLogger(SharedTimeouts.class);
 
   private final Ticker ticker;
   private final ScheduledExecutorService timers;
@@ -30,7 +30,7 @@ public final class Alarms {
   private @Nullable Future<?> check;
   private long checkNanos;
 
-  Alarms(Ticker ticker, ScheduledExecutorService timers) {
+  SharedTimeouts(Ticker ticker, ScheduledExecutorService timers) {
     this.ticker = ticker;
     this.timers = timers;
   }
@@ -55,7 +55,7 @@ public final class Alarms {
       if (isDueAt(nanos)) {
         return;
       }
-      synchronized (Alarms.this) {
+      synchronized (SharedTimeouts.this) {
         if (!isDueAt(nanos)) {
           dueNanos = nanos;
           armed.add(this);
@@ -66,7 +66,7 @@ public final class Alarms {
 
     /** Clears the alarm. An action that is already due may still run. */
     public void cancel() {
-      synchronized (Alarms.this) {
+      synchronized (SharedTimeouts.this) {
         dueNanos = null;
         armed.remove(this);
       }

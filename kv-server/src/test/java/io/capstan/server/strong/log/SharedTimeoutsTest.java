@@ -9,10 +9,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-class AlarmsTest {
+class SharedTimeoutsTest {
   private final AtomicLong now = new AtomicLong();
   private final ManualScheduler timers = new ManualScheduler();
-  private final Alarms alarms = new Alarms(now::get, timers);
+  private final SharedTimeouts alarms = new SharedTimeouts(now::get, timers);
   private final List<Long> fired = new ArrayList<>();
 
   @AfterEach
@@ -39,8 +39,8 @@ class AlarmsTest {
     assertEquals(List.of(10L, 20L), fired);
   }
 
-  private Alarms.Alarm alarmAt(long nanos) {
-    Alarms.Alarm alarm = alarms.create(() -> fired.add(now.get()));
+  private SharedTimeouts.Alarm alarmAt(long nanos) {
+    SharedTimeouts.Alarm alarm = alarms.create(() -> fired.add(now.get()));
     alarm.setNoLaterThan(nanos);
     return alarm;
   }

@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.coordinator.Request;
-import io.capstan.server.coordinator.Response;
+import io.capstan.server.coordinator.OperationRequest;
+import io.capstan.server.coordinator.OperationResponse;
 import io.capstan.server.coordinator.gateway.LocalOperations;
 import io.capstan.server.frontend.rest.Backend;
 import io.capstan.server.frontend.rest.Json;
@@ -25,7 +25,7 @@ import java.util.function.LongPredicate;
  * The adapter from {@code POST /api/playground} to the gateway, for programs written before the
  * HTTP API. It returns this node's own responses. Thread-safe.
  */
-record Rows(String self, Backend backend, LocalOperations operations) {
+record LegacyRowApi(String self, Backend backend, LocalOperations operations) {
   /** The request timeout: long enough for a leader election, short enough for interactive use. */
   private static final Duration DEADLINE = Duration.ofSeconds(3);
 
@@ -34,15 +34,15 @@ record Rows(String self, Backend backend, LocalOperations operations) {
 
   /** Executes a request, or throws if it is malformed or not permitted. */
   CompletionStage<Reply> answer(
-      Caller caller, RowRequest rowRequest, ClientRequest counted, LongPredicate reserve) {
+      Caller caller, LegacyRowRequest rowRequest, ClientRequest counted, LongPredicate reserve) {
     counted.describe(
         rowRequest.operation().getKindCase(),
         rowRequest.header().toBuilder().setNoForwarding(true).build());
     ClusterState state = backend.gateway().cluster();
     SessionToken seen = state.session(rowRequest.session());
     long began = backend.ticker().nanos();
-    Request request =
-        new Request(
+    OperationRequest request =
+        new OperationRequest(
             RequestContext.getDefaultInstance(),
             rowRequest.header(),
             rowRequest.operation(),
@@ -66,13 +66,17 @@ record Rows(String self, Backend backend, LocalOperations operations) {
             });
   }
 
-  private RowAnswer answer(
-      ClusterState state, RowRequest rowRequest, SessionToken seen, long began, Response done) {
+  private LegacyRowResponse answer(
+      ClusterState state,
+      LegacyRowRequest rowRequest,
+      SessionToken seen,
+      long began,
+      OperationResponse done) {
     Optional<Keyspace> keyspace =
         Optional.of(rowRequest.header().getKeyspace())
             .filter(state::hasKeyspace)
             .map(name -> state.keyspace(name, 0));
-    return new RowAnswer(
+    return new LegacyRowResponse(
         self,
         keyspace.map(found -> Json.word(found.getMode())).orElse(""),
         keyspace.map(found -> Replicas.of(state, found, rowRequest.key())).orElse(List.of()),

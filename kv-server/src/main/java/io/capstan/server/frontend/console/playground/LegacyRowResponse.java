@@ -3,7 +3,7 @@ package io.capstan.server.frontend.console.playground;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
-import io.capstan.server.coordinator.Response;
+import io.capstan.server.coordinator.OperationResponse;
 import io.capstan.server.frontend.rest.Json;
 import io.capstan.v1.GetResult;
 import io.capstan.v1.Outcome;
@@ -18,13 +18,13 @@ import java.util.List;
  * @param holders the nodes that hold a replica of the row
  * @param session the page's updated session token
  */
-record RowAnswer(
+record LegacyRowResponse(
     String askedNode,
     String mode,
     List<String> holders,
     long micros,
     ByteString session,
-    Response response) {
+    OperationResponse response) {
 
   void write(JsonGenerator json) throws IOException {
     json.writeStringField("asked", askedNode);

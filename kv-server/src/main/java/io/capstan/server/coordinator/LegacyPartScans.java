@@ -16,11 +16,11 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** The pages of a keyspace with siblings, in which CRDTs appear as part rows. Thread-safe. */
-final class PartScans {
+final class LegacyPartScans {
   private final CrdtSnapshots rows;
   private final KeyspaceScheduler workers;
 
-  PartScans(CrdtSnapshots rows, KeyspaceScheduler workers) {
+  LegacyPartScans(CrdtSnapshots rows, KeyspaceScheduler workers) {
     this.rows = rows;
     this.workers = workers;
   }

@@ -4,15 +4,15 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.WriteOutcome;
 
 /** The result of looking up a request in the deduplication table before applying it. */
-public sealed interface Admission {
+public sealed interface DeduplicationResult {
   /** A new request, which must be applied and have its outcome recorded. */
-  record Fresh() implements Admission {}
+  record Fresh() implements DeduplicationResult {}
 
   /** A retry of an applied request, which gets the recorded outcome and is not applied again. */
-  record Duplicate(WriteOutcome outcome) implements Admission {}
+  record Duplicate(WriteOutcome outcome) implements DeduplicationResult {}
 
   /** A rejected request, which is neither applied nor recorded. */
-  record Refused(Failure failure, String message) implements Admission {}
+  record Refused(Failure failure, String message) implements DeduplicationResult {}
 
-  Admission FRESH = new Fresh();
+  DeduplicationResult FRESH = new Fresh();
 }

@@ -10,7 +10,8 @@ import java.util.function.Supplier;
  *
  * @param turn completes when the request may continue
  */
-record Waiter<T>(CompletableFuture<T> turn, long deadlineNanos, Supplier<CapstanException> timeout)
+record QueuedRequest<T>(
+    CompletableFuture<T> turn, long deadlineNanos, Supplier<CapstanException> timeout)
     implements InFlightRuns.Run {
   @Override
   public boolean hasEnded() {

@@ -14,20 +14,20 @@ import org.jspecify.annotations.Nullable;
  *     was deferred: the caller must execute it as a single get
  * @param error the error of all gets, or null
  */
-public record PackedResponse(
+public record PackedGetsResponse(
     OutcomeHeader header, List<@Nullable GetResult> results, @Nullable Error error) {
   /** The approximate size limit of the results. Further keys are deferred. */
   static final int BYTES_MAX = 256 << 10;
 
-  public static final PackedResponse ALL_DEFERRED =
+  public static final PackedGetsResponse ALL_DEFERRED =
       of(OutcomeHeader.getDefaultInstance(), List.of());
 
-  static PackedResponse of(OutcomeHeader header, List<@Nullable GetResult> results) {
-    return new PackedResponse(header, results, null);
+  static PackedGetsResponse of(OutcomeHeader header, List<@Nullable GetResult> results) {
+    return new PackedGetsResponse(header, results, null);
   }
 
-  public static PackedResponse refused(Error error) {
-    return new PackedResponse(OutcomeHeader.getDefaultInstance(), List.of(), error);
+  public static PackedGetsResponse refused(Error error) {
+    return new PackedGetsResponse(OutcomeHeader.getDefaultInstance(), List.of(), error);
   }
 
   /** Returns the result of the key at a position, or null if there is none. */

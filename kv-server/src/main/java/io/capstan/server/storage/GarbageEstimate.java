@@ -10,7 +10,8 @@ import java.util.Comparator;
  * @param rangeBytes the on-disk size of the ranges that were deleted as a whole
  * @param isGrowing whether garbage was added recently
  */
-record Garbage(ByteString from, ByteString to, long rowBytes, long rangeBytes, boolean isGrowing) {
+record GarbageEstimate(
+    ByteString from, ByteString to, long rowBytes, long rangeBytes, boolean isGrowing) {
   static final Comparator<ByteString> KEY_ORDER = ByteString.unsignedLexicographicalComparator();
 
   long bytes() {
@@ -18,8 +19,8 @@ record Garbage(ByteString from, ByteString to, long rowBytes, long rangeBytes, b
   }
 
   /** Adds garbage whose range starts at the same key. */
-  Garbage plus(Garbage more) {
-    return new Garbage(
+  GarbageEstimate plus(GarbageEstimate more) {
+    return new GarbageEstimate(
         from,
         KEY_ORDER.compare(to, more.to) < 0 ? more.to : to,
         rowBytes + more.rowBytes,
@@ -27,11 +28,12 @@ record Garbage(ByteString from, ByteString to, long rowBytes, long rangeBytes, b
         isGrowing || more.isGrowing);
   }
 
-  Garbage minus(Garbage less) {
-    return new Garbage(from, to, rowBytes - less.rowBytes, rangeBytes - less.rangeBytes, isGrowing);
+  GarbageEstimate minus(GarbageEstimate less) {
+    return new GarbageEstimate(
+        from, to, rowBytes - less.rowBytes, rangeBytes - less.rangeBytes, isGrowing);
   }
 
-  Garbage settled() {
-    return new Garbage(from, to, rowBytes, rangeBytes, false);
+  GarbageEstimate settled() {
+    return new GarbageEstimate(from, to, rowBytes, rangeBytes, false);
   }
 }

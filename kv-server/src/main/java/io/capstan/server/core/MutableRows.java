@@ -7,7 +7,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** A mutable view of one shard's rows, including the changes made by earlier commands. */
-public interface Rows {
+public interface MutableRows {
   /** Returns the row, or null if there is none. */
   @Nullable Row get(int keyspaceIncarnation, ByteString key);
 

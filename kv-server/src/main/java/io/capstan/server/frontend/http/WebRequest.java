@@ -19,14 +19,14 @@ import java.util.Map;
  * @param counted the request in the metrics; the handler sets its labels
  * @param body the body, truncated to one byte more than {@link HttpLimits#bodyBytes}
  */
-public record Request(
+public record WebRequest(
     String method,
     String rawPath,
     String query,
     Map<String, List<String>> headers,
     String address,
     List<X509Certificate> certificates,
-    Reservation memory,
+    BodyReservation memory,
     ClientRequest counted,
     ByteString body) {
   /** Returns the decoded path. */
@@ -34,8 +34,8 @@ public record Request(
     return PercentEncoding.decode(rawPath).toStringUtf8();
   }
 
-  Request withBody(ByteString received) {
-    return new Request(
+  WebRequest withBody(ByteString received) {
+    return new WebRequest(
         method, rawPath, query, headers, address, certificates, memory, counted, received);
   }
 

@@ -4,7 +4,7 @@ import io.capstan.server.node.config.Values.Given;
 import io.capstan.util.SettingText;
 
 /** A value as an operator wrote it, and the flag, variable, or file and line that supplied it. */
-record Written(SettingText text, String origin) {
+record RawSetting(SettingText text, String origin) {
   /** Returns the value without its quotes and comment. */
   Given intended() {
     return new Given(text.value(), origin);

@@ -12,7 +12,7 @@ import io.capstan.v1.RequestContext;
  * @param deadlineNanos the deadline on the node's {@link io.capstan.runtime.Ticker}
  * @param span the trace span of this node's work on the operation
  */
-public record Request(
+public record OperationRequest(
     RequestContext context,
     OperationHeader header,
     Operation operation,
@@ -20,7 +20,7 @@ public record Request(
     long deadlineNanos,
     Span span) {
 
-  public Request(
+  public OperationRequest(
       RequestContext context,
       OperationHeader header,
       Operation operation,
@@ -34,15 +34,15 @@ public record Request(
     return context.getEpoch() != 0;
   }
 
-  Request with(OperationHeader other) {
-    return new Request(context, other, operation, user, deadlineNanos, span);
+  OperationRequest with(OperationHeader other) {
+    return new OperationRequest(context, other, operation, user, deadlineNanos, span);
   }
 
-  Request with(Operation other) {
-    return new Request(context, header, other, user, deadlineNanos, span);
+  OperationRequest with(Operation other) {
+    return new OperationRequest(context, header, other, user, deadlineNanos, span);
   }
 
-  Request with(Span other) {
-    return new Request(context, header, operation, user, deadlineNanos, other);
+  OperationRequest with(Span other) {
+    return new OperationRequest(context, header, operation, user, deadlineNanos, other);
   }
 }

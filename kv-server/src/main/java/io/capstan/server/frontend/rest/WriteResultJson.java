@@ -9,8 +9,8 @@ import io.capstan.v1.IncrementResult;
 import io.capstan.v1.PutResult;
 
 /** The JSON results of writes, which are the same for single requests and in a batch. */
-final class Written {
-  private Written() {}
+final class WriteResultJson {
+  private WriteResultJson() {}
 
   static Json.Fields of(PutResult put) {
     return json -> {

@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * The pauses that backups hold on the shards that this node leads (protocols.md R24). Thread-safe.
  */
-final class Pauses {
+final class BackupPauses {
   private record Id(int shard, long pause) {}
 
   private final LockWaits waits;
@@ -31,7 +31,7 @@ final class Pauses {
   /** The future of each pause, which ends the pause when it completes. */
   private final Map<Id, CompletableFuture<Boolean>> active = new ConcurrentHashMap<>();
 
-  Pauses(LockWaits waits) {
+  BackupPauses(LockWaits waits) {
     this.waits = waits;
   }
 

@@ -3,4 +3,4 @@ package io.capstan.server.core;
 import io.capstan.log.v1.WriteOutcome;
 
 /** The result of applying one write: the client's outcome and the change to the row. */
-public record Applied(WriteOutcome outcome, Effect effect) {}
+public record AppliedWrite(WriteOutcome outcome, Effect effect) {}

@@ -6,14 +6,14 @@ import io.capstan.error.CapstanException;
  * The memory that one call holds in one pool. It is released when the call ends, and later changes
  * are ignored, so it cannot leak. Thread-safe; racing threads may each exceed the limit once.
  */
-public final class Reservation {
+public final class CallReservation {
   private final MemoryPool.Share share;
 
   // Written under this monitor.
   private volatile long bytes;
   private boolean closed;
 
-  Reservation(MemoryPool.Share share) {
+  CallReservation(MemoryPool.Share share) {
     this.share = share;
   }
 

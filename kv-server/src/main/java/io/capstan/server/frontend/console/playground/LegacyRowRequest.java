@@ -12,7 +12,8 @@ import java.util.Base64;
 import java.util.Set;
 
 /** A put, get or delete of one row, sent by the console with the page's session token. */
-record RowRequest(OperationHeader header, Operation operation, ByteString key, ByteString session) {
+record LegacyRowRequest(
+    OperationHeader header, Operation operation, ByteString key, ByteString session) {
   /** The staleness bound for reads at level BOUNDED. */
   static final int BOUND_MILLIS = 1_000;
 
@@ -26,7 +27,7 @@ record RowRequest(OperationHeader header, Operation operation, ByteString key, B
   }
 
   /** Parses a body or throws INVALID_ARGUMENT. Does not check the level against the keyspace. */
-  static RowRequest parse(ByteString body) {
+  static LegacyRowRequest parse(ByteString body) {
     TextFields fields = TextFields.parse(body, FIELDS);
     TextFields.require(!fields.text("verb").isEmpty(), "\"verb\" must be get, put or delete");
     Verb verb = fields.choice("verb", "", Verb.GET);
@@ -44,7 +45,8 @@ record RowRequest(OperationHeader header, Operation operation, ByteString key, B
     } else {
       TextFields.require(level == Level.LEVEL_UNSPECIFIED, "a level applies only to reads");
     }
-    return new RowRequest(header.build(), operation(verb, key, fields.text("value")), key, session);
+    return new LegacyRowRequest(
+        header.build(), operation(verb, key, fields.text("value")), key, session);
   }
 
   private static Operation operation(Verb verb, ByteString key, String value) {
