@@ -8,9 +8,9 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 
 /** Timers in real time. The thread ends when idle, so that it does not outlive a closed client. */
 final class SystemTimers implements Timers {
-  static final Timers INSTANCE = new SystemTimers();
-
   private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(5);
+
+  static final Timers INSTANCE = new SystemTimers();
 
   private final ScheduledThreadPoolExecutor scheduler =
       new ScheduledThreadPoolExecutor(1, Threads.unblocked("capstan-timeouts"));
