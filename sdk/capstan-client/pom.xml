@@ -140,7 +140,7 @@
                 </filter>
                 <filter>
                   <artifact>org.bouncycastle:*</artifact>
-                  <!-- What KeyFormats uses. minimizeJar cannot analyze this jar, so .ci/certificates tests the list. -->
+                  <!-- What KeyFormats uses. minimizeJar cannot analyze this jar, so .ci/scenarios/certificates tests the list. -->
                   <includes>
                     <include>org/bouncycastle/LICENSE.class</include>
                     <include>org/bouncycastle/asn1/*</include>

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # A root CA and an intermediate CA, run with OpenSSL in the current directory. CompanyCa and
-# .ci/certificates source this file.
+# .ci/scenarios/certificates source this file.
 
 # create_ca NAME: writes root.crt and issuing.crt.
 create_ca() {

@@ -16,7 +16,7 @@ import java.util.List;
 
 /**
  * A backup of STRONG shards that sends release 2's requests, one step at a time. {@code
- * .ci/old-backup-tools} runs the real tool.
+ * .ci/scenarios/old-backup-tools} runs the real tool.
  */
 final class Release2Tool implements AutoCloseable {
   private final Bank bank;

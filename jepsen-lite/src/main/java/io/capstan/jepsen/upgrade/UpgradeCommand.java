@@ -42,7 +42,7 @@ import picocli.CommandLine.Option;
     footer = {
       "%nExamples:",
       "  kv lab upgrade --from capstan-0.1.0/lib",
-      "  .ci/upgrade ./kv                builds the latest release, then runs this test",
+      "  .ci/scenarios/upgrade ./kv      builds the latest release, then runs this test",
       "%nStarts three local nodes and replaces them one at a time."
     })
 public final class UpgradeCommand implements Callable<Integer> {

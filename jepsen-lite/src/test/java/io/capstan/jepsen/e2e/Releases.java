@@ -22,7 +22,7 @@ final class Releases {
   /** Returns the directory with the jars of a release, which are built on first use. */
   static Path lib(String commit) throws IOException, InterruptedException {
     Process script =
-        new ProcessBuilder("../.ci/release", commit)
+        new ProcessBuilder("../.ci/support/old-release", commit)
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
     String directory = new String(script.getInputStream().readAllBytes(), UTF_8).strip();

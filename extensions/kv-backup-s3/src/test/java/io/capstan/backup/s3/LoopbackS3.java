@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A small S3 server with one bucket, {@code backups}, and with injectable faults. While it is open,
- * the SDK has made-up credentials and no access to profiles or instance metadata. {@code .ci/s3}
+ * the SDK has made-up credentials and no access to profiles or instance metadata. {@code .ci/scenarios/s3}
  * tests against a real server.
  */
 final class LoopbackS3 implements AutoCloseable {

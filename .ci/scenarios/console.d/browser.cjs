@@ -1,4 +1,4 @@
-// The browser of .ci/console, and the actions and assertions that its scenarios share.
+// The browser of .ci/scenarios/console, and the actions and assertions that its scenarios share.
 
 const assert = require('node:assert/strict');
 const {chromium} = require('playwright-core');

@@ -1,4 +1,4 @@
-# The custom resource of .ci/kube-apiserver.
+# The custom resource of .ci/scenarios/kube-apiserver.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

@@ -1,4 +1,4 @@
-// The scenarios of .ci/console, which starts a suitable cluster for each.
+// The scenarios of .ci/scenarios/console, which starts a suitable cluster for each.
 
 const assert = require('node:assert/strict');
 const {execFileSync} = require('node:child_process');
