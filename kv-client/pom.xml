@@ -63,7 +63,6 @@
         <configuration>
           <archive>
             <manifest>
-              <!-- What `kv version` reports. -->
               <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
             </manifest>
             <manifestEntries>

@@ -2,6 +2,7 @@ package io.capstan.server;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.capstan.runtime.BuildInfo;
 import io.capstan.runtime.Threads;
 import io.capstan.server.node.FaultProvider;
 import io.capstan.server.node.Node;
@@ -139,6 +140,8 @@ public final class Main {
     logging = true;
     Thread.setDefaultUncaughtExceptionHandler(
         (thread, e) -> log().error("Uncaught exception in thread {}", thread.getName(), e));
+    log()
+        .info("Starting Capstan {}, on Java {}", BuildInfo.current().describe(), Runtime.version());
     printWarnings();
     log().info("The data directory is {}", directory.toAbsolutePath());
     config.node().faults().forEach(Main::warnOf);

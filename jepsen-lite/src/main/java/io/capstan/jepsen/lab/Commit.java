@@ -1,13 +1,13 @@
 package io.capstan.jepsen.lab;
 
 import io.capstan.client.shell.CommandFailed;
+import io.capstan.runtime.BuildInfo;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 
 /** The identifier of the running code, as recorded in lab results. */
 public final class Commit {
@@ -28,9 +28,8 @@ public final class Commit {
   }
 
   private static String release() {
-    return "capstan-"
-        + Optional.ofNullable(Commit.class.getPackage().getImplementationVersion())
-            .orElse("development");
+    BuildInfo build = BuildInfo.current();
+    return "capstan-" + build.release() + "-" + build.commit();
   }
 
   private static String git(Path checkout, String... arguments) {

@@ -17,6 +17,7 @@ import io.capstan.jepsen.workload.Guarantee;
 import io.capstan.jepsen.workload.Lane;
 import io.capstan.jepsen.workload.Workload;
 import io.capstan.jepsen.workload.Workloads;
+import io.capstan.runtime.BuildInfo;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Ticker;
 import java.io.IOException;
@@ -72,8 +73,7 @@ public record Harness(
 
   /** Returns the running Capstan version, for the report. */
   public static String release() {
-    String version = Harness.class.getPackage().getImplementationVersion();
-    return "Capstan " + (version == null ? "development" : version);
+    return "Capstan " + BuildInfo.current().describe();
   }
 
   /**

@@ -173,9 +173,9 @@ class AnalyzeTransactionsTest {
 
   @Test
   void publicHistoriesGetTheirKnownVerdicts() throws IOException {
-    Path manifest =
-        Path.of(System.getProperty("capstan.histories", "../../shared/histories"), "MANIFEST.tsv");
-    Assumptions.assumeTrue(Files.exists(manifest), "-Dcapstan.histories names the directory");
+    String folder = System.getProperty("capstan.histories", "");
+    Assumptions.assumeFalse(folder.isEmpty(), "-Dcapstan.histories names the directory");
+    Path manifest = Path.of(folder, "MANIFEST.tsv");
     Set<String> models = new HashSet<>();
     for (String line : Files.readAllLines(manifest)) {
       String[] row = line.split("\t", -1);

@@ -1,6 +1,7 @@
 package io.capstan.client.shell;
 
 import io.capstan.client.shell.output.Json;
+import io.capstan.runtime.BuildInfo;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
@@ -9,7 +10,7 @@ import picocli.CommandLine.Option;
 /** The {@code kv version} command. */
 @Command(
     name = "version",
-    description = "Shows the version of Capstan and of Java.",
+    description = "Shows Capstan's release and commit, and the Java version.",
     footer = {"%nExamples:", "  kv version", "  kv version --json"})
 final class VersionCommand implements Callable<Integer>, IVersionProvider {
   @Option(names = "--json", description = "Prints one JSON object.")
@@ -27,8 +28,10 @@ final class VersionCommand implements Callable<Integer>, IVersionProvider {
       Json.print(
           terminal.out(),
           fields -> {
-            fields.writeStringField("version", release());
+            fields.writeStringField("version", BuildInfo.current().version());
             fields.writeStringField("java", Runtime.version().toString());
+            fields.writeStringField("release", BuildInfo.current().release());
+            fields.writeStringField("commit", BuildInfo.current().commit());
           });
     } else {
       terminal.out().println(getVersion()[0]);
@@ -38,12 +41,9 @@ final class VersionCommand implements Callable<Integer>, IVersionProvider {
 
   @Override
   public String[] getVersion() {
-    return new String[] {"capstan " + release() + " (Java " + Runtime.version() + ")"};
-  }
-
-  /** Returns the version from the jar manifest, or "development" when not run from a jar. */
-  private static String release() {
-    String version = VersionCommand.class.getPackage().getImplementationVersion();
-    return version == null ? "development" : version;
+    BuildInfo build = BuildInfo.current();
+    return new String[] {
+      "capstan " + build.version() + " (Java " + Runtime.version() + ") " + build.describe()
+    };
   }
 }

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A small S3 server with one bucket, {@code backups}, and with injectable faults. While it is open,
- * the SDK has made-up credentials and no access to profiles or instance metadata. {@code .ci/scenarios/s3}
- * tests against a real server.
+ * the SDK has made-up credentials and no access to profiles or instance metadata. {@code
+ * .ci/scenarios/s3} tests against a real server.
  */
 final class LoopbackS3 implements AutoCloseable {
   private static final int PAGE_SIZE = 3;

@@ -24,13 +24,9 @@ import java.util.Optional;
 record SharedHistory(Path file, String model, String expected, double millis) {
   private static final String PROPERTY = "capstan.histories";
 
-  /** Sibling of the checkout; a module's tests run in the module's directory. */
-  private static final String USUAL = "../../shared/histories";
-
-  /** The folder, if it is there. */
+  /** Returns the folder that the system property names, or empty if it is not set. */
   static Optional<Path> folder() {
-    return Optional.of(Path.of(System.getProperty(PROPERTY, USUAL)))
-        .filter(folder -> Files.exists(folder.resolve("MANIFEST.tsv")));
+    return Optional.ofNullable(System.getProperty(PROPERTY)).map(Path::of);
   }
 
   static List<SharedHistory> all(Path folder) throws IOException {

@@ -8,7 +8,6 @@ import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Recoveries;
 import io.capstan.client.shell.output.Table;
 import io.capstan.v1.Duty;
-import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Node;
 import io.capstan.v1.Recovery;
 import java.util.ArrayList;
@@ -18,18 +17,15 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /** The {@code kv admin node list} command, which shows each member and its replica counts. */
 @Command(
     name = "list",
-    description = "Lists the members, their replicas, and pending moves.",
+    description = "Lists the members, their replicas and releases, and pending moves.",
     footer = {"%nExamples:", "  kv admin node list"})
 final class NodeListCommand implements Callable<Integer> {
-  private static final long STATUS_TIMEOUT_SECONDS = 2;
-
   @Mixin private AdminFlags flags = new AdminFlags();
 
   private final Terminal terminal;
@@ -39,7 +35,7 @@ final class NodeListCommand implements Callable<Integer> {
   }
 
   /** A member, its placement according to the cluster view, and its self-reported state. */
-  private record Member(Node node, long shards, long slices, boolean metadata, String state) {
+  private record Member(Node node, long shards, long slices, boolean metadata, NodeReport report) {
     String duty() {
       boolean holds = metadata || shards + slices > 0;
       if (node.getDuty() == Duty.DUTY_LEAVES) {
@@ -60,7 +56,10 @@ final class NodeListCommand implements Callable<Integer> {
       members.all().forEach(this::printJson);
       return Exit.OK.code();
     }
-    var table = new Table("NODE", "ADDRESS", "ZONE", "WEIGHT", "SHARDS", "SLICES", "DUTY", "STATE");
+    var table =
+        new Table(
+            "NODE", "ADDRESS", "ZONE", "WEIGHT", "SHARDS", "SLICES", "DUTY", "RELEASE", "COMMIT",
+            "STATE");
     for (Member member : members.all()) {
       Node node = member.node();
       table.row(
@@ -71,7 +70,9 @@ final class NodeListCommand implements Callable<Integer> {
           member.shards(),
           member.slices(),
           member.duty(),
-          member.state());
+          member.report().release(),
+          member.report().commit(),
+          member.report().state());
     }
     table.print(terminal.out());
     terminal.out().println(members.moves());
@@ -89,7 +90,9 @@ final class NodeListCommand implements Callable<Integer> {
           json.writeNumberField("shards", member.shards());
           json.writeNumberField("slices", member.slices());
           json.writeStringField("duty", member.duty());
-          json.writeStringField("state", member.state());
+          json.writeStringField("state", member.report().state());
+          json.writeStringField("release", member.report().release());
+          json.writeStringField("commit", member.report().commit());
         });
   }
 
@@ -98,22 +101,22 @@ final class NodeListCommand implements Callable<Integer> {
   }
 
   private static CompletionStage<Members> fetchMembers(CapstanClient client, ClusterView view) {
-    Map<String, CompletableFuture<String>> states = new TreeMap<>();
+    Map<String, CompletableFuture<NodeReport>> reports = new TreeMap<>();
     for (Node node : view.nodes()) {
-      states.put(node.getId(), state(client, node.getId()));
+      reports.put(node.getId(), NodeReport.fetch(client.admin(), node.getId()));
     }
-    return CompletableFuture.allOf(states.values().toArray(CompletableFuture<?>[]::new))
+    return CompletableFuture.allOf(reports.values().toArray(CompletableFuture<?>[]::new))
         .thenApply(
             done -> {
               List<Member> members = new ArrayList<>();
-              states.forEach((id, state) -> members.add(member(view, id, state.join())));
+              reports.forEach((id, report) -> members.add(member(view, id, report.join())));
               String moves =
                   view.movesLeft().none() ? "no moves in progress" : view.movesLeft().toString();
               return new Members(members, moves, view.toProto().getRecoveriesList());
             });
   }
 
-  private static Member member(ClusterView view, String id, String state) {
+  private static Member member(ClusterView view, String id, NodeReport report) {
     return new Member(
         view.node(id).orElseThrow(),
         view.shards().stream().filter(shard -> shard.getReplicasList().contains(id)).count(),
@@ -121,19 +124,6 @@ final class NodeListCommand implements Callable<Integer> {
             .filter(slice -> slice.getReplicasList().contains(id))
             .count(),
         view.toProto().getMetadataGroup().getReplicasList().contains(id),
-        state);
-  }
-
-  private static CompletableFuture<String> state(CapstanClient client, String id) {
-    return client
-        .admin()
-        .nodeStatus(id)
-        .toCompletableFuture()
-        .orTimeout(STATUS_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-        .handle((status, failure) -> failure == null ? state(status) : "does not answer");
-  }
-
-  private static String state(GetNodeStatusResponse status) {
-    return status.getReady() ? "ready" : "not ready: " + status.getNotReadyBecause();
+        report);
   }
 }

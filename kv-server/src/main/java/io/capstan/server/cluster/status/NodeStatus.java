@@ -5,6 +5,7 @@ import io.capstan.log.v1.RaiseVersions;
 import io.capstan.log.v1.ResetTime;
 import io.capstan.protocol.Feature;
 import io.capstan.ring.ShardLayout;
+import io.capstan.runtime.BuildInfo;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MembershipView;
@@ -217,7 +218,9 @@ public final class NodeStatus implements AdminService.LocalNode {
         GetNodeStatusResponse.newBuilder()
             .setNodeId(self.getId())
             .setIncarnation(self.getIncarnation())
-            .setVersion(Version.NAME)
+            .setVersion(BuildInfo.current().version())
+            .setRelease(BuildInfo.current().release())
+            .setCommit(BuildInfo.current().commit())
             .setCertificateExpiresMillis(
                 certificates.map(own -> own.expiry().toEpochMilli()).orElse(0L))
             .setReady(notReady.isEmpty())

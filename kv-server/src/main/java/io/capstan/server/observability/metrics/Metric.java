@@ -472,6 +472,12 @@ public enum Metric {
       Labels.NONE,
       "1 while the certificate files on disk are unusable and the previous ones are in use, else 0"),
 
+  BUILD_INFO(
+      "capstan_node_build_info",
+      Kind.GAUGE,
+      Labels.BUILD,
+      "always 1; the labels identify the build that the node runs"),
+
   JVM_HEAP_USED("capstan_jvm_heap_used_bytes", Kind.GAUGE, Labels.NONE, "used heap memory"),
   JVM_HEAP_MAX("capstan_jvm_heap_max_bytes", Kind.GAUGE, Labels.NONE, "maximum heap size"),
   JVM_DIRECT_USED(
@@ -515,7 +521,9 @@ public enum Metric {
     /** The method label, which names a gRPC method. */
     METHOD,
     /** The method label and the gRPC status code. */
-    METHOD_AND_CODE
+    METHOD_AND_CODE,
+    /** The release, version and commit labels. */
+    BUILD
   }
 
   private final String fullName;

@@ -1,5 +1,6 @@
 package io.capstan.server.observability.metrics;
 
+import io.capstan.runtime.BuildInfo;
 import io.capstan.server.observability.metrics.Metric.Kind;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation.KindCase;
@@ -55,6 +56,12 @@ public final class Metrics implements AutoCloseable {
 
   public Metrics() {
     counted.add(JvmMeters.register(registry));
+    BuildInfo build = BuildInfo.current();
+    // Micrometer recognizes an info metric by this suffix.
+    Gauge.builder(Metric.BUILD_INFO.fullName().replace("_info", ".info"), () -> 1)
+        .description(Metric.BUILD_INFO.doc())
+        .tags("release", build.release(), "version", build.version(), "commit", build.commit())
+        .register(registry);
   }
 
   /**

@@ -24,6 +24,7 @@ class MetricsPageTest {
       - `method`, `code`: the method of the etcd API, such as `Range`, and the gRPC status code, such as `OK`.
       - `api`, `outcome`, `code`: the front end, the [outcome](../operations/monitoring.md#request-outcomes) of a client's
         request, and its [error code](errors.md) or `OK`.
+      - `release`, `version`, `commit`: the build, as in `kv version --json`.
 
       A timer is a Prometheus histogram, with buckets, `_count` and `_sum`. A summary has `_count`
       and `_sum`. Both also have a gauge `…_max`, the largest value of the last few minutes.
@@ -57,6 +58,7 @@ class MetricsPageTest {
       case OUTCOME -> "api, keyspace, outcome, code";
       case KEYSPACE -> "keyspace";
       case SHARD -> "shard";
+      case BUILD -> "release, version, commit";
       case PEER -> "peer";
       case METHOD -> "method";
       case METHOD_AND_CODE -> "method, code";

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.error.Failure;
+import io.capstan.runtime.BuildInfo;
 import io.capstan.server.observability.metrics.Metric.Kind;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation.KindCase;
@@ -45,10 +46,29 @@ class MetricsTest {
   }
 
   @Test
+  void theBuildInfoNamesTheReleaseAndCommit() {
+    BuildInfo build = BuildInfo.current();
+    assertScraped(
+        "capstan_node_build_info{commit=\"%s\",release=\"%s\",version=\"%s\"} 1"
+            .formatted(build.commit(), build.release(), build.version()));
+  }
+
+  @Test
   void onlyTheAllowedLabelsAreScraped() {
     touchEverything();
     Set<String> allowedAndTheBucketBound =
-        Set.of("operation", "level", "keyspace", "method", "code", "api", "outcome", "le");
+        Set.of(
+            "operation",
+            "level",
+            "keyspace",
+            "method",
+            "code",
+            "api",
+            "outcome",
+            "release",
+            "version",
+            "commit",
+            "le");
     assertEquals(new TreeSet<>(allowedAndTheBucketBound), found(LABEL));
   }
 
@@ -243,6 +263,7 @@ class MetricsTest {
     metrics.staleness().compared("orders", 0);
     Arrays.stream(Metric.values())
         .filter(metric -> metric.kind() == Kind.GAUGE && !metric.name().startsWith("JVM_"))
+        .filter(metric -> metric != Metric.BUILD_INFO)
         .forEach(metric -> metrics.watch(metric, () -> 1));
   }
 
