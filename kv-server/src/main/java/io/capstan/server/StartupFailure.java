@@ -2,9 +2,9 @@ package io.capstan.server;
 
 import io.capstan.error.CapstanException;
 import io.capstan.server.node.config.ConfigException;
-import io.capstan.server.storage.NativeLibraryException;
 import io.capstan.server.storage.StoreException;
 import io.capstan.server.storage.files.IdentityException;
+import io.capstan.server.storage.rocksdb.NativeLibraryException;
 import io.capstan.transport.CertificateFileException;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -60,7 +60,7 @@ class ServerArchitectureTest {
   void onlyStorageKnowsRocksDb() {
     noClasses()
         .that()
-        .resideOutsideOfPackage(SERVER + ".storage")
+        .resideOutsideOfPackage(SERVER + ".storage.rocksdb")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("org.rocksdb..")
@@ -120,6 +120,8 @@ class ServerArchitectureTest {
   @Test
   void theStorageKnowsOnlyTheCore() {
     check(SERVER + ".storage", SERVER + ".core");
+    check(SERVER + ".storage.rocksdb", SERVER + ".storage");
+    check(SERVER + ".storage.cache", SERVER + ".storage");
   }
 
   @Test

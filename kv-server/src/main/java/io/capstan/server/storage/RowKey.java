@@ -22,7 +22,7 @@ import java.util.Arrays;
 public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString rest) {
   public static final int SHARD_MAX = 0xFFFF;
 
-  static final int PREFIX_BYTES = 7;
+  public static final int PREFIX_BYTES = 7;
 
   /** The type of a stored value, which determines the key's suffix. Numbers are never reused. */
   public enum Kind {
@@ -79,12 +79,12 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
       throw new IllegalArgumentException("unknown key kind " + number);
     }
 
-    boolean isKindOf(byte[] key) {
+    public boolean isKindOf(byte[] key) {
       return key.length > 0 && key[0] == number;
     }
 
     /** Returns true if every key of this kind sorts before the given key. */
-    boolean sortsBefore(byte[] key) {
+    public boolean sortsBefore(byte[] key) {
       return key.length > 0 && Byte.toUnsignedInt(key[0]) > number;
     }
 

@@ -96,15 +96,15 @@ public interface RowStore extends AutoCloseable {
    * mix of old and new entries, in which case the call must be repeated. Open views lose the
    * replaced entries. Supported only by file-backed stores.
    *
-   * @param directory the directory of the {@link StagedRows}, which are left in place
+   * @param directory the directory of the {@code StagedRows}, which are left in place
    */
   default void replace(List<RowKey> prefixes, Path directory) {
     throw new UnsupportedOperationException("a store without files");
   }
 
   /**
-   * Creates a point-in-time checkpoint that {@link RocksRowStore#open} can open as a store.
-   * Supported only by file-backed stores.
+   * Creates a point-in-time checkpoint that {@code RocksRowStore} can open as a store. Supported
+   * only by file-backed stores.
    *
    * @param directory the target, which must not exist and must be on the same disk as the store
    */
@@ -181,7 +181,7 @@ public interface RowStore extends AutoCloseable {
   /** A key and its value. The recipient owns both arrays. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record Entry(byte[] key, byte[] value) {
-    long bytes() {
+    public long bytes() {
       return (long) key.length + value.length;
     }
   }
@@ -200,15 +200,19 @@ public interface RowStore extends AutoCloseable {
     public static final PageLimit FIRST = new PageLimit(1, 1);
 
     /** Returns true if the page is full, so that its range may have more entries. */
-    boolean isReachedBy(List<Entry> page) {
+    public boolean isReachedBy(List<Entry> page) {
       return page.size() >= rows || page.stream().mapToLong(Entry::bytes).sum() >= bytes;
     }
   }
 
+  /** The number of bytes by which a put shrinks the stored value of a key. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  record Shrinkage(byte[] key, long bytes) {}
+
   /** An ordered list of changes that is applied atomically. The last change to a key wins. */
   final class Batch {
     private final List<Change> changes = new ArrayList<>();
-    private final List<GarbageEstimate> shrinkage = new ArrayList<>();
+    private final List<Shrinkage> shrinkage = new ArrayList<>();
     private final List<Consumer<Consumer<Change>>> generators = new ArrayList<>();
 
     public Batch put(byte[] key, byte[] value) {
@@ -233,12 +237,12 @@ public interface RowStore extends AutoCloseable {
      */
     public Batch shrinks(byte[] key, long bytes) {
       if (bytes > 0) {
-        shrinkage.add(GarbageLedger.ofRow(key, bytes));
+        shrinkage.add(new Shrinkage(key, bytes));
       }
       return this;
     }
 
-    List<GarbageEstimate> shrinkage() {
+    public List<Shrinkage> shrinkage() {
       return shrinkage;
     }
 
@@ -256,12 +260,12 @@ public interface RowStore extends AutoCloseable {
       return changes.stream().anyMatch(Change.Delete.class::isInstance);
     }
 
-    boolean hasGenerators() {
+    public boolean hasGenerators() {
       return !generators.isEmpty();
     }
 
     /** Passes all changes to the action, without collecting generated ones. */
-    void forEach(Consumer<Change> action) {
+    public void forEach(Consumer<Change> action) {
       changes.forEach(action);
       generators.forEach(generator -> generator.accept(action));
     }

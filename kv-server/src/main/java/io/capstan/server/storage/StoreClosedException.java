@@ -5,7 +5,7 @@ package io.capstan.server.storage;
  * reopened the store.
  */
 public final class StoreClosedException extends IllegalStateException {
-  StoreClosedException(String message) {
+  public StoreClosedException(String message) {
     super(message);
   }
 }

@@ -7,7 +7,7 @@ import java.nio.file.Path;
  * seconds after space is freed.
  */
 public final class StoreFullException extends StoreException {
-  StoreFullException(Path directory, Throwable cause) {
+  public StoreFullException(Path directory, Throwable cause) {
     super("The store at " + directory + " is out of disk space: " + cause.getMessage(), cause);
   }
 }

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * rest of the store is unaffected.
  */
 public class StoreUnreadableException extends StoreException {
-  StoreUnreadableException(String message, @Nullable Throwable cause) {
+  public StoreUnreadableException(String message, @Nullable Throwable cause) {
     super(message, cause);
   }
 }

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.runtime.Poll;
-import io.capstan.server.storage.CrashedRocks;
+import io.capstan.server.storage.rocksdb.CrashedRocks;
 import io.capstan.server.strong.log.Await;
 import io.capstan.v1.Get;
 import io.capstan.v1.GetRequest;

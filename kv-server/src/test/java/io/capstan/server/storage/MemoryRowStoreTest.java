@@ -8,12 +8,12 @@ class MemoryRowStoreTest extends RowStoreContract {
   private final MemoryRowStore store = new MemoryRowStore();
 
   @Override
-  RowStore store() {
+  protected RowStore store() {
     return store;
   }
 
   @Override
-  RowStore afterCrash() {
+  protected RowStore afterCrash() {
     return store.afterCrash();
   }
 

@@ -19,14 +19,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** What every {@link RowStore} does. */
-abstract class RowStoreContract {
+public abstract class RowStoreContract {
   private static final PageLimit ALL = new PageLimit(1000, 1 << 20);
 
   /** Empty, and closed by the subclass. */
-  abstract RowStore store();
+  protected abstract RowStore store();
 
   /** What is found after a crash that loses all that was not flushed. */
-  abstract RowStore afterCrash();
+  protected abstract RowStore afterCrash();
 
   @Test
   void whatWasPutIsThere() {
@@ -262,20 +262,20 @@ abstract class RowStoreContract {
     assertThrows(IllegalStateException.class, () -> view.scan(b("a"), b("z"), ALL));
   }
 
-  final void write(Batch batch) {
+  protected void write(Batch batch) {
     store().write(batch);
   }
 
-  final @Nullable String get(String key) {
+  protected @Nullable String get(String key) {
     byte[] value = store().get(b(key));
     return value == null ? null : s(value);
   }
 
-  static byte[] b(String text) {
+  public static byte[] b(String text) {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  static String s(byte @Nullable [] bytes) {
+  public static String s(byte @Nullable [] bytes) {
     return bytes == null ? "<absent>" : new String(bytes, StandardCharsets.UTF_8);
   }
 

@@ -1,7 +1,7 @@
 package io.capstan.faults;
 
-import io.capstan.server.storage.RocksOptions;
 import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.rocksdb.RocksOptions;
 import java.nio.file.Path;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;

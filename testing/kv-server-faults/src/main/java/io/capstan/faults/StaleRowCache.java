@@ -1,6 +1,6 @@
 package io.capstan.faults;
 
-import io.capstan.server.storage.RowCache;
+import io.capstan.server.storage.cache.RowCache;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 

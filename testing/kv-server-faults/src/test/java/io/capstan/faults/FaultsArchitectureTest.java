@@ -46,6 +46,8 @@ class FaultsArchitectureTest {
             "io.capstan.server.eventual..",
             "io.capstan.server.strong..",
             "io.capstan.server.storage",
+            "io.capstan.server.storage.cache",
+            "io.capstan.server.storage.rocksdb",
             "io.capstan.error",
             "io.capstan.log.v1",
             "io.capstan.v1",

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.capstan.server.node.Substitutes;
-import io.capstan.server.storage.RocksOptions;
-import io.capstan.server.storage.RocksRowStore;
 import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.rocksdb.RocksOptions;
+import io.capstan.server.storage.rocksdb.RocksRowStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.capstan.backup.storage;
 
-import io.capstan.server.storage.StagedRows;
 import io.capstan.server.storage.StoreException;
+import io.capstan.server.storage.rocksdb.StagedRows;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;

@@ -2,8 +2,8 @@ package io.capstan.server.cluster.recovery;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.storage.StagedRows;
 import io.capstan.server.storage.files.PrivateFiles;
+import io.capstan.server.storage.rocksdb.StagedRows;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;

@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.log.v1.MetadataCommand;
-import io.capstan.server.storage.BoundedRowCache;
-import io.capstan.server.storage.CachedRowStore;
-import io.capstan.server.storage.RocksOptions;
-import io.capstan.server.storage.RocksRowStore;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.StoreException;
+import io.capstan.server.storage.cache.BoundedRowCache;
+import io.capstan.server.storage.cache.CachedRowStore;
+import io.capstan.server.storage.rocksdb.RocksOptions;
+import io.capstan.server.storage.rocksdb.RocksRowStore;
 import io.capstan.server.strong.log.LogPosition;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -5,13 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.server.storage.MemoryRowStore;
-import io.capstan.server.storage.RocksOptions;
-import io.capstan.server.storage.RocksProbe;
-import io.capstan.server.storage.RocksRowStore;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.RowStore.PageLimit;
 import io.capstan.server.storage.ShardKeys;
+import io.capstan.server.storage.rocksdb.RocksOptions;
+import io.capstan.server.storage.rocksdb.RocksProbe;
+import io.capstan.server.storage.rocksdb.RocksRowStore;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

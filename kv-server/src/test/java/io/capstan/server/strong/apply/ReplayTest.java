@@ -13,11 +13,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.ShardEntry;
-import io.capstan.server.storage.CrashedRocks;
 import io.capstan.server.storage.MemoryRowStore;
-import io.capstan.server.storage.RocksOptions;
-import io.capstan.server.storage.RocksRowStore;
 import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.rocksdb.CrashedRocks;
+import io.capstan.server.storage.rocksdb.RocksOptions;
+import io.capstan.server.storage.rocksdb.RocksRowStore;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;

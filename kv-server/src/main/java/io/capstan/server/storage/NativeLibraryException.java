@@ -1,8 +1,0 @@
-package io.capstan.server.storage;
-
-/** Thrown if the machine's setup, such as a mount option, prevents loading RocksDB's library. */
-public final class NativeLibraryException extends StoreException {
-  NativeLibraryException(String message, Throwable cause) {
-    super(message, cause);
-  }
-}

@@ -1,0 +1,23 @@
+package io.capstan.server.storage.cache;
+
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An in-memory cache of stored values and of absent keys. {@link CachedRowStore} keeps it coherent
+ * with a store. The cache retains the arrays that it is given, so they must not be modified.
+ * Thread-safe.
+ */
+public interface RowCache {
+  /**
+   * Returns the key's value, or null if the key is absent. A miss calls {@code load}. If the result
+   * will be cached, an {@link #update} of the key waits for that call.
+   */
+  byte @Nullable [] get(byte[] key, Function<byte[], byte @Nullable []> load);
+
+  /** Replaces the value of a key if the key is cached. A null value records that it is absent. */
+  void update(byte[] key, byte @Nullable [] value);
+
+  /** Discards all entries, including those that are being loaded. */
+  void clear();
+}

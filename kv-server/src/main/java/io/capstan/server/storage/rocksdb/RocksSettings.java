@@ -1,0 +1,109 @@
+package io.capstan.server.storage.rocksdb;
+
+import java.util.Properties;
+import org.rocksdb.BlockBasedTableConfig;
+import org.rocksdb.BloomFilter;
+import org.rocksdb.Cache;
+import org.rocksdb.ColumnFamilyOptions;
+import org.rocksdb.CompressionType;
+import org.rocksdb.DBOptions;
+import org.rocksdb.IndexType;
+import org.rocksdb.LRUCache;
+import org.rocksdb.Options;
+import org.rocksdb.WALRecoveryMode;
+
+/** RocksDB's native options and the objects they reference, which must outlive the database. */
+final class RocksSettings implements AutoCloseable {
+  private static final double BLOOM_BITS_PER_KEY = 10;
+  private static final double MEMTABLE_SHARE_OF_FILTER = 0.01;
+  // Limits for RocksDB's info log in the database directory.
+  private static final long LOG_FILE_BYTES_MAX = 4 << 20;
+  private static final long LOG_FILES_MAX = 4;
+  // The share of the cache reserved for indexes and filters. This is RocksDB's native default; the
+  // Java binding defaults to 0.
+  private static final double CACHE_SHARE_OF_INDEXES = 0.5;
+  // RocksDB's defaults.
+  private static final long BASE_LEVEL_BYTES_MAX = 256 << 20;
+  private static final long FILE_BYTES_MAX = 64 << 20;
+  private static final int FILES_PER_COMPACTION_MIN = 8;
+
+  private final Cache blockCache;
+  private final BloomFilter bloomFilter = new BloomFilter(BLOOM_BITS_PER_KEY);
+  private final Options options;
+
+  RocksSettings(RocksOptions config, boolean autoCompaction) {
+    blockCache = new LRUCache(config.blockCacheBytes(), -1, false, CACHE_SHARE_OF_INDEXES);
+    options =
+        optionsFor(config)
+            .setCreateIfMissing(true)
+            // Report file read and write errors instead of silently losing rows.
+            .setParanoidChecks(true)
+            .setWriteBufferSize(config.memtableBytes())
+            .setMaxWriteBufferNumber(config.memtables())
+            // Lets most reads skip memtables that do not contain their key.
+            .setMemtablePrefixBloomSizeRatio(MEMTABLE_SHARE_OF_FILTER)
+            .setMemtableWholeKeyFiltering(true)
+            // Disabling compaction also disables write stalls based on file counts.
+            .setDisableAutoCompactions(!autoCompaction)
+            // On a small disk, files and levels shrink so that a compaction fits in the reserve.
+            .setMaxCompactionBytes(config.compactionBytes())
+            .setMaxBytesForLevelBase(Math.min(BASE_LEVEL_BYTES_MAX, config.compactionBytes()))
+            .setTargetFileSizeBase(
+                Math.min(FILE_BYTES_MAX, config.compactionBytes() / FILES_PER_COMPACTION_MIN))
+            // Otherwise even an almost empty write-ahead log occupies the size of a memtable.
+            .setAllowFAllocate(false)
+            .setMaxLogFileSize(LOG_FILE_BYTES_MAX)
+            .setKeepLogFileNum(LOG_FILES_MAX)
+            .setCompressionType(CompressionType.LZ4_COMPRESSION)
+            .setTableFormatConfig(tables());
+  }
+
+  /**
+   * Returns a table format with partitioned indexes and filters, loaded into the block cache on
+   * demand. By default RocksDB holds them whole, outside the cache, where they grow with the data.
+   */
+  private BlockBasedTableConfig tables() {
+    return new BlockBasedTableConfig()
+        .setBlockCache(blockCache)
+        .setFilterPolicy(bloomFilter)
+        .setIndexType(IndexType.kTwoLevelIndexSearch)
+        .setPartitionFilters(true)
+        .setCacheIndexAndFilterBlocks(true)
+        .setCacheIndexAndFilterBlocksWithHighPriority(true)
+        .setPinTopLevelIndexAndFilter(true)
+        .setPinL0FilterAndIndexBlocksInCache(true);
+  }
+
+  /**
+   * Returns the base options. With a write-ahead log, RocksDB tracks the synced length of each
+   * closed log file, so a missing or truncated one prevents opening. The Java binding has no setter
+   * for this option.
+   */
+  private static Options optionsFor(RocksOptions config) {
+    if (!config.writeAheadLog()) {
+      return new Options();
+    }
+    Properties tracked = new Properties();
+    tracked.setProperty("track_and_verify_wals_in_manifest", Boolean.toString(!config.salvage()));
+    try (DBOptions database = DBOptions.getDBOptionsFromProps(tracked);
+        ColumnFamilyOptions rows = new ColumnFamilyOptions()) {
+      return new Options(database, rows);
+    }
+  }
+
+  Options options() {
+    return options;
+  }
+
+  /** Returns the options, with the recovery mode set for the next open. */
+  Options options(WALRecoveryMode mode) {
+    return options.setWalRecoveryMode(mode);
+  }
+
+  @Override
+  public void close() {
+    options.close();
+    bloomFilter.close();
+    blockCache.close();
+  }
+}

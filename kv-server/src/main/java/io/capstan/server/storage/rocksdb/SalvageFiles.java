@@ -1,0 +1,51 @@
+package io.capstan.server.storage.rocksdb;
+
+import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
+import static java.nio.file.StandardOpenOption.READ;
+
+import io.capstan.server.storage.RowStore;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/**
+ * The directories used by {@link RowStore#salvage}. The copy is built next to the store and swapped
+ * in with two renames. After a crash, the copy is discarded unless the first rename had completed.
+ *
+ * @param store the store's directory
+ */
+record SalvageFiles(Path store) {
+  Path copy() {
+    return store.resolveSibling(store.getFileName() + ".salvage-new.tmp");
+  }
+
+  Path replaced() {
+    return store.resolveSibling(store.getFileName() + ".salvage-old.tmp");
+  }
+
+  /** Replaces the store with the copy, which must be complete and closed. */
+  void replace() throws IOException {
+    Files.move(store, replaced(), ATOMIC_MOVE);
+    syncNames();
+    finish();
+  }
+
+  /** Completes an interrupted replacement and deletes any leftover salvage files. */
+  void finish() throws IOException {
+    if (Files.exists(replaced()) && Files.exists(copy()) && !Files.exists(store)) {
+      Files.deleteIfExists(SyncMark.file(store)); // the copy's sequence numbers restart at 0
+      Files.move(copy(), store, ATOMIC_MOVE);
+      syncNames();
+    }
+    StagedRows.delete(replaced());
+    StagedRows.delete(copy());
+    Files.deleteIfExists(SyncMark.file(copy()));
+  }
+
+  private void syncNames() throws IOException {
+    try (FileChannel parent = FileChannel.open(store.toAbsolutePath().getParent(), READ)) {
+      parent.force(true);
+    }
+  }
+}

@@ -1,0 +1,173 @@
+package io.capstan.server.storage.rocksdb;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.server.storage.RowStore.Batch;
+import io.capstan.server.storage.StoreCorruptException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a store with a log of its own says when some of what was synced is gone. */
+class LostBatchesTest {
+  private static final byte[] VALUE = new byte[100];
+  private static final int BATCHES = 10;
+
+  @TempDir Path temporary;
+  private Path store;
+
+  /** The files of a killed process, which had synced some batches. */
+  @BeforeEach
+  void crash() throws IOException {
+    Path running = temporary.resolve("running");
+    store = temporary.resolve("store");
+    try (RocksRowStore rows = RocksRowStore.open(running, RocksOptions.EVENTUAL)) {
+      for (int i = 0; i < BATCHES; i++) {
+        rows.write(new Batch().put(key(i), VALUE));
+        rows.flush();
+      }
+      CrashedRocks.copy(running, store);
+      Files.copy(temporary.resolve("running.synced"), temporary.resolve("store.synced"));
+    }
+  }
+
+  private static byte[] key(int i) {
+    return new byte[] {1, (byte) i};
+  }
+
+  private Path log() throws IOException {
+    return CrashedRocks.files(store).stream()
+        .filter(file -> file.toString().endsWith(".log"))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private void truncate(long fromEnd) throws IOException {
+    try (FileChannel log = FileChannel.open(log(), StandardOpenOption.WRITE)) {
+      log.truncate(log.size() - fromEnd);
+    }
+  }
+
+  private void overwrite(Path file, long at, byte... with) throws IOException {
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+      channel.write(ByteBuffer.wrap(with), at);
+    }
+  }
+
+  private RocksRowStore open() {
+    return RocksRowStore.open(store, RocksOptions.EVENTUAL);
+  }
+
+  private void assertLoses(int firstLost, int lastLost) {
+    assertThrows(StoreCorruptException.class, this::open);
+    assertThrows(StoreCorruptException.class, this::open, "it says so again");
+    try (RocksRowStore rows = RocksRowStore.open(store, RocksOptions.EVENTUAL.salvaging())) {
+      assertHas(rows, firstLost, lastLost);
+    }
+    try (RocksRowStore rows = open()) {
+      assertHas(rows, firstLost, lastLost);
+    }
+  }
+
+  private static void assertHas(RocksRowStore rows, int firstLost, int lastLost) {
+    for (int i = 0; i < BATCHES; i++) {
+      byte[] found = rows.get(key(i));
+      if (i >= firstLost && i <= lastLost) {
+        assertNull(found, "batch " + i);
+      } else {
+        assertArrayEquals(VALUE, found, "batch " + i);
+      }
+    }
+  }
+
+  private void assertWhole() {
+    for (int start = 0; start < 3; start++) {
+      try (RocksRowStore rows = open()) {
+        assertHas(rows, BATCHES, BATCHES);
+      }
+    }
+  }
+
+  @Test
+  void aKillLosesNothingAndSoDoManyStarts() {
+    assertWhole();
+  }
+
+  @Test
+  void aRecordThatWasNotWrittenToItsEndIsCutOffBecauseNobodyWasToldOfIt() throws IOException {
+    byte[] log = Files.readAllBytes(log());
+    // The beginning of the first record again, as if it had been the next one's.
+    Files.write(log(), Arrays.copyOf(log, 60), StandardOpenOption.APPEND);
+    assertWhole();
+  }
+
+  @Test
+  void whatALossOfPowerLeftOfAnUnsyncedRecordIsCutOff() throws IOException {
+    byte[] torn = Arrays.copyOf(Files.readAllBytes(log()), 100);
+    torn[50] ^= 1;
+    Files.write(log(), torn, StandardOpenOption.APPEND);
+    Files.write(log(), new byte[1000], StandardOpenOption.APPEND);
+    assertWhole();
+  }
+
+  @Test
+  void aLogThatIsCutOffBeforeWhatWasSyncedIsNoticed() throws IOException {
+    truncate(10);
+    assertLoses(BATCHES - 1, BATCHES - 1);
+  }
+
+  @Test
+  void aLogThatEndsBetweenTwoRecordsIsNoticed() throws IOException {
+    truncate(log().toFile().length() / BATCHES * 3);
+    assertLoses(BATCHES - 3, BATCHES - 1);
+  }
+
+  /** RocksDB leaves out the rest of the damaged block of 32 KiB, which is all there is here. */
+  @Test
+  void damageInTheMiddleOfTheLogIsNoticed() throws IOException {
+    overwrite(log(), log().toFile().length() / BATCHES * 4 + 30, (byte) 0x55);
+    assertLoses(4, BATCHES - 1);
+  }
+
+  @Test
+  void damageToTheLastRecordIsNoticed() throws IOException {
+    overwrite(log(), log().toFile().length() - 20, (byte) 0x55);
+    assertLoses(BATCHES - 1, BATCHES - 1);
+  }
+
+  @Test
+  void aStoreThatIsGoneIsNoticed() throws IOException {
+    Files.move(store, temporary.resolve("away"));
+    assertLoses(0, BATCHES - 1);
+  }
+
+  @Test
+  void olderFilesInThePlaceOfNewerOnesAreNoticed() throws IOException {
+    Path older = CrashedRocks.copy(store, temporary.resolve("older"));
+    try (RocksRowStore rows = open()) {
+      rows.write(new Batch().put(new byte[] {2}, VALUE));
+      rows.flush();
+    }
+    Files.move(store, temporary.resolve("newer"));
+    Files.move(older, store, StandardCopyOption.ATOMIC_MOVE);
+    assertLoses(BATCHES, BATCHES);
+  }
+
+  @Test
+  void aStoreFromBeforeMarksWereKeptOpens() throws IOException {
+    Files.delete(temporary.resolve("store.synced"));
+    assertWhole();
+    assertTrue(Files.exists(temporary.resolve("store.synced")));
+  }
+}

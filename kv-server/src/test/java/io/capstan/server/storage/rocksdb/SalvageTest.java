@@ -1,0 +1,128 @@
+package io.capstan.server.storage.rocksdb;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.RowStore.Batch;
+import io.capstan.server.storage.RowStore.PageLimit;
+import io.capstan.server.storage.StoreCorruptException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A store of two files with the same keys, old values in one and new values in the other. */
+class SalvageTest {
+  private static final RocksOptions OPTIONS = new RocksOptions(8 << 20, 2, 1 << 20, true);
+  private static final int ROWS = 10_000;
+
+  /** A block of 4 KiB has about 200 of these rows. */
+  private static final int LOST_MAX = 400;
+
+  @TempDir Path temporary;
+  private Path directory;
+
+  @BeforeEach
+  void writeTwoFiles() {
+    directory = temporary.resolve("rows");
+    for (String value : List.of("old", "new")) {
+      try (RocksRowStore store = RocksRowStore.open(directory, OPTIONS)) {
+        Batch batch = new Batch();
+        for (int i = 0; i < ROWS; i++) {
+          batch.put("key %05d".formatted(i).getBytes(UTF_8), (value + " " + i).getBytes(UTF_8));
+        }
+        store.write(batch);
+      }
+    }
+    RocksRowStore.open(directory, OPTIONS).close(); // what the log had is in a file now
+  }
+
+  private void damageNewValues(long offset) throws IOException {
+    List<Path> tables =
+        CrashedRocks.files(directory).stream()
+            .filter(file -> file.toString().endsWith(".sst"))
+            .toList();
+    CrashedRocks.flipAt(tables.get(1), offset);
+  }
+
+  private static Map<String, String> all(RowStore store) {
+    Map<String, String> rows = new TreeMap<>();
+    try (RowStore.View view = store.snapshot()) {
+      for (RowStore.Entry entry :
+          view.entries(new byte[0], new byte[] {-1}, new PageLimit(1000, 1 << 20))) {
+        rows.put(new String(entry.key(), UTF_8), new String(entry.value(), UTF_8));
+      }
+    }
+    return rows;
+  }
+
+  private List<String> names() throws IOException {
+    return CrashedRocks.files(temporary).stream().map(f -> f.getFileName().toString()).toList();
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {20, 10_000, 40_000})
+  void aDamagedBlockCostsItsOwnRowsAndShowsNoOverwrittenValue(long offset) throws IOException {
+    damageNewValues(offset);
+    Map<String, String> left;
+    try (RocksRowStore store = RocksRowStore.open(directory, OPTIONS)) {
+      assertEquals(Optional.empty(), store.damage());
+      assertThrows(StoreCorruptException.class, () -> all(store));
+      assertTrue(store.damage().isPresent());
+
+      store.salvage(copy -> {});
+      store.reopen();
+      left = all(store);
+      assertEquals(Optional.empty(), store.damage());
+    }
+    assertTrue(left.size() < ROWS && left.size() >= ROWS - LOST_MAX, left.size() + " are left");
+    assertTrue(left.values().stream().allMatch(value -> value.startsWith("new")));
+    assertEquals(List.of("rows", "rows.synced"), names());
+    try (RocksRowStore store = RocksRowStore.open(directory, OPTIONS)) {
+      assertEquals(left, all(store));
+    }
+  }
+
+  @Test
+  void theStoreStaysAsItWasWhenTheLossCannotBeNoted() throws IOException {
+    damageNewValues(20);
+    try (RocksRowStore store = RocksRowStore.open(directory, OPTIONS)) {
+      assertThrows(
+          IllegalStateException.class,
+          () ->
+              store.salvage(
+                  copy -> {
+                    throw new IllegalStateException("no room for the note");
+                  }));
+      store.reopen();
+      assertThrows(StoreCorruptException.class, () -> all(store));
+      assertEquals(List.of("rows", "rows.synced"), names());
+    }
+  }
+
+  @Test
+  void aCrashBetweenTheTwoRenamesLeavesTheCopy() throws IOException {
+    SalvageFiles files = new SalvageFiles(directory);
+    try (RocksRowStore copy = RocksRowStore.open(files.copy(), OPTIONS)) {
+      copy.write(new Batch().put("key".getBytes(UTF_8), "copied".getBytes(UTF_8)));
+    }
+    Files.move(directory, files.replaced());
+
+    try (RocksRowStore store = RocksRowStore.open(directory, OPTIONS)) {
+      assertEquals(Map.of("key", "copied"), all(store));
+    }
+    assertFalse(Files.exists(files.replaced()));
+  }
+}
