@@ -11,30 +11,19 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client threads of a load, which run closed or fixed-rate loops until they are stopped
- * together. A client handles the failures that it expects. Any other exception ends that client and
- * is reported by {@link #stop}, so a test cannot pass because its load died.
+ * The client threads of a load, which run until they are stopped together. A client handles the
+ * failures that it expects. Any other exception ends that client and is reported by {@link #stop},
+ * so a test cannot pass because its load died.
  *
  * <p>Thread safety: clients must be started and stopped by one thread at a time. {@link #isRunning}
  * and {@link #hasFailed} may be called from any thread.
  */
 public final class LoadDriver {
-  /** At a fixed rate, requests that fall due within this interval are sent together. */
-  private static final Duration STEP = Duration.ofMillis(1);
-
-  private static final double NANOS_PER_SECOND = 1e9;
 
   private final String name;
   private final List<Thread> threads = new ArrayList<>();
   private final AtomicReference<@Nullable RuntimeException> failure = new AtomicReference<>();
   private volatile boolean running = true;
-
-  /** A sender of requests that does not wait for their responses. */
-  @FunctionalInterface
-  public interface Sender {
-    /** Sends the request with this zero-based number, which was due at the given ticker time. */
-    void send(long number, long dueNanos);
-  }
 
   /** Creates a driver whose name appears in thread names and error messages. */
   public LoadDriver(String name) {
@@ -66,25 +55,6 @@ public final class LoadDriver {
         () -> {
           for (long number = 0; poll.pause() && running; number++) {
             request.accept(number);
-          }
-        });
-  }
-
-  /**
-   * Starts a client that sends at a fixed rate regardless of response times. A client that falls
-   * behind sends all overdue requests at once.
-   */
-  public void startFixedRate(double perSecond, Ticker ticker, Sender sender) {
-    Poll poll = new Poll(ticker, STEP);
-    long start = ticker.nanos();
-    start(
-        () -> {
-          long sent = 0;
-          while (poll.pause() && running) {
-            long lastDue = (long) ((ticker.nanos() - start) / NANOS_PER_SECOND * perSecond);
-            for (; sent <= lastDue; sent++) {
-              sender.send(sent, start + (long) (sent / perSecond * NANOS_PER_SECOND));
-            }
           }
         });
   }

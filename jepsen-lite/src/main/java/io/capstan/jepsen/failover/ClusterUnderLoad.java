@@ -5,12 +5,12 @@ import io.capstan.client.Keyspace;
 import io.capstan.client.RequestOptions;
 import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.cluster.Directories;
-import io.capstan.jepsen.cluster.LoadDriver;
 import io.capstan.jepsen.cluster.LoopbackNetwork;
 import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.cluster.ServerProcess;
 import io.capstan.jepsen.lab.LabCluster;
+import io.capstan.jepsen.lab.load.SteadyLoad;
 import io.capstan.runtime.Ticker;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -20,8 +20,10 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Queue;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
@@ -42,8 +44,8 @@ final class ClusterUnderLoad implements AutoCloseable {
   private final Path directory;
   private final LabCluster cluster;
   private final Keyspace rows;
-  private final LoadDriver driver = new LoadDriver("steady-writes");
   private final Queue<Write> completed = new ConcurrentLinkedQueue<>();
+  private Optional<SteadyLoad> load = Optional.empty();
 
   /** A completed write, with ticker times. It failed if the caller received an error. */
   record Write(long sentNanos, long endedNanos, boolean failed) {
@@ -77,8 +79,7 @@ final class ClusterUnderLoad implements AutoCloseable {
     ClusterUnderLoad started = new ClusterUnderLoad(Files.createTempDirectory("kv-lab-failover-"));
     try {
       var unused = started.leader();
-      started.driver.startFixedRate(
-          WRITES_PER_SECOND, started.ticker, (number, due) -> started.write(number));
+      started.load = Optional.of(new SteadyLoad(started::write, WRITES_PER_SECOND, started.ticker));
       started.pause(warmUp);
       return started;
     } catch (RuntimeException e) {
@@ -87,15 +88,13 @@ final class ClusterUnderLoad implements AutoCloseable {
     }
   }
 
-  private void write(long number) {
+  private CompletionStage<?> write(long number) {
     byte[] row = ("failover:" + number % KEYS).getBytes(StandardCharsets.UTF_8);
     long sent = ticker.nanos();
-    var unused =
-        rows.async()
-            .put(row, row)
-            .whenComplete(
-                (answer, failure) ->
-                    completed.add(new Write(sent, ticker.nanos(), failure != null)));
+    return rows.async()
+        .put(row, row)
+        .whenComplete(
+            (answer, failure) -> completed.add(new Write(sent, ticker.nanos(), failure != null)));
   }
 
   /** Returns the completed writes that were sent at or after the given time. */
@@ -170,7 +169,7 @@ final class ClusterUnderLoad implements AutoCloseable {
   @Override
   public void close() throws IOException {
     try (cluster) {
-      driver.stop();
+      load.ifPresent(SteadyLoad::close);
     } finally {
       Directories.remove(directory);
     }

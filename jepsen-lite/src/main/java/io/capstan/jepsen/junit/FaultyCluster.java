@@ -3,7 +3,7 @@ package io.capstan.jepsen.junit;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.CommandFailed;
-import io.capstan.jepsen.cluster.Await;
+import io.capstan.jepsen.cluster.ClusterProbe;
 import io.capstan.jepsen.cluster.Keyspaces;
 import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.cluster.ServerJvm;
@@ -15,22 +15,15 @@ import io.capstan.jepsen.network.proxy.ProxyNetwork;
 import io.capstan.jepsen.store.capstan.CapstanTarget;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Ticker;
-import io.capstan.v1.AdminGrpc;
-import io.capstan.v1.GetClusterRequest;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Mode;
-import io.grpc.ManagedChannel;
-import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
@@ -124,24 +117,8 @@ public final class FaultyCluster implements AutoCloseable {
         client,
         name,
         () -> client.admin().createKeyspace(name, mode, KeyspaceOptions.getDefaultInstance()));
-    for (ServerProcess node : cluster.nodes()) {
-      await(node.id() + " knows the keyspace " + name, () -> hasKeyspace(node, name));
-    }
-  }
-
-  private boolean hasKeyspace(ServerProcess node, String keyspace) {
-    ManagedChannel channel = cluster.channels().open(node.address());
-    try {
-      return AdminGrpc.newBlockingStub(channel)
-          .withDeadlineAfter(REQUEST_MAX.toSeconds(), TimeUnit.SECONDS)
-          .getCluster(GetClusterRequest.newBuilder().setKnowsSplits(true).build())
-          .getKeyspacesList()
-          .stream()
-          .anyMatch(candidate -> candidate.getName().equals(keyspace));
-    } catch (StatusRuntimeException e) {
-      return false;
-    } finally {
-      channel.shutdownNow();
+    try (var probe = new ClusterProbe(cluster, REQUEST_MAX)) {
+      probe.awaitKeyspace(name, CHANGE_MAX);
     }
   }
 
@@ -157,14 +134,7 @@ public final class FaultyCluster implements AutoCloseable {
       throw new IllegalArgumentException(
           keyspace + " is an EVENTUAL keyspace, which has no leader");
     }
-    List<String> found = new ArrayList<>();
-    await(
-        "a node leads " + keyspace,
-        () -> {
-          target.leader().ifPresent(found::add);
-          return !found.isEmpty();
-        });
-    return found.get(0);
+    return ClusterProbe.awaitLeader(keyspace, CHANGE_MAX, target::leader);
   }
 
   /** Returns the ids of all nodes except the {@link #leader}. */
@@ -198,10 +168,6 @@ public final class FaultyCluster implements AutoCloseable {
       // The cause has no stack trace.
       throw new IllegalStateException(e.getMessage() + "\n" + e.hint());
     }
-  }
-
-  private static void await(String what, BooleanSupplier condition) {
-    var unused = Await.system().until(() -> what, CHANGE_MAX, condition);
   }
 
   /**

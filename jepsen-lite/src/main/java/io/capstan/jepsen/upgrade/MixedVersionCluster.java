@@ -17,6 +17,9 @@ import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.cluster.ServerProcess;
 import io.capstan.jepsen.lab.LabCluster;
+import io.capstan.jepsen.lab.LabLiveness;
+import io.capstan.jepsen.lab.load.CheckedLoad;
+import io.capstan.ring.SliceRanges;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,6 +35,7 @@ import java.util.concurrent.CompletionException;
  */
 final class MixedVersionCluster implements AutoCloseable {
   private static final int NODES = 3;
+  private static final int WRITES_PER_SECOND = 40;
 
   /** Longer than a leader election takes on a busy machine. */
   private static final Duration ANSWER_MAX = Duration.ofSeconds(30);
@@ -46,7 +50,7 @@ final class MixedVersionCluster implements AutoCloseable {
   private final ProcessCluster nodes;
   private final LabCluster cluster;
   private final List<NodePlan> plans;
-  private final List<RowTraffic> traffic = new ArrayList<>();
+  private final List<CheckedLoad> traffic = new ArrayList<>();
   private final boolean startedWithRelease1;
 
   /** Starts the nodes with the earlier release and waits until they are ready. */
@@ -89,8 +93,13 @@ final class MixedVersionCluster implements AutoCloseable {
 
   void startTraffic() {
     RequestOptions usual = RequestOptions.DEFAULT;
-    traffic.add(new RowTraffic(client().keyspace("strong").with(usual.withLevel(Level.STRONG))));
-    traffic.add(new RowTraffic(client().keyspace("eventual").with(usual)));
+    startLoad(client().keyspace("strong").with(usual.withLevel(Level.STRONG)));
+    startLoad(client().keyspace("eventual").with(usual));
+  }
+
+  private void startLoad(Keyspace rows) {
+    traffic.add(
+        new CheckedLoad("client", rows, SliceRanges.ALL, WRITES_PER_SECOND, new LabLiveness()));
   }
 
   /** Sleeps for the given time while the clients keep running. */
@@ -120,9 +129,15 @@ final class MixedVersionCluster implements AutoCloseable {
   /** Stops the clients, checks every node for lost rows, and returns the problems found. */
   List<String> judge() {
     List<String> faults = new ArrayList<>();
-    traffic.forEach(each -> faults.addAll(each.stop()));
+    for (CheckedLoad load : traffic) {
+      load.close();
+      faults.addAll(load.failedRequests());
+    }
     // Hinted handoff may still be in progress.
     cluster.awaitEqual(AGREEMENT_MAX, failure -> failure.failure().retryable());
+    for (CheckedLoad load : traffic) {
+      load.lostWrites().forEach(row -> faults.add("%s %s: lost".formatted(load.keyspace(), row)));
+    }
     for (NodePlan plan : plans) {
       try (CapstanClient through = clientOptions().prefer(plan.id()).build()) {
         traffic.forEach(each -> faults.addAll(missing(each, through, plan.id())));
@@ -131,7 +146,7 @@ final class MixedVersionCluster implements AutoCloseable {
     return faults;
   }
 
-  private static List<String> missing(RowTraffic written, CapstanClient through, String node) {
+  private static List<String> missing(CheckedLoad written, CapstanClient through, String node) {
     RequestOptions own = RequestOptions.DEFAULT.withLevel(Level.EVENTUAL);
     boolean eventual = written.keyspace().equals("eventual");
     Keyspace rows =
@@ -141,13 +156,13 @@ final class MixedVersionCluster implements AutoCloseable {
       Row row = all.next();
       found.put(new String(row.key(), UTF_8), row.value());
     }
-    return written.ledger().lost(found).stream()
+    return written.lostWrites(found).stream()
         .map(row -> "%s %s: lost on %s".formatted(written.keyspace(), row, node))
         .toList();
   }
 
   long rows() {
-    return traffic.stream().mapToLong(each -> each.ledger().acknowledged()).sum();
+    return traffic.stream().mapToLong(CheckedLoad::acknowledged).sum();
   }
 
   @Override

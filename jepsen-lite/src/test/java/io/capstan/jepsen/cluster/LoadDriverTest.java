@@ -7,20 +7,17 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 final class LoadDriverTest {
-  private static final long MILLI = 1_000_000;
 
   private final LoadDriver driver = new LoadDriver("test");
 
@@ -52,20 +49,6 @@ final class LoadDriverTest {
     stopped.get();
     assertTrue(numbers.isEmpty());
     assertFalse(driver.hasFailed());
-  }
-
-  @Test
-  void aFixedRateCatchesUpAndKeepsTheScheduledTimes() throws InterruptedException {
-    AtomicLong now = new AtomicLong(5 * MILLI);
-    BlockingQueue<List<Long>> sent = new LinkedBlockingQueue<>();
-    driver.startFixedRate(4, now::get, (number, due) -> sent.add(List.of(number, due / MILLI)));
-    assertEquals(List.of(0L, 5L), sent.take());
-
-    now.addAndGet(600 * MILLI);
-    assertEquals(List.of(1L, 255L), sent.take());
-    assertEquals(List.of(2L, 505L), sent.take());
-    driver.stop();
-    assertTrue(sent.isEmpty());
   }
 
   @Test

@@ -9,6 +9,7 @@ import io.capstan.client.CapstanClient;
 import io.capstan.client.NodeDigest;
 import io.capstan.error.CapstanException;
 import io.capstan.jepsen.cluster.Await;
+import io.capstan.jepsen.cluster.ClusterProbe;
 import io.capstan.jepsen.cluster.Keyspaces;
 import io.capstan.jepsen.cluster.LoopbackNetwork;
 import io.capstan.jepsen.cluster.Network;
@@ -19,8 +20,6 @@ import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.HistoryWriter;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Mode;
-import io.capstan.v1.ShardStatus;
-import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -33,8 +32,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -64,6 +61,8 @@ final class Lab implements BeforeEachCallback, AfterEachCallback {
 
   /** The id of a cluster that has no other. */
   static final String CLUSTER = "e2e";
+
+  private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(15);
 
   private final List<ProcessCluster> clusters = new ArrayList<>();
   private final List<Writes> histories = new ArrayList<>();
@@ -142,17 +141,8 @@ final class Lab implements BeforeEachCallback, AfterEachCallback {
       KeyspaceOptions defaults = KeyspaceOptions.getDefaultInstance();
       Keyspaces.ensure(client, name, () -> client.admin().createKeyspace(name, mode, defaults));
     }
-    cluster.nodes().forEach(node -> awaitKeyspace(cluster, node, name));
-  }
-
-  private static void awaitKeyspace(ProcessCluster cluster, ServerProcess node, String name) {
-    try (NodeCalls calls = NodeCalls.to(cluster, node)) {
-      AWAIT.until(
-          () -> node.id() + " knows the keyspace " + name,
-          LONGEST,
-          () ->
-              calls.cluster().getKeyspacesList().stream()
-                  .anyMatch(each -> each.getName().equals(name)));
+    try (var probe = new ClusterProbe(cluster, PROBE_TIMEOUT)) {
+      probe.awaitKeyspace(name, LONGEST);
     }
   }
 
@@ -247,19 +237,11 @@ final class Lab implements BeforeEachCallback, AfterEachCallback {
 
   /** The same, asking only some of the nodes; of two that claim it, the one of the later term. */
   static ServerProcess leaderAmong(ProcessCluster cluster, List<ServerProcess> nodes, int shard) {
-    TreeMap<Long, ServerProcess> byTerm = new TreeMap<>();
-    AWAIT.until(
-        () -> "shard " + shard + " has a leader among " + nodes.stream().map(n -> n.id()).toList(),
-        LONGEST,
-        () -> {
-          for (ServerProcess node : nodes) {
-            shardStatus(cluster, node, shard)
-                .filter(status -> status.getLeader().equals(node.id()))
-                .ifPresent(status -> byTerm.put(status.getTerm(), node));
-          }
-          return !byTerm.isEmpty();
-        });
-    return byTerm.lastEntry().getValue();
+    String group = "shard " + shard + " among " + nodes.stream().map(ServerProcess::id).toList();
+    try (var probe = new ClusterProbe(cluster, PROBE_TIMEOUT)) {
+      return cluster.node(
+          ClusterProbe.awaitLeader(group, LONGEST, () -> probe.shardLeader(shard, nodes)));
+    }
   }
 
   /**
@@ -281,17 +263,6 @@ final class Lab implements BeforeEachCallback, AfterEachCallback {
         });
     check.accept(answers.get(0), leaders.get(0));
     return answers.get(0);
-  }
-
-  private static Optional<ShardStatus> shardStatus(
-      ProcessCluster cluster, ServerProcess node, int shard) {
-    try (NodeCalls calls = NodeCalls.to(cluster, node)) {
-      return calls.status().getShardsList().stream()
-          .filter(status -> status.getShard() == shard)
-          .findFirst();
-    } catch (StatusRuntimeException e) {
-      return Optional.empty();
-    }
   }
 
   /** Waits until all three replicas of every shard and every slice are equal. */

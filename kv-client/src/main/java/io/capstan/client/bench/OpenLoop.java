@@ -38,7 +38,7 @@ public final class OpenLoop extends Loop {
    *     counts toward their latency
    */
   public OpenLoop(
-      Supplier<CompletionStage<?>> operations, int perSecond, int inFlightMax, Ticker ticker) {
+      Supplier<CompletionStage<?>> operations, double perSecond, int inFlightMax, Ticker ticker) {
     super(ticker);
     this.operations = operations;
     this.nanosApart = 1e9 / perSecond;
@@ -77,7 +77,11 @@ public final class OpenLoop extends Loop {
     }
   }
 
-  void startDue() {
+  /**
+   * Starts the operations that are due. Instead of calling {@link #start}, a caller may call this
+   * method periodically from one thread of its own.
+   */
+  public void startDue() {
     long now = ticker.nanos();
     while (isRunning() && dueNanos(started.get()) - now <= 0 && inFlight.get() < inFlightMax) {
       long due = dueNanos(started.getAndIncrement());

@@ -6,13 +6,16 @@ import io.capstan.client.Keyspace;
 import io.capstan.jepsen.lab.LabLiveness;
 import io.capstan.ring.SliceRanges;
 import io.capstan.ring.Token;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.SliceRange;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.LongAccumulator;
 import java.util.stream.LongStream;
 
@@ -29,6 +32,10 @@ public final class CheckedLoad implements AutoCloseable {
   private final Ledger ledger;
   private final Ticker ticker = Ticker.system();
   private final LongAccumulator longestWriteNanos = new LongAccumulator(Math::max, 0);
+
+  /** The reason why each request has not succeeded so far, by key. */
+  private final Map<String, String> unserved = new ConcurrentSkipListMap<>();
+
   private final SteadyLoad load;
 
   /**
@@ -49,8 +56,20 @@ public final class CheckedLoad implements AutoCloseable {
             .iterator();
     this.ledger = new Ledger(rows.async()::put, PADDING_BYTES);
     this.load =
-        new SteadyLoad(
-            number -> liveness.track(writeAndRead(keys.next())), writesPerSecond, ticker);
+        new SteadyLoad(number -> liveness.track(send(keys.next())), writesPerSecond, ticker);
+  }
+
+  private CompletionStage<?> send(String key) {
+    unserved.put(key, "no response");
+    return writeAndRead(key)
+        .whenComplete(
+            (value, failure) -> {
+              if (failure == null) {
+                unserved.remove(key);
+              } else {
+                unserved.put(key, String.valueOf(Futures.unwrap(failure).getMessage()));
+              }
+            });
   }
 
   private CompletionStage<?> writeAndRead(String key) {
@@ -79,6 +98,27 @@ public final class CheckedLoad implements AutoCloseable {
     return load.failures();
   }
 
+  public String keyspace() {
+    return rows.name();
+  }
+
+  /** Describes each request that failed, got no response, or did not read back its write. */
+  public List<String> failedRequests() {
+    return unserved.entrySet().stream()
+        .map(request -> "%s %s: %s".formatted(keyspace(), request.getKey(), request.getValue()))
+        .toList();
+  }
+
+  /** Reads every row, and describes each lost write. */
+  public List<String> lostWrites() {
+    return ledger.lost(rows);
+  }
+
+  /** Describes each write that is lost in the given rows, such as those of one replica. */
+  public List<String> lostWrites(Map<String, byte[]> found) {
+    return ledger.lost(found);
+  }
+
   /** Reads every row, and describes failed requests and lost writes. Call {@link #close} first. */
   public List<String> problems() {
     List<String> problems = new ArrayList<>();
@@ -88,7 +128,7 @@ public final class CheckedLoad implements AutoCloseable {
           "%s: %d requests failed, first with %s"
               .formatted(name, sent.due() - sent.served(), sent.firstFailure()));
     }
-    List<String> lost = ledger.lost(rows);
+    List<String> lost = lostWrites();
     if (!lost.isEmpty()) {
       problems.add("%s: %d writes were lost: %s".formatted(name, lost.size(), lost.get(0)));
     }

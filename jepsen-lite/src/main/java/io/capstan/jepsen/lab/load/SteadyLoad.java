@@ -1,28 +1,36 @@
 package io.capstan.jepsen.lab.load;
 
 import io.capstan.client.bench.LatencyRecorder;
+import io.capstan.client.bench.OpenLoop;
+import io.capstan.client.bench.Tally;
 import io.capstan.client.bench.Workload;
 import io.capstan.jepsen.cluster.LoadDriver;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Poll;
 import io.capstan.runtime.Ticker;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An open-loop load generator that sends requests at a fixed rate regardless of response times.
- * Latency is measured from each request's scheduled time, which avoids coordinated omission. Not
- * thread-safe.
+ * An {@link OpenLoop} for labs, which must account for every request. It continues after any
+ * failure, includes failed requests in the latencies, and counts each request in the window in
+ * which it was sent. Not thread-safe.
  */
 public final class SteadyLoad implements AutoCloseable {
+  /** Requests that fall due within this interval are sent together. */
+  private static final Duration STEP = Duration.ofMillis(1);
+
   private final LongFunction<CompletionStage<?>> requests;
-  private final Ticker ticker;
+  private final OpenLoop loop;
+  private final AtomicLong nextNumber = new AtomicLong();
   private final LoadDriver driver = new LoadDriver("lab-steady-load");
   private final AtomicLong failures = new AtomicLong();
-  private volatile LatencyRecorder latencies = new LatencyRecorder();
+  private Tally tally;
   private volatile Stretch stretch = new Stretch();
 
   /** The counters for the requests sent during one measurement window. */
@@ -70,8 +78,9 @@ public final class SteadyLoad implements AutoCloseable {
   /** Starts a load in which {@code requests} sends the request with a given zero-based number. */
   public SteadyLoad(LongFunction<CompletionStage<?>> requests, double perSecond, Ticker ticker) {
     this.requests = requests;
-    this.ticker = ticker;
-    driver.startFixedRate(perSecond, ticker, this::request);
+    this.loop = new OpenLoop(this::send, perSecond, Integer.MAX_VALUE, ticker);
+    this.tally = loop.newTally();
+    driver.startClosedLoop(STEP, step -> loop.startDue());
   }
 
   /** Returns requests that use the workloads round-robin. */
@@ -79,20 +88,21 @@ public final class SteadyLoad implements AutoCloseable {
     return number -> workloads.get((int) (number % workloads.size())).next();
   }
 
-  private void request(long number, long dueNanos) {
-    Stretch now = stretch;
-    now.due.incrementAndGet();
-    var unused =
-        requests
-            .apply(number)
-            .whenComplete(
-                (answer, failure) -> {
-                  latencies.record(ticker.nanos() - dueNanos);
-                  now.ended(failure);
-                  if (failure != null) {
-                    failures.incrementAndGet();
-                  }
-                });
+  /** Sends the next request. The returned stage succeeds even if the request fails. */
+  private CompletionStage<?> send() {
+    Stretch sentIn = stretch;
+    sentIn.due.incrementAndGet();
+    var ended = new CompletableFuture<Boolean>();
+    Futures.onCompletion(
+        requests.apply(nextNumber.getAndIncrement()),
+        (response, failure) -> {
+          ended.complete(true);
+          if (failure != null) {
+            failures.incrementAndGet();
+          }
+          sentIn.ended(failure);
+        });
+    return ended;
   }
 
   /** Starts a new measurement window and returns its counters. */
@@ -108,8 +118,8 @@ public final class SteadyLoad implements AutoCloseable {
 
   /** Returns the latencies recorded since the previous call. */
   public LatencyRecorder take() {
-    LatencyRecorder taken = latencies;
-    latencies = new LatencyRecorder();
+    LatencyRecorder taken = tally.latencies();
+    tally = loop.newTally();
     return taken;
   }
 

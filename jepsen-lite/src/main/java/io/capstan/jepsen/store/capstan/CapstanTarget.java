@@ -2,6 +2,7 @@ package io.capstan.jepsen.store.capstan;
 
 import io.capstan.client.CapstanClient;
 import io.capstan.jepsen.cluster.Ballast;
+import io.capstan.jepsen.cluster.ClusterProbe;
 import io.capstan.jepsen.cluster.Digests;
 import io.capstan.jepsen.cluster.Keyspaces;
 import io.capstan.jepsen.cluster.Members;
@@ -78,6 +79,8 @@ public final class CapstanTarget implements Target {
   /** The initial shard, which is never removed. Leader faults target its leader. */
   private static final int SHARD = 0;
 
+  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(1);
+
   /** A shard of this size takes over a second to transfer, and the log is purged every second. */
   private static final long LARGE_SHARD_BYTES = 96 << 20;
 
@@ -100,7 +103,7 @@ public final class CapstanTarget implements Target {
 
   private final HttpClient http = HttpClient.newHttpClient();
   private final Map<String, ChannelFactory> channelsBeside = new ConcurrentHashMap<>();
-  private final Leaders leaders;
+  private final ClusterProbe probe;
   private final TransactionProbe transactions;
 
   /**
@@ -127,7 +130,7 @@ public final class CapstanTarget implements Target {
             .clientChannels(cluster.channels())
             .build();
     this.spare = spare;
-    this.leaders = new Leaders(cluster);
+    this.probe = new ClusterProbe(cluster, STATUS_TIMEOUT);
     this.members = new Members(adminClient);
     this.transactions = new TransactionProbe(adminClient, Ticker.system());
   }
@@ -169,7 +172,7 @@ public final class CapstanTarget implements Target {
 
   @Override
   public Optional<String> leader() {
-    return leaders.ofShard(SHARD);
+    return probe.shardLeader(SHARD);
   }
 
   @Override
@@ -359,8 +362,8 @@ public final class CapstanTarget implements Target {
     }
     return Optional.of(
         fault.migrates()
-            ? new SplitOrMerge(fault, new Resharder(adminClient), cluster, leaders, random)
-            : new ReplicationChange(members, nodes().size(), leaders, random));
+            ? new SplitOrMerge(fault, new Resharder(adminClient), cluster, probe, random)
+            : new ReplicationChange(members, nodes().size(), probe, random));
   }
 
   private Optional<NodeChange> withSpare(Supplier<NodeChange> change) {

@@ -1,6 +1,7 @@
 package io.capstan.jepsen.store.capstan;
 
 import io.capstan.jepsen.cluster.Await;
+import io.capstan.jepsen.cluster.ClusterProbe;
 import io.capstan.jepsen.cluster.Members;
 import io.capstan.jepsen.store.ScalingChange;
 import java.time.Duration;
@@ -15,14 +16,14 @@ final class ReplicationChange implements ScalingChange {
 
   private final Members members;
   private final int nodes;
-  private final Leaders leaders;
+  private final ClusterProbe probe;
   private final RandomGenerator random;
   private int replicas;
 
-  ReplicationChange(Members members, int nodes, Leaders leaders, RandomGenerator random) {
+  ReplicationChange(Members members, int nodes, ClusterProbe probe, RandomGenerator random) {
     this.members = members;
     this.nodes = nodes;
-    this.leaders = leaders;
+    this.probe = probe;
     this.random = random;
     this.replicas = nodes;
   }
@@ -44,7 +45,10 @@ final class ReplicationChange implements ScalingChange {
 
   @Override
   public String victim() {
-    return Leaders.await(random.nextBoolean() ? leaders::ofMetadata : () -> leaders.ofShard(0));
+    return ClusterProbe.awaitLeader(
+        "the group",
+        Duration.ofMinutes(1),
+        random.nextBoolean() ? probe::metadataLeader : () -> probe.shardLeader(0));
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.capstan.jepsen.store.capstan;
 
 import io.capstan.jepsen.cluster.Await;
+import io.capstan.jepsen.cluster.ClusterProbe;
 import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.cluster.Resharder;
 import io.capstan.jepsen.store.ScalingChange;
@@ -32,7 +33,7 @@ final class SplitOrMerge implements ScalingChange {
   private final ScalingFault fault;
   private final Resharder resharder;
   private final ProcessCluster cluster;
-  private final Leaders leaders;
+  private final ClusterProbe probe;
   private final RandomGenerator random;
   private int shardsAfter;
   private String evidence = "no migration was queued";
@@ -41,12 +42,12 @@ final class SplitOrMerge implements ScalingChange {
       ScalingFault fault,
       Resharder resharder,
       ProcessCluster cluster,
-      Leaders leaders,
+      ClusterProbe probe,
       RandomGenerator random) {
     this.fault = fault;
     this.resharder = resharder;
     this.cluster = cluster;
-    this.leaders = leaders;
+    this.probe = probe;
     this.random = random;
   }
 
@@ -109,14 +110,14 @@ final class SplitOrMerge implements ScalingChange {
   public String victim() {
     Migration running = resharder.migrations().get(0);
     return switch (random.nextInt(4)) {
-      case 0 -> leader("metadata group", leaders::ofMetadata);
-      case 1 -> leader("target", () -> leaders.ofShard(running.getTarget()));
-      default -> leader("source", () -> leaders.ofShard(running.getSource()));
+      case 0 -> leader("metadata group", probe::metadataLeader);
+      case 1 -> leader("target", () -> probe.shardLeader(running.getTarget()));
+      default -> leader("source", () -> probe.shardLeader(running.getSource()));
     };
   }
 
   private String leader(String group, Supplier<Optional<String>> lookup) {
-    String leader = Leaders.await(lookup);
+    String leader = ClusterProbe.awaitLeader("the " + group, TIMEOUT, lookup);
     evidence += "; %s led the %s".formatted(leader, group);
     return leader;
   }
