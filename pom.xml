@@ -184,6 +184,31 @@
         <artifactId>kv-etcd</artifactId>
         <version>${project.version}</version>
       </dependency>
+      <!-- The shared test code, which uses only libraries that its module's main jar brings. -->
+      <dependency>
+        <groupId>io.capstan</groupId>
+        <artifactId>kv-proto</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>io.capstan</groupId>
+        <artifactId>kv-server</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
       <!-- Only its messages and services, not the Vert.x stubs. -->
       <dependency>
         <groupId>io.etcd</groupId>

@@ -111,6 +111,19 @@
             </manifest>
           </archive>
         </configuration>
+        <executions>
+          <execution>
+            <id>shared-test-code</id>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+            <configuration>
+              <includes>io/capstan/testing/**</includes>
+              <!-- Other modules resolve this jar even with -Dmaven.test.skip, when it is empty. -->
+              <skip>false</skip>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

@@ -66,6 +66,18 @@
       <version>${opentelemetry.proto.version}</version>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.capstan</groupId>
+      <artifactId>kv-proto</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.capstan</groupId>
+      <artifactId>kv-server</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -20,5 +20,11 @@
       <groupId>io.capstan</groupId>
       <artifactId>kv-server</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.capstan</groupId>
+      <artifactId>kv-proto</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

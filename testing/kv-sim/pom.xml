@@ -42,5 +42,11 @@
       <artifactId>kv-server-faults</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.capstan</groupId>
+      <artifactId>kv-proto</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

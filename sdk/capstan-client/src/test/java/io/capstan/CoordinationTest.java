@@ -9,6 +9,8 @@ import io.capstan.Transaction.Field;
 import io.capstan.Transaction.Relation;
 import io.capstan.runtime.Poll;
 import io.capstan.runtime.Threads;
+import io.capstan.server.testing.Await;
+import io.capstan.server.testing.TestNode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,15 +45,15 @@ class CoordinationTest {
   private static final Duration TTL = Duration.ofSeconds(8);
 
   private final ExecutorService threads = Threads.fixed("test", 4);
-  private OneNode node;
+  private TestNode node;
   private Capstan client;
   private Keyspace<String, String> rows;
 
   @BeforeAll
   void start(@TempDir Path directory) throws IOException {
-    node = OneNode.start(directory);
-    OneNode.createWithHistory(node.address, "tagged", true);
-    OneNode.createWithHistory(node.address, "untagged", false);
+    node = Fixtures.startNode(directory);
+    Fixtures.createWithHistory(node.address, "tagged", true);
+    Fixtures.createWithHistory(node.address, "untagged", false);
     client = Capstan.builder().seeds(node.address).deadline(LONG).build();
     rows = client.keyspace("tagged");
   }

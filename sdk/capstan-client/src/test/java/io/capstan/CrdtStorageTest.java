@@ -30,6 +30,7 @@ import io.capstan.ring.PartKey;
 import io.capstan.runtime.Poll;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Ticker;
+import io.capstan.server.testing.ThreeNodes;
 import io.capstan.v1.CrdtRead;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.SliceDigest;
@@ -81,7 +82,7 @@ class CrdtStorageTest {
   @BeforeEach
   void start(TestInfo test) throws IOException {
     String[] settings = test.getTags().contains(FOLDING) ? FOLDED_SOON : new String[0];
-    nodes = ThreeNodes.start(directory, settings);
+    nodes = ThreeNodes.serving(directory, settings);
     client = newClient();
     var unused =
         done(client.admin().createSiblingsKeyspace(KEYSPACE, KeyspaceOptions.getDefaultInstance()));
@@ -206,17 +207,17 @@ class CrdtStorageTest {
     AsyncSiblings siblings = new AsyncSiblings(rows);
     RequestOptions one = RequestOptions.DEFAULT.withQuorum(Quorum.ONE);
     awaitStoredRows(0);
-    nodes.stop(1);
     nodes.stop(2);
+    nodes.stop(3);
     putLargeSiblings(new AsyncSiblings(rows.in(client.newSession()).with(one)), 0);
-    nodes.stop(0);
-    nodes.restart(1);
-    nodes.restart(2);
+    nodes.stop(1);
+    nodes.start(2);
+    nodes.start(3);
     putLargeSiblings(siblings, 4);
-    nodes.stop(2);
-    nodes.restart(0);
+    nodes.stop(3);
+    nodes.start(1);
     await("both sides are merged", () -> done(siblings.get(KEY)).values().size() == 8);
-    nodes.restart(2); // receives the merged state
+    nodes.start(3); // receives the merged state
     awaitStoredRows(1);
 
     Siblings merged = done(siblings.get(KEY));
@@ -245,17 +246,17 @@ class CrdtStorageTest {
     AsyncSets sets = new AsyncSets(rows);
     done(sets.add(KEY, bytes("removed")));
     awaitStoredRows(1);
-    nodes.stop(2);
+    nodes.stop(3);
     done(sets.add(KEY, bytes("first")));
     assertTrue(done(sets.remove(KEY, bytes("removed"))));
     done(sets.add(KEY, bytes("second")));
     await("hints are kept", () -> hints() > 0);
 
-    nodes.restart(2);
+    nodes.start(3);
     await("the hints are delivered", () -> hints() == 0);
     awaitStoredRows(1);
-    nodes.stop(0);
     nodes.stop(1);
+    nodes.stop(2);
 
     AsyncKeyspace alone =
         rows.with(RequestOptions.DEFAULT.withLevel(Level.EVENTUAL).withQuorum(Quorum.ONE));
@@ -355,7 +356,7 @@ class CrdtStorageTest {
   }
 
   private CapstanClient newClient() {
-    return CapstanClient.builder().seeds(nodes.addresses).deadline(Duration.ofMinutes(1)).build();
+    return CapstanClient.builder().seeds(nodes.addresses()).deadline(Duration.ofMinutes(1)).build();
   }
 
   private static <T> T done(CompletionStage<T> stage) {

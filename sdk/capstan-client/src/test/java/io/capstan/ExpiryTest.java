@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.client.CapstanClient;
 import io.capstan.server.node.Seams;
+import io.capstan.server.testing.TestNode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,13 +31,13 @@ class ExpiryTest {
   private static final InstantSource NODE_CLOCK =
       InstantSource.offset(InstantSource.system(), Duration.ofDays(-1));
 
-  private static OneNode node;
+  private static TestNode node;
   private static Capstan client;
   private static Keyspace<String, String> rows;
 
   @BeforeAll
   static void start(@TempDir Path directory) throws IOException {
-    node = OneNode.start(directory, Seams.system().withClock(NODE_CLOCK));
+    node = Fixtures.startNode(directory, Seams.system().withClock(NODE_CLOCK));
     client = Capstan.builder().seeds(node.address).deadline(Duration.ofSeconds(60)).build();
     rows = client.keyspace("strong");
   }
@@ -75,7 +76,7 @@ class ExpiryTest {
 
   @Test
   void anUpdateKeepsTheLease() {
-    OneNode.createWithHistory(node.address, "history", false);
+    Fixtures.createWithHistory(node.address, "history", false);
     Keyspace<String, String> members = client.keyspace("history");
     try (Lease lease = members.history().lease("me", HOUR)) {
       members.history().transaction().put("me", "starting", lease).commit();

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.server.testing.TestNode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,12 +27,12 @@ import org.junit.jupiter.api.io.TempDir;
 /** What a program catches when a request is not served. */
 @Timeout(60)
 class FailuresTest {
-  private static OneNode node;
+  private static TestNode node;
   private static Capstan client;
 
   @BeforeAll
   static void start(@TempDir Path directory) throws IOException {
-    node = OneNode.start(directory);
+    node = Fixtures.startNode(directory);
     client = Capstan.open(node.address);
   }
 

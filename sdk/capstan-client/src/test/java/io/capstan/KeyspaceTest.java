@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.server.testing.Await;
+import io.capstan.server.testing.TestNode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,13 +32,13 @@ import org.junit.jupiter.api.io.TempDir;
 class KeyspaceTest {
   private static final Duration LONG = Duration.ofHours(1);
 
-  private static OneNode node;
+  private static TestNode node;
   private static Capstan client;
   private static Keyspace<String, String> rows;
 
   @BeforeAll
   static void start(@TempDir Path directory) throws IOException {
-    node = OneNode.start(directory);
+    node = Fixtures.startNode(directory);
     client = Capstan.open(node.address);
     rows = client.keyspace("strong");
   }
@@ -260,7 +262,7 @@ class KeyspaceTest {
 
   @Test
   void rowsOfOneTagAreWrittenTogetherOnAnyNumberOfShards() {
-    node.createTagged("tagged");
+    Fixtures.createTagged(node.address, "tagged");
     Keyspace<String, String> tagged = client.keyspace("tagged");
     for (int job = 0; job < 20; job++) {
       String lock = "{job" + job + "}:lock";
@@ -279,7 +281,7 @@ class KeyspaceTest {
 
   @Test
   void aBatchMayDependOnValues() {
-    node.createTagged("orders");
+    Fixtures.createTagged(node.address, "orders");
     Keyspace<String, String> orders = client.keyspace("orders");
     orders.batch().put("{7}:state", "open").put("{7}:lock", "me").commit();
     assertFalse(

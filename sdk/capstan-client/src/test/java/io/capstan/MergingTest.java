@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.client.CapstanClient;
+import io.capstan.server.testing.Await;
+import io.capstan.server.testing.TestNode;
 import io.capstan.v1.KeyspaceOptions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -29,14 +31,14 @@ import org.junit.jupiter.api.io.TempDir;
 /** What merges in a keyspace that keeps siblings, in a real cluster. Every test has its keys. */
 @Timeout(60)
 class MergingTest {
-  private static OneNode node;
+  private static TestNode node;
   private static Capstan client;
   private static Keyspace<String, String> rows;
   private static Siblings<String, String> carts;
 
   @BeforeAll
   static void start(@TempDir Path directory) throws IOException {
-    node = OneNode.start(directory);
+    node = Fixtures.startNode(directory);
     try (CapstanClient admin = CapstanClient.builder().seeds(node.address).build()) {
       var unused =
           admin

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.client.CapstanClient;
 import io.capstan.limits.Limits;
+import io.capstan.server.testing.TestNode;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Mode;
 import java.io.IOException;
@@ -32,13 +33,13 @@ import org.junit.jupiter.api.io.TempDir;
 class RowRangeTest {
   private static final List<String> KEYS = List.of("a:1", "a:2", "a:3", "a:4", "a:5");
 
-  private static OneNode node;
+  private static TestNode node;
   private static Capstan client;
   private static Keyspace<String, String> rows;
 
   @BeforeAll
   static void start(@TempDir Path directory) throws IOException {
-    node = OneNode.start(directory);
+    node = Fixtures.startNode(directory);
     client = Capstan.builder().seeds(node.address).deadline(Duration.ofSeconds(30)).build();
     rows = client.keyspace("strong");
     for (String name : List.of("strong", "eventual")) {
@@ -96,7 +97,7 @@ class RowRangeTest {
 
   @Test
   void aRangeWithinOneHashTagNeedsOneShard() {
-    node.createTagged("tagged");
+    Fixtures.createTagged(node.address, "tagged");
     List<Receipt> receipts = new CopyOnWriteArrayList<>();
     Keyspace<String, String> counted = client.keyspace("tagged").receipts(receipts::add);
     for (String tag : List.of("{ann}", "{bob}", "x{cy}")) {
@@ -112,7 +113,7 @@ class RowRangeTest {
 
   @Test
   void aRangeCoversAllShardsOfAKeyspaceThatWasRecreatedWithoutHashTags() {
-    node.createTagged("recreated");
+    Fixtures.createTagged(node.address, "recreated");
     try (Capstan scanning = Capstan.open(node.address);
         Capstan deleting = Capstan.open(node.address);
         CapstanClient operator = CapstanClient.builder().seeds(node.address).build()) {

@@ -8,6 +8,7 @@ import io.capstan.client.CapstanClient;
 import io.capstan.client.shell.security.DevCertificates;
 import io.capstan.runtime.Poll;
 import io.capstan.server.node.Seams;
+import io.capstan.server.testing.TestNode;
 import io.capstan.transport.TlsChannels;
 import io.capstan.transport.TlsFiles;
 import java.io.IOException;
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class SilentConnectionsTest {
   private static final Duration LIMIT = Duration.ofSeconds(30);
 
-  private static OneNode node;
+  private static TestNode node;
   private static TlsFiles admin;
 
   @BeforeAll
@@ -38,14 +39,14 @@ final class SilentConnectionsTest {
     certificates.makeNode(List.of());
     certificates.makeUser(DevCertificates.ADMIN);
     admin = certificates.of(DevCertificates.ADMIN).orElseThrow();
-    node =
-        OneNode.launch(
-            data,
-            Seams.system(),
-            "--tls-ca=" + tls.resolve("ca.crt"),
-            "--tls-cert=" + tls.resolve("node.crt"),
-            "--tls-key=" + tls.resolve("node.key"));
-    OneNode.createWithHistory(
+    node = new TestNode(data);
+    node.launch(
+        Seams.system(),
+        "--strong-shards=4",
+        "--tls-ca=" + tls.resolve("ca.crt"),
+        "--tls-cert=" + tls.resolve("node.crt"),
+        "--tls-key=" + tls.resolve("node.key"));
+    Fixtures.createWithHistory(
         CapstanClient.builder().seeds(node.address).tls(admin), "leases", true);
   }
 

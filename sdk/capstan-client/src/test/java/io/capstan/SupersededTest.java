@@ -9,6 +9,7 @@ import io.capstan.client.CapstanClient;
 import io.capstan.client.WriteResult;
 import io.capstan.observe.MicrometerListener;
 import io.capstan.runtime.Clocks;
+import io.capstan.server.testing.TestNode;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
@@ -30,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests that writes which lose to a client whose clock is ahead are reported as discarded. */
 @Timeout(60)
 class SupersededTest {
-  private static OneNode node;
+  private static TestNode node;
   private static CapstanClient ahead;
 
   private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
@@ -39,7 +40,7 @@ class SupersededTest {
 
   @BeforeAll
   static void start(@TempDir Path directory) throws IOException {
-    node = OneNode.start(directory);
+    node = Fixtures.startNode(directory);
     ahead =
         CapstanClient.builder()
             .seeds(node.address)

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.Collector.Seen;
 import io.capstan.observe.OpenTelemetryListener;
+import io.capstan.server.testing.Await;
+import io.capstan.server.testing.ThreeNodes;
 import io.opentelemetry.api.trace.SpanContext;
 import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.opentelemetry.sdk.OpenTelemetrySdk;
@@ -34,7 +36,7 @@ class TracesTest {
   @BeforeAll
   static void start(@TempDir Path directory) throws IOException {
     collector = new Collector();
-    cluster = ThreeNodes.start(directory, "--trace-endpoint=" + collector.endpoint());
+    cluster = ThreeNodes.serving(directory, "--trace-endpoint=" + collector.endpoint());
   }
 
   @AfterAll
@@ -48,7 +50,7 @@ class TracesTest {
         SdkTracerProvider.builder().addSpanProcessor(SimpleSpanProcessor.create(spans)).build();
     Capstan client =
         Capstan.builder()
-            .seeds(cluster.addresses.toArray(String[]::new))
+            .seeds(cluster.addresses().toArray(String[]::new))
             .listener(
                 new OpenTelemetryListener(
                     OpenTelemetrySdk.builder().setTracerProvider(tracers).build()))

@@ -3,6 +3,7 @@ package io.capstan;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.capstan.runtime.Threads;
+import io.capstan.server.testing.ThreeNodes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,8 +33,8 @@ class TransactClusterTest {
 
   @BeforeAll
   static void start(@TempDir Path directory) throws IOException {
-    cluster = ThreeNodes.start(directory, "--strong-shards=3");
-    client = Capstan.builder().seeds(cluster.addresses).deadline(Duration.ofMinutes(2)).build();
+    cluster = ThreeNodes.serving(directory, "--strong-shards=3");
+    client = Capstan.builder().seeds(cluster.addresses()).deadline(Duration.ofMinutes(2)).build();
     client.connect();
     accounts = client.keyspace("strong", Codec.utf8(), Codec.number());
   }

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.client.CapstanClient;
+import io.capstan.server.testing.Await;
+import io.capstan.server.testing.TestNode;
 import io.capstan.v1.ChangeShardsRequest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -30,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The semantics and refusals of transactions, on a node with four shards. */
 @Timeout(120)
 class TransactTest {
-  private static OneNode node;
+  private static TestNode node;
   private static Capstan client;
   private static Capstan other;
   private static Keyspace<String, String> rows;
@@ -39,11 +41,11 @@ class TransactTest {
 
   @BeforeAll
   static void start(@TempDir Path directory) throws IOException {
-    node = OneNode.start(directory);
+    node = Fixtures.startNode(directory);
     client = Capstan.builder().seeds(node.address).deadline(Duration.ofSeconds(30)).build();
     other = Capstan.builder().seeds(node.address).deadline(Duration.ofSeconds(30)).build();
     rows = client.keyspace("strong");
-    OneNode.createWithHistory(node.address, "history", false);
+    Fixtures.createWithHistory(node.address, "history", false);
   }
 
   @AfterAll
@@ -55,7 +57,7 @@ class TransactTest {
 
   @Test
   void aTransactionSeesItsOwnWritesAndOthersSeeThemAfterTheCommit() {
-    node.createTagged("numbers");
+    Fixtures.createTagged(node.address, "numbers");
     Keyspace<String, Long> numbers = client.keyspace("numbers", Codec.utf8(), Codec.number());
     rows.put("own", "old");
     String result =
@@ -171,11 +173,11 @@ class TransactTest {
 
   @Test
   void aRecreatedKeyspaceIsFound() {
-    node.createTagged("again");
+    Fixtures.createTagged(node.address, "again");
     Keyspace<String, String> again = client.keyspace("again");
     again.put("k", "old");
     drop("again");
-    node.createTagged("again");
+    Fixtures.createTagged(node.address, "again");
     client.transact(tx -> tx.put(again, "k", tx.get(again, "k").orElse("new")));
     assertEquals(Optional.of("new"), again.get("k"));
   }
@@ -236,13 +238,13 @@ class TransactTest {
 
   @Test
   void aMultiGetIsASnapshotOnceItsKeyspaceIsRecreatedWithoutHistory() {
-    OneNode.createWithHistory(node.address, "changed", false);
+    Fixtures.createWithHistory(node.address, "changed", false);
     var changed =
         client.keyspace("changed").at(Level.STRONG).receipts(receipt -> runs.incrementAndGet());
     assertEquals(Map.of(), changed.getAll(keys("k", 32)));
     assertTrue(runs.getAndSet(0) > 1);
     drop("changed");
-    node.createTagged("changed");
+    Fixtures.createTagged(node.address, "changed");
     assertEquals(Map.of(), changed.getAll(keys("k", 32)));
     assertEquals(1, runs.get());
   }
@@ -277,7 +279,7 @@ class TransactTest {
 
   @Test
   void anUnknownCommitCanBeLookedUpAfterOneOfItsKeyspacesIsDropped() throws IOException {
-    node.createTagged("dropped");
+    Fixtures.createTagged(node.address, "dropped");
     try (Proxy proxy = new Proxy(node.address);
         Capstan cut = Capstan.builder().seeds(node.address).channels(proxy).build()) {
       cut.connect(Duration.ofSeconds(30));

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.server.testing.TestNode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ValueConditionTest {
   private static final Cart EMPTY = new Cart(Set.of(), List.of());
 
-  private static OneNode node;
+  private static TestNode node;
   private static Capstan client;
   private static Keyspace<String, Cart> carts;
 
@@ -45,7 +46,7 @@ class ValueConditionTest {
 
   @BeforeAll
   static void start(@TempDir Path directory) throws IOException {
-    node = OneNode.start(directory);
+    node = Fixtures.startNode(directory);
     client = Capstan.builder().seeds(node.address).deadline(Duration.ofSeconds(30)).build();
     carts = client.keyspace("strong", Codec.utf8(), Codec.json(Cart.class));
   }

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.capstan.client.CapstanClient;
+import io.capstan.server.testing.Await;
+import io.capstan.server.testing.ThreeNodes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,10 +23,10 @@ import org.junit.jupiter.api.io.TempDir;
 class WatchFailoverTest {
   @Test
   void eachChangeComesOnceBeforeAndAfter(@TempDir Path directory) throws IOException {
-    try (ThreeNodes cluster = ThreeNodes.start(directory);
+    try (ThreeNodes cluster = ThreeNodes.serving(directory);
         Capstan client =
-            Capstan.builder().seeds(cluster.addresses).deadline(Duration.ofSeconds(30)).build()) {
-      OneNode.createWithHistory(cluster.addresses.get(0), "history", false);
+            Capstan.builder().seeds(cluster.addresses()).deadline(Duration.ofSeconds(30)).build()) {
+      Fixtures.createWithHistory(cluster.addresses().get(0), "history", false);
       Keyspace<String, String> strong = client.keyspace("history");
       Keyspace<String, String> eventual = client.keyspace("eventual");
       Await.until("the client knows the new keyspace", () -> isKnown(strong));
@@ -63,7 +65,7 @@ class WatchFailoverTest {
   }
 
   private static int leader(ThreeNodes cluster) {
-    try (CapstanClient operator = CapstanClient.builder().seeds(cluster.addresses).build()) {
+    try (CapstanClient operator = CapstanClient.builder().seeds(cluster.addresses()).build()) {
       List<String> named = new ArrayList<>();
       Await.until(
           "a node names the leader",
@@ -71,7 +73,7 @@ class WatchFailoverTest {
             String id = operator.cluster().toCompletableFuture().join().shards().get(0).getLeader();
             return !id.isEmpty() && named.add(id);
           });
-      return Integer.parseInt(named.get(0).substring(1)) - 1;
+      return Integer.parseInt(named.get(0).substring(1));
     }
   }
 }

@@ -11,12 +11,7 @@ import io.capstan.backup.v1.BackupManifest;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.shell.Output;
 import io.capstan.client.shell.Terminal;
-import io.capstan.runtime.Poll;
-import io.capstan.runtime.Ticker;
-import io.capstan.server.node.Node;
-import io.capstan.server.node.Seams;
-import io.capstan.server.node.config.ServerConfig;
-import io.capstan.transport.UnusedPorts;
+import io.capstan.server.testing.TestNode;
 import io.capstan.v1.Grant;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Retention;
@@ -54,34 +49,16 @@ class BackupCommandTest {
   private static final long RAISE_MAX = (1L << 52) + (1L << 50);
 
   @TempDir private Path root;
-  private Node node;
+  private TestNode node;
   private CapstanClient client;
   private String address;
 
   @BeforeEach
   void start() throws IOException {
-    int port = UnusedPorts.one();
-    address = "127.0.0.1:" + port;
-    List<String> flags =
-        List.of(
-            "--node-id=n1",
-            "--cluster-id=demo",
-            "--initial-nodes=n1=" + address,
-            "--directory=" + root.resolve("n1"),
-            "--port=" + port,
-            "--raft-port=" + UnusedPorts.one(),
-            "--admin-port=" + UnusedPorts.one(),
-            "--strong-shards=2",
-            "--raft-first-election-timeout-min=50ms",
-            "--raft-first-election-timeout-max=100ms");
-    node = new Node(ServerConfig.ofFlags(flags), Seams.system());
-    node.start();
-    client =
-        CapstanClient.builder().seeds(List.of(address)).deadline(Duration.ofMinutes(1)).build();
-    Poll poll = new Poll(Ticker.system(), Duration.ofMillis(20));
-    while (get(client.admin().latestCluster()).keyspaces().isEmpty()) {
-      assertTrue(poll.pause());
-    }
+    node = new TestNode(root.resolve("n1"));
+    node.start("--strong-shards=2");
+    address = node.address;
+    client = CapstanClient.builder().seeds(address).deadline(Duration.ofMinutes(1)).build();
     get(
         client
             .admin()

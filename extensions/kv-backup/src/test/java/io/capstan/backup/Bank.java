@@ -14,11 +14,9 @@ import io.capstan.client.shell.Output;
 import io.capstan.client.shell.Terminal;
 import io.capstan.ring.ShardLayout;
 import io.capstan.runtime.Poll;
-import io.capstan.server.node.Node;
 import io.capstan.server.node.Seams;
 import io.capstan.server.node.Substitutes;
-import io.capstan.server.node.config.ServerConfig;
-import io.capstan.transport.UnusedPorts;
+import io.capstan.server.testing.TestNode;
 import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.Keyspace;
 import java.io.ByteArrayOutputStream;
@@ -42,40 +40,35 @@ final class Bank implements AutoCloseable {
 
   final List<String> addresses = new ArrayList<>();
   private final Path root;
-  private final List<ServerConfig> configs = new ArrayList<>();
-  private final List<Node> nodes = new ArrayList<>();
+  private final List<TestNode> nodes = new ArrayList<>();
+  private final List<String> flags = new ArrayList<>();
   private CapstanClient client;
 
   Bank(Path root, int size, Seams seams, String... settings) throws IOException {
     this.root = root;
     List<String> members = new ArrayList<>();
     for (int i = 0; i < size; i++) {
-      addresses.add("127.0.0.1:" + UnusedPorts.one());
+      nodes.add(new TestNode(root.resolve("n" + i)));
+      addresses.add(nodes.get(i).address);
       members.add("n" + i + "=" + addresses.get(i));
     }
-    for (int i = 0; i < size; i++) {
-      List<String> flags = new ArrayList<>(List.of(settings));
-      Collections.addAll(
-          flags,
-          "--node-id=n" + i,
-          "--cluster-id=demo",
-          "--initial-nodes=" + String.join(",", members),
-          "--directory=" + root.resolve("n" + i),
-          "--port=" + addresses.get(i).replaceFirst(".*:", ""),
-          "--raft-port=" + UnusedPorts.one(),
-          "--admin-port=" + UnusedPorts.one(),
-          "--raft-first-election-timeout-min=50ms",
-          "--raft-first-election-timeout-max=300ms");
-      configs.add(ServerConfig.ofFlags(flags));
-    }
+    Collections.addAll(flags, settings);
+    flags.add("--initial-nodes=" + String.join(",", members));
+    flags.add("--raft-first-election-timeout-max=300ms");
     client = start(seams);
   }
 
+  private void launch(int index, Seams seams) throws IOException {
+    nodes
+        .get(index)
+        .launch(
+            seams,
+            Stream.concat(flags.stream(), Stream.of("--node-id=n" + index)).toArray(String[]::new));
+  }
+
   private CapstanClient start(Seams seams) throws IOException {
-    for (ServerConfig config : configs) {
-      Node node = new Node(config, seams);
-      nodes.add(node);
-      node.start();
+    for (int i = 0; i < nodes.size(); i++) {
+      launch(i, seams);
     }
     CapstanClient started = CapstanClient.builder().seeds(addresses).deadline(TIMEOUT).build();
     assertTrue(
@@ -96,9 +89,7 @@ final class Bank implements AutoCloseable {
   }
 
   void restart(String node) throws IOException {
-    int index = Integer.parseInt(node.substring(1));
-    nodes.set(index, new Node(configs.get(index), Seams.system()));
-    nodes.get(index).start();
+    launch(Integer.parseInt(node.substring(1)), Seams.system());
   }
 
   Admin admin() {
@@ -187,7 +178,6 @@ final class Bank implements AutoCloseable {
   @Override
   public void close() {
     client.close();
-    nodes.forEach(Node::close);
-    nodes.clear();
+    nodes.forEach(TestNode::close);
   }
 }

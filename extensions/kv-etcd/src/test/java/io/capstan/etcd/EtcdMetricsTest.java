@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.runtime.Poll;
 import io.etcd.jetcd.api.CompactionRequest;
 import io.etcd.jetcd.api.KVGrpc;
 import io.etcd.jetcd.api.LeaseGrantRequest;
@@ -107,7 +108,7 @@ class EtcdMetricsTest {
   /** Polls until the series has the value, or the test times out. */
   private void await(String series, double expected) throws IOException {
     for (double found = metric(series); found != expected; found = metric(series)) {
-      assertTrue(!Thread.currentThread().isInterrupted(), series + " is " + found);
+      assertTrue(Poll.system().pause(), series + " is " + found);
     }
   }
 

@@ -8,7 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.runtime.Threads;
+import io.capstan.server.node.Seams;
+import io.capstan.server.testing.TestNode;
 import io.capstan.transport.PlaintextChannels;
+import io.capstan.transport.UnusedPorts;
 import io.grpc.ManagedChannel;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
@@ -221,8 +224,14 @@ class JsonGatewayTest {
 
   @Test
   void aNodeWithoutAMajorityIsLiveButNotReady(@TempDir Path directory) throws IOException {
-    try (var alone = new PortNode(directory, 3, List.of())) {
-      var client = new JsonClient(json.http(), "http://" + alone.etcdAddress);
+    try (var alone = new TestNode(directory)) {
+      int etcdPort = UnusedPorts.one();
+      alone.launch(
+          Seams.system(),
+          "--etcd-port=" + etcdPort,
+          "--initial-nodes=n1=%s,n2=127.0.0.1:%d,n3=127.0.0.1:%d"
+              .formatted(alone.address, UnusedPorts.one(), UnusedPorts.one()));
+      var client = new JsonClient(json.http(), "http://127.0.0.1:" + etcdPort);
       assertContains("503 {'health':'false'", client.get("/health"));
       assertContains("503 [-]ready failed", client.get("/readyz"));
       assertContains("200 ", client.get("/health?serializable=true"));
@@ -230,7 +239,7 @@ class JsonGatewayTest {
       assertEquals(
           error(503, 14, "etcdserver: no leader"), client.post("/v3/cluster/member/list", ""));
       try (var channels = new PlaintextChannels(1)) {
-        assertEquals(ServingStatus.NOT_SERVING, health(channels.open(alone.etcdAddress)));
+        assertEquals(ServingStatus.NOT_SERVING, health(channels.open("127.0.0.1:" + etcdPort)));
       }
     }
     await(() -> health(node.channel) == ServingStatus.SERVING);

@@ -7,10 +7,13 @@ import static io.capstan.etcd.JsonClient.error;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.capstan.server.node.Seams;
+import io.capstan.server.testing.TestNode;
 import io.capstan.transport.Certificates;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.transport.TlsChannels;
 import io.capstan.transport.TlsFiles;
+import io.capstan.transport.UnusedPorts;
 import io.capstan.v1.AdminGrpc;
 import io.capstan.v1.Role;
 import io.capstan.v1.SetUserRequest;
@@ -60,7 +63,8 @@ class SecuredPortTest {
   private static final String NO_USER = error(400, 3, "etcdserver: user name is empty");
   private static final List<ChannelFactory> factories = new ArrayList<>();
   @TempDir private static Path directory;
-  private static PortNode node;
+  private static TestNode node;
+  private static String etcdAddress;
   private static AdminGrpc.AdminBlockingStub admin;
   private static JsonClient anonymous;
 
@@ -76,15 +80,16 @@ class SecuredPortTest {
         for name in admin shop stolen stranger; do issue $name /CN=$name DNS:$name clientAuth; done
         mkdir other; cd other; create_ca Example; issue admin /CN=admin DNS:admin clientAuth
         """));
-    node =
-        new PortNode(
-            directory.resolve("data"),
-            1,
-            List.of(
-                "--tls-ca=" + directory.resolve("root.crt"),
-                    "--tls-cert=" + directory.resolve("node.pem"),
-                "--tls-key=" + directory.resolve("node.pem"),
-                    "--tls-crl=" + directory.resolve("crl.pem")));
+    node = new TestNode(directory.resolve("data"));
+    int etcdPort = UnusedPorts.one();
+    etcdAddress = "127.0.0.1:" + etcdPort;
+    node.launch(
+        Seams.system(),
+        "--etcd-port=" + etcdPort,
+        "--tls-ca=" + directory.resolve("root.crt"),
+        "--tls-cert=" + directory.resolve("node.pem"),
+        "--tls-key=" + directory.resolve("node.pem"),
+        "--tls-crl=" + directory.resolve("crl.pem"));
     anonymous = json("");
     await(() -> anonymous.get("/readyz").startsWith("200"));
     admin = AdminGrpc.newBlockingStub(channel("admin", node.address));
@@ -120,8 +125,7 @@ class SecuredPortTest {
       assertEquals(NO_USER, anonymous.post("/v3/" + path, KEY));
     }
     assertContains(
-        "'clientURLs':['https://" + node.etcdAddress,
-        anonymous.post("/v3/cluster/member/list", ""));
+        "'clientURLs':['https://" + etcdAddress, anonymous.post("/v3/cluster/member/list", ""));
   }
 
   @Test
@@ -197,7 +201,7 @@ class SecuredPortTest {
     user("stolen", Role.ROLE_WRITE, "etcd");
     JsonClient thief = json("stolen");
     var grpc =
-        HealthGrpc.newBlockingStub(channel("stolen", node.etcdAddress))
+        HealthGrpc.newBlockingStub(channel("stolen", etcdAddress))
             .watch(HealthCheckRequest.getDefaultInstance());
     grpc.next();
     try (Stream<String> watch = thief.lines("/v3/watch", "{'create_request':" + KEY + "}")) {
@@ -230,7 +234,7 @@ class SecuredPortTest {
 
   @Test
   void callsWithoutCredentialsAreLimitedInSizeNumberAndTime() throws Exception {
-    ManagedChannel channel = channel("", node.etcdAddress);
+    ManagedChannel channel = channel("", etcdAddress);
     var health = HealthGrpc.newBlockingStub(channel);
     var large = HealthCheckRequest.newBuilder().setService("x".repeat(100_000)).build();
     for (var stub : List.of(health, health.withCompression("gzip"))) {
@@ -280,7 +284,7 @@ class SecuredPortTest {
     Metadata headers = new Metadata();
     headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
     try {
-      KVGrpc.newBlockingStub(channel(certificate, node.etcdAddress))
+      KVGrpc.newBlockingStub(channel(certificate, etcdAddress))
           .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
           .put(PutRequest.newBuilder().setKey(copyFromUtf8("key")).build());
       return "OK";
@@ -304,7 +308,7 @@ class SecuredPortTest {
         new TrustManager[] {loaded.hosts()},
         null);
     return new JsonClient(
-        HttpClient.newBuilder().sslContext(tls).build(), "https://" + node.etcdAddress);
+        HttpClient.newBuilder().sslContext(tls).build(), "https://" + etcdAddress);
   }
 
   private static TlsFiles files(String certificate) {

@@ -9,10 +9,8 @@ import static io.capstan.etcd.Requests.watch;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.capstan.client.CapstanClient;
+import io.capstan.etcd.extreme.SmallNode;
 import io.capstan.runtime.Threads;
-import io.capstan.server.Main;
-import io.capstan.transport.UnusedPorts;
 import io.etcd.jetcd.api.DeleteRangeResponse;
 import io.etcd.jetcd.api.KVGrpc;
 import io.etcd.jetcd.api.LeaseGrantRequest;
@@ -29,7 +27,6 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Collections;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
@@ -50,40 +47,16 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class SmallHeapTest {
-  private Process node;
+  private SmallNode node;
   private ManagedChannel channel;
   private KVGrpc.KVBlockingStub kv;
 
   @BeforeAll
   void start(@TempDir Path directory) throws IOException {
-    int port = UnusedPorts.one();
-    int etcdPort = UnusedPorts.one();
-    node =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx256m",
-                "-XX:+UseG1GC",
-                "-XX:+ExitOnOutOfMemoryError",
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                System.getProperty("java.class.path"),
-                Main.class.getName(),
-                "--node-id=n1",
-                "--cluster-id=tests",
-                "--initial-nodes=n1=127.0.0.1:" + port,
-                "--directory=" + directory.resolve("n1"),
-                "--port=" + port,
-                "--raft-port=" + UnusedPorts.one(),
-                "--admin-port=" + UnusedPorts.one(),
-                "--etcd-port=" + etcdPort)
-            .redirectOutput(directory.resolve("console.log").toFile())
-            .redirectError(ProcessBuilder.Redirect.INHERIT)
-            .start();
-    try (CapstanClient client = CapstanClient.builder().seeds("127.0.0.1:" + port).build()) {
-      client.connect(Duration.ofMinutes(2));
-    }
+    node = new SmallNode(directory);
+    node.awaitReady();
     channel =
-        Grpc.newChannelBuilder("127.0.0.1:" + etcdPort, InsecureChannelCredentials.create())
+        Grpc.newChannelBuilder("127.0.0.1:" + node.etcdPort, InsecureChannelCredentials.create())
             .maxInboundMessageSize(Integer.MAX_VALUE)
             .build();
     kv = KVGrpc.newBlockingStub(channel).withWaitForReady();
@@ -98,8 +71,8 @@ class SmallHeapTest {
   }
 
   @AfterAll
-  void stop() throws InterruptedException {
-    node.destroyForcibly().waitFor();
+  void stop() {
+    node.close();
     channel.shutdownNow();
   }
 

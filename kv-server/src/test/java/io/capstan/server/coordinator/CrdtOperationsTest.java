@@ -25,7 +25,7 @@ import io.capstan.server.eventual.antientropy.SliceComparison;
 import io.capstan.server.eventual.purge.PurgeCheck;
 import io.capstan.server.eventual.quorum.FakeReplica;
 import io.capstan.server.eventual.quorum.PeerTimeout;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.v1.CrdtValue;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceOptions;

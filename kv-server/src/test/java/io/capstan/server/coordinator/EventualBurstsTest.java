@@ -13,7 +13,7 @@ import io.capstan.limits.Limits;
 import io.capstan.ring.CrdtKey;
 import io.capstan.ring.PartKey;
 import io.capstan.server.core.Row;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.v1.BatchGet;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation;

@@ -20,7 +20,7 @@ import io.capstan.runtime.Stamper;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.core.Row;
 import io.capstan.server.eventual.quorum.ReplicaKey;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.session.SessionToken;
 import io.capstan.session.UnsettledFloors;
 import io.capstan.v1.Error;

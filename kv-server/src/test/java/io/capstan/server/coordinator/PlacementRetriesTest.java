@@ -10,7 +10,7 @@ import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.ring.Token;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MembershipView;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.v1.Get;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;

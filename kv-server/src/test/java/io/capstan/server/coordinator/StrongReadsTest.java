@@ -11,7 +11,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.ring.Shards;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.ErrorCode;

@@ -24,7 +24,7 @@ import io.capstan.server.eventual.quorum.QuorumOperations;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.RowPage;
 import io.capstan.server.storage.files.ManualScheduler;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.Delete;

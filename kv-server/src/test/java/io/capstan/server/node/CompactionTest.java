@@ -4,7 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
+import io.capstan.server.testing.TestNode;
 import io.capstan.v1.AdminGrpc.AdminBlockingStub;
 import io.capstan.v1.CompactRequest;
 import io.capstan.v1.Compaction;

@@ -6,7 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.runtime.Poll;
 import io.capstan.server.storage.rocksdb.CrashedRocks;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
+import io.capstan.server.testing.ThreeNodes;
 import io.capstan.v1.Get;
 import io.capstan.v1.GetRequest;
 import io.capstan.v1.Level;

@@ -17,6 +17,7 @@ import io.capstan.server.storage.files.FileOps;
 import io.capstan.server.strong.log.LogDisk;
 import io.capstan.server.strong.log.ReplicaEvents;
 import io.capstan.server.strong.log.ReplicaRuntime;
+import io.capstan.server.testing.TestNode;
 import io.capstan.server.transport.FormatRanges;
 import io.capstan.server.transport.Greeting;
 import io.capstan.server.transport.ReplicaLinks;

@@ -2,7 +2,9 @@ package io.capstan.server.node;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
 
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
+import io.capstan.server.testing.TestNode;
+import io.capstan.server.testing.ThreeNodes;
 import io.capstan.v1.Get;
 import io.capstan.v1.GetClusterRequest;
 import io.capstan.v1.GetRequest;

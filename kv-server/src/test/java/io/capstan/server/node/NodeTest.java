@@ -18,7 +18,8 @@ import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import io.capstan.server.frontend.console.LivenessCheck;
 import io.capstan.server.storage.files.FullDisk;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
+import io.capstan.server.testing.TestNode;
 import io.capstan.v1.BatchWrite;
 import io.capstan.v1.BatchWriteRequest;
 import io.capstan.v1.CompareAndSet;
@@ -178,7 +179,7 @@ class NodeTest {
   void aNodeIsUnhealthyWhileItsBackgroundTasksHang() throws IOException {
     FullDisk disk = new FullDisk();
     AtomicLong later = new AtomicLong();
-    Seams seams = TestNode.with(disk);
+    Seams seams = Seams.system().withFiles(disk);
     Ticker ticker = () -> seams.ticker().nanos() + later.get();
     test.start(
         new Seams(
@@ -299,7 +300,7 @@ class NodeTest {
   @Test
   void aFullDiskRefusesWritesThatGrowAndServesTheRest() throws IOException {
     FullDisk disk = new FullDisk();
-    test.start(TestNode.with(disk), "--interval-disk-check=100ms");
+    test.start(Seams.system().withFiles(disk), "--interval-disk-check=100ms");
     KeyValueBlockingStub data = test.data();
     put(data, "a", "1");
     disk.fill();

@@ -4,7 +4,9 @@ import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
+import io.capstan.server.testing.TestNode;
+import io.capstan.server.testing.ThreeNodes;
 import io.capstan.v1.Put;
 import io.capstan.v1.PutRequest;
 import io.grpc.StatusRuntimeException;

@@ -6,7 +6,8 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
+import io.capstan.server.testing.TestNode;
 import io.capstan.v1.Get;
 import io.capstan.v1.KeyValueGrpc;
 import io.capstan.v1.Operation;

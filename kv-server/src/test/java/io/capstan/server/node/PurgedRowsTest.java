@@ -3,7 +3,9 @@ package io.capstan.server.node;
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
+import io.capstan.server.testing.TestNode;
+import io.capstan.server.testing.ThreeNodes;
 import io.capstan.v1.Delete;
 import io.capstan.v1.DeleteRequest;
 import io.capstan.v1.Get;

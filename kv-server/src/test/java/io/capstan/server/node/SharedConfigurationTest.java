@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.server.node.config.ConfigException;
+import io.capstan.server.testing.TestNode;
 import io.capstan.v1.GetClusterRequest;
 import java.io.IOException;
 import java.nio.file.Path;

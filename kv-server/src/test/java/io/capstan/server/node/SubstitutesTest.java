@@ -10,6 +10,7 @@ import io.capstan.server.eventual.quorum.SliceQuorums;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.rocksdb.RocksOptions;
 import io.capstan.server.strong.log.LogDisk;
+import io.capstan.server.testing.TestNode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;

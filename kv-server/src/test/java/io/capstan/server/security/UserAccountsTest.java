@@ -10,7 +10,7 @@ import io.capstan.server.cluster.metadata.FakePeers;
 import io.capstan.server.cluster.metadata.ManualMetadataLog;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.metadata.MetadataGroup;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.v1.DropKeyspaceRequest;
 import io.capstan.v1.Grant;
 import io.capstan.v1.RemoveUserRequest;

@@ -8,7 +8,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Threads;
 import io.capstan.server.node.config.HostPort;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.transport.PlaintextChannels;
 import io.capstan.transport.UnusedPorts;
 import io.capstan.v1.KeyValueGrpc;

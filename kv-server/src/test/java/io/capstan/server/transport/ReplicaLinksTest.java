@@ -6,7 +6,7 @@ import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.node.config.HostPort;
 import io.capstan.server.node.config.Timeouts;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.transport.PlaintextChannels;
 import io.capstan.v1.Node;

@@ -10,10 +10,7 @@ import io.capstan.client.shell.Kv;
 import io.capstan.client.shell.Output;
 import io.capstan.client.shell.Terminal;
 import io.capstan.runtime.Poll;
-import io.capstan.server.node.Node;
-import io.capstan.server.node.Seams;
-import io.capstan.server.node.config.ServerConfig;
-import io.capstan.transport.UnusedPorts;
+import io.capstan.server.testing.TestNode;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -43,33 +40,17 @@ class S3BackupTest {
 
   @TempDir private Path root;
   private LoopbackS3 server;
-  private Node node;
+  private TestNode node;
   private CapstanClient client;
   private String address;
 
   @BeforeEach
   void start() throws IOException {
     server = new LoopbackS3();
-    int port = UnusedPorts.one();
-    address = "127.0.0.1:" + port;
-    List<String> flags =
-        List.of(
-            "--node-id=n1",
-            "--cluster-id=demo",
-            "--initial-nodes=n1=" + address,
-            "--directory=" + root.resolve("n1"),
-            "--port=" + port,
-            "--raft-port=" + UnusedPorts.one(),
-            "--admin-port=" + UnusedPorts.one(),
-            "--strong-shards=1",
-            "--raft-first-election-timeout-min=50ms",
-            "--raft-first-election-timeout-max=100ms");
-    node = new Node(ServerConfig.ofFlags(flags), Seams.system());
-    node.start();
+    node = new TestNode(root.resolve("n1"));
+    node.start("--strong-shards=1");
+    address = node.address;
     client = CapstanClient.builder().seeds(address).deadline(Duration.ofMinutes(1)).build();
-    while (client.admin().latestCluster().toCompletableFuture().join().keyspaces().isEmpty()) {
-      assertTrue(Poll.system().pause());
-    }
     // The tests need an SST file that outlives several backups. The STRONG store is flushed often
     // enough to compact at any time, whereas only checkpoints flush the EVENTUAL one.
     client.admin().dropKeyspace("strong").toCompletableFuture().join();

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.client.CapstanClient;
 import io.capstan.limits.Limits;
 import io.capstan.server.Main;
+import io.capstan.server.testing.TestNode;
 import io.capstan.transport.UnusedPorts;
 import io.capstan.v1.AdminGrpc;
 import io.capstan.v1.CreateKeyspaceRequest;
@@ -27,7 +28,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** A node process on loopback that has a 256 MiB heap and exits if it runs out. */
-final class SmallNode implements AutoCloseable {
+public final class SmallNode implements AutoCloseable {
   static final String CLUSTER_ID = "tests";
   static final List<String> KEYSPACES = List.of("eventual", "strong", "history");
   static final int EVENTUAL_INCARNATION = 2;
@@ -43,44 +44,44 @@ final class SmallNode implements AutoCloseable {
 
   private static final String BYSTANDER = "the-keyspace-of-a-second-client-with-quite-a-long-name";
 
-  final int dataPort = UnusedPorts.one();
-  final int raftPort = UnusedPorts.one();
-  final int adminPort = UnusedPorts.one();
-  final int etcdPort = UnusedPorts.one();
-
+  final int dataPort;
+  final int raftPort;
+  final int adminPort;
+  public final int etcdPort = UnusedPorts.one();
   private final Path log;
   private final Process process;
-  private final ManagedChannel channel = connect(dataPort);
+  private final ManagedChannel channel;
 
-  SmallNode(Path directory) throws IOException {
+  /** Starts the process without waiting until it serves. */
+  public SmallNode(Path directory) throws IOException {
+    TestNode node = new TestNode(directory.resolve("n1"));
+    dataPort = node.port;
+    raftPort = node.raftPort;
+    adminPort = node.adminPort;
+    channel = connect(dataPort);
     log = directory.resolve("console.log");
     // With a hosts file, the JVM never queries DNS.
     Path hosts = Files.writeString(directory.resolve("hosts"), "127.0.0.1 localhost\n");
-    process =
+    var builder =
         new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx256m",
-                "-XX:+UseG1GC",
-                "-XX:+ExitOnOutOfMemoryError",
-                "-XX:TieredStopAtLevel=1",
-                "-Djdk.net.hosts.file=" + hosts,
-                "-cp",
-                System.getProperty(
-                    "capstan.extreme.classpath", System.getProperty("java.class.path")),
-                Main.class.getName(),
-                "--node-id=n1",
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "-Xmx256m",
+            "-XX:+UseG1GC",
+            "-XX:+ExitOnOutOfMemoryError",
+            "-XX:TieredStopAtLevel=1",
+            "-Djdk.net.hosts.file=" + hosts,
+            "-cp",
+            System.getProperty("capstan.extreme.classpath", System.getProperty("java.class.path")),
+            Main.class.getName());
+    builder
+        .command()
+        .addAll(
+            node.flags(
                 "--cluster-id=" + CLUSTER_ID,
-                "--initial-nodes=n1=" + address(),
-                "--directory=" + directory.resolve("n1"),
-                "--port=" + dataPort,
-                "--raft-port=" + raftPort,
-                "--admin-port=" + adminPort,
                 "--etcd-port=" + etcdPort,
                 "--http-api=true",
-                "--playground=true")
-            .redirectErrorStream(true)
-            .redirectOutput(log.toFile())
-            .start();
+                "--playground=true"));
+    process = builder.redirectErrorStream(true).redirectOutput(log.toFile()).start();
   }
 
   static ManagedChannel connect(int port) {
@@ -100,11 +101,16 @@ final class SmallNode implements AutoCloseable {
     return "127.0.0.1:" + dataPort;
   }
 
-  /** Waits for the node, then creates the keyspaces and stores the values. */
-  void fill() {
+  /** Blocks until the node serves. */
+  public void awaitReady() {
     try (CapstanClient client = CapstanClient.builder().seeds(address()).build()) {
       client.connect(Duration.ofMinutes(2));
     }
+  }
+
+  /** Waits for the node, then creates the keyspaces and stores the values. */
+  void fill() {
+    awaitReady();
     createKeyspaces();
     ByteString value = ByteString.copyFrom(new byte[Limits.VALUE_BYTES_MAX]);
     for (String keyspace : KEYSPACES) {
@@ -148,7 +154,7 @@ final class SmallNode implements AutoCloseable {
         .put(request.build());
   }
 
-  boolean isAlive() {
+  public boolean isAlive() {
     return process.isAlive();
   }
 

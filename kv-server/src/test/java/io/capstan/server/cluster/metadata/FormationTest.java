@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Threads;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.v1.Node;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

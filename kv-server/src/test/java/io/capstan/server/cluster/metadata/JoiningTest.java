@@ -7,7 +7,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.peer.v1.JoinRequest;
 import io.capstan.peer.v1.JoinResponse;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.v1.Node;
 import java.util.List;
 import java.util.concurrent.CompletionStage;

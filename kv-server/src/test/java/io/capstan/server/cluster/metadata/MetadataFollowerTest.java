@@ -12,7 +12,7 @@ import io.capstan.peer.v1.ProposeResponse;
 import io.capstan.runtime.Randoms;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RowStore;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

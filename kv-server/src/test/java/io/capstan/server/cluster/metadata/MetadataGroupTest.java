@@ -12,7 +12,7 @@ import io.capstan.peer.v1.HelloResponse;
 import io.capstan.peer.v1.ProposeRequest;
 import io.capstan.peer.v1.ProposeResponse;
 import io.capstan.protocol.Feature;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

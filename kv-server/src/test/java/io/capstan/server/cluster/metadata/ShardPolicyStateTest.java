@@ -9,7 +9,7 @@ import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.server.cluster.resharding.EarlierClientDetector;
 import io.capstan.server.cluster.resharding.ShardChanges;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.ChangeShardsResponse;
 import io.capstan.v1.GetClusterRequest;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.peer.v1.ShareCheckpointRequest;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.v1.BeginCheckpointResponse;
 import io.capstan.v1.PauseTransactionsRequest;
 import io.capstan.v1.PauseTransactionsResponse;

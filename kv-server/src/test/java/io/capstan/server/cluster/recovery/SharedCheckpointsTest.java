@@ -13,7 +13,7 @@ import io.capstan.server.cluster.metadata.MetadataGroup;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.rocksdb.RocksOptions;
 import io.capstan.server.storage.rocksdb.RocksRowStore;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.v1.BeginCheckpointResponse;
 import io.capstan.v1.ReadCheckpointRequest;
 import io.capstan.v1.Store;

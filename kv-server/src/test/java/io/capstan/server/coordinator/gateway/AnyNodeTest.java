@@ -3,7 +3,7 @@ package io.capstan.server.coordinator.gateway;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
-import io.capstan.server.node.ThreeNodes;
+import io.capstan.server.testing.ThreeNodes;
 import io.capstan.v1.BatchGet;
 import io.capstan.v1.BatchGetRequest;
 import io.capstan.v1.Get;

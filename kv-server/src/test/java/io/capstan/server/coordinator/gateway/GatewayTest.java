@@ -15,7 +15,7 @@ import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.OperationRequest;
 import io.capstan.server.coordinator.OperationResponse;
 import io.capstan.server.security.Caller;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.server.transport.Forwarder;
 import io.capstan.v1.Get;
 import io.capstan.v1.Increment;

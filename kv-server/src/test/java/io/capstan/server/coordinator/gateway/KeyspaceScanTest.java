@@ -9,7 +9,7 @@ import io.capstan.limits.Limits;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.OneNode;
 import io.capstan.server.coordinator.OperationResponse;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.OutcomeHeader;

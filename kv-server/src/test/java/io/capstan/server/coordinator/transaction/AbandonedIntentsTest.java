@@ -15,7 +15,7 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.TransactionCommand;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.v1.BatchGet;
 import io.capstan.v1.BatchGetRequest;
 import io.capstan.v1.BatchWriteRequest;

@@ -23,7 +23,7 @@ import io.capstan.server.storage.files.ManualScheduler;
 import io.capstan.server.storage.rocksdb.CrashedRocks;
 import io.capstan.server.storage.rocksdb.RocksOptions;
 import io.capstan.server.storage.rocksdb.RocksRowStore;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

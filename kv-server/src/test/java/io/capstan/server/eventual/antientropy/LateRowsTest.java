@@ -16,7 +16,7 @@ import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.ReplicaLostException;
 import io.capstan.server.eventual.replica.RepairingReplica.Part;
 import io.capstan.server.storage.RowStore;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.io.IOException;

@@ -25,7 +25,7 @@ import io.capstan.server.eventual.replica.CountedReplica;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.files.FileOps;
 import io.capstan.server.storage.files.ManualScheduler;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.io.IOException;

@@ -14,7 +14,7 @@ import io.capstan.server.core.crdt.CrdtRows;
 import io.capstan.server.core.crdt.Entries;
 import io.capstan.server.eventual.quorum.FakeReplica;
 import io.capstan.server.eventual.quorum.ReplicaKey;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.util.ArrayList;

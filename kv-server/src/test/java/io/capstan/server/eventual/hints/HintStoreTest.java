@@ -21,7 +21,7 @@ import io.capstan.server.storage.files.ManualScheduler;
 import io.capstan.server.storage.rocksdb.CrashedRocks;
 import io.capstan.server.storage.rocksdb.RocksOptions;
 import io.capstan.server.storage.rocksdb.RocksRowStore;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.nio.file.Path;

@@ -15,7 +15,7 @@ import io.capstan.server.eventual.replica.TestWriters;
 import io.capstan.server.storage.CorruptRowException;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RowStore;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.time.Duration;

@@ -24,7 +24,7 @@ import io.capstan.server.eventual.replica.TestWriters;
 import io.capstan.server.storage.FaultyRowStore;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.files.FileOps;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.io.IOException;

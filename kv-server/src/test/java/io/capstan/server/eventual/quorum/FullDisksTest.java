@@ -9,7 +9,7 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.eventual.hints.HintStore;
 import io.capstan.server.eventual.replica.HintTotals;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.time.Duration;

@@ -8,7 +8,7 @@ import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.server.eventual.remote.ReplicaRequests;
 import io.capstan.server.observability.tracing.Tracing;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

@@ -17,7 +17,7 @@ import io.capstan.server.eventual.hints.HintStore;
 import io.capstan.server.eventual.replica.HintTotals;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ScanOrder;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.lang.ref.WeakReference;

@@ -21,7 +21,7 @@ import io.capstan.server.eventual.quorum.Stored;
 import io.capstan.server.observability.tracing.Tracing;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ScanOrder;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.util.List;

@@ -22,7 +22,7 @@ import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.remote.ReplicaCodec;
 import io.capstan.server.eventual.remote.ReplicaRequests;
 import io.capstan.server.observability.tracing.Tracing;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.v1.DropKeyspaceRequest;
 import io.capstan.v1.Node;
 import io.capstan.version.HybridTime;

@@ -12,7 +12,7 @@ import io.capstan.server.eventual.quorum.PageRequest;
 import io.capstan.server.eventual.quorum.RowPage;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.ScanOrder;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;

@@ -19,7 +19,7 @@ import io.capstan.server.storage.FaultyRowStore;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.time.Duration;

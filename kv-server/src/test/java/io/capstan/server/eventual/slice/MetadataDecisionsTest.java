@@ -11,7 +11,7 @@ import io.capstan.server.cluster.metadata.FakePeers;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.metadata.MetadataGroup;
 import io.capstan.server.node.ThreeHolders;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

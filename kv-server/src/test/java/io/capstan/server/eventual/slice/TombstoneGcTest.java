@@ -29,7 +29,7 @@ import io.capstan.server.node.ThreeHolders;
 import io.capstan.server.observability.tracing.Tracing;
 import io.capstan.server.storage.files.FileOps;
 import io.capstan.server.storage.files.ManualScheduler;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.v1.Slice;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;

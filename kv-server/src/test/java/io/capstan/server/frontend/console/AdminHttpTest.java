@@ -13,7 +13,7 @@ import io.capstan.server.frontend.http.RawClients;
 import io.capstan.server.frontend.http.ServerTls;
 import io.capstan.server.node.config.ConfigException;
 import io.capstan.server.node.config.HostPort;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Node;
 import java.io.IOException;

@@ -18,7 +18,7 @@ import io.capstan.server.cluster.resharding.ShardChanges;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.KnownUser;
 import io.capstan.server.security.UserAccounts;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.v1.AdjustedShards;
 import io.capstan.v1.AdminGrpc;
 import io.capstan.v1.AlterKeyspaceRequest;

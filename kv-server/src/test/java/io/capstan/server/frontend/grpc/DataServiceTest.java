@@ -21,7 +21,7 @@ import io.capstan.server.node.config.HostPort;
 import io.capstan.server.node.config.ServerConfig;
 import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.server.security.Access;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.server.transport.NettyServers;
 import io.capstan.server.transport.RunningServer;
 import io.capstan.server.transport.budget.GrpcMemory;

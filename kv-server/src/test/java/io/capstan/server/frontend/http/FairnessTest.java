@@ -3,7 +3,7 @@ package io.capstan.server.frontend.http;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
 import java.time.Duration;
 import java.util.ArrayList;

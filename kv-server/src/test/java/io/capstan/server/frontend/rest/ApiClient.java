@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
-import io.capstan.server.node.TestNode;
+import io.capstan.server.testing.TestNode;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Retention;
@@ -102,7 +102,7 @@ public record ApiClient(HttpClient http, String origin) {
   }
 
   static ApiClient of(TestNode node) {
-    return at(node.page("/health").uri().getPort());
+    return at(node.adminPort);
   }
 
   static void createWithHistory(TestNode node, String keyspace, long revisions) {

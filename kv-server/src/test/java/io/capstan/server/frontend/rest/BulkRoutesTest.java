@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.gson.JsonObject;
 import io.capstan.server.frontend.rest.ApiClient.Reply;
-import io.capstan.server.node.TestNode;
+import io.capstan.server.testing.TestNode;
 import io.capstan.session.SessionToken;
 import java.io.IOException;
 import java.net.http.HttpRequest;

@@ -24,7 +24,7 @@ import io.capstan.server.node.config.ServerConfig;
 import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.Caller;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Level;
 import io.capstan.v1.Outcome;

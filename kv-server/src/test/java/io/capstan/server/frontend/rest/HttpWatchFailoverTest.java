@@ -3,8 +3,8 @@ package io.capstan.server.frontend.rest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.capstan.server.frontend.rest.ApiClient.Watch;
-import io.capstan.server.node.ThreeNodes;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
+import io.capstan.server.testing.ThreeNodes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.limits.Limits;
 import io.capstan.server.frontend.http.RawClients;
 import io.capstan.server.frontend.rest.ApiClient.Reply;
-import io.capstan.server.node.TestNode;
+import io.capstan.server.testing.TestNode;
 import io.capstan.session.SessionToken;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package io.capstan.server.frontend.rest;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.runtime.Poll;
-import io.capstan.server.node.TestNode;
+import io.capstan.server.testing.TestNode;
 import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.GetClusterRequest;

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.capstan.server.frontend.rest.ApiClient.Reply;
-import io.capstan.server.node.TestNode;
+import io.capstan.server.testing.TestNode;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.Mode;
 import java.io.IOException;

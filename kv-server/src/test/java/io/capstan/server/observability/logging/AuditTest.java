@@ -10,7 +10,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.node.TestNode;
+import io.capstan.server.testing.TestNode;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.DropKeyspaceRequest;
 import io.capstan.v1.RemoveUserRequest;

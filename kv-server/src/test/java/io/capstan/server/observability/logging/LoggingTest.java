@@ -16,7 +16,7 @@ import io.capstan.server.node.config.LogConfig;
 import io.capstan.server.node.config.LogConfig.AuditOutput;
 import io.capstan.server.node.config.LogConfig.Format;
 import io.capstan.server.node.config.LogConfig.Level;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;

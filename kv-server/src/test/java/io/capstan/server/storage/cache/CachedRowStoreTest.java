@@ -15,7 +15,7 @@ import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.RowStore.Batch;
 import io.capstan.server.storage.ShardKeys;
 import io.capstan.server.storage.StoreException;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -15,7 +15,7 @@ import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.RowStore.Batch;
 import io.capstan.server.storage.RowStore.KeyRange;
 import io.capstan.server.storage.StoreClosedException;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

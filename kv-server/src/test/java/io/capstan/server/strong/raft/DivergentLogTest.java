@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;

@@ -3,7 +3,7 @@ package io.capstan.server.strong.raft;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.capstan.server.strong.raft;
 
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;

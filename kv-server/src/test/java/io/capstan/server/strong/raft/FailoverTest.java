@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.capstan.server.strong.log.Await;
 import io.capstan.server.strong.log.RaftSettings;
+import io.capstan.server.testing.Await;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

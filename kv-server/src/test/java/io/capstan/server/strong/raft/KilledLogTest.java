@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.capstan.server.strong.log.Await;
 import io.capstan.server.strong.raft.host.RaftHost;
 import io.capstan.server.strong.raft.storage.RaftDirectory;
+import io.capstan.server.testing.Await;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;

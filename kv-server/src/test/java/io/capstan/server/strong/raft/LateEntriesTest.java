@@ -3,8 +3,8 @@ package io.capstan.server.strong.raft;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.capstan.server.strong.log.Await;
 import io.capstan.server.strong.log.RaftSettings;
+import io.capstan.server.testing.Await;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

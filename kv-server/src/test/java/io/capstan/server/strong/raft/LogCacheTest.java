@@ -2,9 +2,9 @@ package io.capstan.server.strong.raft;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.capstan.server.strong.log.Await;
 import io.capstan.server.strong.log.RaftSettings;
 import io.capstan.server.strong.raft.host.GroupSpec;
+import io.capstan.server.testing.Await;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

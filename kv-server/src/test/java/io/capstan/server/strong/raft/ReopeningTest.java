@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.server.storage.StoreException;
-import io.capstan.server.strong.log.Await;
 import io.capstan.server.strong.log.LogDisk;
 import io.capstan.server.strong.raft.host.GroupSpec;
 import io.capstan.server.strong.raft.host.RaftHost;
+import io.capstan.server.testing.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.error.Failure;
-import io.capstan.server.strong.log.Await;
 import io.capstan.server.strong.log.RaftSettings;
 import io.capstan.server.strong.raft.transport.RaftPeerSpec;
 import io.capstan.server.strong.raft.transport.RaftTransport;
+import io.capstan.server.testing.Await;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;

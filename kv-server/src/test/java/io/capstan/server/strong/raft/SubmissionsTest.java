@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;

@@ -3,7 +3,7 @@ package io.capstan.server.strong.raft;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;
 import java.util.List;

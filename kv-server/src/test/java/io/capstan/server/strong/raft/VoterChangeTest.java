@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.strong.log.Await;
 import io.capstan.server.strong.log.ShardSettings;
 import io.capstan.server.strong.raft.RaftCluster;
+import io.capstan.server.testing.Await;
 import io.capstan.v1.Level;
 import java.nio.file.Path;
 import java.util.List;

@@ -10,7 +10,7 @@ import io.capstan.server.cluster.clock.PeerClocks;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.core.EntryCodec;
 import io.capstan.server.node.ThreeHolders;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;

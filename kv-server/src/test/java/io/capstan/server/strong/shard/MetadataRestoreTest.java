@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
-import io.capstan.server.node.TestNode;
-import io.capstan.server.node.ThreeNodes;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
+import io.capstan.server.testing.TestNode;
+import io.capstan.server.testing.ThreeNodes;
 import io.capstan.v1.ChangeNodesRequest;
 import io.capstan.v1.ChangeNodesRequest.Change;
 import io.capstan.v1.CreateKeyspaceRequest;

@@ -10,7 +10,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
 import io.capstan.server.node.config.HostPort;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.server.transport.NettyServers;
 import io.capstan.server.transport.RunningServer;
 import io.capstan.transport.PlaintextChannels;

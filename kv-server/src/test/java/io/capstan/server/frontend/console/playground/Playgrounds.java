@@ -15,7 +15,7 @@ import io.capstan.server.observability.metrics.ClientRequest;
 import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.KnownUser;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,9 +3,9 @@ package io.capstan.server.strong.raft.appender;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.capstan.server.strong.log.Await;
 import io.capstan.server.strong.raft.BrokenLog;
 import io.capstan.server.strong.raft.RaftCluster;
+import io.capstan.server.testing.Await;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.apache.ratis.server.RaftServer;

@@ -5,13 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.capstan.server.strong.log.Await;
 import io.capstan.server.strong.log.RaftSettings;
 import io.capstan.server.strong.raft.RaftCluster;
 import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.ReceivedAppends;
 import io.capstan.server.strong.raft.transport.RaftLoop;
 import io.capstan.server.strong.raft.transport.RaftPeerSpec;
+import io.capstan.server.testing.Await;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.capstan.server.strong.log.Await;
 import io.capstan.server.strong.log.LogPosition;
 import io.capstan.server.strong.log.RaftSettings;
 import io.capstan.server.strong.raft.Disk;
@@ -15,6 +14,7 @@ import io.capstan.server.strong.raft.RaftCluster;
 import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.host.RaftHost;
 import io.capstan.server.strong.raft.transport.RaftPeerSpec;
+import io.capstan.server.testing.Await;
 import io.capstan.transport.UnusedPorts;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -10,13 +10,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.strong.log.Await;
 import io.capstan.server.strong.log.RaftSettings;
 import io.capstan.server.strong.raft.BrokenLog;
 import io.capstan.server.strong.raft.Disk;
 import io.capstan.server.strong.raft.GroupStatus;
 import io.capstan.server.strong.raft.RaftCluster;
 import io.capstan.server.strong.raft.transport.Endpoint;
+import io.capstan.server.testing.Await;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;

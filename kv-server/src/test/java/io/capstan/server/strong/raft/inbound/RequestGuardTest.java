@@ -3,13 +3,13 @@ package io.capstan.server.strong.raft.inbound;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.capstan.server.strong.log.Await;
 import io.capstan.server.strong.log.RaftSettings;
 import io.capstan.server.strong.raft.PlayedVoter;
 import io.capstan.server.strong.raft.RaftCluster;
 import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.transport.RaftPeerSpec;
 import io.capstan.server.strong.raft.transport.RaftTransport;
+import io.capstan.server.testing.Await;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.error.CapstanException;
-import io.capstan.server.strong.log.Await;
 import io.capstan.server.strong.log.LogSize;
 import io.capstan.server.strong.log.RaftSettings;
 import io.capstan.server.strong.raft.RaftCluster;
 import io.capstan.server.strong.raft.host.PurgeLimits;
+import io.capstan.server.testing.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

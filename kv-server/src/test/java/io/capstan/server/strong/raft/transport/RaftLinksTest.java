@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.peer.v1.RaftMessage;
 import io.capstan.peer.v1.TermCheckRequest;
-import io.capstan.server.strong.log.Await;
+import io.capstan.server.testing.Await;
 import io.capstan.transport.UnusedPorts;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.InsecureServerCredentials;

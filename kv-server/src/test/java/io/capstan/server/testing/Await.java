@@ -1,4 +1,4 @@
-package io.capstan.server.strong.log;
+package io.capstan.server.testing;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;

@@ -1,0 +1,61 @@
+package io.capstan;
+
+import io.capstan.client.CapstanClient;
+import io.capstan.server.node.Seams;
+import io.capstan.server.testing.Await;
+import io.capstan.server.testing.TestNode;
+import io.capstan.v1.KeyspaceOptions;
+import io.capstan.v1.Retention;
+import java.io.IOException;
+import java.nio.file.Path;
+
+/** The node settings and keyspaces that the tests of the client library have in common. */
+final class Fixtures {
+  private Fixtures() {}
+
+  /** Starts a single node with four shards, and blocks until it is ready. */
+  static TestNode startNode(Path directory) throws IOException {
+    return startNode(directory, Seams.system());
+  }
+
+  static TestNode startNode(Path directory, Seams seams) throws IOException {
+    TestNode node = new TestNode(directory);
+    node.start(seams, "--strong-shards=4", "--eventual-clock-skew-max=1h");
+    return node;
+  }
+
+  /** Creates a keyspace with hash tags. */
+  static void createTagged(String address, String keyspace) {
+    try (CapstanClient operator = CapstanClient.builder().seeds(address).build()) {
+      operator
+          .admin()
+          .createTaggedKeyspace(keyspace, KeyspaceOptions.getDefaultInstance())
+          .toCompletableFuture()
+          .join();
+    }
+  }
+
+  /** Creates a keyspace that keeps all its history. */
+  static void createWithHistory(String address, String keyspace, boolean hashTags) {
+    createWithHistory(CapstanClient.builder().seeds(address), keyspace, hashTags);
+  }
+
+  static void createWithHistory(CapstanClient.Builder client, String keyspace, boolean hashTags) {
+    try (CapstanClient operator = client.build()) {
+      Retention all = Retention.getDefaultInstance();
+      Await.until(
+          "all members know of histories",
+          () ->
+              operator
+                  .admin()
+                  .createHistoryKeyspace(
+                      keyspace, all, hashTags, KeyspaceOptions.getDefaultInstance())
+                  .handle(
+                      (made, failure) ->
+                          made != null
+                              || Failures.isFor(io.capstan.error.Failure.KEYSPACE_EXISTS, failure))
+                  .toCompletableFuture()
+                  .join());
+    }
+  }
+}
