@@ -9,10 +9,10 @@ import io.capstan.client.shell.StopSignal;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.data.ConnectionFlags;
 import io.capstan.client.shell.output.ByteSizes;
-import io.capstan.client.shell.output.Json;
 import io.capstan.error.CapstanException;
 import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Ticker;
+import io.capstan.util.JsonWriter;
 import java.io.IOException;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -116,7 +116,7 @@ final class CreateCommand implements Callable<Integer> {
 
   private void print(BackupManifest done, double seconds) {
     if (json) {
-      Json.print(terminal.out(), fields -> ListCommand.write(done, fields));
+      JsonWriter.print(terminal.out(), fields -> ListCommand.write(done, fields));
       return;
     }
     terminal

@@ -1,6 +1,5 @@
 package io.capstan.backup;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.backup.storage.BackupStorage;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.client.routing.ClusterView;
@@ -8,8 +7,8 @@ import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.ByteSizes;
 import io.capstan.client.shell.output.FileErrors;
-import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.Keyspace;
 import java.io.IOException;
 import java.util.concurrent.Callable;
@@ -49,7 +48,7 @@ final class ListCommand implements Callable<Integer> {
       try {
         BackupManifest backup = backups.read(id);
         if (json) {
-          Json.print(terminal.out(), fields -> write(backup, fields));
+          JsonWriter.print(terminal.out(), fields -> write(backup, fields));
         } else {
           table.row(
               id,
@@ -84,22 +83,20 @@ final class ListCommand implements Callable<Integer> {
         .collect(Collectors.joining(" "));
   }
 
-  static void write(BackupManifest backup, JsonGenerator json) throws IOException {
-    json.writeStringField("backup", backup.getId());
-    json.writeStringField("cluster", backup.getCluster().getClusterId());
-    json.writeStringField(
-        "cluster_incarnation",
-        "%016x".formatted(new ClusterView(backup.getCluster()).incarnation()));
-    json.writeStringField("begun", backup.getBegun());
-    json.writeStringField("ended", backup.getEnded());
-    json.writeStringField("state", state(backup));
-    json.writeNumberField("bytes", Sizes.of(backup));
-    json.writeNumberField("new_bytes", backup.getNewBytes());
-    json.writeNumberField("users", backup.getUsersCount());
-    json.writeArrayFieldStart("keyspaces");
-    for (Keyspace keyspace : backup.getCluster().getKeyspacesList()) {
-      json.writeString(keyspace.getName());
-    }
-    json.writeEndArray();
+  static void write(BackupManifest backup, JsonWriter json) {
+    json.field("backup", backup.getId())
+        .field("cluster", backup.getCluster().getClusterId())
+        .field(
+            "cluster_incarnation",
+            "%016x".formatted(new ClusterView(backup.getCluster()).incarnation()))
+        .field("begun", backup.getBegun())
+        .field("ended", backup.getEnded())
+        .field("state", state(backup))
+        .field("bytes", Sizes.of(backup))
+        .field("new_bytes", backup.getNewBytes())
+        .field("users", backup.getUsersCount())
+        .array(
+            "keyspaces",
+            backup.getCluster().getKeyspacesList().stream().map(Keyspace::getName).toList());
   }
 }

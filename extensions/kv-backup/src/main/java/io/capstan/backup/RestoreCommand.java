@@ -12,10 +12,10 @@ import io.capstan.client.shell.bulk.RowLoad;
 import io.capstan.client.shell.bulk.RowLoad.Loaded;
 import io.capstan.client.shell.data.ConnectionFlags;
 import io.capstan.client.shell.output.Durations;
-import io.capstan.client.shell.output.Json;
 import io.capstan.protocol.Feature;
 import io.capstan.runtime.Clocks;
 import io.capstan.server.storage.StoreException;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.ExportedUser;
 import io.capstan.v1.Keyspace;
 import java.io.IOException;
@@ -441,13 +441,9 @@ final class RestoreCommand implements Callable<Integer> {
 
   private void print(String name, long rows, long expired) {
     if (json) {
-      Json.print(
+      JsonWriter.print(
           terminal.out(),
-          fields -> {
-            fields.writeStringField("keyspace", name);
-            fields.writeNumberField("rows", rows);
-            fields.writeNumberField("expired", expired);
-          });
+          fields -> fields.field("keyspace", name).field("rows", rows).field("expired", expired));
       return;
     }
     String also = expired == 0 ? "" : String.format(Locale.ROOT, "; %,d have expired", expired);

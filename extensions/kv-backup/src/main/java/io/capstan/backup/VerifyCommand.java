@@ -5,7 +5,7 @@ import io.capstan.backup.v1.BackupManifest;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.FileErrors;
-import io.capstan.client.shell.output.Json;
+import io.capstan.util.JsonWriter;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -100,17 +100,13 @@ final class VerifyCommand implements Callable<Integer> {
 
   private void print(String id, List<String> problems) {
     if (json) {
-      Json.print(
+      JsonWriter.print(
           terminal.out(),
-          fields -> {
-            fields.writeStringField("backup", id);
-            fields.writeBooleanField("whole", problems.isEmpty());
-            fields.writeArrayFieldStart("problems");
-            for (String problem : problems) {
-              fields.writeString(problem);
-            }
-            fields.writeEndArray();
-          });
+          fields ->
+              fields
+                  .field("backup", id)
+                  .field("whole", problems.isEmpty())
+                  .array("problems", problems));
       return;
     }
     terminal

@@ -1,12 +1,10 @@
 package io.capstan.recovery;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Confirmation;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.FileErrors;
-import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Recoveries;
 import io.capstan.client.shell.output.Table;
 import io.capstan.ring.SliceRanges;
@@ -19,6 +17,7 @@ import io.capstan.server.storage.StoreException;
 import io.capstan.server.storage.files.FileOps;
 import io.capstan.server.storage.files.IdentityException;
 import io.capstan.server.strong.raft.storage.LogEnd;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.Migration;
 import io.capstan.v1.Node;
 import io.capstan.v1.Recovery;
@@ -155,7 +154,7 @@ final class RecoverCommand implements Callable<Integer> {
           .shards()
           .forEach(
               shard ->
-                  Json.print(
+                  JsonWriter.print(
                       terminal.out(), fields -> write(shard, ends.get(shard.getId()), fields)));
       return;
     }
@@ -175,14 +174,12 @@ final class RecoverCommand implements Callable<Integer> {
     table.print(terminal.out());
   }
 
-  private static void write(Shard shard, @Nullable LogEnd end, JsonGenerator json)
-      throws IOException {
-    json.writeNumberField("shard", shard.getId());
-    json.writeBooleanField("replica", end != null);
+  private static void write(Shard shard, @Nullable LogEnd end, JsonWriter json) {
+    json.field("shard", shard.getId()).field("replica", end != null);
     if (end != null) {
-      json.writeNumberField("last_entry", end.last().index());
-      json.writeNumberField("term", end.last().term());
-      json.writeStringField("written", written(end).map(Instant::toString).orElse(""));
+      json.field("last_entry", end.last().index())
+          .field("term", end.last().term())
+          .field("written", written(end).map(Instant::toString).orElse(""));
     }
   }
 

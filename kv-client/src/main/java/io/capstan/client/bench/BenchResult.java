@@ -2,8 +2,10 @@ package io.capstan.client.bench;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.error.Failure;
+import io.capstan.util.JsonWriter;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.io.UncheckedIOException;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -49,18 +51,20 @@ public record BenchResult(
   }
 
   public void writeTo(JsonGenerator json) throws IOException {
-    json.writeNumberField("seconds", seconds);
-    json.writeNumberField("operations", operations);
-    json.writeNumberField("operations_per_second", Math.round(operationsPerSecond()));
-    json.writeObjectFieldStart("latency_millis");
-    for (var latency : millis.entrySet()) {
-      json.writeNumberField(latency.getKey(), latency.getValue());
+    try {
+      writeFields(new JsonWriter(json));
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
     }
-    json.writeEndObject();
-    json.writeObjectFieldStart("failures");
-    for (var failure : failures.entrySet()) {
-      json.writeNumberField(failure.getKey().name(), failure.getValue());
-    }
-    json.writeEndObject();
+  }
+
+  void writeFields(JsonWriter json) {
+    json.field("seconds", seconds)
+        .field("operations", operations)
+        .field("operations_per_second", Math.round(operationsPerSecond()))
+        .map("latency_millis", millis)
+        .object(
+            "failures",
+            counts -> failures.forEach((failure, count) -> counts.field(failure.name(), count)));
   }
 }

@@ -1,7 +1,6 @@
 package io.capstan.client.bench;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.IOException;
+import io.capstan.util.JsonWriter;
 
 /** The statistics of one interval, usually a second. {@code operations} counts only successes. */
 public record Interval(
@@ -16,13 +15,11 @@ public record Interval(
     return operations / seconds;
   }
 
-  void writeTo(JsonGenerator json) throws IOException {
-    json.writeStartObject();
-    json.writeNumberField("operations_per_second", Math.round(operationsPerSecond()));
-    json.writeNumberField("failures", failures);
-    json.writeNumberField("p50_millis", p50Millis);
-    json.writeNumberField("p99_millis", p99Millis);
-    json.writeNumberField("max_millis", maxMillis);
-    json.writeEndObject();
+  void writeTo(JsonWriter json) {
+    json.field("operations_per_second", Math.round(operationsPerSecond()))
+        .field("failures", failures)
+        .field("p50_millis", p50Millis)
+        .field("p99_millis", p99Millis)
+        .field("max_millis", maxMillis);
   }
 }

@@ -1,8 +1,7 @@
 package io.capstan.client.bench;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.error.CapstanException;
-import java.io.IOException;
+import io.capstan.util.JsonWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -89,13 +88,9 @@ public record Measurement(
     return timeline;
   }
 
-  public void writeTo(JsonGenerator json) throws IOException {
-    result.writeTo(json);
-    json.writeNumberField("not_started", notStarted);
-    json.writeArrayFieldStart("timeline");
-    for (Interval interval : timeline) {
-      interval.writeTo(json);
-    }
-    json.writeEndArray();
+  public void writeTo(JsonWriter json) {
+    result.writeFields(json);
+    json.field("not_started", notStarted)
+        .objects("timeline", timeline, (item, interval) -> interval.writeTo(item));
   }
 }

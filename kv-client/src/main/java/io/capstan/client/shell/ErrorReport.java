@@ -3,10 +3,10 @@ package io.capstan.client.shell;
 import io.capstan.client.retry.UnknownWrite;
 import io.capstan.client.shell.output.Bytes;
 import io.capstan.client.shell.output.FileErrors;
-import io.capstan.client.shell.output.Json;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.transport.CertificateFileException;
+import io.capstan.util.JsonWriter;
 import io.capstan.util.Spelling;
 import java.io.FileNotFoundException;
 import java.io.IOException;
@@ -158,20 +158,17 @@ final class ErrorReport implements IExecutionExceptionHandler, IParameterExcepti
       terminal.say("    " + Bytes.visible(report.hint()));
       return;
     }
-    Json.print(
-        terminal.out(),
-        fields -> {
-          fields.writeObjectFieldStart("error");
-          fields.writeStringField("code", report.failure().name());
-          fields.writeNumberField("number", report.failure().number());
-          fields.writeStringField("message", report.message());
-          fields.writeBooleanField("definite", report.failure().definite());
-          fields.writeBooleanField("retryable", report.failure().retryable());
-          if (report.requestId().isPresent()) {
-            fields.writeStringField("request_id", report.requestId().get());
-          }
-          fields.writeEndObject();
-        });
+    JsonWriter.print(
+        terminal.out(), fields -> fields.object("error", error -> write(error, report)));
+  }
+
+  private static void write(JsonWriter json, Report report) {
+    json.field("code", report.failure().name())
+        .field("number", report.failure().number())
+        .field("message", report.message())
+        .field("definite", report.failure().definite())
+        .field("retryable", report.failure().retryable())
+        .optional("request_id", report.requestId().orElse(null));
   }
 
   private static boolean asksForJson(ParseResult parsed) {

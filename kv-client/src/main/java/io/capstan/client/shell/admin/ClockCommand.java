@@ -2,8 +2,8 @@ package io.capstan.client.shell.admin;
 
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.ShardStatus;
 import java.util.Locale;
@@ -71,11 +71,10 @@ final class ClockCommand implements Callable<Integer> {
   }
 
   private void printJson(ShardStatus shard) {
-    Json.print(
+    JsonWriter.print(
         terminal.out(),
-        json -> {
-          json.writeNumberField("shard", shard.getShard());
-          json.writeNumberField("ahead_millis", shard.getTimeAheadMillis());
-        });
+        json ->
+            json.field("shard", shard.getShard())
+                .field("ahead_millis", shard.getTimeAheadMillis()));
   }
 }

@@ -7,10 +7,10 @@ import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.ByteSizes;
 import io.capstan.client.shell.output.Bytes;
-import io.capstan.client.shell.output.Json;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Poll;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.Compaction;
 import io.capstan.v1.Node;
 import java.util.ArrayList;
@@ -133,15 +133,15 @@ final class CompactCommand implements Callable<Integer> {
   private void print(String id, Compaction result) {
     boolean isDone = result.getFailure().isEmpty();
     if (flags.json()) {
-      Json.print(
+      JsonWriter.print(
           terminal.out(),
           json -> {
-            json.writeStringField("node", id);
+            json.field("node", id);
             if (isDone) {
-              json.writeNumberField("bytes_before", result.getBytesBefore());
-              json.writeNumberField("bytes_after", result.getBytesAfter());
+              json.field("bytes_before", result.getBytesBefore())
+                  .field("bytes_after", result.getBytesAfter());
             } else {
-              json.writeStringField("failure", result.getFailure());
+              json.field("failure", result.getFailure());
             }
           });
     } else if (isDone) {

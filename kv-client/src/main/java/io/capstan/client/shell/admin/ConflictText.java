@@ -1,16 +1,14 @@
 package io.capstan.client.shell.admin;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.protobuf.ByteString;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Bytes;
-import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.Conflict;
 import io.capstan.v1.ConflictingWrite;
 import io.capstan.version.Stamp;
 import io.capstan.version.Version;
-import java.io.IOException;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
@@ -120,32 +118,31 @@ final class ConflictText {
   }
 
   void printJson(Conflict conflict) {
-    Json.print(
+    JsonWriter.print(
         terminal.out(),
         json -> {
-          Json.bytesField(json, "key", conflict.getKey().toByteArray());
+          json.bytes("key", conflict.getKey());
           write(json, "lost", conflict.getLost());
-          json.writeStringField("lost_at", time(conflict.getLostTo()));
-          json.writeStringField("lost_to", Bytes.hex(conflict.getLostTo().toByteArray()));
+          json.field("lost_at", time(conflict.getLostTo()))
+              .field("lost_to", Bytes.hex(conflict.getLostTo().toByteArray()));
           if (conflict.hasPresent()) {
             write(json, "holds", conflict.getPresent());
           }
         });
   }
 
-  private static void write(JsonGenerator json, String name, ConflictingWrite write)
-      throws IOException {
-    json.writeObjectFieldStart(name);
-    json.writeBooleanField("deleted", write.getDeleted());
-    if (!write.getDeleted()) {
-      Json.bytesField(json, "value", write.getValue().toByteArray());
-    }
-    json.writeStringField("version", version(write));
-    json.writeStringField("written_at", time(write.getVersion()));
-    if (write.getExpiresAtMillis() != 0) {
-      json.writeStringField(
-          "expires_at", Instant.ofEpochMilli(write.getExpiresAtMillis()).toString());
-    }
-    json.writeEndObject();
+  private static void write(JsonWriter json, String name, ConflictingWrite write) {
+    json.object(
+        name,
+        object -> {
+          object.field("deleted", write.getDeleted());
+          if (!write.getDeleted()) {
+            object.bytes("value", write.getValue());
+          }
+          object.field("version", version(write)).field("written_at", time(write.getVersion()));
+          if (write.getExpiresAtMillis() != 0) {
+            object.field("expires_at", Instant.ofEpochMilli(write.getExpiresAtMillis()).toString());
+          }
+        });
   }
 }

@@ -11,7 +11,7 @@ import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.data.KeyForm;
 import io.capstan.client.shell.output.Bytes;
-import io.capstan.client.shell.output.Json;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.Conflict;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -231,15 +231,12 @@ public final class ConflictsCommand extends CommandGroup {
       String version = Bytes.hex(written.value().version());
       boolean superseded = written.value().superseded();
       if (flags.json()) {
-        Json.print(
+        JsonWriter.print(
             terminal.out(),
-            json -> {
-              Json.bytesField(json, "key", lost.getKey().toByteArray());
-              json.writeStringField("version", version);
-              if (superseded) {
-                json.writeBooleanField("superseded", true);
-              }
-            });
+            json ->
+                json.bytes("key", lost.getKey())
+                    .field("version", version)
+                    .fieldIf(superseded, "superseded", true));
       } else {
         terminal
             .out()

@@ -1,14 +1,12 @@
 package io.capstan.client.shell.admin;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.client.NodeDigest;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.output.Bytes;
-import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.Shard;
 import io.capstan.v1.ShardDigest;
-import java.io.IOException;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
@@ -99,41 +97,26 @@ record DigestComparison(
   }
 
   void printJson(PrintStream out) {
-    Json.print(
-        out,
-        json -> {
-          json.writeBooleanField("equal", equal());
-          json.writeArrayFieldStart("replicas");
-          for (List<Replica> replicas : shards.values()) {
-            for (Replica replica : replicas) {
-              writeReplica(json, replica);
-            }
-          }
-          json.writeEndArray();
-          writeMissing(json);
-          slices.writeTo(json);
-        });
+    JsonWriter.print(out, this::writeTo);
   }
 
-  private void writeMissing(JsonGenerator json) throws IOException {
-    json.writeArrayFieldStart("not_compared");
-    for (Missing absent : missing) {
-      json.writeStartObject();
-      json.writeNumberField("shard", absent.shard());
-      json.writeStringField("node", absent.node());
-      json.writeEndObject();
-    }
-    json.writeEndArray();
+  private void writeTo(JsonWriter json) {
+    List<Replica> replicas = shards.values().stream().flatMap(List::stream).toList();
+    json.field("equal", equal())
+        .objects("replicas", replicas, DigestComparison::writeReplica)
+        .objects(
+            "not_compared",
+            missing,
+            (item, absent) -> item.field("shard", absent.shard()).field("node", absent.node()))
+        .object("slices", slices::writeTo);
   }
 
-  private static void writeReplica(JsonGenerator json, Replica replica) throws IOException {
-    json.writeStartObject();
-    json.writeNumberField("shard", replica.digest().getShard());
-    json.writeStringField("node", replica.node());
-    json.writeNumberField("log_index", replica.digest().getLogIndex());
-    json.writeNumberField("rows", replica.digest().getRows());
-    json.writeStringField("sha256", sha256(replica));
-    json.writeEndObject();
+  private static void writeReplica(JsonWriter json, Replica replica) {
+    json.field("shard", replica.digest().getShard())
+        .field("node", replica.node())
+        .field("log_index", replica.digest().getLogIndex())
+        .field("rows", replica.digest().getRows())
+        .field("sha256", sha256(replica));
   }
 
   private static boolean equal(List<Replica> replicas) {

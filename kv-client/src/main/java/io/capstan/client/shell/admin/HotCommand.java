@@ -3,8 +3,8 @@ package io.capstan.client.shell.admin;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Bytes;
-import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.HotKey;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -95,17 +95,12 @@ public final class HotCommand implements Callable<Integer> {
   }
 
   private void printJson(Hot each) {
-    Json.print(
+    JsonWriter.print(
         terminal.out(),
-        json -> {
-          json.writeStringField("keyspace", each.key().getKeyspace());
-          Json.bytesField(json, "key", each.key().getKey().toByteArray());
-          json.writeNumberField("requests_per_second", each.total());
-          json.writeObjectFieldStart("nodes");
-          for (Map.Entry<String, Long> node : each.byNode().entrySet()) {
-            json.writeNumberField(node.getKey(), node.getValue());
-          }
-          json.writeEndObject();
-        });
+        json ->
+            json.field("keyspace", each.key().getKeyspace())
+                .bytes("key", each.key().getKey())
+                .field("requests_per_second", each.total())
+                .map("nodes", each.byNode()));
   }
 }

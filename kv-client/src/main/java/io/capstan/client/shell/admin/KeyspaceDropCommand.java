@@ -3,7 +3,7 @@ package io.capstan.client.shell.admin;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.output.Json;
+import io.capstan.util.JsonWriter;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -39,7 +39,7 @@ final class KeyspaceDropCommand implements Callable<Integer> {
     }
     flags.ask(terminal, client -> client.admin().dropKeyspace(name));
     if (flags.json()) {
-      Json.print(terminal.out(), json -> json.writeStringField("dropped", name));
+      JsonWriter.print(terminal.out(), json -> json.field("dropped", name));
     } else {
       terminal.out().println("dropped " + name);
     }

@@ -3,11 +3,11 @@ package io.capstan.client.shell.admin;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.ByteSizes;
-import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.ring.ShardLayout;
+import io.capstan.util.JsonWriter;
 import io.capstan.util.Spelling;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceSpace;
@@ -93,34 +93,33 @@ final class KeyspaceText {
 
   private static void printJson(
       Terminal terminal, Keyspace keyspace, @Nullable KeyspaceSpace size) {
-    Json.print(
+    JsonWriter.print(
         terminal.out(),
         json -> {
-          json.writeStringField("keyspace", keyspace.getName());
-          json.writeStringField("mode", mode(keyspace.getMode()));
-          json.writeStringField("default_level", level(keyspace.getOptions().getDefaultLevel()));
-          json.writeNumberField("max_value_bytes", keyspace.getOptions().getMaxValueBytes());
+          json.field("keyspace", keyspace.getName())
+              .field("mode", mode(keyspace.getMode()))
+              .field("default_level", level(keyspace.getOptions().getDefaultLevel()))
+              .field("max_value_bytes", keyspace.getOptions().getMaxValueBytes());
           if (keyspace.getMode() == Mode.MODE_EVENTUAL) {
-            json.writeStringField("read_quorum", quorum(keyspace.getOptions().getReadQuorum()));
-            json.writeStringField("write_quorum", quorum(keyspace.getOptions().getWriteQuorum()));
-            json.writeNumberField("min_write", Math.max(1, keyspace.getOptions().getMinWrite()));
-            json.writeNumberField(
-                "sync_interval_millis", keyspace.getOptions().getSyncIntervalMillis());
-            json.writeBooleanField("linearizable_register", keyspace.getLinearizableRegister());
-            json.writeBooleanField("siblings", keyspace.getSiblings());
-            json.writeNumberField("conflict_journal", keyspace.getOptions().getConflictJournal());
+            json.field("read_quorum", quorum(keyspace.getOptions().getReadQuorum()))
+                .field("write_quorum", quorum(keyspace.getOptions().getWriteQuorum()))
+                .field("min_write", Math.max(1, keyspace.getOptions().getMinWrite()))
+                .field("sync_interval_millis", keyspace.getOptions().getSyncIntervalMillis())
+                .field("linearizable_register", keyspace.getLinearizableRegister())
+                .field("siblings", keyspace.getSiblings())
+                .field("conflict_journal", keyspace.getOptions().getConflictJournal());
           }
           if (keyspace.getMode() == Mode.MODE_STRONG) {
-            json.writeBooleanField("hash_tags", keyspace.getHashTags());
-            json.writeBooleanField("pinned", ShardLayout.isPinned(keyspace));
+            json.field("hash_tags", keyspace.getHashTags())
+                .field("pinned", ShardLayout.isPinned(keyspace));
           }
           if (keyspace.hasHistory()) {
-            json.writeStringField("history", RetentionText.of(keyspace.getHistory()));
+            json.field("history", RetentionText.of(keyspace.getHistory()));
           }
-          json.writeNumberField("incarnation", keyspace.getIncarnation());
+          json.field("incarnation", keyspace.getIncarnation());
           if (size != null) {
-            json.writeNumberField("live_bytes", size.getLiveBytes());
-            json.writeNumberField("reclaimable_bytes", size.getReclaimableBytes());
+            json.field("live_bytes", size.getLiveBytes())
+                .field("reclaimable_bytes", size.getReclaimableBytes());
           }
         });
   }

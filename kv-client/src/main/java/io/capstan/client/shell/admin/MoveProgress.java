@@ -1,20 +1,18 @@
 package io.capstan.client.shell.admin;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.MovesLeft;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.ByteSizes;
-import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
 import io.capstan.runtime.Poll;
 import io.capstan.runtime.Ticker;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.ChangeNodesResponse;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.ReplicaMove;
-import java.io.IOException;
 import java.time.Duration;
 
 /** The output of a command that moves replicas: the plan, and then its progress. */
@@ -29,7 +27,7 @@ record MoveProgress(AdminFlags flags, Terminal terminal) {
     if (flags.json()) {
       planned
           .getMovesList()
-          .forEach(move -> Json.print(terminal.out(), json -> write(json, move, sizes)));
+          .forEach(move -> JsonWriter.print(terminal.out(), json -> write(json, move, sizes)));
       return;
     }
     if (planned.getMovesCount() == 0) {
@@ -51,11 +49,11 @@ record MoveProgress(AdminFlags flags, Terminal terminal) {
                 .formatted(ByteSizes.text(bytes), sizes.seconds(planned.getMovesList())));
   }
 
-  static void write(JsonGenerator json, ReplicaMove move, MoveSizes sizes) throws IOException {
-    json.writeStringField("replica_of", name(move));
-    json.writeStringField("from", move.getFrom());
-    json.writeStringField("to", move.getTo());
-    json.writeNumberField("bytes", sizes.of(move));
+  static void write(JsonWriter json, ReplicaMove move, MoveSizes sizes) {
+    json.field("replica_of", name(move))
+        .field("from", move.getFrom())
+        .field("to", move.getTo())
+        .field("bytes", sizes.of(move));
   }
 
   private static String name(ReplicaMove move) {

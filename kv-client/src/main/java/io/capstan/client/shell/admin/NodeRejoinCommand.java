@@ -2,7 +2,7 @@ package io.capstan.client.shell.admin;
 
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.output.Json;
+import io.capstan.util.JsonWriter;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -34,7 +34,7 @@ final class NodeRejoinCommand implements Callable<Integer> {
   public Integer call() {
     flags.ask(terminal, client -> client.admin().allowRejoin(node));
     if (flags.json()) {
-      Json.print(terminal.out(), json -> json.writeStringField("may_rejoin", node));
+      JsonWriter.print(terminal.out(), json -> json.field("may_rejoin", node));
     } else {
       terminal
           .out()

@@ -4,8 +4,8 @@ import io.capstan.client.CapstanClient;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.output.Json;
 import io.capstan.runtime.Poll;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.ShardStatus;
 import java.util.List;
@@ -85,12 +85,7 @@ final class RebuildCommand implements Callable<Integer> {
           "the replica is unchanged; try again, or see the node's log");
     }
     if (flags.json()) {
-      Json.print(
-          terminal.out(),
-          json -> {
-            json.writeNumberField("shard", shardId);
-            json.writeStringField("from", from);
-          });
+      JsonWriter.print(terminal.out(), json -> json.field("shard", shardId).field("from", from));
     } else {
       terminal.out().println("shard " + shardId + " of " + node + " is replaced");
     }

@@ -4,7 +4,7 @@ import io.capstan.client.CapstanClient;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.output.Json;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.ChangeNodesResponse;
 import io.capstan.v1.SetReplicationRequest;
 import java.util.concurrent.Callable;
@@ -108,13 +108,12 @@ final class ReplicationCommand implements Callable<Integer> {
       terminal.out().println(redundancy.describe());
       return;
     }
-    Json.print(
+    JsonWriter.print(
         terminal.out(),
-        json -> {
-          json.writeNumberField("replication", redundancy.factor());
-          json.writeNumberField("replicas_min", redundancy.least());
-          json.writeNumberField("replicas_max", redundancy.most());
-          json.writeNumberField("failures_tolerated", redundancy.failuresTolerated());
-        });
+        json ->
+            json.field("replication", redundancy.factor())
+                .field("replicas_min", redundancy.least())
+                .field("replicas_max", redundancy.most())
+                .field("failures_tolerated", redundancy.failuresTolerated()));
   }
 }

@@ -2,7 +2,7 @@ package io.capstan.client.shell.admin;
 
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.output.Json;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.ChangeShardsResponse;
 import io.capstan.v1.Migration;
@@ -52,7 +52,7 @@ final class ShardCancelCommand implements Callable<Integer> {
 
   private void print(Migration migration) {
     if (flags.json()) {
-      Json.print(terminal.out(), json -> ShardText.write(json, migration));
+      JsonWriter.print(terminal.out(), json -> ShardText.write(json, migration));
     }
     String verb = planOnly ? "would cancel: " : "canceling: ";
     printText(

@@ -1,20 +1,18 @@
 package io.capstan.client.shell.admin;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.client.routing.MovesLeft;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.ByteSizes;
-import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
 import io.capstan.ring.ShardUsages;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Migration;
 import io.capstan.v1.MigrationProgress;
 import io.capstan.v1.Shard;
 import io.capstan.v1.ShardStatus;
 import io.capstan.v1.ShardUsage;
-import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -62,7 +60,7 @@ final class ShardListCommand implements Callable<Integer> {
                         Optional.ofNullable(usages.get(shard.getId()))))
             .toList();
     if (flags.json()) {
-      lines.forEach(line -> Json.print(terminal.out(), json -> write(json, line, nodes)));
+      lines.forEach(line -> JsonWriter.print(terminal.out(), json -> write(json, line, nodes)));
     } else {
       printTable(lines);
       printMigrations(nodes);
@@ -103,31 +101,28 @@ final class ShardListCommand implements Callable<Integer> {
     terminal.out().println(left.none() ? "no migrations in progress" : left.toString());
   }
 
-  private static void write(JsonGenerator json, Line line, NodeAnswers<GetNodeStatusResponse> nodes)
-      throws IOException {
+  private static void write(JsonWriter json, Line line, NodeAnswers<GetNodeStatusResponse> nodes) {
     int id = line.shard().getId();
     ShardText.write(json, line.shard());
-    json.writeStringField("leader", line.leader());
-    json.writeBooleanField("initial", nodes.view().layout().isInitial(id));
+    json.field("leader", line.leader()).field("initial", nodes.view().layout().isInitial(id));
     if (line.usage().isPresent()) {
-      json.writeNumberField("live_bytes", line.usage().get().getLiveBytes());
-      json.writeNumberField("pinned_bytes", line.usage().get().getPinnedBytes());
-      json.writeNumberField("requests_per_second", Math.round(line.usage().get().getRequestRate()));
+      json.field("live_bytes", line.usage().get().getLiveBytes())
+          .field("pinned_bytes", line.usage().get().getPinnedBytes())
+          .field("requests_per_second", Math.round(line.usage().get().getRequestRate()));
     }
     List<Migration> outgoing =
         nodes.view().toProto().getMigrationsList().stream()
             .filter(each -> each.getSource() == id)
             .toList();
-    ShardText.objects(json, "migrations", outgoing, (out, each) -> write(out, each, nodes));
+    json.objects("migrations", outgoing, (out, each) -> write(out, each, nodes));
   }
 
   private static void write(
-      JsonGenerator json, Migration migration, NodeAnswers<GetNodeStatusResponse> nodes)
-      throws IOException {
+      JsonWriter json, Migration migration, NodeAnswers<GetNodeStatusResponse> nodes) {
     MigrationProgress progress = ShardText.progress(migration, nodes);
     ShardText.write(json, migration);
-    json.writeStringField("state", ShardText.state(migration, nodes.view()));
-    json.writeNumberField("copied_bytes", progress.getCopiedBytes());
-    json.writeStringField("failure", progress.getFailure());
+    json.field("state", ShardText.state(migration, nodes.view()))
+        .field("copied_bytes", progress.getCopiedBytes())
+        .field("failure", progress.getFailure());
   }
 }

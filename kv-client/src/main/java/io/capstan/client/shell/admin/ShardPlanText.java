@@ -1,11 +1,10 @@
 package io.capstan.client.shell.admin;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.output.ByteSizes;
-import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
 import io.capstan.ring.SliceRanges;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.ChangeShardsResponse;
 import io.capstan.v1.Duty;
@@ -14,7 +13,6 @@ import io.capstan.v1.Migration;
 import io.capstan.v1.Node;
 import io.capstan.v1.ReplicaMove;
 import io.capstan.v1.Shard;
-import java.io.IOException;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,7 +38,7 @@ final class ShardPlanText {
 
   void print(PrintStream out, boolean json) {
     if (json) {
-      Json.print(out, this::write);
+      JsonWriter.print(out, this::write);
       return;
     }
     if (plan.getMigrationsCount() + plan.getMovesCount() == 0) {
@@ -137,18 +135,17 @@ final class ShardPlanText {
             : "To keep a keyspace whole, create it with --pinned.");
   }
 
-  private void write(JsonGenerator json) throws IOException {
-    ShardText.objects(json, "migrations", plan.getMigrationsList(), this::writeMigration);
-    ShardText.objects(
-        json, "moves", plan.getMovesList(), (out, move) -> MoveProgress.write(out, move, sizes));
-    ShardText.objects(json, "shards", plan.getShardsList(), ShardText::write);
-    json.writeNumberField("bytes", totalBytes());
-    ShardText.strings(json, "pin", pins);
-    ShardText.strings(json, "notes", notes());
+  private void write(JsonWriter json) {
+    json.objects("migrations", plan.getMigrationsList(), this::writeMigration)
+        .objects("moves", plan.getMovesList(), (out, move) -> MoveProgress.write(out, move, sizes))
+        .objects("shards", plan.getShardsList(), ShardText::write)
+        .field("bytes", totalBytes())
+        .array("pin", pins)
+        .array("notes", notes());
   }
 
-  private void writeMigration(JsonGenerator json, Migration migration) throws IOException {
+  private void writeMigration(JsonWriter json, Migration migration) {
     ShardText.write(json, migration);
-    json.writeNumberField("bytes", bytes(migration));
+    json.field("bytes", bytes(migration));
   }
 }

@@ -3,8 +3,8 @@ package io.capstan.client.shell.admin;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.output.Json;
 import io.capstan.protocol.Feature;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.ShardPolicyState;
@@ -110,13 +110,12 @@ final class ShardPolicyCommand implements Callable<Integer> {
     String activation = isOn(policy) ? "on" : "off";
     String earlier = name(policy.getEarlierClients());
     if (flags.json()) {
-      Json.print(
+      JsonWriter.print(
           terminal.out(),
-          json -> {
-            json.writeStringField("policy", activation);
-            json.writeStringField("earlier_clients", earlier);
-            json.writeStringField("status", status);
-          });
+          json ->
+              json.field("policy", activation)
+                  .field("earlier_clients", earlier)
+                  .field("status", status));
     } else {
       terminal.out().println("policy:           " + activation);
       terminal.out().println("earlier clients:  " + earlier);

@@ -1,17 +1,16 @@
 package io.capstan.client.shell.admin;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.output.ByteSizes;
 import io.capstan.client.shell.output.Bytes;
 import io.capstan.ring.SliceRanges;
 import io.capstan.ring.Token;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Migration;
 import io.capstan.v1.MigrationProgress;
 import io.capstan.v1.Shard;
 import io.capstan.v1.ShardStatus;
-import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
@@ -81,39 +80,17 @@ final class ShardText {
                 : "; the last attempt failed: " + Bytes.visible(progress.getFailure()));
   }
 
-  static void write(JsonGenerator json, Migration migration) throws IOException {
-    json.writeNumberField("source", migration.getSource());
-    json.writeNumberField("target", migration.getTarget());
-    json.writeNumberField("first_slice", migration.getSlices().getFirst());
-    json.writeNumberField("slices", migration.getSlices().getCount());
+  static void write(JsonWriter json, Migration migration) {
+    json.field("source", migration.getSource())
+        .field("target", migration.getTarget())
+        .field("first_slice", migration.getSlices().getFirst())
+        .field("slices", migration.getSlices().getCount());
   }
 
-  static void write(JsonGenerator json, Shard shard) throws IOException {
-    json.writeNumberField("shard", shard.getId());
-    json.writeNumberField("first_slice", shard.getFirstSlice());
-    json.writeNumberField("slices", shard.getSlices());
-    strings(json, "replicas", shard.getReplicasList());
-  }
-
-  static void strings(JsonGenerator json, String name, List<String> values) throws IOException {
-    json.writeFieldName(name);
-    json.writeArray(values.toArray(String[]::new), 0, values.size());
-  }
-
-  /** A writer of the fields of one array element. */
-  @FunctionalInterface
-  interface Element<T> {
-    void write(JsonGenerator json, T element) throws IOException;
-  }
-
-  static <T> void objects(JsonGenerator json, String name, List<T> elements, Element<T> fields)
-      throws IOException {
-    json.writeArrayFieldStart(name);
-    for (T element : elements) {
-      json.writeStartObject();
-      fields.write(json, element);
-      json.writeEndObject();
-    }
-    json.writeEndArray();
+  static void write(JsonWriter json, Shard shard) {
+    json.field("shard", shard.getId())
+        .field("first_slice", shard.getFirstSlice())
+        .field("slices", shard.getSlices())
+        .array("replicas", shard.getReplicasList());
   }
 }

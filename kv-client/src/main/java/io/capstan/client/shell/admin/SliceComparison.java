@@ -1,12 +1,11 @@
 package io.capstan.client.shell.admin;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.protobuf.ByteString;
 import io.capstan.client.NodeDigest;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.Target;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.SliceDigest;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -80,26 +79,10 @@ record SliceComparison(
     return lines;
   }
 
-  /** Writes the {@code slices} field into the caller's open JSON object. */
-  void writeTo(JsonGenerator json) throws IOException {
-    json.writeObjectFieldStart("slices");
-    json.writeNumberField("compared", compared);
-    writeArray(json, "different", different);
-    writeArray(json, "not_compared", missing);
-    json.writeObjectFieldStart("rows");
-    for (Map.Entry<String, Long> node : rows.entrySet()) {
-      json.writeNumberField(node.getKey(), node.getValue());
-    }
-    json.writeEndObject();
-    json.writeEndObject();
-  }
-
-  private static void writeArray(JsonGenerator json, String name, Set<Integer> slices)
-      throws IOException {
-    json.writeArrayFieldStart(name);
-    for (int slice : slices) {
-      json.writeNumber(slice);
-    }
-    json.writeEndArray();
+  void writeTo(JsonWriter json) {
+    json.field("compared", compared)
+        .array("different", different)
+        .array("not_compared", missing)
+        .map("rows", rows);
   }
 }

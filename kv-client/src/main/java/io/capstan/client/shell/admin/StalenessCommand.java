@@ -3,8 +3,8 @@ package io.capstan.client.shell.admin;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Mode;
 import io.capstan.v1.ReadStaleness;
@@ -131,17 +131,19 @@ public final class StalenessCommand implements Callable<Integer> {
   }
 
   private void printJson(ReadStaleness each) {
-    Json.print(
+    JsonWriter.print(
         terminal.out(),
         json -> {
-          json.writeStringField("keyspace", each.getKeyspace());
-          json.writeNumberField("compared", each.getReads());
-          json.writeNumberField("latest", each.getLatest());
-          json.writeObjectFieldStart("within_millis");
-          for (StaleWithin within : each.getWithinList()) {
-            json.writeNumberField(Long.toString(within.getMillis()), within.getReads());
-          }
-          json.writeEndObject();
+          json.field("keyspace", each.getKeyspace())
+              .field("compared", each.getReads())
+              .field("latest", each.getLatest())
+              .object(
+                  "within_millis",
+                  object -> {
+                    for (StaleWithin within : each.getWithinList()) {
+                      object.field(Long.toString(within.getMillis()), within.getReads());
+                    }
+                  });
         });
   }
 }

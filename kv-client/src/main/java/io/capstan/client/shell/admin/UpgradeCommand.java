@@ -4,8 +4,8 @@ import io.capstan.client.CapstanClient;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Node;
 import java.util.LinkedHashSet;
@@ -111,13 +111,11 @@ final class UpgradeCommand implements Callable<Integer> {
   }
 
   private void print(GetNodeStatusResponse status, boolean runsEarlierRelease) {
-    Json.print(
+    JsonWriter.print(
         terminal.out(),
-        json -> {
-          json.writeStringField("node", status.getNodeId());
-          json.writeBooleanField("runs_earlier_release", runsEarlierRelease);
-          json.writeBooleanField(
-              "can_go_back", !runsEarlierRelease && !status.getUpgradeFinished());
-        });
+        json ->
+            json.field("node", status.getNodeId())
+                .field("runs_earlier_release", runsEarlierRelease)
+                .field("can_go_back", !runsEarlierRelease && !status.getUpgradeFinished()));
   }
 }

@@ -1,19 +1,17 @@
 package io.capstan.client.shell.admin;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.CommandGroup;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.data.TtlFlag;
-import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.Grant;
 import io.capstan.v1.Role;
 import io.capstan.v1.SetUserRequest;
 import io.capstan.v1.SetUserResponse;
 import io.capstan.v1.User;
-import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -195,11 +193,10 @@ public final class UserCommand extends CommandGroup {
       SetUserResponse response =
           flags.ask(terminal, client -> client.admin().rotateToken(name, expires, overlap));
       if (flags.json()) {
-        Json.print(
+        JsonWriter.print(
             terminal.out(),
             json -> {
-              json.writeStringField("user", name);
-              json.writeStringField("token", response.getToken());
+              json.field("user", name).field("token", response.getToken());
               writeOverlap(json, response.getUser());
             });
       } else {
@@ -225,7 +222,7 @@ public final class UserCommand extends CommandGroup {
     public Integer call() {
       flags.ask(terminal, client -> client.admin().removeUser(name));
       if (flags.json()) {
-        Json.print(terminal.out(), json -> json.writeStringField("removed", name));
+        JsonWriter.print(terminal.out(), json -> json.field("removed", name));
       } else {
         terminal.out().println("removed " + name);
       }
@@ -274,29 +271,27 @@ public final class UserCommand extends CommandGroup {
         + (previous == 0 ? "" : ", previous until " + Instant.ofEpochMilli(previous));
   }
 
-  private static void writeOverlap(JsonGenerator json, User user) throws IOException {
+  private static void writeOverlap(JsonWriter json, User user) {
     if (user.getPreviousTokenExpiresMillis() != 0) {
-      json.writeNumberField("previous_token_expires_millis", user.getPreviousTokenExpiresMillis());
+      json.field("previous_token_expires_millis", user.getPreviousTokenExpiresMillis());
     }
   }
 
   private static void printJson(Terminal terminal, User user) {
-    Json.print(
+    JsonWriter.print(
         terminal.out(),
         json -> {
-          json.writeStringField("user", user.getName());
-          json.writeArrayFieldStart("grants");
-          for (Grant grant : user.getGrantsList()) {
-
-            json.writeStartObject();
-            json.writeStringField("role", name(grant.getRole()));
-            json.writeStringField(
-                "keyspace", grant.getKeyspace().isEmpty() ? ALL : grant.getKeyspace());
-            json.writeEndObject();
-          }
-          json.writeEndArray();
-          json.writeBooleanField("has_token", user.getHasToken());
-          json.writeNumberField("token_expires_millis", user.getTokenExpiresMillis());
+          json.field("user", user.getName())
+              .objects(
+                  "grants",
+                  user.getGrantsList(),
+                  (item, grant) ->
+                      item.field("role", name(grant.getRole()))
+                          .field(
+                              "keyspace",
+                              grant.getKeyspace().isEmpty() ? ALL : grant.getKeyspace()))
+              .field("has_token", user.getHasToken())
+              .field("token_expires_millis", user.getTokenExpiresMillis());
           writeOverlap(json, user);
         });
   }

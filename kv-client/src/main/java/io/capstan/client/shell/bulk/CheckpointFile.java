@@ -3,10 +3,10 @@ package io.capstan.client.shell.bulk;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.bulk.Checkpoint.Target;
-import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.JsonBinding;
 import io.capstan.client.shell.output.JsonBinding.Range;
 import io.capstan.session.ClusterIncarnation;
+import io.capstan.util.JsonWriter;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -87,25 +87,24 @@ record CheckpointFile(Path path) {
 
   /** Does not use {@link JsonBinding}, so that only a resumed load pays for initializing it. */
   private static String text(Checkpoint checkpoint) {
-    return Json.text(
-            json -> {
-              json.writeStringField("format", FORMAT);
-              json.writeStringField("cluster", checkpoint.target().cluster());
-              json.writeStringField(
-                  "cluster_incarnation",
-                  HexFormat.of().toHexDigits(checkpoint.target().clusterIncarnation()));
-              json.writeStringField("keyspace", checkpoint.target().keyspace());
-              json.writeNumberField("incarnation", checkpoint.target().incarnation());
-              json.writeStringField("options", checkpoint.target().options());
-              json.writeNumberField("file_bytes", checkpoint.file().bytes());
-              json.writeStringField("head_sha256", checkpoint.file().head());
-              json.writeStringField("tail_sha256", checkpoint.file().tail());
-              json.writeNumberField("offset", checkpoint.progress().acknowledged().offset());
-              json.writeNumberField("line", checkpoint.progress().acknowledged().line());
-              json.writeNumberField("loaded", checkpoint.progress().loaded());
-              json.writeNumberField("superseded", checkpoint.progress().superseded());
-              json.writeNumberField("rejected", checkpoint.progress().rejected());
-            })
+    return JsonWriter.text(
+            json ->
+                json.field("format", FORMAT)
+                    .field("cluster", checkpoint.target().cluster())
+                    .field(
+                        "cluster_incarnation",
+                        HexFormat.of().toHexDigits(checkpoint.target().clusterIncarnation()))
+                    .field("keyspace", checkpoint.target().keyspace())
+                    .field("incarnation", checkpoint.target().incarnation())
+                    .field("options", checkpoint.target().options())
+                    .field("file_bytes", checkpoint.file().bytes())
+                    .field("head_sha256", checkpoint.file().head())
+                    .field("tail_sha256", checkpoint.file().tail())
+                    .field("offset", checkpoint.progress().acknowledged().offset())
+                    .field("line", checkpoint.progress().acknowledged().line())
+                    .field("loaded", checkpoint.progress().loaded())
+                    .field("superseded", checkpoint.progress().superseded())
+                    .field("rejected", checkpoint.progress().rejected()))
         + "\n";
   }
 

@@ -8,8 +8,8 @@ import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.bulk.Checkpoint.Target;
 import io.capstan.client.shell.bulk.Loader.End;
 import io.capstan.client.shell.bulk.ProgressMeter.Amount;
-import io.capstan.client.shell.output.Json;
 import io.capstan.runtime.Ticker;
+import io.capstan.util.JsonWriter;
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
@@ -145,18 +145,17 @@ record LoadJob(
 
   private Exit report(End end, LoadProgress begin, LoadProgress done, ProgressMeter meter) {
     if (choices.json()) {
-      Json.print(
+      JsonWriter.print(
           terminal.out(),
-          fields -> {
-            fields.writeBooleanField("complete", end == End.COMPLETE);
-            fields.writeNumberField("loaded", done.loaded());
-            fields.writeNumberField("superseded", done.superseded());
-            fields.writeNumberField("rejected", done.rejected());
-            fields.writeNumberField("loaded_by_earlier_runs", begin.loaded());
-            fields.writeNumberField("seconds", Math.round(meter.seconds() * 1000) / 1000.0);
-            fields.writeNumberField(
-                "rows_per_second", Math.round(meter.rowsPerSecond(amount(done))));
-          });
+          fields ->
+              fields
+                  .field("complete", end == End.COMPLETE)
+                  .field("loaded", done.loaded())
+                  .field("superseded", done.superseded())
+                  .field("rejected", done.rejected())
+                  .field("loaded_by_earlier_runs", begin.loaded())
+                  .field("seconds", Math.round(meter.seconds() * 1000) / 1000.0)
+                  .field("rows_per_second", Math.round(meter.rowsPerSecond(amount(done)))));
     } else {
       terminal.out().println(summary(begin, done, meter));
     }

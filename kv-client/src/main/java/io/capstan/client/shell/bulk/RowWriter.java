@@ -2,7 +2,7 @@ package io.capstan.client.shell.bulk;
 
 import io.capstan.client.Row;
 import io.capstan.client.shell.output.Bytes;
-import io.capstan.client.shell.output.Json;
+import io.capstan.util.JsonWriter;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -35,15 +35,14 @@ interface RowWriter {
     @Override
     public void write(Row row, OutputStream out) throws IOException {
       String object =
-          Json.text(
+          JsonWriter.text(
               json -> {
-                Json.bytesField(json, KEY, row.key());
-                Json.bytesField(json, VALUE, row.value());
+                json.bytes(KEY, row.key()).bytes(VALUE, row.value());
                 if (row.expiresAt().isPresent()) {
-                  json.writeStringField(JsonRows.EXPIRY, row.expiresAt().get().toString());
+                  json.field(JsonRows.EXPIRY, row.expiresAt().get().toString());
                 }
                 if (versions) {
-                  json.writeStringField(VERSION, Bytes.hex(row.version()));
+                  json.field(VERSION, Bytes.hex(row.version()));
                 }
               });
       out.write(object.getBytes(StandardCharsets.UTF_8));

@@ -1,13 +1,11 @@
 package io.capstan.client.shell.data;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.client.Answer;
 import io.capstan.client.Receipt;
 import io.capstan.client.WriteResult;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Bytes;
-import io.capstan.client.shell.output.Json;
-import java.io.IOException;
+import io.capstan.util.JsonWriter;
 import java.util.List;
 import java.util.Optional;
 
@@ -17,13 +15,13 @@ import java.util.Optional;
  */
 record Answers(Terminal terminal, boolean json) {
   /** Prints one result, using {@code fields} for JSON output and {@code text} otherwise. */
-  void print(List<Receipt> receipts, Json.Fields fields, Runnable text) {
+  void print(List<Receipt> receipts, JsonWriter.Fields fields, Runnable text) {
     if (json) {
-      Json.print(
+      JsonWriter.print(
           terminal.out(),
-          generator -> {
-            fields.writeTo(generator);
-            writeReceipts(generator, receipts);
+          out -> {
+            fields.writeTo(out);
+            writeReceipts(out, receipts);
           });
       return;
     }
@@ -51,13 +49,7 @@ record Answers(Terminal terminal, boolean json) {
 
   /** Reports a write that a transaction buffers until its commit. */
   void queued(byte[] key) {
-    print(
-        List.of(),
-        json -> {
-          Json.bytesField(json, "key", key);
-          json.writeBooleanField("queued", true);
-        },
-        () -> line("queued"));
+    print(List.of(), json -> json.bytes("key", key).field("queued", true), () -> line("queued"));
   }
 
   /** Prints the previous value returned by a get-and-set or get-and-delete. */
@@ -66,28 +58,21 @@ record Answers(Terminal terminal, boolean json) {
     print(
         answer.receipts(),
         json -> {
-          Json.bytesField(json, "key", bytes);
-          json.writeBooleanField("found", value.isPresent());
+          json.bytes("key", bytes).field("found", value.isPresent());
           if (value.isPresent()) {
-            Json.bytesField(json, "value", value.get());
+            json.bytes("value", value.get());
           }
-          json.writeStringField("version", Bytes.hex(answer.value().version()));
+          json.field("version", Bytes.hex(answer.value().version()));
         },
         () ->
             value.ifPresentOrElse(
                 this::value, () -> terminal.say("kv: there was no row '" + key + "'")));
   }
 
-  private static void writeReceipts(JsonGenerator json, List<Receipt> receipts) throws IOException {
+  private static void writeReceipts(JsonWriter json, List<Receipt> receipts) {
     if (receipts.isEmpty()) {
       return;
     }
-    json.writeArrayFieldStart("receipts");
-    for (Receipt receipt : receipts) {
-      json.writeStartObject();
-      ReceiptText.writeTo(json, receipt);
-      json.writeEndObject();
-    }
-    json.writeEndArray();
+    json.objects("receipts", receipts, ReceiptText::writeTo);
   }
 }

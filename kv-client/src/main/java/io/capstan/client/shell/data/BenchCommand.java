@@ -15,10 +15,10 @@ import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Amounts;
 import io.capstan.client.shell.output.FileErrors;
-import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.ProgressLine;
 import io.capstan.limits.Limits;
 import io.capstan.runtime.Ticker;
+import io.capstan.util.JsonWriter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -244,7 +244,7 @@ public final class BenchCommand implements Callable<Integer> {
 
   private void report(Keyspace rows, Measurement run) {
     if (request.json()) {
-      Json.print(terminal.out(), run::writeTo);
+      JsonWriter.print(terminal.out(), run::writeTo);
     } else {
       run.result().print(terminal.out());
     }

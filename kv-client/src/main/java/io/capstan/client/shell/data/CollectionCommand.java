@@ -5,7 +5,7 @@ import io.capstan.client.Receipt;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.output.Json;
+import io.capstan.util.JsonWriter;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
@@ -49,12 +49,12 @@ abstract class CollectionCommand implements Callable<Integer> {
   }
 
   /** Prints a result. In JSON, the key precedes {@code fields}. */
-  final void print(List<Receipt> receipts, Json.Fields fields, Runnable text) {
+  final void print(List<Receipt> receipts, JsonWriter.Fields fields, Runnable text) {
     answers()
         .print(
             receipts,
             json -> {
-              Json.bytesField(json, "key", form.bytes(key));
+              json.bytes("key", form.bytes(key));
               fields.writeTo(json);
             },
             text);
@@ -68,10 +68,7 @@ abstract class CollectionCommand implements Callable<Integer> {
   final int removed(String kind, byte[] name, boolean existed) {
     print(
         List.of(),
-        json -> {
-          Json.bytesField(json, kind, name);
-          json.writeBooleanField("existed", existed);
-        },
+        json -> json.bytes(kind, name).field("existed", existed),
         () -> answers().line(existed ? "removed" : "there was no such " + kind));
     return exitCode(existed);
   }

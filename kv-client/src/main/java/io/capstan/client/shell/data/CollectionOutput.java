@@ -1,15 +1,12 @@
 package io.capstan.client.shell.data;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.protobuf.ByteString;
 import io.capstan.client.Row;
 import io.capstan.client.Value;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.output.Json;
-import java.io.IOException;
+import io.capstan.util.JsonWriter;
 import java.time.Instant;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 
 /** The text and JSON formats of CRDT sets and maps. */
@@ -33,33 +30,23 @@ final class CollectionOutput {
     printer.finish();
   }
 
-  static void writeElements(JsonGenerator json, Set<ByteString> elements) throws IOException {
-    json.writeArrayFieldStart("elements");
-    for (ByteString element : elements) {
-      json.writeStartObject();
-      Json.bytesField(json, "element", element.toByteArray());
-      json.writeEndObject();
-    }
-    json.writeEndArray();
+  static void writeElements(JsonWriter json, Set<ByteString> elements) {
+    json.objects("elements", elements, (item, element) -> item.bytes("element", element));
   }
 
-  static void writeFields(JsonGenerator json, Map<ByteString, Value> fields) throws IOException {
-    json.writeArrayFieldStart("fields");
-    for (Map.Entry<ByteString, Value> field : fields.entrySet()) {
-      json.writeStartObject();
-      Json.bytesField(json, "field", field.getKey().toByteArray());
-      writeValue(json, field.getValue());
-      json.writeEndObject();
-    }
-    json.writeEndArray();
+  static void writeFields(JsonWriter json, Map<ByteString, Value> fields) {
+    json.objects(
+        "fields",
+        fields.entrySet(),
+        (item, field) -> {
+          item.bytes("field", field.getKey());
+          writeValue(item, field.getValue());
+        });
   }
 
   /** Writes a field's value and, if it has a TTL, its expiration time. */
-  static void writeValue(JsonGenerator json, Value value) throws IOException {
-    Json.bytesField(json, "value", value.bytes());
-    Optional<Instant> expiry = value.expiresAt();
-    if (expiry.isPresent()) {
-      json.writeStringField("expires_at", expiry.get().toString());
-    }
+  static void writeValue(JsonWriter json, Value value) {
+    json.bytes("value", value.bytes())
+        .optional("expires_at", value.expiresAt().map(Instant::toString).orElse(null));
   }
 }

@@ -9,7 +9,6 @@ import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.WritingCommand;
 import io.capstan.client.shell.output.Bytes;
-import io.capstan.client.shell.output.Json;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HexFormat;
@@ -134,10 +133,9 @@ public final class CompareAndSetCommand implements Callable<Integer>, WritingCom
     answers.print(
         answer.receipts(),
         json -> {
-          Json.bytesField(json, "key", bytes);
-          json.writeBooleanField("applied", outcome.applied());
+          json.bytes("key", bytes).field("applied", outcome.applied());
           if (version.isPresent()) {
-            json.writeStringField("version", version.get());
+            json.field("version", version.get());
           }
         },
         () -> answers.line(describe(outcome.applied(), version)));

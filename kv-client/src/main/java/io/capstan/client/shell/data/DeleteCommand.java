@@ -10,7 +10,6 @@ import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.WritingCommand;
 import io.capstan.client.shell.output.Bytes;
-import io.capstan.client.shell.output.Json;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -129,13 +128,12 @@ public final class DeleteCommand implements Callable<Integer>, TransactionStep, 
     answers.print(
         answer.receipts(),
         json -> {
-          Json.bytesField(json, "key", bytes);
-          json.writeBooleanField("existed", existed);
+          json.bytes("key", bytes).field("existed", existed);
           if (version.length > 0) {
-            json.writeStringField("version", Bytes.hex(version));
+            json.field("version", Bytes.hex(version));
           }
           if (superseded) {
-            json.writeBooleanField("superseded", true);
+            json.field("superseded", true);
           }
         },
         () -> answers.line(superseded ? SUPERSEDED : existed ? "deleted" : "there was no row"));

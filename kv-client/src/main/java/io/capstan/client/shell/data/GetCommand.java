@@ -1,6 +1,5 @@
 package io.capstan.client.shell.data;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.client.Answer;
 import io.capstan.client.Keyspace;
 import io.capstan.client.Receipt;
@@ -9,8 +8,7 @@ import io.capstan.client.Value;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Bytes;
-import io.capstan.client.shell.output.Json;
-import java.io.IOException;
+import io.capstan.util.JsonWriter;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -73,25 +71,21 @@ public final class GetCommand implements Callable<Integer>, TransactionStep {
         json -> writeMetadata(json, value.orElseThrow()));
   }
 
-  private static void writeMetadata(JsonGenerator json, Value value) throws IOException {
-    json.writeStringField("version", Bytes.hex(value.version()));
-    Optional<Instant> expiry = value.expiresAt();
-    if (expiry.isPresent()) {
-      json.writeStringField("expires_at", expiry.get().toString());
-    }
+  private static void writeMetadata(JsonWriter json, Value value) {
+    json.field("version", Bytes.hex(value.version()))
+        .optional("expires_at", value.expiresAt().map(Instant::toString).orElse(null));
   }
 
   /** Prints the result. Calls {@code metadata} only if there is a value. */
   private int print(
-      byte[] bytes, Optional<byte[]> value, List<Receipt> receipts, Json.Fields metadata) {
+      byte[] bytes, Optional<byte[]> value, List<Receipt> receipts, JsonWriter.Fields metadata) {
     var answers = new Answers(terminal, request.json());
     answers.print(
         receipts,
         json -> {
-          Json.bytesField(json, "key", bytes);
-          json.writeBooleanField("found", value.isPresent());
+          json.bytes("key", bytes).field("found", value.isPresent());
           if (value.isPresent()) {
-            Json.bytesField(json, "value", value.get());
+            json.bytes("value", value.get());
             metadata.writeTo(json);
           }
         },

@@ -8,7 +8,6 @@ import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.WritingCommand;
 import io.capstan.client.shell.output.Bytes;
-import io.capstan.client.shell.output.Json;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import java.time.Duration;
@@ -135,11 +134,10 @@ public final class IncrementCommand implements Callable<Integer>, WritingCommand
     var answers = new Answers(terminal, request.json());
     answers.print(
         answer.receipts(),
-        json -> {
-          Json.bytesField(json, "key", bytes);
-          json.writeNumberField("value", answer.value().value());
-          json.writeStringField("version", Bytes.hex(answer.value().version()));
-        },
+        json ->
+            json.bytes("key", bytes)
+                .field("value", answer.value().value())
+                .field("version", Bytes.hex(answer.value().version())),
         () -> answers.line(Long.toString(answer.value().value())));
     return Exit.OK.code();
   }

@@ -8,7 +8,6 @@ import io.capstan.client.shell.CommandGroup;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.WritingCommand;
-import io.capstan.client.shell.output.Json;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -74,10 +73,7 @@ public final class MapCommand extends CommandGroup {
       return run(
           rows -> {
             await(new AsyncMaps(rows).put(keyBytes, name, content, ttl.ttl()));
-            print(
-                List.of(),
-                json -> Json.bytesField(json, "field", name),
-                () -> answers().line("written"));
+            print(List.of(), json -> json.bytes("field", name), () -> answers().line("written"));
             return Exit.OK.code();
           });
     }
@@ -138,7 +134,7 @@ public final class MapCommand extends CommandGroup {
       print(
           answer.receipts(),
           json -> {
-            json.writeBooleanField("found", found);
+            json.field("found", found);
             CollectionOutput.writeFields(json, answer.value());
           },
           found
@@ -152,8 +148,7 @@ public final class MapCommand extends CommandGroup {
       print(
           answer.receipts(),
           json -> {
-            Json.bytesField(json, "field", name);
-            json.writeBooleanField("found", value.isPresent());
+            json.bytes("field", name).field("found", value.isPresent());
             if (value.isPresent()) {
               CollectionOutput.writeValue(json, value.get());
             }

@@ -54,7 +54,7 @@ public final class OutcomeCommand implements Callable<Integer> {
       answers.print(
           List.of(),
           fields -> {
-            fields.writeStringField("outcome", applied ? "applied" : "not_applied");
+            fields.field("outcome", applied ? "applied" : "not_applied");
             WriteResultText.writeTo(fields, done.result());
           },
           () -> answers.line(WriteResultText.describe(done.result())));
@@ -71,10 +71,7 @@ public final class OutcomeCommand implements Callable<Integer> {
   private static void print(Answers answers, String name, String text, String reason) {
     answers.print(
         List.of(),
-        fields -> {
-          fields.writeStringField("outcome", name);
-          fields.writeStringField("reason", reason);
-        },
+        fields -> fields.field("outcome", name).field("reason", reason),
         () -> answers.line(text + reason));
   }
 }

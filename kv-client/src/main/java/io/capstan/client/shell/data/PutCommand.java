@@ -9,7 +9,6 @@ import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.WritingCommand;
 import io.capstan.client.shell.output.Bytes;
-import io.capstan.client.shell.output.Json;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -115,13 +114,10 @@ public final class PutCommand implements Callable<Integer>, TransactionStep, Wri
     var answers = new Answers(terminal, request.json());
     answers.print(
         answer.receipts(),
-        json -> {
-          Json.bytesField(json, "key", bytes);
-          json.writeStringField("version", version);
-          if (superseded) {
-            json.writeBooleanField("superseded", true);
-          }
-        },
+        json ->
+            json.bytes("key", bytes)
+                .field("version", version)
+                .fieldIf(superseded, "superseded", true),
         () -> answers.line(superseded ? SUPERSEDED : "version " + version));
     return Exit.OK.code();
   }

@@ -75,10 +75,7 @@ record RangeDeleter(Terminal terminal, Keyspace rows, ScanRange range, boolean j
     String rest = complete ? "" : "; there may be more: run it again to go on";
     answers.print(
         receipts,
-        fields -> {
-          fields.writeNumberField("deleted", deleted);
-          fields.writeBooleanField("complete", complete);
-        },
+        fields -> fields.field("deleted", deleted).field("complete", complete),
         () -> answers.line("deleted " + deleted + (deleted == 1 ? " row" : " rows") + rest));
     terminal.out().flush();
   }

@@ -1,9 +1,8 @@
 package io.capstan.client.shell.data;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.client.Receipt;
 import io.capstan.client.shell.output.Bytes;
-import java.io.IOException;
+import io.capstan.util.JsonWriter;
 import java.util.List;
 import java.util.Locale;
 
@@ -78,38 +77,30 @@ public final class ReceiptText {
   }
 
   /** Writes the receipt's fields into the caller's open JSON object. */
-  public static void writeTo(JsonGenerator json, Receipt receipt) throws IOException {
+  public static void writeTo(JsonWriter json, Receipt receipt) {
     io.capstan.v1.Receipt served = receipt.served();
-    json.writeStringField("level_asked", level(served.getLevelAsked()));
-    json.writeStringField("level_given", level(served.getLevelGiven()));
-    json.writeStringField("served_by", served.getServedBy());
-    json.writeStringField("address", receipt.nodeAddress());
-    json.writeBooleanField("by_leader", served.getByLeader());
-    json.writeStringField("path", name(served.getPath().name(), "PATH_"));
-    json.writeArrayFieldStart("replicas");
-    for (String replica : served.getReplicasList()) {
-      json.writeString(replica);
-    }
-    json.writeEndArray();
+    json.field("level_asked", level(served.getLevelAsked()))
+        .field("level_given", level(served.getLevelGiven()))
+        .field("served_by", served.getServedBy())
+        .field("address", receipt.nodeAddress())
+        .field("by_leader", served.getByLeader())
+        .field("path", name(served.getPath().name(), "PATH_"))
+        .array("replicas", served.getReplicasList());
     if (isQuorum(served)) {
-      json.writeNumberField("replicas_needed", served.getReplicasNeeded());
-      json.writeArrayFieldStart("hinted");
-      for (String node : served.getHintedList()) {
-        json.writeString(node);
-      }
-      json.writeEndArray();
+      json.field("replicas_needed", served.getReplicasNeeded())
+          .array("hinted", served.getHintedList());
     }
-    json.writeNumberField("shard", served.getShard());
-    json.writeNumberField("epoch", served.getEpoch());
-    json.writeNumberField("log_index", served.getLogIndex());
-    json.writeNumberField("term", served.getTerm());
-    json.writeStringField("version", Bytes.hex(served.getVersion().toByteArray()));
+    json.field("shard", served.getShard())
+        .field("epoch", served.getEpoch())
+        .field("log_index", served.getLogIndex())
+        .field("term", served.getTerm())
+        .field("version", Bytes.hex(served.getVersion().toByteArray()));
     if (served.hasStalenessBoundMillis()) {
-      json.writeNumberField("staleness_bound_millis", served.getStalenessBoundMillis());
+      json.field("staleness_bound_millis", served.getStalenessBoundMillis());
     }
-    json.writeNumberField("waited_micros", served.getWaitedMicros());
-    json.writeNumberField("attempts", receipt.attempts());
-    json.writeNumberField("elapsed_micros", receipt.elapsed().toNanos() / 1000);
+    json.field("waited_micros", served.getWaitedMicros())
+        .field("attempts", receipt.attempts())
+        .field("elapsed_micros", receipt.elapsed().toNanos() / 1000);
   }
 
   private static String path(io.capstan.v1.Receipt.Path path) {

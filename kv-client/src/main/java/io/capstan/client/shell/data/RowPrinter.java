@@ -3,7 +3,7 @@ package io.capstan.client.shell.data;
 import io.capstan.client.Row;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Bytes;
-import io.capstan.client.shell.output.Json;
+import io.capstan.util.JsonWriter;
 
 /** A printer for rows that warns once if some do not fit line-based output. Not thread-safe. */
 final class RowPrinter {
@@ -50,16 +50,16 @@ final class RowPrinter {
   }
 
   private void printJson(Row row) {
-    Json.print(
+    JsonWriter.print(
         terminal.out(),
         fields -> {
           if (keys) {
-            Json.bytesField(fields, "key", row.key());
+            fields.bytes("key", row.key());
           }
           if (values) {
-            Json.bytesField(fields, "value", row.value());
+            fields.bytes("value", row.value());
           }
-          fields.writeStringField("version", Bytes.hex(row.version()));
+          fields.field("version", Bytes.hex(row.version()));
         });
   }
 }

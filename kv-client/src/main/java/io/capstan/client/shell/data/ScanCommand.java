@@ -9,8 +9,8 @@ import io.capstan.client.Scanner;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.output.Json;
 import io.capstan.limits.Limits;
+import io.capstan.util.JsonWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -168,7 +168,7 @@ public final class ScanCommand implements Callable<Integer> {
 
   private void printContinuation(ScanPosition next) {
     if (request.json()) {
-      Json.print(terminal.out(), json -> json.writeStringField("continue", next.toString()));
+      JsonWriter.print(terminal.out(), json -> json.field("continue", next.toString()));
     } else {
       terminal.say("more rows may follow: --continue " + next);
     }
@@ -176,8 +176,6 @@ public final class ScanCommand implements Callable<Integer> {
 
   private void printCount(Answers answers, long total, List<Receipt> receipts) {
     answers.print(
-        receipts,
-        json -> json.writeNumberField("count", total),
-        () -> answers.line(Long.toString(total)));
+        receipts, json -> json.field("count", total), () -> answers.line(Long.toString(total)));
   }
 }

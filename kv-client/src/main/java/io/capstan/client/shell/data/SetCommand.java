@@ -7,7 +7,6 @@ import io.capstan.client.shell.CommandGroup;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.WritingCommand;
-import io.capstan.client.shell.output.Json;
 import java.util.List;
 import java.util.Set;
 import picocli.CommandLine;
@@ -65,10 +64,7 @@ public final class SetCommand extends CommandGroup {
       return run(
           rows -> {
             await(new AsyncSets(rows).add(keyBytes, name));
-            print(
-                List.of(),
-                json -> Json.bytesField(json, "element", name),
-                () -> answers().line("added"));
+            print(List.of(), json -> json.bytes("element", name), () -> answers().line("added"));
             return Exit.OK.code();
           });
     }
@@ -110,10 +106,7 @@ public final class SetCommand extends CommandGroup {
             boolean found = await(new AsyncSets(rows).contains(keyBytes, name));
             print(
                 List.of(),
-                json -> {
-                  Json.bytesField(json, "element", name);
-                  json.writeBooleanField("found", found);
-                },
+                json -> json.bytes("element", name).field("found", found),
                 () -> answers().line(Boolean.toString(found)));
             return exitCode(found);
           });
@@ -141,7 +134,7 @@ public final class SetCommand extends CommandGroup {
       print(
           answer.receipts(),
           json -> {
-            json.writeBooleanField("found", found);
+            json.field("found", found);
             CollectionOutput.writeElements(json, answer.value());
           },
           found

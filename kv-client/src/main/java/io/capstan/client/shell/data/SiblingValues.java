@@ -18,7 +18,6 @@ import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Bytes;
-import io.capstan.client.shell.output.Json;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.ring.PartKey;
@@ -65,20 +64,19 @@ record SiblingValues(Terminal terminal, boolean json, Keyspace rows) {
     answers.print(
         found.receipts(),
         fields -> {
-          Json.bytesField(fields, "key", bytes);
-          fields.writeBooleanField("found", !found.values().isEmpty());
-          fields.writeArrayFieldStart("siblings");
-          for (Value value : found.values()) {
-            fields.writeStartObject();
-            Json.bytesField(fields, "value", value.bytes());
-            fields.writeStringField("version", Bytes.hex(value.version()));
-            if (value.expiresAt().isPresent()) {
-              fields.writeStringField("expires_at", value.expiresAt().get().toString());
-            }
-            fields.writeEndObject();
-          }
-          fields.writeEndArray();
-          fields.writeStringField("seen", text(found.seen()));
+          fields
+              .bytes("key", bytes)
+              .field("found", !found.values().isEmpty())
+              .objects(
+                  "siblings",
+                  found.values(),
+                  (item, value) -> {
+                    item.bytes("value", value.bytes()).field("version", Bytes.hex(value.version()));
+                    if (value.expiresAt().isPresent()) {
+                      item.field("expires_at", value.expiresAt().get().toString());
+                    }
+                  });
+          fields.field("seen", text(found.seen()));
         },
         () -> print(key, found, answers));
     return (found.values().isEmpty() ? Exit.NOT_FOUND : Exit.OK).code();
@@ -103,11 +101,10 @@ record SiblingValues(Terminal terminal, boolean json, Keyspace rows) {
     answers.print(
         List.of(),
         fields -> {
-          Json.bytesField(fields, "key", key);
-          fields.writeBooleanField("found", true);
+          fields.bytes("key", key).field("found", true);
           CollectionOutput.writeElements(fields, found.set());
           CollectionOutput.writeFields(fields, found.map());
-          fields.writeNumberField("counter", found.counter());
+          fields.field("counter", found.counter());
         },
         () -> {
           CollectionOutput.printElements(terminal, found.set());
@@ -156,10 +153,7 @@ record SiblingValues(Terminal terminal, boolean json, Keyspace rows) {
     var answers = new Answers(terminal, json);
     answers.print(
         written.receipts(),
-        fields -> {
-          Json.bytesField(fields, "key", key);
-          fields.writeStringField("version", version);
-        },
+        fields -> fields.bytes("key", key).field("version", version),
         () -> answers.line("version " + version));
     return Exit.OK.code();
   }
@@ -216,10 +210,7 @@ record SiblingValues(Terminal terminal, boolean json, Keyspace rows) {
     var answers = new Answers(terminal, json);
     answers.print(
         List.of(),
-        fields -> {
-          Json.bytesField(fields, "key", key);
-          fields.writeBooleanField("existed", existed);
-        },
+        fields -> fields.bytes("key", key).field("existed", existed),
         () -> answers.line(existed ? "deleted" : "there was no row"));
     return (existed ? Exit.OK : Exit.NOT_FOUND).code();
   }
@@ -236,10 +227,7 @@ record SiblingValues(Terminal terminal, boolean json, Keyspace rows) {
     var answers = new Answers(terminal, json);
     answers.print(
         sum.receipts(),
-        fields -> {
-          Json.bytesField(fields, "key", key);
-          fields.writeNumberField("value", sum.value());
-        },
+        fields -> fields.bytes("key", key).field("value", sum.value()),
         () -> answers.line(Long.toString(sum.value())));
     return Exit.OK.code();
   }

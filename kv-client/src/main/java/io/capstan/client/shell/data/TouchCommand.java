@@ -7,7 +7,6 @@ import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.WritingCommand;
 import io.capstan.client.shell.output.Bytes;
-import io.capstan.client.shell.output.Json;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.ArgGroup;
@@ -62,13 +61,8 @@ public final class TouchCommand implements Callable<Integer>, WritingCommand {
     var answers = new Answers(terminal, request.json());
     answers.print(
         answer.receipts(),
-        json -> {
-          Json.bytesField(json, "key", bytes);
-          json.writeBooleanField("existed", existed);
-          if (existed) {
-            json.writeStringField("version", version);
-          }
-        },
+        json ->
+            json.bytes("key", bytes).field("existed", existed).fieldIf(existed, "version", version),
         () -> answers.line(existed ? "version " + version : "there is no row"));
     return (existed ? Exit.OK : Exit.NOT_FOUND).code();
   }

@@ -7,9 +7,9 @@ import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Bytes;
-import io.capstan.client.shell.output.Json;
 import io.capstan.error.CapstanException;
 import io.capstan.ring.KeyRanges;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.Change;
 import io.capstan.v1.KeyRange;
 import java.util.HexFormat;
@@ -124,19 +124,17 @@ public final class WatchCommand implements Callable<Integer> {
                       change.hasAfter() ? "\t" + Bytes.visible(value) : ""));
       return;
     }
-    Json.print(
+    JsonWriter.print(
         terminal.out(),
         json -> {
           if (version.isEmpty()) {
-            json.writeNumberField("shard", shard);
-            json.writeNumberField("revision", change.getRevision());
+            json.field("shard", shard).field("revision", change.getRevision());
           } else {
-            json.writeStringField("version", version);
+            json.field("version", version);
           }
-          json.writeStringField("change", kind);
-          Json.bytesField(json, "key", changed);
+          json.field("change", kind).bytes("key", changed);
           if (change.hasAfter()) {
-            Json.bytesField(json, "value", value);
+            json.bytes("value", value);
           }
         });
   }

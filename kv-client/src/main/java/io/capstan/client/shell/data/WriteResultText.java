@@ -1,11 +1,10 @@
 package io.capstan.client.shell.data;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.client.BatchOutcome;
 import io.capstan.client.CasOutcome;
 import io.capstan.client.WriteResult;
 import io.capstan.client.shell.output.Bytes;
-import java.io.IOException;
+import io.capstan.util.JsonWriter;
 
 /** Text and JSON formatting of write results. */
 final class WriteResultText {
@@ -68,59 +67,50 @@ final class WriteResultText {
         : "not applied, and never will be: a row of the batch was not as expected";
   }
 
-  static void writeTo(JsonGenerator json, WriteResult result) throws IOException {
+  static void writeTo(JsonWriter json, WriteResult result) {
     if (result instanceof WriteResult.Put put) {
-      json.writeStringField("write", "put");
-      json.writeStringField("version", Bytes.hex(put.version()));
+      json.field("write", "put").field("version", Bytes.hex(put.version()));
     } else if (result instanceof WriteResult.Delete delete) {
-      json.writeStringField("write", "delete");
-      json.writeBooleanField("existed", delete.existed());
-      json.writeStringField("version", Bytes.hex(delete.version()));
+      json.field("write", "delete")
+          .field("existed", delete.existed())
+          .field("version", Bytes.hex(delete.version()));
     } else if (result instanceof WriteResult.Increment increment) {
-      json.writeStringField("write", "increment");
-      json.writeNumberField("value", increment.value());
-      json.writeStringField("version", Bytes.hex(increment.version()));
+      json.field("write", "increment")
+          .field("value", increment.value())
+          .field("version", Bytes.hex(increment.version()));
     } else if (result instanceof WriteResult.Touch touch) {
-      json.writeStringField("write", "touch");
-      json.writeBooleanField("existed", touch.existed());
-      json.writeStringField("version", Bytes.hex(touch.version()));
+      json.field("write", "touch")
+          .field("existed", touch.existed())
+          .field("version", Bytes.hex(touch.version()));
     } else if (result instanceof WriteResult.GetAndSet swap) {
-      json.writeStringField("write", "get_and_set");
-      json.writeBooleanField("existed", swap.oldValue().isPresent());
-      json.writeStringField("version", Bytes.hex(swap.version()));
+      json.field("write", "get_and_set")
+          .field("existed", swap.oldValue().isPresent())
+          .field("version", Bytes.hex(swap.version()));
     } else if (result instanceof WriteResult.DeleteRange range) {
-      json.writeStringField("write", "delete_range");
-      json.writeNumberField("deleted", range.deleted());
+      json.field("write", "delete_range").field("deleted", range.deleted());
     } else if (result instanceof WriteResult.CompareAndSet cas) {
-      json.writeStringField("write", "compare_and_set");
+      json.field("write", "compare_and_set");
       writeTo(json, cas.outcome());
     } else if (result instanceof WriteResult.History history) {
-      json.writeStringField("write", "history");
-      json.writeNumberField("revision", history.result().getRevision());
+      json.field("write", "history").field("revision", history.result().getRevision());
     } else if (result instanceof WriteResult.Commit) {
-      json.writeStringField("write", "transaction");
+      json.field("write", "transaction");
     } else if (result instanceof WriteResult.Batch batch) {
-      json.writeStringField("write", "batch");
+      json.field("write", "batch");
       if (batch.outcome().applied()) {
         writeTo(json, batch.outcome());
       }
     }
   }
 
-  private static void writeTo(JsonGenerator json, BatchOutcome outcome) throws IOException {
-    json.writeArrayFieldStart("results");
-    for (WriteResult part : outcome.results()) {
-      json.writeStartObject();
-      writeTo(json, part);
-      json.writeEndObject();
-    }
-    json.writeEndArray();
+  private static void writeTo(JsonWriter json, BatchOutcome outcome) {
+    json.objects("results", outcome.results(), (item, part) -> writeTo(item, part));
   }
 
-  private static void writeTo(JsonGenerator json, CasOutcome outcome) throws IOException {
-    json.writeBooleanField("applied", outcome.applied());
+  private static void writeTo(JsonWriter json, CasOutcome outcome) {
+    json.field("applied", outcome.applied());
     if (outcome.version().isPresent()) {
-      json.writeStringField("version", Bytes.hex(outcome.version().get()));
+      json.field("version", Bytes.hex(outcome.version().get()));
     }
   }
 }

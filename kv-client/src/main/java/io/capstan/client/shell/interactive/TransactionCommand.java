@@ -2,7 +2,7 @@ package io.capstan.client.shell.interactive;
 
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.output.Json;
+import io.capstan.util.JsonWriter;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -26,9 +26,8 @@ abstract class TransactionCommand implements Callable<Integer> {
   public Integer call() {
     action.run();
     if (json) {
-      Json.print(
-          terminal.out(),
-          fields -> fields.writeStringField("transaction", result.replace(' ', '_')));
+      JsonWriter.print(
+          terminal.out(), fields -> fields.field("transaction", result.replace(' ', '_')));
     } else {
       terminal.out().println(result);
     }

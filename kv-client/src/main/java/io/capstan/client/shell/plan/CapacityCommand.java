@@ -1,13 +1,11 @@
 package io.capstan.client.shell.plan;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Durations;
-import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
-import java.io.IOException;
+import io.capstan.util.JsonWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -186,7 +184,7 @@ final class CapacityCommand implements Callable<Integer> {
             withSeries(Availability.fewerThan(replicas / 2 + 1, replicas, nodeDown)),
             withSeries(Availability.fewerThan(1, replicas, nodeDown)));
     if (json) {
-      Json.print(terminal.out(), to -> write(measured, capacity, down, to));
+      JsonWriter.print(terminal.out(), to -> write(measured, capacity, down, to));
     } else {
       print(measured, capacity, down);
     }
@@ -271,17 +269,16 @@ final class CapacityCommand implements Callable<Integer> {
         : String.format(Locale.ROOT, "%.0f h", seconds / 3600);
   }
 
-  private void write(Measurement measured, Capacity capacity, Down down, JsonGenerator to)
-      throws IOException {
-    to.writeNumberField("nodes", capacity.nodes());
-    to.writeNumberField("nodes_for_load", capacity.forLoad());
-    to.writeNumberField("nodes_for_loss", capacity.forLoss());
-    to.writeNumberField("node_rate", measured.rate() / measuredNodes);
+  private void write(Measurement measured, Capacity capacity, Down down, JsonWriter to) {
+    to.field("nodes", capacity.nodes())
+        .field("nodes_for_load", capacity.forLoad())
+        .field("nodes_for_loss", capacity.forLoss())
+        .field("node_rate", measured.rate() / measuredNodes);
     Double mean = measured.millis().get("mean");
     if (mean != null) {
-      to.writeNumberField("in_flight", Capacity.inFlight(rate, mean));
+      to.field("in_flight", Capacity.inFlight(rate, mean));
     }
-    to.writeNumberField("majority_unavailable", down.majority());
-    to.writeNumberField("any_replica_unavailable", down.anyReplica());
+    to.field("majority_unavailable", down.majority())
+        .field("any_replica_unavailable", down.anyReplica());
   }
 }

@@ -1,11 +1,11 @@
 package io.capstan.client.shell.plan;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.output.FileErrors;
+import io.capstan.util.JsonWriter;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -25,7 +25,7 @@ record Measurement(double rate, Map<String, Double> millis) {
   /** Reads a file containing the output of {@code kv bench --json}. */
   static Measurement read(Path file) {
     Map<String, Double> numbers = new HashMap<>();
-    try (JsonParser json = new JsonFactory().createParser(file.toFile())) {
+    try (JsonParser json = JsonWriter.FACTORY.createParser(file.toFile())) {
       String within = "";
       while (json.nextToken() != null) {
         if (json.currentToken() == JsonToken.START_OBJECT) {

@@ -1,12 +1,10 @@
 package io.capstan.client.shell.plan;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
-import java.io.IOException;
+import io.capstan.util.JsonWriter;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -92,7 +90,7 @@ final class RingCommand implements Callable<Integer> {
     requireRange("--zones", zones, 1, NODES_MAX);
     RingPlan plan = RingPlan.of(nodes, zones, slices, replicas, add, remove);
     if (json) {
-      Json.print(terminal.out(), generator -> write(plan, generator));
+      JsonWriter.print(terminal.out(), to -> write(plan, to));
     } else {
       print(plan);
     }
@@ -129,20 +127,20 @@ final class RingCommand implements Callable<Integer> {
         loads.most());
   }
 
-  private static void write(RingPlan plan, JsonGenerator to) throws IOException {
+  private static void write(RingPlan plan, JsonWriter to) {
     write("before", plan.before(), to);
     write("after", plan.after(), to);
-    to.writeNumberField("moved", plan.moved());
-    to.writeNumberField("least_moved", plan.leastMoved());
+    to.field("moved", plan.moved()).field("least_moved", plan.leastMoved());
   }
 
-  private static void write(String when, RingPlan.Loads loads, JsonGenerator to)
-      throws IOException {
-    to.writeObjectFieldStart(when);
-    to.writeNumberField("nodes", loads.nodes());
-    to.writeNumberField("mean", loads.mean());
-    to.writeNumberField("least", loads.least());
-    to.writeNumberField("most", loads.most());
-    to.writeEndObject();
+  private static void write(String when, RingPlan.Loads loads, JsonWriter to) {
+    to.object(
+        when,
+        object ->
+            object
+                .field("nodes", loads.nodes())
+                .field("mean", loads.mean())
+                .field("least", loads.least())
+                .field("most", loads.most()));
   }
 }

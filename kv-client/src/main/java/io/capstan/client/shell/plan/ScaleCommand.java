@@ -1,15 +1,13 @@
 package io.capstan.client.shell.plan;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.ByteSizes;
-import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.Token;
-import java.io.IOException;
+import io.capstan.util.JsonWriter;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -85,7 +83,7 @@ final class ScaleCommand implements Callable<Integer> {
     List<ScalePlan> plans = new ArrayList<>(List.of(ScalePlan.formed(from, zones, replicas)));
     sizes.forEach(nodes -> plans.add(plans.get(plans.size() - 1).resizedTo(nodes)));
     if (json) {
-      plans.forEach(plan -> Json.print(terminal.out(), generator -> write(plan, generator)));
+      plans.forEach(plan -> JsonWriter.print(terminal.out(), to -> write(plan, to)));
     } else {
       print(plans);
       printLimits();
@@ -133,23 +131,19 @@ final class ScaleCommand implements Callable<Integer> {
     }
   }
 
-  private static void write(ScalePlan plan, JsonGenerator to) throws IOException {
-    to.writeNumberField("nodes", plan.metadata().getNodesCount());
-    to.writeNumberField("shards", plan.metadata().getShardsCount());
-    to.writeNumberField("migrations", plan.migrations());
+  private static void write(ScalePlan plan, JsonWriter to) {
+    to.field("nodes", plan.metadata().getNodesCount())
+        .field("shards", plan.metadata().getShardsCount())
+        .field("migrations", plan.migrations());
     write("leaders", plan.leaders(), to);
     write("strong_replicas", plan.strongReplicas(), to);
     write("eventual_replicas", plan.eventualReplicas(), to);
-    to.writeNumberField("strong_moved_percent", plan.percent(plan.strongCopied()));
-    to.writeNumberField("eventual_moved_percent", plan.percent(plan.eventualCopied()));
-    to.writeNumberField("metadata_bytes", plan.metadata().getSerializedSize());
+    to.field("strong_moved_percent", plan.percent(plan.strongCopied()))
+        .field("eventual_moved_percent", plan.percent(plan.eventualCopied()))
+        .field("metadata_bytes", plan.metadata().getSerializedSize());
   }
 
-  private static void write(String name, ScalePlan.Spread spread, JsonGenerator to)
-      throws IOException {
-    to.writeObjectFieldStart(name);
-    to.writeNumberField("nodes", spread.nodes());
-    to.writeNumberField("most", spread.most());
-    to.writeEndObject();
+  private static void write(String name, ScalePlan.Spread spread, JsonWriter to) {
+    to.object(name, object -> object.field("nodes", spread.nodes()).field("most", spread.most()));
   }
 }

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.Receipt;
-import io.capstan.client.shell.output.Json;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.Level;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -46,7 +46,7 @@ class ReceiptTextTest {
             + "\"replicas\":[\"n2\"],\"shard\":1,\"epoch\":3,\"log_index\":12,\"term\":2,"
             + "\"version\":\"0a1b\",\"staleness_bound_millis\":80,\"waited_micros\":1500,"
             + "\"attempts\":2,\"elapsed_micros\":3200}",
-        Json.text(json -> ReceiptText.writeTo(json, receipt(LOCAL_READ))));
+        JsonWriter.text(json -> ReceiptText.writeTo(json, receipt(LOCAL_READ))));
   }
 
   @Test
@@ -54,7 +54,7 @@ class ReceiptTextTest {
     var unknown = LOCAL_READ.toBuilder().clearStalenessBoundMillis().build();
     assertTrue(ReceiptText.lines(receipt(unknown)).get(2).contains("no bound on staleness"));
     assertFalse(
-        Json.text(json -> ReceiptText.writeTo(json, receipt(unknown))).contains("staleness"));
+        JsonWriter.text(json -> ReceiptText.writeTo(json, receipt(unknown))).contains("staleness"));
   }
 
   private static Receipt receipt(io.capstan.v1.Receipt served) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.client.shell.CapturedTerminal;
+import io.capstan.util.JsonWriter;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -21,15 +22,13 @@ class OutputTest {
   void textStaysTextInJson() {
     byte[] bytes = "grüße \"1\"\n".getBytes(StandardCharsets.UTF_8);
     assertEquals(
-        "{\"value\":\"grüße \\\"1\\\"\\n\"}",
-        Json.text(json -> Json.bytesField(json, "value", bytes)));
+        "{\"value\":\"grüße \\\"1\\\"\\n\"}", JsonWriter.text(json -> json.bytes("value", bytes)));
   }
 
   @Test
   void bytesThatAreNoTextAreBase64UnderAnotherName() {
     assertEquals(
-        "{\"value_base64\":\"/wAB\"}",
-        Json.text(json -> Json.bytesField(json, "value", NOT_UTF_8)));
+        "{\"value_base64\":\"/wAB\"}", JsonWriter.text(json -> json.bytes("value", NOT_UTF_8)));
   }
 
   @Test
