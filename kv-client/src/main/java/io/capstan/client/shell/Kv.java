@@ -1,10 +1,10 @@
 package io.capstan.client.shell;
 
 import io.capstan.client.shell.admin.AdminCommand;
-import io.capstan.client.shell.admin.ConflictsCommand;
-import io.capstan.client.shell.admin.KeyspaceCommand;
-import io.capstan.client.shell.admin.StalenessCommand;
 import io.capstan.client.shell.admin.UserCommand;
+import io.capstan.client.shell.admin.keyspace.ConflictsCommand;
+import io.capstan.client.shell.admin.keyspace.KeyspaceCommand;
+import io.capstan.client.shell.admin.keyspace.StalenessCommand;
 import io.capstan.client.shell.bulk.ExportCommand;
 import io.capstan.client.shell.bulk.LoadCommand;
 import io.capstan.client.shell.data.BenchCommand;

@@ -11,26 +11,26 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The connection and output options shared by all admin commands. */
-final class AdminFlags {
+public final class AdminFlags {
   @Mixin private ConnectionFlags connection = new ConnectionFlags();
 
   @Option(names = "--json", description = "Prints JSON, one object per line.")
   private boolean json;
 
-  Optional<Duration> timeout() {
+  public Optional<Duration> timeout() {
     return connection.timeout();
   }
 
-  Optional<String> node() {
+  public Optional<String> node() {
     return connection.node();
   }
 
-  boolean json() {
+  public boolean json() {
     return json;
   }
 
   /** Sends a request with a client of the selected cluster and blocks for the response. */
-  <T> T ask(Terminal terminal, Function<CapstanClient, CompletionStage<T>> request) {
+  public <T> T ask(Terminal terminal, Function<CapstanClient, CompletionStage<T>> request) {
     return connection.use(terminal, client -> request.apply(client).toCompletableFuture().join());
   }
 }

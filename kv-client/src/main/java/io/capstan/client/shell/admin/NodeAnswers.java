@@ -18,12 +18,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /** The responses and failures of a request sent to every node, keyed by node ID. */
-record NodeAnswers<T>(
+public record NodeAnswers<T>(
     ClusterView view, Map<String, T> responses, Map<String, Throwable> unresponsive) {
   private static final long STATUS_TIMEOUT_SECONDS = 2;
 
   /** Fetches the status of all nodes, with a short timeout because it is only informational. */
-  static CompletionStage<NodeAnswers<GetNodeStatusResponse>> statuses(CapstanClient client) {
+  public static CompletionStage<NodeAnswers<GetNodeStatusResponse>> statuses(CapstanClient client) {
     return ask(
         client,
         node ->
@@ -42,7 +42,7 @@ record NodeAnswers<T>(
   }
 
   /** Sends the request to all nodes in parallel. */
-  static <T> CompletionStage<NodeAnswers<T>> ask(
+  public static <T> CompletionStage<NodeAnswers<T>> ask(
       CapstanClient client, Function<String, CompletionStage<T>> request) {
     return client.cluster().thenCompose(view -> ask(view, request));
   }
@@ -72,14 +72,14 @@ record NodeAnswers<T>(
    *
    * @throws CapstanException if no node responded
    */
-  void reportUnresponsive(Terminal terminal) {
+  public void reportUnresponsive(Terminal terminal) {
     if (responses.isEmpty()) {
       throw CapstanException.from(unresponsive.values().iterator().next());
     }
     warnOfUnresponsive(terminal);
   }
 
-  void warnOfUnresponsive(Terminal terminal) {
+  public void warnOfUnresponsive(Terminal terminal) {
     unresponsive.forEach(
         (node, failure) ->
             terminal.warn(

@@ -1,4 +1,4 @@
-/** Administrative commands for keyspaces, membership, users, upgrades and replica diagnostics. */
+/** The {@code kv admin} command, users and upgrades, and the options that its subpackages share. */
 @NullMarked
 package io.capstan.client.shell.admin;
 

@@ -173,7 +173,7 @@ final class CapacityCommand implements Callable<Integer> {
     CommandFailed.requireRange("--measured-nodes", measuredNodes, 1, NODES_MAX, HELP);
     CommandFailed.requireRange("--use", use, 1, 100, HELP);
     CommandFailed.requireRange("--replicas", replicas, 1, REPLICAS_MAX, HELP);
-    Measurement measured = measurement();
+    BenchReport measured = measurement();
     if (target != null) {
       target.require(measured.millis());
     }
@@ -191,17 +191,17 @@ final class CapacityCommand implements Callable<Integer> {
     return Exit.OK.code();
   }
 
-  private Measurement measurement() {
+  private BenchReport measurement() {
     Path file = source.file;
     if (file != null) {
-      return Measurement.read(file);
+      return BenchReport.read(file);
     }
     CommandFailed.requireRange("--node-rate", source.nodeRate, 1, RATE_MAX, HELP);
     if (target != null) {
       throw CommandFailed.usage(
           "a latency target requires a measurement", "use --measured instead of --node-rate");
     }
-    return new Measurement((double) source.nodeRate * measuredNodes, Map.of());
+    return new BenchReport((double) source.nodeRate * measuredNodes, Map.of());
   }
 
   private double withSeries(double down) {
@@ -218,7 +218,7 @@ final class CapacityCommand implements Callable<Integer> {
     return (100 - percent) / 100;
   }
 
-  private void print(Measurement measured, Capacity capacity, Down down) {
+  private void print(BenchReport measured, Capacity capacity, Down down) {
     Table nodes = new Table("NODES", "NEEDED FOR");
     nodes.row(
         capacity.forLoad(),
@@ -269,7 +269,7 @@ final class CapacityCommand implements Callable<Integer> {
         : String.format(Locale.ROOT, "%.0f h", seconds / 3600);
   }
 
-  private void write(Measurement measured, Capacity capacity, Down down, JsonWriter to) {
+  private void write(BenchReport measured, Capacity capacity, Down down, JsonWriter to) {
     to.field("nodes", capacity.nodes())
         .field("nodes_for_load", capacity.forLoad())
         .field("nodes_for_loss", capacity.forLoss())

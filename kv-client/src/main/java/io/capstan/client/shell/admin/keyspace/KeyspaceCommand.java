@@ -1,0 +1,30 @@
+package io.capstan.client.shell.admin.keyspace;
+
+import io.capstan.client.shell.CommandGroup;
+import io.capstan.client.shell.Terminal;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+
+/** The {@code kv keyspace} command group. */
+@Command(
+    name = "keyspace",
+    description = "Lists, creates, alters and drops keyspaces.",
+    synopsisSubcommandLabel = "COMMAND",
+    footer = {
+      "%nExamples:",
+      "  kv keyspace list",
+      "  kv keyspace create orders --default-level strong",
+      "  kv keyspace drop orders --yes"
+    })
+public final class KeyspaceCommand extends CommandGroup {
+  private KeyspaceCommand() {}
+
+  public static CommandLine create(Terminal terminal) {
+    return new CommandLine(new KeyspaceCommand())
+        .addSubcommand(new KeyspaceListCommand(terminal))
+        .addSubcommand(new KeyspaceDescribeCommand(terminal))
+        .addSubcommand(new KeyspaceCreateCommand(terminal))
+        .addSubcommand(new KeyspaceAlterCommand(terminal))
+        .addSubcommand(new KeyspaceDropCommand(terminal));
+  }
+}

@@ -1,0 +1,49 @@
+package io.capstan.client.shell.admin.keyspace;
+
+import io.capstan.client.shell.CommandFailed;
+import io.capstan.client.shell.Exit;
+import io.capstan.client.shell.Terminal;
+import io.capstan.client.shell.admin.AdminFlags;
+import io.capstan.util.JsonWriter;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The {@code kv keyspace drop} command. */
+@Command(
+    name = "drop",
+    description = "Permanently drops a keyspace with all its rows, and revokes all grants on it.",
+    footer = {"%nExamples:", "  kv keyspace drop orders --yes"})
+final class KeyspaceDropCommand implements Callable<Integer> {
+  @Mixin private AdminFlags flags = new AdminFlags();
+
+  @Parameters(paramLabel = "NAME", description = "The keyspace.")
+  private String name = "";
+
+  @Option(names = "--yes", description = "Confirms it.")
+  private boolean confirmed;
+
+  private final Terminal terminal;
+
+  KeyspaceDropCommand(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  @Override
+  public Integer call() {
+    if (!confirmed) {
+      throw CommandFailed.usage(
+          "all rows of \"" + name + "\" would be lost",
+          "to confirm it: kv keyspace drop " + name + " --yes");
+    }
+    flags.ask(terminal, client -> client.admin().dropKeyspace(name));
+    if (flags.json()) {
+      JsonWriter.print(terminal.out(), json -> json.field("dropped", name));
+    } else {
+      terminal.out().println("dropped " + name);
+    }
+    return Exit.OK.code();
+  }
+}
