@@ -2,6 +2,7 @@ package io.capstan.jepsen.demo;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.client.shell.data.ReceiptText;
+import io.capstan.util.JsonWriter;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -143,7 +144,7 @@ record RequestObservation(Scene scene, DemoRequest question, Result result, Dura
         json.writeStringField("value", served.value().orElse(null));
       }
       json.writeObjectFieldStart("receipt");
-      ReceiptText.writeTo(json, served.receipt());
+      ReceiptText.writeTo(new JsonWriter(json), served.receipt());
       json.writeEndObject();
     }
   }

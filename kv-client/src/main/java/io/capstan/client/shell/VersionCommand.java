@@ -1,7 +1,7 @@
 package io.capstan.client.shell;
 
-import io.capstan.client.shell.output.Json;
 import io.capstan.runtime.BuildInfo;
+import io.capstan.util.JsonWriter;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
@@ -25,14 +25,14 @@ final class VersionCommand implements Callable<Integer>, IVersionProvider {
   @Override
   public Integer call() {
     if (json) {
-      Json.print(
+      JsonWriter.print(
           terminal.out(),
-          fields -> {
-            fields.writeStringField("version", BuildInfo.current().version());
-            fields.writeStringField("java", Runtime.version().toString());
-            fields.writeStringField("release", BuildInfo.current().release());
-            fields.writeStringField("commit", BuildInfo.current().commit());
-          });
+          fields ->
+              fields
+                  .field("version", BuildInfo.current().version())
+                  .field("java", Runtime.version().toString())
+                  .field("release", BuildInfo.current().release())
+                  .field("commit", BuildInfo.current().commit()));
     } else {
       terminal.out().println(getVersion()[0]);
     }

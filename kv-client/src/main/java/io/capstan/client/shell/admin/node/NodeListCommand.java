@@ -5,9 +5,9 @@ import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.admin.AdminFlags;
-import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Recoveries;
 import io.capstan.client.shell.output.Table;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.Duty;
 import io.capstan.v1.Node;
 import io.capstan.v1.Recovery;
@@ -81,20 +81,19 @@ final class NodeListCommand implements Callable<Integer> {
   }
 
   private void printJson(Member member) {
-    Json.print(
+    JsonWriter.print(
         terminal.out(),
-        json -> {
-          json.writeStringField("node", member.node().getId());
-          json.writeStringField("address", member.node().getAddress());
-          json.writeStringField("zone", member.node().getZone());
-          json.writeNumberField("weight", member.node().getWeight());
-          json.writeNumberField("shards", member.shards());
-          json.writeNumberField("slices", member.slices());
-          json.writeStringField("duty", member.duty());
-          json.writeStringField("state", member.report().state());
-          json.writeStringField("release", member.report().release());
-          json.writeStringField("commit", member.report().commit());
-        });
+        json ->
+            json.field("node", member.node().getId())
+                .field("address", member.node().getAddress())
+                .field("zone", member.node().getZone())
+                .field("weight", member.node().getWeight())
+                .field("shards", member.shards())
+                .field("slices", member.slices())
+                .field("duty", member.duty())
+                .field("state", member.report().state())
+                .field("release", member.report().release())
+                .field("commit", member.report().commit()));
   }
 
   private static CompletionStage<Members> fetchMembers(CapstanClient client) {
