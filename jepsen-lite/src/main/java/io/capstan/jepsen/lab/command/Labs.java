@@ -3,20 +3,15 @@ package io.capstan.jepsen.lab.command;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.scenario.BackupLab;
-import io.capstan.jepsen.lab.scenario.BrokenLab;
-import io.capstan.jepsen.lab.scenario.BrokenShardsLab;
-import io.capstan.jepsen.lab.scenario.BrokenTransactionsLab;
+import io.capstan.jepsen.lab.scenario.BrokenLabs;
 import io.capstan.jepsen.lab.scenario.CacheLab;
 import io.capstan.jepsen.lab.scenario.CapacityLab;
 import io.capstan.jepsen.lab.scenario.CheckerLab;
-import io.capstan.jepsen.lab.scenario.ChurnLab;
-import io.capstan.jepsen.lab.scenario.ConflictsLab;
-import io.capstan.jepsen.lab.scenario.CoordinationLab;
 import io.capstan.jepsen.lab.scenario.CrashLab;
 import io.capstan.jepsen.lab.scenario.DeletesLab;
 import io.capstan.jepsen.lab.scenario.ExpansionLab;
+import io.capstan.jepsen.lab.scenario.FaultLabs;
 import io.capstan.jepsen.lab.scenario.GrowthLab;
-import io.capstan.jepsen.lab.scenario.HonestLab;
 import io.capstan.jepsen.lab.scenario.HotKeyLab;
 import io.capstan.jepsen.lab.scenario.HungDiskLab;
 import io.capstan.jepsen.lab.scenario.JournalLab;
@@ -26,12 +21,9 @@ import io.capstan.jepsen.lab.scenario.MovesLab;
 import io.capstan.jepsen.lab.scenario.PartitionLab;
 import io.capstan.jepsen.lab.scenario.RebuildLab;
 import io.capstan.jepsen.lab.scenario.ScaleOutLab;
-import io.capstan.jepsen.lab.scenario.ShardsLab;
 import io.capstan.jepsen.lab.scenario.SoakLab;
-import io.capstan.jepsen.lab.scenario.StallsLab;
 import io.capstan.jepsen.lab.scenario.TombstonesLab;
 import io.capstan.jepsen.lab.scenario.TransactionSpeedLab;
-import io.capstan.jepsen.lab.scenario.TransactionsLab;
 import io.capstan.jepsen.lab.scenario.WatchersLab;
 import io.capstan.util.Spelling;
 import java.util.List;
@@ -46,13 +38,13 @@ record Labs(List<Lab> each) {
     return new Labs(
         List.of(
             new CheckerLab(),
-            new HonestLab(),
-            new BrokenLab(),
-            new TransactionsLab(),
-            new BrokenTransactionsLab(),
-            new ChurnLab(),
-            new CoordinationLab(),
-            new StallsLab(),
+            FaultLabs.HONEST,
+            BrokenLabs.REPLICATION,
+            FaultLabs.TRANSACTIONS,
+            BrokenLabs.TRANSACTIONS,
+            FaultLabs.CHURN,
+            FaultLabs.COORDINATION,
+            FaultLabs.STALLS,
             new HungDiskLab(),
             new WatchersLab(),
             new BackupLab(),
@@ -60,8 +52,8 @@ record Labs(List<Lab> each) {
             new MovesLab(),
             new LargeMoveLab(),
             new ExpansionLab(),
-            new ShardsLab(),
-            new BrokenShardsLab(),
+            FaultLabs.SHARDS,
+            BrokenLabs.SHARDS,
             new ScaleOutLab(),
             new LargeSplitLab(),
             new CapacityLab(),
@@ -73,7 +65,7 @@ record Labs(List<Lab> each) {
             new CacheLab(),
             new PartitionLab(),
             new JournalLab(),
-            new ConflictsLab(),
+            FaultLabs.CONFLICTS,
             new HotKeyLab(),
             new SoakLab()));
   }

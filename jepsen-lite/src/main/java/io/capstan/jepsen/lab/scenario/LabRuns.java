@@ -4,6 +4,7 @@ import io.capstan.jepsen.checker.run.FailureCodes;
 import io.capstan.jepsen.checker.run.Sufficiency;
 import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.lab.LabContext;
+import io.capstan.jepsen.lab.Outcome;
 import io.capstan.jepsen.report.Report;
 import io.capstan.jepsen.run.Harness;
 import io.capstan.jepsen.run.Plan;
@@ -17,7 +18,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /** Helpers for labs whose seeds are complete {@code kv jepsen run} tests. */
 final class LabRuns {
@@ -113,7 +117,22 @@ final class LabRuns {
         .toString();
   }
 
-  static long acknowledged(RunResult result) {
+  /** Returns the choice whose turn it is, cycling through the list. */
+  static <T> T pick(List<T> choices, long turn) {
+    return choices.get(Math.floorMod(turn, choices.size()));
+  }
+
+  static Outcome outcome(RunResult result, boolean asExpected, Map<String, String> details) {
+    Map<String, String> all = new TreeMap<>(details);
+    all.put("because", result.verdict().reason());
+    return new Outcome(
+        acknowledged(result),
+        result.verdict().kind().name().toLowerCase(Locale.ROOT),
+        asExpected,
+        all);
+  }
+
+  private static long acknowledged(RunResult result) {
     return result.lanes().stream()
         .flatMap(lane -> lane.operations().stream())
         .filter(operation -> operation.acknowledged())

@@ -30,9 +30,9 @@ class ObjectionsTest {
   void anHonestRunOfTwentyMayBeUnknown() {
     seeds(19, "valid", true, "", 50);
     seeds(1, "unknown", true, "", 50);
-    assertEquals(List.of(), new HonestLab().objections(lines));
+    assertEquals(List.of(), FaultLabs.HONEST.objections(lines));
     seeds(1, "unknown", true, "", 50);
-    assertEquals(List.of("2 seeds unknown, at most 1 allowed"), new HonestLab().objections(lines));
+    assertEquals(List.of("2 seeds unknown, at most 1 allowed"), FaultLabs.HONEST.objections(lines));
   }
 
   @Test
@@ -41,17 +41,17 @@ class ObjectionsTest {
     seeds(1, "unknown", true, "", 50);
     seeds(1, "invalid", true, "", 60);
     seeds(1, "invalid", true, "", 61);
-    assertFalse(new HonestLab().keepsFiles(lines.get(0)));
-    assertTrue(new HonestLab().keepsFiles(lines.get(1)));
-    assertFalse(new BrokenLab().keepsFiles(lines.get(2)));
-    assertTrue(new BrokenLab().keepsFiles(lines.get(3)));
+    assertFalse(FaultLabs.HONEST.keepsFiles(lines.get(0)));
+    assertTrue(FaultLabs.HONEST.keepsFiles(lines.get(1)));
+    assertFalse(BrokenLabs.REPLICATION.keepsFiles(lines.get(2)));
+    assertTrue(BrokenLabs.REPLICATION.keepsFiles(lines.get(3)));
   }
 
   @Test
   void noHonestRunMayBeInvalid() {
     seeds(19, "valid", true, "", 50);
     seeds(1, "invalid", false, "", 50);
-    assertEquals(List.of("1 not as expected"), new HonestLab().objections(lines));
+    assertEquals(List.of("1 not as expected"), FaultLabs.HONEST.objections(lines));
   }
 
   @Test
@@ -59,12 +59,12 @@ class ObjectionsTest {
     seeds(10, "invalid", true, "dirty-read", 20);
     seeds(9, "invalid", true, "no-fsync", 20);
     seeds(1, "valid", false, "no-fsync", 20);
-    assertEquals(List.of(), new BrokenLab().objections(lines));
+    assertEquals(List.of(), BrokenLabs.REPLICATION.objections(lines));
     seeds(8, "invalid", true, "lost-hints", 20);
     seeds(2, "valid", false, "lost-hints", 20);
     assertEquals(
         List.of("lost-hints detected within 60 s by 8 of 10 seeds"),
-        new BrokenLab().objections(lines));
+        BrokenLabs.REPLICATION.objections(lines));
   }
 
   @Test
@@ -73,6 +73,6 @@ class ObjectionsTest {
     seeds(2, "invalid", true, "dirty-read", 61);
     assertEquals(
         List.of("dirty-read detected within 60 s by 8 of 10 seeds"),
-        new BrokenLab().objections(lines));
+        BrokenLabs.REPLICATION.objections(lines));
   }
 }

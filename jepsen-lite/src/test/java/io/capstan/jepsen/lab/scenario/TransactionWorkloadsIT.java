@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The control for {@link BrokenTransactionsLab}: the same contention, on correct servers. */
+/** The control for {@link BrokenLabs#TRANSACTIONS}: the same contention, on correct servers. */
 @Tag("slow")
 @Tag("consistency")
 class TransactionWorkloadsIT {

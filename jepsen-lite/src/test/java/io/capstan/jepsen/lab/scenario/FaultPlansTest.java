@@ -1,16 +1,20 @@
 package io.capstan.jepsen.lab.scenario;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.jepsen.nemesis.Faults;
 import io.capstan.jepsen.run.Plan;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-class HonestLabTest {
+class FaultPlansTest {
   private static List<Plan> plansWith(String fault) {
     return LongStream.rangeClosed(1, 20)
-        .mapToObj(seed -> new HonestLab().plan(seed, false))
+        .mapToObj(seed -> FaultPlans.honest(seed, false))
         .filter(plan -> plan.steps().stream().anyMatch(step -> step.fault().equals(fault)))
         .toList();
   }
@@ -29,5 +33,21 @@ class HonestLabTest {
             .filter(plan -> plan.lanes().contains("eventual-majority"))
             .count();
     assertTrue(several >= 3, () -> several + " seeds");
+  }
+
+  @Test
+  void tenSeedsInterruptEveryChangeInEveryWay() {
+    Set<String> scheduled =
+        LongStream.rangeClosed(1, 10)
+            .boxed()
+            .flatMap(seed -> FaultPlans.shards(seed, false).steps().stream())
+            .map(Plan.Step::fault)
+            .collect(Collectors.toSet());
+
+    assertEquals(
+        Faults.DESCRIPTIONS.keySet().stream()
+            .filter(name -> name.matches("(split|merge|replication)-.*"))
+            .collect(Collectors.toSet()),
+        scheduled);
   }
 }
