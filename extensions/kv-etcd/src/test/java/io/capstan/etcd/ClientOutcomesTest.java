@@ -17,6 +17,7 @@ import io.etcd.jetcd.api.WatchGrpc;
 import io.etcd.jetcd.api.WatchRequest;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.ConnectivityState;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
@@ -84,6 +85,10 @@ class ClientOutcomesTest {
 
   @Test
   void unaryCallsIncludeThoseThatNeverReachTheService() {
+    // Calls that wait for the connection start in any order, so the first might never be sent.
+    assertTrue(
+        Poll.system()
+            .until(Duration.ofSeconds(60), () -> data.getState(true) == ConnectivityState.READY));
     var stub = KeyValueGrpc.newBlockingStub(data);
     var abandoned = data.newCall(KeyValueGrpc.getPutMethod(), CallOptions.DEFAULT);
     abandoned.start(new ClientCall.Listener<>() {}, new Metadata());
@@ -178,7 +183,7 @@ class ClientOutcomesTest {
   }
 
   private void assertCounted(Map<String, Integer> expected) {
-    var unused = Poll.system().until(Duration.ofSeconds(10), () -> added().equals(expected));
+    var unused = Poll.system().until(Duration.ofSeconds(60), () -> added().equals(expected));
     assertEquals(expected, added());
   }
 

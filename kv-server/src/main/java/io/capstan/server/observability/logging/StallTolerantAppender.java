@@ -69,6 +69,11 @@ final class StallTolerantAppender extends UnsynchronizedAppenderBase<ILoggingEve
     }
   }
 
+  /** Returns a future that completes when the events queued so far have been written. */
+  CompletableFuture<?> drained() {
+    return CompletableFuture.runAsync(() -> {}, writer);
+  }
+
   @Override
   public void stop() {
     super.stop();

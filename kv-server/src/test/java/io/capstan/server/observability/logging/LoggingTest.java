@@ -202,11 +202,24 @@ class LoggingTest {
     return context.getLogger("io.capstan.server.Example");
   }
 
+  /** Waits for the appenders, which let a caller continue if a write is slow. */
+  private void awaitWrites() {
+    for (var logger : context.getLoggerList()) {
+      for (var appenders = logger.iteratorForAppenders(); appenders.hasNext(); ) {
+        if (appenders.next() instanceof StallTolerantAppender appender) {
+          Await.result(appender.drained());
+        }
+      }
+    }
+  }
+
   private List<String> lines(String file) throws IOException {
+    awaitWrites();
     return Files.readAllLines(directory.resolve(file));
   }
 
   private Set<String> names() throws IOException {
+    awaitWrites();
     Set<String> names = new TreeSet<>();
     try (Stream<Path> files = Files.list(directory)) {
       files.forEach(file -> names.add(String.valueOf(file.getFileName())));

@@ -37,6 +37,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -272,7 +273,8 @@ class GrpcMemoryTest {
   private void stall(String method, int calls, int requestBytes) throws IOException {
     Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port());
     sockets.add(socket);
-    var out = new DataOutputStream(socket.getOutputStream());
+    // One write, or Nagle's algorithm could delay some calls until after the clock has advanced.
+    var out = new DataOutputStream(new BufferedOutputStream(socket.getOutputStream()));
     out.writeBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
     frame(out, /* type= */ 4, /* flags= */ 0, /* stream= */ 0, new byte[0]);
     String headers =
@@ -291,6 +293,7 @@ class GrpcMemoryTest {
           stream,
           ByteBuffer.allocate(5).putInt(1, requestBytes).array());
     }
+    out.flush();
   }
 
   /** Encodes an HPACK literal. */
