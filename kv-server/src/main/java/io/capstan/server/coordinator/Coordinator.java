@@ -5,23 +5,19 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
 import io.capstan.protocol.TransactSteps;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.coordinator.PackedPutsResponse.Answered;
 import io.capstan.server.coordinator.PackedPutsResponse.Deferred;
-import io.capstan.server.observability.metrics.Metrics;
-import io.capstan.server.observability.tracing.Tracing;
 import io.capstan.server.storage.CorruptRowException;
 import io.capstan.server.storage.StoreClosedException;
 import io.capstan.server.storage.StoreUnreadableException;
 import io.capstan.server.storage.files.DiskGuard;
 import io.capstan.v1.Error;
 import io.capstan.v1.Keyspace;
-import io.capstan.v1.Level;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
-import io.capstan.v1.Outcome;
 import io.capstan.v1.PackedPuts;
 import io.capstan.v1.RequestContext;
 import io.capstan.v1.Transact;
@@ -29,9 +25,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,39 +47,33 @@ public final class Coordinator {
 
   private final Supplier<ClusterState> cluster;
   private final Placements placements;
-
   private final DiskGuard disk;
-  private final InFlight inFlight;
   private final RequestRates rates;
+  private final RequestAccounting accounting;
   private final StrongOperations strong;
   private final EventualOperations eventual;
-  private final Metrics metrics;
-  private final SlowRequests slow;
-  private final Tracing tracing;
   private final Ticker ticker;
+
+  /** Created once, because a bound method reference is an allocation. */
+  private final Function<OperationRequest, CompletionStage<OperationResponse>> singlePath =
+      this::routeOrRefuse;
 
   public Coordinator(
       Supplier<ClusterState> cluster,
       Placements placements,
       DiskGuard disk,
-      InFlight inFlight,
       RequestRates rates,
+      RequestAccounting accounting,
       StrongOperations strong,
       EventualOperations eventual,
-      Metrics metrics,
-      SlowRequests slow,
-      Tracing tracing,
       Ticker ticker) {
     this.cluster = cluster;
     this.placements = placements;
     this.disk = disk;
-    this.inFlight = inFlight;
     this.rates = rates;
+    this.accounting = accounting;
     this.strong = strong;
     this.eventual = eventual;
-    this.metrics = metrics;
-    this.slow = slow;
-    this.tracing = tracing;
     this.ticker = ticker;
   }
 
@@ -112,27 +103,7 @@ public final class Coordinator {
 
   /** Executes a queued operation, measuring latency from its arrival time {@code began}. */
   public CompletionStage<OperationResponse> execute(OperationRequest received, long began) {
-    OperationRequest request = RequestSpans.begin(received, tracing);
-    long entered = ticker.nanos();
-    try {
-      inFlight.enter(request.header().getKeyspace(), request.operation(), entered);
-    } catch (CapstanException overloaded) {
-      OperationResponse refusal = OperationResponse.refused(overloaded.error());
-      return CompletableFuture.completedFuture(measured(request, refusal, began, entered));
-    }
-    return routed(request)
-        .exceptionally(Coordinator::refused)
-        .thenApply(
-            response -> {
-              long now = ticker.nanos();
-              inFlight.leave(
-                  request.header().getKeyspace(),
-                  request.operation(),
-                  !response.outcome().hasError(),
-                  began,
-                  now);
-              return measured(request, response, began, now);
-            });
+    return accounting.runSingle(received, began, singlePath);
   }
 
   /**
@@ -145,24 +116,7 @@ public final class Coordinator {
    */
   public CompletionStage<PackedGetsResponse> getAll(
       OperationRequest first, List<ByteString> keys, long began) {
-    long size = sizeOf(keys);
-    try {
-      inFlight.enter(first.header().getKeyspace(), keys.size(), size, ticker.nanos());
-    } catch (CapstanException overloaded) {
-      PackedGetsResponse refusal = PackedGetsResponse.refused(overloaded.error());
-      measured(first, keys, refusal, began, ticker.nanos());
-      return CompletableFuture.completedFuture(refusal);
-    }
-    return CompletableFuture.completedFuture(first)
-        .thenCompose(request -> routeAll(cluster.get(), request, keys))
-        .exceptionally(failure -> PackedGetsResponse.refused(refused(failure).outcome().getError()))
-        .thenApply(
-            response -> {
-              long now = ticker.nanos();
-              int served = measured(first, keys, response, began, now);
-              inFlight.leave(first.header().getKeyspace(), keys.size(), size, served, began, now);
-              return response;
-            });
+    return accounting.runGets(first, keys, began, request -> routeGetsOrRefuse(request, keys));
   }
 
   /**
@@ -174,47 +128,25 @@ public final class Coordinator {
    */
   public CompletionStage<PackedPutsResponse> putAll(
       OperationRequest first, PackedPuts puts, long began) {
-    int count = puts.getKeysCount();
-    long size = sizeOf(puts.getKeysList()) + sizeOf(puts.getValuesList());
-    try {
-      inFlight.enter(first.header().getKeyspace(), count, size, ticker.nanos());
-    } catch (CapstanException overloaded) {
-      OperationResponse refusal = OperationResponse.refused(overloaded.error());
-      record(first, refusal, count, began, ticker.nanos());
-      return CompletableFuture.completedFuture(new Answered(refusal, Set.of()));
-    }
-    return routeAll(cluster.get(), first, puts)
-        .thenApply(
-            response -> {
-              long now = ticker.nanos();
-              int served = 0;
-              if (response instanceof Answered answered) {
-                puts.getKeysList().forEach(key -> rates.count(first.header().getKeyspace(), key));
-                record(first, answered.shared(), count, began, now);
-                served = answered.shared().outcome().hasError() ? 0 : count;
-              }
-              inFlight.leave(first.header().getKeyspace(), count, size, served, began, now);
-              return response;
-            });
+    return accounting.runPuts(first, puts, began, request -> routePutsOrDefer(request, puts));
   }
 
-  private static long sizeOf(List<ByteString> keys) {
-    long size = 0;
-    for (ByteString key : keys) {
-      size += key.size();
-    }
-    return size;
+  private CompletionStage<PackedGetsResponse> routeGetsOrRefuse(
+      OperationRequest first, List<ByteString> keys) {
+    return CompletableFuture.completedFuture(first)
+        .thenCompose(request -> routeGets(request, keys))
+        .exceptionally(failure -> PackedGetsResponse.refused(errorOf(failure)));
   }
 
-  private CompletionStage<PackedGetsResponse> routeAll(
-      ClusterState state, OperationRequest first, List<ByteString> keys) {
+  private CompletionStage<PackedGetsResponse> routeGets(
+      OperationRequest first, List<ByteString> keys) {
+    ClusterState state = cluster.get();
     OperationHeader header = first.header();
-    Routing.checkCluster(state, first.context());
-    if (canServePacked(state, first)) {
-      Keyspace keyspace = state.keyspace(header.getKeyspace(), header.getKeyspaceIncarnation());
-      if (keyspace.getMode() == Mode.MODE_EVENTUAL) {
-        return eventual.getAll(state, keyspace, first, keys);
-      }
+    Keyspace keyspace = keyspaceOfPack(state, first);
+    if (keyspace != null && keyspace.getMode() == Mode.MODE_EVENTUAL) {
+      return eventual.getAll(state, keyspace, first, keys);
+    }
+    if (keyspace != null && PackingRules.allowsGets(keyspace, header)) {
       Routing.checkStrong(header, first.operation());
       if (Routing.areInNamedShard(state, keyspace, header, keys)) {
         return strong.getAll(state, keyspace, first, keys);
@@ -223,14 +155,12 @@ public final class Coordinator {
     return CompletableFuture.completedFuture(PackedGetsResponse.ALL_DEFERRED);
   }
 
-  private CompletionStage<PackedPutsResponse> routeAll(
-      ClusterState state, OperationRequest first, PackedPuts puts) {
-    OperationHeader header = first.header();
+  private CompletionStage<PackedPutsResponse> routePutsOrDefer(
+      OperationRequest first, PackedPuts puts) {
+    ClusterState state = cluster.get();
     try {
-      Routing.checkCluster(state, first.context());
-      if (canServePacked(state, first)) {
-        Keyspace keyspace = state.keyspace(header.getKeyspace(), header.getKeyspaceIncarnation());
-        Routing.checkMode(header, keyspace); // rejects a stamp in a STRONG keyspace
+      Keyspace keyspace = keyspaceOfPack(state, first);
+      if (keyspace != null) {
         return eventual.putAll(state, keyspace, first, puts);
       }
     } catch (CapstanException refusal) {
@@ -242,25 +172,26 @@ public final class Coordinator {
     return CompletableFuture.completedFuture(Deferred.UNSENT);
   }
 
-  private boolean canServePacked(ClusterState state, OperationRequest first) {
-    return !Routing.isBehind(state, first)
-        && !rates.limits(first.header().getKeyspace())
-        && first.header().getTraceparent().isEmpty();
+  /** Resolves the keyspace of a pack, or returns null if the pack must be deferred. */
+  private @Nullable Keyspace keyspaceOfPack(ClusterState state, OperationRequest first) {
+    Routing.checkCluster(state, first.context());
+    OperationHeader header = first.header();
+    return PackingRules.allowsRequest(state, rates, first)
+        ? state.keyspace(header.getKeyspace(), header.getKeyspaceIncarnation())
+        : null;
   }
 
-  private CompletionStage<OperationResponse> routed(OperationRequest request) {
+  private CompletionStage<OperationResponse> routeOrRefuse(OperationRequest request) {
     try {
-      return route(request);
+      return route(request).exceptionally(failure -> OperationResponse.refused(errorOf(failure)));
     } catch (RuntimeException failure) {
-      return CompletableFuture.failedFuture(failure);
+      return CompletableFuture.completedFuture(OperationResponse.refused(errorOf(failure)));
     }
   }
 
-  private static OperationResponse refused(Throwable failure) {
-    Throwable cause =
-        failure instanceof CompletionException && failure.getCause() != null
-            ? failure.getCause()
-            : failure;
+  /** Converts a failure to the client's error, and logs it if it is unexpected. */
+  private static Error errorOf(Throwable failure) {
+    Throwable cause = Futures.unwrap(failure);
     CapstanException refusal;
     if (cause instanceof CorruptRowException || cause instanceof StoreUnreadableException) {
       refusal =
@@ -276,7 +207,7 @@ public final class Coordinator {
     if (!(cause instanceof CapstanException)) {
       LOG.error("an operation failed", cause);
     }
-    return OperationResponse.refused(refusal.error());
+    return refusal.error();
   }
 
   private CompletionStage<OperationResponse> route(OperationRequest request) {
@@ -357,56 +288,5 @@ public final class Coordinator {
           "value bytes: %d, limit max_value_bytes of keyspace '%s' = %d"
               .formatted(seen, keyspace.getName(), longest));
     }
-  }
-
-  private OperationResponse measured(
-      OperationRequest request, OperationResponse response, long began, long now) {
-    RequestSpans.end(request.span(), response);
-    metrics.history().record(request.operation(), response.outcome());
-    if (!response.outcome().hasReadChanges()) { // long polls would distort the latency metrics
-      record(request, response, 1, began, now);
-    }
-    return response;
-  }
-
-  /** Records the gets that were not deferred, and returns how many of them succeeded. */
-  private int measured(
-      OperationRequest first,
-      List<ByteString> keys,
-      PackedGetsResponse response,
-      long began,
-      long now) {
-    Error error = response.error();
-    if (error != null) {
-      record(first, OperationResponse.refused(error), keys.size(), began, now);
-      return 0;
-    }
-    int served = 0;
-    for (int i = 0; i < keys.size(); i++) {
-      if (response.result(i) != null) {
-        rates.count(first.header().getKeyspace(), keys.get(i));
-        served++;
-      }
-    }
-    if (served > 0) {
-      OperationResponse shared =
-          new OperationResponse(response.header(), Outcome.getDefaultInstance());
-      record(first, shared, served, began, now);
-    }
-    return served;
-  }
-
-  /**
-   * Records {@code count} requests of the same kind and outcome in the metrics and the slow log.
-   */
-  private void record(
-      OperationRequest request, OperationResponse response, int count, long began, long now) {
-    var operation = request.operation().getKindCase();
-    Level level = request.header().getLevel();
-    slow.note(request, response, began, now);
-    // Unknown keyspace names would exhaust the metric labels.
-    String named = request.header().getKeyspace();
-    String keyspace = cluster.get().hasKeyspace(named) ? named : "";
-    metrics.requestsDone(operation, level, keyspace, now - began, count);
   }
 }

@@ -65,7 +65,7 @@ final class CrdtReads {
             ? replicas
             : Math.max(least, EventualReads.needed(context, level, session, replicas));
     RequestSpans.noteLevel(context.request().span(), level);
-    RequestSpans.noteQuorum(context, key.slice(), needed);
+    RequestSpans.noteQuorum(context.request().span(), key.slice(), needed);
     CrdtRead read = context.request().operation().getGet().getCrdt();
     long startMillis = read.getWantContext() ? skew.nowMillis() : 0;
     // A read that settles the session's floor must cover every part.

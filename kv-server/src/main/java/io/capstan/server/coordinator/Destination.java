@@ -55,7 +55,7 @@ public record Destination(
     boolean needsLeader =
         isWrite
             || request.operation().hasTransact()
-            || StrongReads.level(header, keyspace) == Level.LEVEL_STRONG;
+            || Routing.level(header, keyspace) == Level.LEVEL_STRONG;
     return new Destination(keyspace, shard.getReplicasList(), shard, needsLeader, header);
   }
 
@@ -71,7 +71,7 @@ public record Destination(
     }
     boolean needsFloor =
         !StrongWrites.isWrite(request.operation())
-            && StrongReads.level(request.header(), keyspace) == Level.LEVEL_SESSION;
+            && Routing.level(request.header(), keyspace) == Level.LEVEL_SESSION;
     return (needsFloor && request.isRouted() ? header.setLevel(Level.LEVEL_STRONG) : header)
         .build();
   }

@@ -14,12 +14,16 @@ import io.capstan.v1.Keyspace;
 import io.capstan.v1.Operation;
 import io.capstan.v1.PackedPuts;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
 
-/** The coordinator of EVENTUAL operations on slices that this node replicates. Thread-safe. */
+/**
+ * The coordinator of EVENTUAL operations on slices that this node replicates. It reserves their
+ * memory, and dispatches them to the code for plain rows or for CRDTs. Thread-safe.
+ */
 public final class EventualOperations {
   /** The largest write budget, of which one keyspace's share fits in a link to a replica. */
   private static final long WRITE_BYTES_MAX = 72L << 20;
@@ -60,8 +64,7 @@ public final class EventualOperations {
     InFlightRuns deadlines = new InFlightRuns(ticker, timers);
     this.readBudget = new RowBudget(budgetBytes, turns, deadlines);
     this.writeBudget = new RowBudget(Math.min(budgetBytes, WRITE_BYTES_MAX), turns, deadlines);
-    CrdtSnapshots crdts =
-        new CrdtSnapshots(quorum, new ReadResources(readBudget, turns, deadlines, ticker));
+    ReadResources resources = new ReadResources(readBudget, turns, deadlines, ticker);
     this.self = self;
     this.stamps = stamps;
     this.retries = new PlacementRetries(placements, ticker, workers);
@@ -69,8 +72,8 @@ public final class EventualOperations {
     this.packedGets = new PackedEventualGets(quorum, placements, skew, checks);
     this.packedPuts = new PackedEventualPuts(quorum, placements, stamps, ticker);
     this.writes = new EventualWrites(quorum, stamps);
-    this.siblings = new SiblingsOperations(crdts, skew, reads, writes, workers);
-    this.scans = new EventualScans(quorum, crdts, skew, ticker, turns);
+    this.siblings = new SiblingsOperations(quorum, resources, skew, reads, writes, workers);
+    this.scans = new EventualScans(quorum, siblings.pages(), skew, ticker, turns);
   }
 
   /** Executes one operation. The stage fails if it is rejected or its outcome is unknown. */
@@ -85,6 +88,9 @@ public final class EventualOperations {
   /** Executes packed gets. See {@link Coordinator#getAll}. */
   public CompletionStage<PackedGetsResponse> getAll(
       ClusterState state, Keyspace keyspace, OperationRequest first, List<ByteString> keys) {
+    if (!PackingRules.allowsGets(keyspace, first.header())) {
+      return CompletableFuture.completedFuture(PackedGetsResponse.ALL_DEFERRED);
+    }
     return read(
         new EventualContext(state, self, keyspace, first),
         0,
@@ -94,6 +100,9 @@ public final class EventualOperations {
   /** Executes packed puts. See {@link Coordinator#putAll}. */
   public CompletionStage<PackedPutsResponse> putAll(
       ClusterState state, Keyspace keyspace, OperationRequest first, PackedPuts puts) {
+    if (!PackingRules.allowsPuts(keyspace, first.header(), puts)) {
+      return CompletableFuture.completedFuture(PackedPutsResponse.Deferred.UNSENT);
+    }
     long bytes = puts.getSerializedSize() + (long) puts.getKeysCount() * Footprints.REQUEST_BYTES;
     return write(
             new EventualContext(state, self, keyspace, first),
@@ -113,24 +122,24 @@ public final class EventualOperations {
         state,
         keyspace,
         stamped,
-        (placed, found) -> admitted(new EventualContext(placed, self, found, stamped)));
+        (placed, found) -> dispatchWithinBudget(new EventualContext(placed, self, found, stamped)));
   }
 
-  private CompletionStage<OperationResponse> admitted(EventualContext context) {
+  private CompletionStage<OperationResponse> dispatchWithinBudget(EventualContext context) {
     Operation operation = context.request().operation();
     return switch (operation.getKindCase()) {
       // Gets of a CRDT wait for memory together, in SharedReads.
       case GET ->
           context.keyspace().getSiblings()
-              ? readBudget.run(context.incarnation(), memory -> once(context.charging(memory)))
-              : read(context, 0, this::once);
+              ? readBudget.run(context.incarnation(), memory -> dispatch(context.charging(memory)))
+              : read(context, 0, this::dispatch);
       case BATCH_GET ->
           read(
               context,
               (long) operation.getBatchGet().getKeysCount() * Footprints.REQUEST_BYTES,
-              this::once);
-      case SCAN, REVERSE_SCAN -> read(context, SCAN_BYTES, this::once);
-      default -> write(context, operation.getSerializedSize(), this::once);
+              this::dispatch);
+      case SCAN, REVERSE_SCAN -> read(context, SCAN_BYTES, this::dispatch);
+      default -> write(context, operation.getSerializedSize(), this::dispatch);
     };
   }
 
@@ -157,7 +166,7 @@ public final class EventualOperations {
             memory -> write.apply(context));
   }
 
-  private CompletionStage<OperationResponse> once(EventualContext context) {
+  private CompletionStage<OperationResponse> dispatch(EventualContext context) {
     Operation.KindCase kind = context.request().operation().getKindCase();
     boolean hasSiblings = context.keyspace().getSiblings();
     return switch (kind) {

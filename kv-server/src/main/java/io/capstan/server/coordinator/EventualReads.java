@@ -161,7 +161,7 @@ final class EventualReads {
     int needed = needed(context, level, session, nodes.size());
     SessionFloor floor = floor(context, level, session, key);
     if (context.request().operation().hasGet()) {
-      RequestSpans.noteQuorum(context, key.slice(), needed);
+      RequestSpans.noteQuorum(context.request().span(), key.slice(), needed);
     }
     return context
         .reading(quorum)

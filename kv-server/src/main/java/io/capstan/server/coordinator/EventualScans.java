@@ -48,12 +48,25 @@ final class EventualScans {
   private final ClockSkew skew;
   private final Ticker ticker;
   private final KeyspaceScheduler workers;
-  private final LegacyPartScans parts;
+  private final CrdtPages parts;
+
+  /** The presentation of the stored pages of a keyspace with siblings. */
+  public interface CrdtPages {
+    /**
+     * Wraps a quorum read of stored pages, so that each CRDT appears as its part rows.
+     *
+     * @param needs the quorum of each slice of the scan, in request order
+     */
+    Function<PageRequest, CompletionStage<Map<String, RowPage>>> expanding(
+        EventualContext context,
+        List<Need> needs,
+        Function<PageRequest, CompletionStage<Map<String, RowPage>>> stored);
+  }
 
   /** Merges pages on {@code workers}, as merging is too slow for the threads that receive them. */
   EventualScans(
       SliceQuorums quorum,
-      CrdtSnapshots crdts,
+      CrdtPages parts,
       ClockSkew skew,
       Ticker ticker,
       KeyspaceScheduler workers) {
@@ -61,7 +74,7 @@ final class EventualScans {
     this.skew = skew;
     this.ticker = ticker;
     this.workers = workers;
-    this.parts = new LegacyPartScans(crdts, workers);
+    this.parts = parts;
   }
 
   CompletionStage<OperationResponse> scan(EventualContext context) {
@@ -93,7 +106,7 @@ final class EventualScans {
         request -> traced.pages(request, needs, deadlineNanos);
     return read(
         first,
-        context.keyspace().getSiblings() ? parts.shown(context, needs, stored) : stored,
+        context.keyspace().getSiblings() ? parts.expanding(context, needs, stored) : stored,
         fill,
         stopNanos);
   }

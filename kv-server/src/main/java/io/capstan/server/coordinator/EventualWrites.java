@@ -79,7 +79,7 @@ final class EventualWrites {
   CompletionStage<CompletedWrite> store(EventualContext context, ReplicaKey key, Row row) {
     List<List<String>> sets = context.replicaSets(key.slice());
     int needed = needed(context, sets.get(0).size());
-    RequestSpans.noteQuorum(context, key.slice(), needed);
+    RequestSpans.noteQuorum(context.request().span(), key.slice(), needed);
     SliceQuorums traced = quorum.under(context.request().span());
     SliceQuorums replicas = sets.size() == 1 ? traced : traced.storingOnce();
     List<CompletionStage<WriteResult>> writes =
@@ -139,15 +139,6 @@ final class EventualWrites {
                           : other.thenCombine(one, WriteResult::plus); // both failed
                     }))
         .thenCompose(Function.identity());
-  }
-
-  /** Returns the error to report for a write that an earlier attempt may have stored. */
-  static CapstanException afterEarlierAttempt(CapstanException failure) {
-    return failure.failure().definite()
-        ? CapstanException.of(
-            Failure.OUTCOME_UNKNOWN,
-            "the write may have been stored by an earlier attempt: " + failure.error().getMessage())
-        : failure;
   }
 
   private static boolean isDefinite(Throwable failure) {

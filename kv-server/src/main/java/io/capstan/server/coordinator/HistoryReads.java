@@ -146,4 +146,15 @@ record HistoryReads(
               return new OperationResponse(response.header(), builder.build());
             });
   }
+
+  /** Withholds the changes of a page that exceeds the request's size limit. */
+  static ChangesResult withinMaxBytes(ReadChanges read, ChangesResult page) {
+    boolean tooLarge =
+        read.getMaxBytes() > 0
+            && page.getChangesCount() > 0
+            && page.getSerializedSize() > read.getMaxBytes();
+    return tooLarge
+        ? page.toBuilder().clearChanges().setNext(read.getFrom()).setWithheld(true).build()
+        : page;
+  }
 }

@@ -83,7 +83,7 @@ final class IdempotencyKeys {
   private static Optional<ByteString> firstKey(Operation write) {
     return switch (write.getKindCase()) {
       case BATCH_WRITE, TRANSACT -> Routing.keys(write).stream().findFirst();
-      case HISTORY_WRITE -> HistoryWrites.keys(write).stream().findFirst();
+      case HISTORY_WRITE -> HistoryRequests.keys(write).stream().findFirst();
       default -> Optional.ofNullable(Routing.onlyKey(write));
     };
   }

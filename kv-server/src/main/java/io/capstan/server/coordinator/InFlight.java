@@ -46,12 +46,15 @@ public final class InFlight {
     this.ticker = ticker;
   }
 
-  /** Admits an operation, which must later {@link #leave}, or throws OVERLOADED. */
-  void enter(String keyspace, Operation operation, long nowNanos) {
-    enter(keyspace, isExempt(operation) ? 0 : 1, operation.getSerializedSize(), nowNanos);
+  /** Returns the operation's weight in the count limit: 1, or 0 if it is exempt. */
+  static int countOf(Operation operation) {
+    return operation.hasReadChanges() || operation.getHistoryWrite().hasKeepAlive() ? 0 : 1;
   }
 
-  /** Admits {@code count} operations of {@code size} bytes in total, or throws OVERLOADED. */
+  /**
+   * Admits {@code count} operations of {@code size} bytes in total, which must later {@link
+   * #leave}, or throws OVERLOADED.
+   */
   void enter(String keyspace, int count, long size, long nowNanos) {
     int slot = slot(keyspace);
     long load = load(count, size);
@@ -82,18 +85,6 @@ public final class InFlight {
               + " operations in flight, which is its current limit (see limit-latency); reduce the"
               + " load");
     }
-  }
-
-  void leave(
-      String keyspace, Operation operation, boolean succeeded, long beganNanos, long nowNanos) {
-    int count = isExempt(operation) ? 0 : 1;
-    leave(
-        keyspace,
-        count,
-        operation.getSerializedSize(),
-        succeeded ? count : 0,
-        beganNanos,
-        nowNanos);
   }
 
   void leave(String keyspace, int count, long size, int succeeded, long beganNanos, long nowNanos) {
@@ -132,10 +123,6 @@ public final class InFlight {
 
   public int operationsMax() {
     return limit.get(ticker.nanos());
-  }
-
-  private static boolean isExempt(Operation operation) {
-    return operation.hasReadChanges() || operation.getHistoryWrite().hasKeepAlive();
   }
 
   private static CapstanException overloaded(String message) {

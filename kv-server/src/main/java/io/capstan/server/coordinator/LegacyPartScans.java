@@ -16,7 +16,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** The pages of a keyspace with siblings, in which CRDTs appear as part rows. Thread-safe. */
-final class LegacyPartScans {
+final class LegacyPartScans implements EventualScans.CrdtPages {
   private final CrdtSnapshots rows;
   private final KeyspaceScheduler workers;
 
@@ -25,12 +25,9 @@ final class LegacyPartScans {
     this.workers = workers;
   }
 
-  /**
-   * Wraps a quorum read of stored pages. The wrapper gives the same merged page for each replica.
-   *
-   * @param needs the quorum of each slice of the scan, in request order
-   */
-  Function<PageRequest, CompletionStage<Map<String, RowPage>>> shown(
+  /** Returns a read that gives the same merged page for each replica. */
+  @Override
+  public Function<PageRequest, CompletionStage<Map<String, RowPage>>> expanding(
       EventualContext context,
       List<Need> needs,
       Function<PageRequest, CompletionStage<Map<String, RowPage>>> stored) {
@@ -39,7 +36,7 @@ final class LegacyPartScans {
             .apply(request)
             .thenComposeAsync(
                 pages ->
-                    shown(
+                    expand(
                             context,
                             needs,
                             request,
@@ -52,7 +49,7 @@ final class LegacyPartScans {
                 workers.of(context.incarnation()));
   }
 
-  private CompletionStage<RowPage> shown(
+  private CompletionStage<RowPage> expand(
       EventualContext context, List<Need> needs, PageRequest request, RowPage page) {
     ByteString key = PartPages.cutOff(request, page).map(CrdtKey::row).orElse(null);
     if (key == null) {

@@ -1,6 +1,7 @@
 package io.capstan.server.coordinator;
 
 import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
 import io.capstan.server.core.history.TransactionResults;
 import io.capstan.v1.Error;
 import io.capstan.v1.Outcome;
@@ -25,8 +26,16 @@ public record OperationResponse(OutcomeHeader header, Outcome outcome) {
   /** Returns this response to a write that an earlier attempt may have stored. */
   public OperationResponse afterEarlierAttempt() {
     return outcome.hasError()
-        ? refused(
-            EventualWrites.afterEarlierAttempt(CapstanException.from(outcome.getError())).error())
+        ? refused(afterEarlierAttempt(CapstanException.from(outcome.getError())).error())
         : this;
+  }
+
+  /** Returns the error to report for a write that an earlier attempt may have stored. */
+  static CapstanException afterEarlierAttempt(CapstanException failure) {
+    return failure.failure().definite()
+        ? CapstanException.of(
+            Failure.OUTCOME_UNKNOWN,
+            "the write may have been stored by an earlier attempt: " + failure.error().getMessage())
+        : failure;
   }
 }

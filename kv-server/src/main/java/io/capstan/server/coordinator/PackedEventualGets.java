@@ -42,14 +42,12 @@ final class PackedEventualGets {
     this.checks = checks;
   }
 
+  /** Reads a pack that {@code PackingRules} allows. */
   CompletionStage<PackedGetsResponse> getAll(EventualContext context, List<ByteString> userKeys) {
     Level level = EventualReads.level(context);
     List<ReplicaKey> keys = new ArrayList<>(userKeys.size());
     userKeys.forEach(key -> keys.add(context.key(key)));
-    if (level == Level.LEVEL_STRONG
-        || context.keyspace().getSiblings()
-        || context.keyspace().getOptions().getConflictJournal() != 0
-        || !context.shareStableReplicas(keys)) {
+    if (!context.shareStableReplicas(keys)) {
       return completedFuture(PackedGetsResponse.ALL_DEFERRED);
     }
     Read read = new Read(context, level, keys);

@@ -2,7 +2,6 @@ package io.capstan.server.coordinator;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
@@ -15,7 +14,6 @@ import io.capstan.server.eventual.quorum.PackedWriteResult;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.ReplicaWrite;
 import io.capstan.server.eventual.quorum.SliceQuorums;
-import io.capstan.v1.Keyspace;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.OutcomeHeader;
 import io.capstan.v1.PackedPuts;
@@ -44,11 +42,14 @@ final class PackedEventualPuts {
     this.ticker = ticker;
   }
 
-  /** Writes the puts. Throws before anything is sent if any put must be rejected. */
+  /**
+   * Writes a pack that {@code PackingRules} allows. Throws before anything is sent if any put must
+   * be rejected.
+   */
   CompletionStage<PackedPutsResponse> putAll(EventualContext context, PackedPuts puts) {
     List<ReplicaKey> keys = new ArrayList<>(puts.getKeysCount());
     puts.getKeysList().forEach(key -> keys.add(context.key(key)));
-    if (!isPlain(context.keyspace(), puts) || !context.shareStableReplicas(keys)) {
+    if (!context.shareStableReplicas(keys)) {
       return completedFuture(Deferred.UNSENT);
     }
     List<String> nodes = context.replicas(keys.get(0).slice());
@@ -79,19 +80,6 @@ final class PackedEventualPuts {
     ClusterState now = placements.now();
     return now.slicesChanged() != state.slicesChanged()
         && keys.stream().anyMatch(key -> PlacementRetries.hasChanged(state, now, key.slice()));
-  }
-
-  /** Returns true if the keyspace needs nothing for these puts but last-write-wins rows. */
-  private static boolean isPlain(Keyspace keyspace, PackedPuts puts) {
-    int valueBytesMax = keyspace.getOptions().getMaxValueBytes();
-    for (ByteString value : puts.getValuesList()) {
-      if (valueBytesMax != 0 && value.size() > valueBytesMax) {
-        return false;
-      }
-    }
-    return !keyspace.getSiblings()
-        && !keyspace.getLinearizableRegister()
-        && keyspace.getOptions().getConflictJournal() == 0;
   }
 
   /** Defers the puts if there is time left, because one row may have failed the others. */

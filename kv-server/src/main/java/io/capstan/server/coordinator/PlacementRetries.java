@@ -94,7 +94,7 @@ final class PlacementRetries {
   private static CompletableFuture<OperationResponse> failed(
       CapstanException failure, boolean written) {
     return CompletableFuture.failedFuture(
-        written ? EventualWrites.afterEarlierAttempt(failure) : failure);
+        written ? OperationResponse.afterEarlierAttempt(failure) : failure);
   }
 
   private static CapstanException deadlinePassed() {

@@ -44,8 +44,8 @@ final class RequestSpans {
     }
   }
 
-  static void noteQuorum(EventualContext context, int slice, int needed) {
-    context.request().span().note(SHARD, slice).note("capstan.replicas.needed", needed);
+  static void noteQuorum(Span span, int slice, int needed) {
+    span.note(SHARD, slice).note("capstan.replicas.needed", needed);
   }
 
   static void end(Span span, OperationResponse response) {

@@ -151,4 +151,13 @@ final class Routing {
       default -> null;
     };
   }
+
+  /** Returns a read's level: the one requested, or the keyspace's default, or SESSION. */
+  static Level level(OperationHeader header, Keyspace keyspace) {
+    if (header.getLevel() != Level.LEVEL_UNSPECIFIED) {
+      return header.getLevel();
+    }
+    Level defaultLevel = keyspace.getOptions().getDefaultLevel();
+    return defaultLevel == Level.LEVEL_UNSPECIFIED ? Level.LEVEL_SESSION : defaultLevel;
+  }
 }

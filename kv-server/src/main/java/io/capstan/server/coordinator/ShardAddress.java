@@ -181,7 +181,7 @@ public record ShardAddress(int named, List<Part> parts) {
               .formatted(id));
     }
     if (layout.initialCount() > 1
-        && HistoryWrites.keys(request.operation()).stream()
+        && HistoryRequests.keys(request.operation()).stream()
             .anyMatch(key -> layout.shardOf(keyspace, key.toByteArray()).getId() != id)) {
       throw CapstanException.of(
           Failure.CROSS_SHARD,

@@ -5,6 +5,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.ring.CrdtKey;
 import io.capstan.ring.PartKey;
+import io.capstan.server.eventual.quorum.SliceQuorums;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Operation;
 import java.util.Optional;
@@ -17,18 +18,26 @@ final class SiblingsOperations {
   private final CrdtReads reads;
   private final CrdtWrites updates;
   private final LegacyPartWrites parts;
+  private final LegacyPartScans scans;
 
   SiblingsOperations(
-      CrdtSnapshots snapshots,
+      SliceQuorums quorum,
+      ReadResources resources,
       ClockSkew skew,
       EventualReads plainReads,
       EventualWrites plainWrites,
       Executor workers) {
+    CrdtSnapshots snapshots = new CrdtSnapshots(quorum, resources);
+    this.scans = new LegacyPartScans(snapshots, resources.workers());
     this.plainReads = plainReads;
     RequestAdditions requests = new RequestAdditions(plainWrites, snapshots, workers);
     this.reads = new CrdtReads(snapshots, skew);
     this.updates = new CrdtWrites(plainWrites, snapshots, requests);
     this.parts = new LegacyPartWrites(plainWrites, updates, requests, snapshots);
+  }
+
+  EventualScans.CrdtPages pages() {
+    return scans;
   }
 
   CompletionStage<OperationResponse> get(EventualContext context) {

@@ -62,7 +62,7 @@ public final class StrongOperations {
         : reads.read(state, replica(part.shard()), part, keyspace, request, ticker);
   }
 
-  /** Executes packed gets of the shard that their header names. See {@link Coordinator#getAll}. */
+  /** Executes packed gets of the shard that their header names. */
   CompletionStage<PackedGetsResponse> getAll(
       ClusterState state, Keyspace keyspace, OperationRequest first, List<ByteString> keys) {
     return reads.getAll(

@@ -23,7 +23,6 @@ import io.capstan.server.strong.request.LockWaits;
 import io.capstan.server.strong.request.ReadPoint;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.BatchGetResult;
-import io.capstan.v1.ChangesResult;
 import io.capstan.v1.CompareAndSet;
 import io.capstan.v1.CompareAndSetResult;
 import io.capstan.v1.GetResult;
@@ -183,14 +182,6 @@ public final class StrongReads {
         .build();
   }
 
-  static Level level(OperationHeader header, Keyspace keyspace) {
-    if (header.getLevel() != Level.LEVEL_UNSPECIFIED) {
-      return header.getLevel();
-    }
-    Level defaultLevel = keyspace.getOptions().getDefaultLevel();
-    return defaultLevel == Level.LEVEL_UNSPECIFIED ? Level.LEVEL_SESSION : defaultLevel;
-  }
-
   /** Returns the log index that a SESSION read must reflect, or {@code READ_STRONG}. */
   private static long floor(
       ClusterState state, ShardReplica replica, Keyspace keyspace, OperationRequest request) {
@@ -229,7 +220,7 @@ public final class StrongReads {
       this.incarnation = keyspace.getIncarnation();
       this.request = request;
       this.locks = replica.rows().transactions().locks();
-      Level level = level(request.header(), keyspace);
+      Level level = Routing.level(request.header(), keyspace);
       this.floor = level == Level.LEVEL_SESSION ? floor(state, replica, keyspace, request) : 0;
       this.given = floor == SessionToken.READ_STRONG ? Level.LEVEL_STRONG : level;
       this.receipts = new Receipts(state, self, request, replica);
@@ -348,22 +339,12 @@ public final class StrongReads {
     }
 
     CompletionStage<OperationResponse> changes(ReadPoint point, Ticker ticker) {
+      ReadChanges read = request.operation().getReadChanges();
       return history(replica, incarnation)
-          .changes(request.operation().getReadChanges(), request.deadlineNanos(), ticker)
-          .thenApply(this::withinMaxBytes)
+          .changes(read, request.deadlineNanos(), ticker)
+          .thenApply(page -> HistoryReads.withinMaxBytes(read, page))
           .thenApply(
               page -> answer(point, ByteString.EMPTY, Outcome.newBuilder().setReadChanges(page)));
-    }
-
-    private ChangesResult withinMaxBytes(ChangesResult page) {
-      ReadChanges read = request.operation().getReadChanges();
-      boolean tooLarge =
-          read.getMaxBytes() > 0
-              && page.getChangesCount() > 0
-              && page.getSerializedSize() > read.getMaxBytes();
-      return tooLarge
-          ? page.toBuilder().clearChanges().setNext(read.getFrom()).setWithheld(true).build()
-          : page;
     }
 
     private OperationResponse read(ReadPoint point) {

@@ -275,7 +275,7 @@ final class StrongWrites {
           !operation.getBatchWrite().getWritesList().stream().allMatch(BatchWrite.Write::hasDelete);
       case HISTORY_WRITE ->
           operation.getHistoryWrite().hasGrant()
-              || !HistoryWrites.puts(operation.getHistoryWrite()).isEmpty();
+              || !HistoryRequests.puts(operation.getHistoryWrite()).isEmpty();
       case TRANSACT ->
           operation.getTransact().getStepsList().stream()
               .anyMatch(
@@ -302,7 +302,7 @@ final class StrongWrites {
               .max()
               .orElse(0);
       case HISTORY_WRITE ->
-          HistoryWrites.puts(operation.getHistoryWrite()).stream()
+          HistoryRequests.puts(operation.getHistoryWrite()).stream()
               .mapToInt(put -> put.getValue().size())
               .max()
               .orElse(0);

@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.Coordinator;
+import io.capstan.server.coordinator.RequestAccounting;
 import io.capstan.server.coordinator.SlowRequests;
 import io.capstan.server.coordinator.StrongOperations;
 import io.capstan.server.coordinator.gateway.Dispatcher;
@@ -78,8 +79,16 @@ record RequestPath(
         parts.view,
         parts.eventual.placements(),
         parts.disk,
-        parts.inFlight,
         parts.rates,
+        new RequestAccounting(
+            parts.view,
+            parts.inFlight,
+            parts.rates,
+            parts.metrics,
+            new SlowRequests(
+                parts.config.log().slowRequests(), parts.eventual.replicaTimes()::longest),
+            parts.tracing,
+            parts.runtime.ticker()),
         new StrongOperations(
             parts.self.getId(),
             parts.shards::replica,
@@ -88,9 +97,6 @@ record RequestPath(
             parts.transactions,
             parts.runtime.ticker()),
         parts.eventual.operations(),
-        parts.metrics,
-        new SlowRequests(parts.config.log().slowRequests(), parts.eventual.replicaTimes()::longest),
-        parts.tracing,
         parts.runtime.ticker());
   }
 }

@@ -28,12 +28,12 @@ class InFlightTest {
   @Test
   void whatDoesNotFitIsRefusedWithTheLimitAndTakesNoRoom() {
     InFlight inFlight = new InFlight(2L * BYTES, TARGET, () -> now);
-    inFlight.enter("busy", GET, now);
+    enter(inFlight, "busy", GET, now);
 
     String message = refusal(inFlight, get("longer key"));
 
     assertTrue(message.contains("limit-in-flight-bytes = " + 2 * BYTES), message);
-    inFlight.enter("busy", GET, now);
+    enter(inFlight, "busy", GET, now);
     assertEquals(2L * BYTES, inFlight.bytes());
   }
 
@@ -50,10 +50,10 @@ class InFlightTest {
   @Test
   void anAnsweredOperationMakesRoom() {
     InFlight inFlight = new InFlight(BYTES, TARGET, () -> now);
-    inFlight.enter("busy", GET, now);
-    inFlight.leave("busy", GET, true, now, now);
+    enter(inFlight, "busy", GET, now);
+    leave(inFlight, "busy", GET, true, now, now);
 
-    inFlight.enter("busy", GET, now);
+    enter(inFlight, "busy", GET, now);
     assertEquals(BYTES, inFlight.bytes());
   }
 
@@ -61,7 +61,7 @@ class InFlightTest {
   void whileOperationsAreSlowFurtherOnesAreRefusedButNotWatchesOrRenewals() {
     InFlight inFlight = afterSlowAnswers(true);
     for (int taken = 0; taken < AdaptiveLimit.OPERATIONS_MIN; taken++) {
-      inFlight.enter("busy", GET, now);
+      enter(inFlight, "busy", GET, now);
     }
     long bytes = inFlight.bytes();
 
@@ -69,10 +69,10 @@ class InFlightTest {
 
     assertTrue(message.contains("limit-latency"), message);
     assertEquals(bytes, inFlight.bytes());
-    inFlight.enter("busy", WATCH, now);
-    inFlight.enter("busy", RENEWAL, now);
-    inFlight.leave("busy", GET, true, now, now);
-    inFlight.enter("busy", GET, now);
+    enter(inFlight, "busy", WATCH, now);
+    enter(inFlight, "busy", RENEWAL, now);
+    leave(inFlight, "busy", GET, true, now, now);
+    enter(inFlight, "busy", GET, now);
   }
 
   @Test
@@ -88,11 +88,11 @@ class InFlightTest {
           CapstanException.class,
           () -> {
             while (true) {
-              inFlight.enter("busy", GET, now);
+              enter(inFlight, "busy", GET, now);
             }
           });
 
-      inFlight.enter("quiet", GET, now);
+      enter(inFlight, "quiet", GET, now);
     }
   }
 
@@ -103,11 +103,11 @@ class InFlightTest {
     for (int trip = 0; trip < 6; trip++) {
       long began = now;
       for (int taken = 0; taken < crowd; taken++) {
-        inFlight.enter("busy", GET, began);
+        enter(inFlight, "busy", GET, began);
       }
       now += 2 * TARGET.toNanos();
       for (int answered = 0; answered < crowd; answered++) {
-        inFlight.leave("busy", GET, succeeded, began, now);
+        leave(inFlight, "busy", GET, succeeded, began, now);
       }
     }
     return inFlight;
@@ -115,9 +115,25 @@ class InFlightTest {
 
   private String refusal(InFlight inFlight, Operation operation) {
     var refusal =
-        assertThrows(CapstanException.class, () -> inFlight.enter("busy", operation, now));
+        assertThrows(CapstanException.class, () -> enter(inFlight, "busy", operation, now));
     assertEquals(Failure.OVERLOADED, refusal.failure());
     assertTrue(refusal.error().getRetryAfterMillis() > 0);
     return refusal.error().getMessage();
+  }
+
+  private static void enter(InFlight inFlight, String keyspace, Operation operation, long nanos) {
+    inFlight.enter(keyspace, InFlight.countOf(operation), operation.getSerializedSize(), nanos);
+  }
+
+  private static void leave(
+      InFlight inFlight,
+      String keyspace,
+      Operation operation,
+      boolean succeeded,
+      long began,
+      long ended) {
+    int count = InFlight.countOf(operation);
+    inFlight.leave(
+        keyspace, count, operation.getSerializedSize(), succeeded ? count : 0, began, ended);
   }
 }

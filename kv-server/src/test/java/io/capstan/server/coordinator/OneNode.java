@@ -133,18 +133,23 @@ public final class OneNode {
             Duration.ofSeconds(1),
             () -> 0,
             diskChecks);
+    RequestRates rates = new RequestRates(0, Map.of(), Ticker.system());
     coordinator =
         new Coordinator(
             this::state,
             placements,
             guard,
-            new InFlight(IN_FLIGHT_BYTES, Duration.ZERO, Ticker.system()),
-            new RequestRates(0, Map.of(), Ticker.system()),
+            rates,
+            new RequestAccounting(
+                this::state,
+                new InFlight(IN_FLIGHT_BYTES, Duration.ZERO, Ticker.system()),
+                rates,
+                metrics,
+                new SlowRequests(Duration.ZERO, Map::of),
+                Tracing.OFF,
+                Ticker.system()),
             strong(guard),
             eventual(),
-            metrics,
-            new SlowRequests(Duration.ZERO, Map::of),
-            Tracing.OFF,
             Ticker.system());
   }
 

@@ -5,7 +5,6 @@ import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
 import io.capstan.ring.KeyRanges;
-import io.capstan.server.coordinator.PackedPutsResponse.Deferred;
 import io.capstan.server.core.history.Records;
 import io.capstan.server.core.history.Records.Keyed;
 import io.capstan.server.storage.RecordCodec;

@@ -1,0 +1,121 @@
+package io.capstan.server.coordinator;
+
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.KeyspaceOptions;
+import io.capstan.v1.Level;
+import io.capstan.v1.Mode;
+import io.capstan.v1.OperationHeader;
+import io.capstan.v1.PackedPuts;
+import java.util.Set;
+
+/**
+ * The requests and keyspaces for which packed gets and puts may bypass the single path
+ * (protocols.md Q13, Q14).
+ *
+ * <p>The packed paths implement only plain reads and last-write-wins puts, and would silently
+ * ignore any other feature. These rules therefore list what is allowed: a new field of the header,
+ * the keyspace or its options sends a pack down the single path until the field is added here. The
+ * packed paths still defer on what they find at run time, such as a moving slice or a locked row.
+ */
+final class PackingRules {
+  private static final AllowedFields HEADER =
+      new AllowedFields(
+          OperationHeader.getDescriptor(),
+          OperationHeader.KEYSPACE_FIELD_NUMBER,
+          OperationHeader.KEYSPACE_INCARNATION_FIELD_NUMBER,
+          OperationHeader.LEVEL_FIELD_NUMBER,
+          OperationHeader.MAX_STALENESS_MILLIS_FIELD_NUMBER,
+          OperationHeader.SESSION_FIELD_NUMBER,
+          OperationHeader.WANT_RECEIPT_FIELD_NUMBER,
+          OperationHeader.DEADLINE_MILLIS_FIELD_NUMBER,
+          OperationHeader.QUORUM_FIELD_NUMBER,
+          OperationHeader.STAMP_FIELD_NUMBER,
+          OperationHeader.SHARD_FIELD_NUMBER,
+          OperationHeader.NO_FORWARDING_FIELD_NUMBER,
+          OperationHeader.SLICES_FIELD_NUMBER,
+          OperationHeader.SINGLE_SHARD_FIELD_NUMBER);
+
+  private static final AllowedFields KEYSPACE_FOR_GETS =
+      new AllowedFields(
+          Keyspace.getDescriptor(),
+          Keyspace.NAME_FIELD_NUMBER,
+          Keyspace.INCARNATION_FIELD_NUMBER,
+          Keyspace.MODE_FIELD_NUMBER,
+          Keyspace.OPTIONS_FIELD_NUMBER,
+          Keyspace.HASH_TAGS_FIELD_NUMBER,
+          Keyspace.LINEARIZABLE_REGISTER_FIELD_NUMBER,
+          Keyspace.HISTORY_FIELD_NUMBER,
+          Keyspace.PINNED_FIELD_NUMBER);
+
+  private static final AllowedFields KEYSPACE_FOR_PUTS =
+      new AllowedFields(
+          Keyspace.getDescriptor(),
+          Keyspace.NAME_FIELD_NUMBER,
+          Keyspace.INCARNATION_FIELD_NUMBER,
+          Keyspace.MODE_FIELD_NUMBER,
+          Keyspace.OPTIONS_FIELD_NUMBER);
+
+  private static final AllowedFields OPTIONS =
+      new AllowedFields(
+          KeyspaceOptions.getDescriptor(),
+          KeyspaceOptions.DEFAULT_LEVEL_FIELD_NUMBER,
+          KeyspaceOptions.MAX_VALUE_BYTES_FIELD_NUMBER,
+          KeyspaceOptions.READ_QUORUM_FIELD_NUMBER,
+          KeyspaceOptions.WRITE_QUORUM_FIELD_NUMBER,
+          KeyspaceOptions.MIN_WRITE_FIELD_NUMBER,
+          KeyspaceOptions.SYNC_INTERVAL_MILLIS_FIELD_NUMBER);
+
+  private PackingRules() {}
+
+  /** Returns true if a pack needs neither newer metadata nor a rate check for each operation. */
+  static boolean allowsRequest(ClusterState state, RequestRates rates, OperationRequest first) {
+    return !Routing.isBehind(state, first) && !rates.limits(first.header().getKeyspace());
+  }
+
+  static boolean allowsGets(Keyspace keyspace, OperationHeader header) {
+    boolean mayWriteBack =
+        keyspace.getLinearizableRegister() && Routing.level(header, keyspace) == Level.LEVEL_STRONG;
+    return !mayWriteBack
+        && HEADER.cover(header)
+        && KEYSPACE_FOR_GETS.cover(keyspace)
+        && OPTIONS.cover(keyspace.getOptions());
+  }
+
+  static boolean allowsPuts(Keyspace keyspace, OperationHeader header, PackedPuts puts) {
+    int valueBytesMax = keyspace.getOptions().getMaxValueBytes();
+    return keyspace.getMode() == Mode.MODE_EVENTUAL
+        && HEADER.cover(header)
+        && KEYSPACE_FOR_PUTS.cover(keyspace)
+        && OPTIONS.cover(keyspace.getOptions())
+        && (valueBytesMax == 0
+            || puts.getValuesList().stream().allMatch(value -> value.size() <= valueBytesMax));
+  }
+
+  /** The fields that a message may set. A check reads only the few other fields. */
+  private static final class AllowedFields {
+    private final FieldDescriptor[] others;
+
+    AllowedFields(Descriptor type, Integer... numbers) {
+      Set<Integer> allowed = Set.of(numbers);
+      this.others =
+          type.getFields().stream()
+              .filter(field -> !allowed.contains(field.getNumber()))
+              .toArray(FieldDescriptor[]::new);
+    }
+
+    boolean cover(Message message) {
+      for (FieldDescriptor field : others) {
+        if (field.isRepeated()
+            ? message.getRepeatedFieldCount(field) > 0
+            : message.hasField(field)) {
+          return false;
+        }
+      }
+      return message.getUnknownFields().isEmpty();
+    }
+  }
+}
