@@ -131,7 +131,10 @@ class ServerArchitectureTest {
         SERVER + ".transport.budget",
         SERVER + ".node.config",
         SERVER + ".coordinator",
+        SERVER + ".coordinator.admission",
         SERVER + ".coordinator.gateway",
+        SERVER + ".coordinator.request",
+        SERVER + ".coordinator.strong",
         SERVER + ".cluster.metadata",
         SERVER + ".observability.metrics",
         SERVER + ".security",
@@ -140,7 +143,10 @@ class ServerArchitectureTest {
 
   @Test
   void theCoordinatorKnowsNeitherTheApiNorTheTransport() {
-    checkNot(SERVER + ".coordinator", SERVER + ".frontend.grpc..", SERVER + ".transport");
+    for (String part :
+        Set.of("", ".admission", ".crdt", ".eventual", ".request", ".strong", ".transaction")) {
+      checkNot(SERVER + ".coordinator" + part, SERVER + ".frontend.grpc..", SERVER + ".transport");
+    }
   }
 
   @Test
@@ -148,7 +154,7 @@ class ServerArchitectureTest {
     checkNot(
         SERVER + ".cluster.metadata",
         SERVER + ".frontend.grpc..",
-        SERVER + ".coordinator",
+        SERVER + ".coordinator..",
         SERVER + ".strong.raft..",
         SERVER + ".strong.request..");
   }
@@ -169,7 +175,7 @@ class ServerArchitectureTest {
         .dependOnClassesThat()
         .resideInAnyPackage(
             SERVER + ".frontend.grpc..",
-            SERVER + ".coordinator",
+            SERVER + ".coordinator..",
             SERVER + ".cluster.metadata..",
             SERVER + ".transport",
             SERVER + ".node.config..",
@@ -199,7 +205,7 @@ class ServerArchitectureTest {
   @Test
   void servingRequestsDoesNotDependOnRebalancingOrRecovery() {
     for (String user :
-        Set.of(".frontend.grpc..", ".coordinator", ".strong.shard..", ".eventual.slice..")) {
+        Set.of(".frontend.grpc..", ".coordinator..", ".strong.shard..", ".eventual.slice..")) {
       checkNot(SERVER + user, SERVER + ".cluster.placement..", SERVER + ".cluster.recovery..");
     }
   }

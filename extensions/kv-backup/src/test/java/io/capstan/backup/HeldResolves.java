@@ -3,7 +3,7 @@ package io.capstan.backup;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
-import io.capstan.server.coordinator.ShardReplica;
+import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.node.Substitutes;
 import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.ReadPoint;

@@ -16,7 +16,7 @@ import io.capstan.etcd.store.EtcdError;
 import io.capstan.etcd.store.Stores;
 import io.capstan.etcd.watch.WatchService;
 import io.capstan.runtime.Threads;
-import io.capstan.server.coordinator.OperationResponse;
+import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.v1.Operation;
 import io.etcd.jetcd.api.CompactionRequest;
 import io.etcd.jetcd.api.DeleteRangeRequest;

@@ -19,7 +19,7 @@ import io.capstan.etcd.kv.KvService;
 import io.capstan.etcd.store.Stores;
 import io.capstan.ring.KeyRanges;
 import io.capstan.runtime.Threads;
-import io.capstan.server.coordinator.OperationResponse;
+import io.capstan.server.coordinator.request.OperationResponse;
 import io.etcd.jetcd.api.DeleteRangeRequest;
 import io.etcd.jetcd.api.ElectionGrpc;
 import io.etcd.jetcd.api.KVGrpc;

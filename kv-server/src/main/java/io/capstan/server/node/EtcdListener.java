@@ -3,7 +3,7 @@ package io.capstan.server.node;
 import io.capstan.limits.Limits;
 import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.coordinator.InboundQueue;
+import io.capstan.server.coordinator.admission.InboundQueue;
 import io.capstan.server.coordinator.gateway.Gateway;
 import io.capstan.server.frontend.etcd.CallTracker;
 import io.capstan.server.frontend.etcd.NodeHealth;

@@ -2,7 +2,7 @@ package io.capstan.server.node;
 
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.metadata.MetadataGroup;
-import io.capstan.server.coordinator.OperationResponse;
+import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.frontend.etcd.NodeHealth;
 import io.capstan.server.frontend.grpc.AdminService;
 import io.capstan.server.frontend.http.HttpServer;

@@ -1,7 +1,7 @@
 package io.capstan.server.node;
 
-import io.capstan.server.coordinator.ShardReplica;
-import io.capstan.server.coordinator.WriteStamps;
+import io.capstan.server.coordinator.eventual.WriteStamps;
+import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.eventual.antientropy.Rebuild;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.quorum.HintKeeper;

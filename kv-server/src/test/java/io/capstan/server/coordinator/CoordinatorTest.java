@@ -22,6 +22,7 @@ import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.ring.Shards;
 import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.CompareAndSet;

@@ -12,6 +12,7 @@ import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.ring.CrdtKey;
 import io.capstan.ring.PartKey;
+import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.core.Row;
 import io.capstan.server.testing.Await;
 import io.capstan.v1.BatchGet;

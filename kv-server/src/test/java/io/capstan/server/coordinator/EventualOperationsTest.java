@@ -18,6 +18,7 @@ import io.capstan.ring.Token;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Stamper;
 import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.core.Row;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.testing.Await;

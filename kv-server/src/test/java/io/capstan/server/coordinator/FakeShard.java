@@ -36,7 +36,7 @@ public final class FakeShard implements ShardLog {
   }
 
   /** Like a replica that has just been opened. */
-  void hasAppliedNothing() {
+  public void hasAppliedNothing() {
     applied = -1;
     visible = -1;
   }
@@ -47,7 +47,7 @@ public final class FakeShard implements ShardLog {
   }
 
   /** Leads from now on: a tick does this. */
-  void ticksWith(Runnable effect) {
+  public void ticksWith(Runnable effect) {
     tick = Optional.of(effect);
   }
 

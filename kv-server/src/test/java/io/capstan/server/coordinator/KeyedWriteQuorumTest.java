@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation;

@@ -13,6 +13,20 @@ import io.capstan.server.cluster.clock.PeerClocks;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.metadata.MetadataTransition;
+import io.capstan.server.coordinator.admission.InFlight;
+import io.capstan.server.coordinator.admission.RequestAccounting;
+import io.capstan.server.coordinator.admission.RequestRates;
+import io.capstan.server.coordinator.admission.SlowRequests;
+import io.capstan.server.coordinator.eventual.ClockSkew;
+import io.capstan.server.coordinator.eventual.GuardedStamps;
+import io.capstan.server.coordinator.eventual.StalenessChecks;
+import io.capstan.server.coordinator.eventual.WriteStamps;
+import io.capstan.server.coordinator.request.OperationRequest;
+import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.coordinator.request.Placements;
+import io.capstan.server.coordinator.strong.ShardReplica;
+import io.capstan.server.coordinator.strong.StrongOperations;
+import io.capstan.server.coordinator.strong.StrongReads;
 import io.capstan.server.coordinator.transaction.Leaders;
 import io.capstan.server.coordinator.transaction.Participant;
 import io.capstan.server.coordinator.transaction.Resolver;
@@ -74,34 +88,34 @@ public final class OneNode {
   public final Coordinator coordinator;
 
   /** What the coordinator knows of the cluster; a test may change it. */
-  ClusterMetadata metadata = formed("n1", "n2");
+  public ClusterMetadata metadata = formed("n1", "n2");
 
   /** The keyspaces whose drop the shards have applied. */
-  final Set<Integer> dropped = new HashSet<>();
+  public final Set<Integer> dropped = new HashSet<>();
 
-  final Map<Integer, ShardReplica> replicas = new HashMap<>();
+  public final Map<Integer, ShardReplica> replicas = new HashMap<>();
   final Metrics metrics = new Metrics();
   private final FakeDisk disk = new FakeDisk(DISK_BYTES);
   private final ManualScheduler diskChecks = new ManualScheduler();
   private final RowStore rows = new MemoryRowStore();
 
   /** The replicas of EVENTUAL slices. */
-  final FakeReplica n1 = new FakeReplica();
+  public final FakeReplica n1 = new FakeReplica();
 
-  final FakeReplica n2 = new FakeReplica();
+  public final FakeReplica n2 = new FakeReplica();
   private final Map<String, FakeReplica> peers = Map.of("n1", n1, "n2", n2);
 
   /** The time, which every clock shows but for its error. */
-  long nowMillis = START_MILLIS;
+  public long nowMillis = START_MILLIS;
 
   /** How far this node's wall clock is ahead. */
-  long clockErrorMillis;
+  public long clockErrorMillis;
 
   /** The nodes that this one compares its clock with. */
   final Set<String> compared = new HashSet<>();
 
   /** The executor of STRONG reads. */
-  Executor readers = Runnable::run;
+  public Executor readers = Runnable::run;
 
   /** What the workers were given so far. */
   final AtomicInteger workersTasks = new AtomicInteger();
@@ -110,7 +124,7 @@ public final class OneNode {
   final AtomicInteger clockLooks = new AtomicInteger();
 
   /** The metadata against which completed operations check their placement. */
-  final MembershipView view = new MembershipView();
+  public final MembershipView view = new MembershipView();
 
   private final Placements placements = new Placements(view, Runnable::run);
   private final ManualScheduler clockRounds = new ManualScheduler();
@@ -223,7 +237,7 @@ public final class OneNode {
   }
 
   /** Returns a cluster in which each node replicates everything. Only n1 and n2 are reachable. */
-  static ClusterMetadata formed(String... nodes) {
+  public static ClusterMetadata formed(String... nodes) {
     Bootstrap bootstrap =
         Bootstrap.newBuilder()
             .setClusterId(CLUSTER)
@@ -246,7 +260,7 @@ public final class OneNode {
         .build();
   }
 
-  void change(MetadataCommand command) {
+  public void change(MetadataCommand command) {
     metadata = run(metadata, command);
   }
 
@@ -255,7 +269,7 @@ public final class OneNode {
   }
 
   /** Lets this node compare its clock with others. */
-  void compareClocks(String... others) {
+  public void compareClocks(String... others) {
     compared.addAll(List.of(others));
     clockRounds.tick();
   }
@@ -286,7 +300,7 @@ public final class OneNode {
   }
 
   /** Puts a row that expires where its key belongs. */
-  void row(String key, byte[] value, long expiryMillis) {
+  public void row(String key, byte[] value, long expiryMillis) {
     ByteString bytes = ByteString.copyFromUtf8(key);
     int shardId = shardOf(bytes);
     byte[] diskKey = new ShardKeys(shardId).row(1, bytes).toBytes();
@@ -300,7 +314,7 @@ public final class OneNode {
   }
 
   /** What a tick leaves in every shard. */
-  void shardTime(long millis) {
+  public void shardTime(long millis) {
     RowStore.Batch batch = new RowStore.Batch();
     AppliedRecord record =
         AppliedRecord.newBuilder().setTerm(3).setIndex(42).setShardTimeMillis(millis).build();
@@ -312,7 +326,7 @@ public final class OneNode {
   }
 
   /** Overwrites a row with garbage. */
-  void damage(String key) {
+  public void damage(String key) {
     ByteString bytes = ByteString.copyFromUtf8(key);
     int shardId = shardOf(bytes);
     byte[] diskKey = new ShardKeys(shardId).row(1, bytes).toBytes();
@@ -324,7 +338,7 @@ public final class OneNode {
     rows.close();
   }
 
-  OperationResponse execute(OperationHeader.Builder header, Operation operation) {
+  public OperationResponse execute(OperationHeader.Builder header, Operation operation) {
     return execute(RequestContext.getDefaultInstance(), header, operation);
   }
 
@@ -335,11 +349,11 @@ public final class OneNode {
     return coordinator.execute(request).toCompletableFuture().join();
   }
 
-  Outcome outcome(Operation operation) {
+  public Outcome outcome(Operation operation) {
     return execute(header(), operation).outcome();
   }
 
-  static OperationHeader.Builder header() {
+  public static OperationHeader.Builder header() {
     return OperationHeader.newBuilder().setKeyspace("strong");
   }
 }

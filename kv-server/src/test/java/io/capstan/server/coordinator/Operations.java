@@ -16,55 +16,55 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /** Short words for operations in tests. */
-final class Operations {
+public final class Operations {
   private Operations() {}
 
-  static ByteString text(String text) {
+  public static ByteString text(String text) {
     return ByteString.copyFromUtf8(text);
   }
 
-  static Operation get(String key) {
+  public static Operation get(String key) {
     return Operation.newBuilder().setGet(Get.newBuilder().setKey(text(key))).build();
   }
 
-  static Operation put(String key, String value) {
+  public static Operation put(String key, String value) {
     Put put = Put.newBuilder().setKey(text(key)).setValue(text(value)).build();
     return Operation.newBuilder().setPut(put).build();
   }
 
-  static Operation delete(String key) {
+  public static Operation delete(String key) {
     return Operation.newBuilder().setDelete(Delete.newBuilder().setKey(text(key))).build();
   }
 
-  static Operation increment(String key, long delta) {
+  public static Operation increment(String key, long delta) {
     return Operation.newBuilder()
         .setIncrement(Increment.newBuilder().setKey(text(key)).setDelta(delta))
         .build();
   }
 
-  static Operation touch(String key, long ttlMillis) {
+  public static Operation touch(String key, long ttlMillis) {
     return Operation.newBuilder()
         .setTouch(Touch.newBuilder().setKey(text(key)).setTtlMillis(ttlMillis))
         .build();
   }
 
-  static Operation getAndSet(String key, String value) {
+  public static Operation getAndSet(String key, String value) {
     return Operation.newBuilder()
         .setGetAndSet(GetAndSet.newBuilder().setKey(text(key)).setValue(text(value)))
         .build();
   }
 
-  static Operation getAndDelete(String key) {
+  public static Operation getAndDelete(String key) {
     return Operation.newBuilder()
         .setGetAndSet(GetAndSet.newBuilder().setKey(text(key)).setDelete(true))
         .build();
   }
 
-  static Operation compareAndSet(CompareAndSet.Builder request) {
+  public static Operation compareAndSet(CompareAndSet.Builder request) {
     return Operation.newBuilder().setCompareAndSet(request.setKey(text("k"))).build();
   }
 
-  static Operation openSession(int shard) {
+  public static Operation openSession(int shard) {
     return Operation.newBuilder().setOpenSession(OpenSession.newBuilder().setShard(shard)).build();
   }
 
@@ -76,7 +76,7 @@ final class Operations {
   }
 
   /** A batch of the writes among some operations. */
-  static Operation batch(Operation... writes) {
+  public static Operation batch(Operation... writes) {
     var batch = BatchWrite.newBuilder();
     for (Operation write : writes) {
       var item = batch.addWritesBuilder();
@@ -91,14 +91,14 @@ final class Operations {
     return Operation.newBuilder().setBatchWrite(batch).build();
   }
 
-  static Operation batchGet(List<String> keys) {
+  public static Operation batchGet(List<String> keys) {
     var operation = Operation.newBuilder();
     keys.forEach(key -> operation.getBatchGetBuilder().addKeys(text(key)));
     return operation.build();
   }
 
   /** Keys {@code k0}, {@code k1}, … as a test needs many. */
-  static List<String> keys(int count) {
+  public static List<String> keys(int count) {
     return IntStream.range(0, count).mapToObj(i -> "k" + i).toList();
   }
 }

@@ -15,6 +15,12 @@ import io.capstan.server.cluster.clock.PeerClocks;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.metadata.MetadataTransition;
+import io.capstan.server.coordinator.eventual.ClockSkew;
+import io.capstan.server.coordinator.eventual.GuardedStamps;
+import io.capstan.server.coordinator.eventual.StalenessChecks;
+import io.capstan.server.coordinator.request.OperationRequest;
+import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.coordinator.request.Placements;
 import io.capstan.server.core.Row;
 import io.capstan.server.eventual.crdt.CrdtFolder;
 import io.capstan.server.eventual.crdt.PartPages;
@@ -47,16 +53,16 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 
 /** A coordinator and three replicas of the keyspace {@code carts}, which keeps siblings. */
-final class ThreeCrdtNodes implements AutoCloseable {
+public final class ThreeCrdtNodes implements AutoCloseable {
   static final String KEYSPACE = "carts";
   private static final List<String> NODES = List.of("n1", "n2", "n3");
 
-  final FakeReplica n1 = new FakeReplica();
-  final FakeReplica n2 = new FakeReplica();
-  final FakeReplica n3 = new FakeReplica();
-  final List<FakeReplica> replicas = List.of(n1, n2, n3);
-  final Stamper stamper = new Stamper(Randoms.seeded(1));
-  long nowMillis = 1_000_000_000_000L;
+  public final FakeReplica n1 = new FakeReplica();
+  public final FakeReplica n2 = new FakeReplica();
+  public final FakeReplica n3 = new FakeReplica();
+  public final List<FakeReplica> replicas = List.of(n1, n2, n3);
+  public final Stamper stamper = new Stamper(Randoms.seeded(1));
+  public long nowMillis = 1_000_000_000_000L;
 
   volatile Executor workers = Runnable::run;
   private volatile long nanos;
@@ -65,7 +71,7 @@ final class ThreeCrdtNodes implements AutoCloseable {
   private final EventualOperations operations;
   private long lastId = 1L << 50;
 
-  final CrdtFolder folder =
+  public final CrdtFolder folder =
       new CrdtFolder(
           slice -> List.copyOf(replicas),
           () -> nowMillis,
@@ -73,11 +79,11 @@ final class ThreeCrdtNodes implements AutoCloseable {
           stamper,
           Runnable::run);
 
-  ThreeCrdtNodes() {
+  public ThreeCrdtNodes() {
     this(KeyspaceOptions.getDefaultInstance());
   }
 
-  ThreeCrdtNodes(KeyspaceOptions options) {
+  public ThreeCrdtNodes(KeyspaceOptions options) {
     state = new ClusterState(formed(options));
     QuorumOperations quorum =
         new QuorumOperations(
@@ -139,7 +145,7 @@ final class ThreeCrdtNodes implements AutoCloseable {
     return state.toBuilder().setFormat(Feature.LATEST_FORMAT).build();
   }
 
-  static OperationHeader.Builder header(Level level, Quorum quorum) {
+  public static OperationHeader.Builder header(Level level, Quorum quorum) {
     return OperationHeader.newBuilder()
         .setKeyspace(KEYSPACE)
         .setLevel(level)
@@ -148,7 +154,7 @@ final class ThreeCrdtNodes implements AutoCloseable {
   }
 
   /** Runs an operation at level EVENTUAL on all reachable replicas. */
-  Outcome run(Operation.Builder operation) {
+  public Outcome run(Operation.Builder operation) {
     boolean all = replicas.stream().allMatch(FakeReplica::isReachable);
     long reachable = replicas.stream().filter(FakeReplica::isReachable).count();
     Quorum quorum =
@@ -157,7 +163,7 @@ final class ThreeCrdtNodes implements AutoCloseable {
   }
 
   /** Runs an operation, and throws its failure. */
-  OperationResponse run(OperationHeader.Builder header, Operation.Builder operation) {
+  public OperationResponse run(OperationHeader.Builder header, Operation.Builder operation) {
     try {
       return start(header, operation, Duration.ofHours(1)).join();
     } catch (CompletionException e) {
@@ -191,16 +197,16 @@ final class ThreeCrdtNodes implements AutoCloseable {
   }
 
   /** Makes only the given replicas reachable. */
-  void only(FakeReplica... reachable) {
+  public void only(FakeReplica... reachable) {
     replicas.forEach(replica -> replica.outOfReach(!List.of(reachable).contains(replica)));
   }
 
-  void heal() {
+  public void heal() {
     only(n1, n2, n3);
   }
 
   /** Returns a put that adds an entry with the next id of one writer. */
-  Operation.Builder add(CrdtKey crdt, String name, ByteString value, List<Long> replaces) {
+  public Operation.Builder add(CrdtKey crdt, String name, ByteString value, List<Long> replaces) {
     long previous = lastId;
     lastId = PartKey.near(crdt.key(), crdt.kind(), ByteString.copyFromUtf8(name), previous).id();
     Operation.Builder put = put(crdt.row(), value);
@@ -215,19 +221,19 @@ final class ThreeCrdtNodes implements AutoCloseable {
   }
 
   /** Adds an entry and returns its id. */
-  long add(CrdtKey crdt, String name, String value, Long... replaces) {
+  public long add(CrdtKey crdt, String name, String value, Long... replaces) {
     var unused = run(add(crdt, name, ByteString.copyFromUtf8(value), List.of(replaces)));
     return lastId;
   }
 
-  void remove(CrdtKey crdt, Long... ids) {
+  public void remove(CrdtKey crdt, Long... ids) {
     Operation.Builder delete = delete(crdt.row());
     delete.getDeleteBuilder().getCrdtBuilder().addAllIds(List.of(ids));
     var unused = run(delete);
   }
 
   /** Sets a writer's running total, with a lease of one minute. */
-  void contribute(CrdtKey counter, long writer, long sequence, long total) {
+  public void contribute(CrdtKey counter, long writer, long sequence, long total) {
     Operation.Builder put = put(counter.row(), ByteString.EMPTY);
     put.getPutBuilder()
         .getCrdtBuilder()
@@ -239,7 +245,7 @@ final class ThreeCrdtNodes implements AutoCloseable {
     var unused = run(put);
   }
 
-  void addOnce(CrdtKey counter, String requestId, long delta) {
+  public void addOnce(CrdtKey counter, String requestId, long delta) {
     Operation.Builder put = put(counter.row(), ByteString.EMPTY);
     put.getPutBuilder()
         .getCrdtBuilder()
@@ -250,7 +256,7 @@ final class ThreeCrdtNodes implements AutoCloseable {
   }
 
   /** Reads a counter, and returns the deletion of what the read observed. */
-  Operation.Builder deletion(CrdtKey counter) {
+  public Operation.Builder deletion(CrdtKey counter) {
     Operation.Builder get = get(counter.row());
     get.getGetBuilder().getCrdtBuilder().setWantContext(true);
     Operation.Builder delete = delete(counter.row());
@@ -258,48 +264,48 @@ final class ThreeCrdtNodes implements AutoCloseable {
     return delete;
   }
 
-  long count(CrdtKey counter) {
+  public long count(CrdtKey counter) {
     return run(get(counter.row())).getGet().getCrdt().getCount();
   }
 
-  List<String> values(CrdtKey crdt) {
+  public List<String> values(CrdtKey crdt) {
     return values(run(get(crdt.row())));
   }
 
-  static List<String> values(Outcome read) {
+  public static List<String> values(Outcome read) {
     return read.getGet().getCrdt().getEntriesList().stream()
         .map(entry -> entry.getValue().toStringUtf8())
         .toList();
   }
 
-  static Operation.Builder get(ByteString key) {
+  public static Operation.Builder get(ByteString key) {
     return Operation.newBuilder().setGet(Get.newBuilder().setKey(key));
   }
 
-  static Operation.Builder put(ByteString key, ByteString value) {
+  public static Operation.Builder put(ByteString key, ByteString value) {
     return Operation.newBuilder().setPut(Put.newBuilder().setKey(key).setValue(value));
   }
 
-  static Operation.Builder delete(ByteString key) {
+  public static Operation.Builder delete(ByteString key) {
     return Operation.newBuilder().setDelete(Delete.newBuilder().setKey(key));
   }
 
   /** Lets two minutes pass, and folds a CRDT up to one minute ago. */
-  void fold(CrdtKey crdt) {
+  public void fold(CrdtKey crdt) {
     nowMillis += 120_000;
     folder.fold(incarnation(), crdt, nowMillis - 59_000).toCompletableFuture().join();
   }
 
-  ReplicaKey key(ByteString row) {
+  public ReplicaKey key(ByteString row) {
     return new ReplicaKey(incarnation(), Token.sliceOf(row.toByteArray()), row);
   }
 
-  Row stateRow(FakeReplica replica, CrdtKey crdt) {
+  public Row stateRow(FakeReplica replica, CrdtKey crdt) {
     return replica.held(key(crdt.row())).orElseThrow();
   }
 
   /** Returns the rows of a CRDT on n1 that are not tombstones. */
-  List<RowPage.Entry> liveRows(CrdtKey crdt) {
+  public List<RowPage.Entry> liveRows(CrdtKey crdt) {
     PageRequest all =
         PartPages.request(incarnation(), key(crdt.row()).slice(), crdt.prefix(), ByteString.EMPTY);
     return Await.result(n1.page(all).toCompletableFuture()).rows().stream()
@@ -307,7 +313,7 @@ final class ThreeCrdtNodes implements AutoCloseable {
         .toList();
   }
 
-  int incarnation() {
+  public int incarnation() {
     return state.keyspace(KEYSPACE, 0).getIncarnation();
   }
 

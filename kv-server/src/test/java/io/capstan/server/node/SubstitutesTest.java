@@ -2,8 +2,8 @@ package io.capstan.server.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.capstan.server.coordinator.ShardReplica;
-import io.capstan.server.coordinator.WriteStamps;
+import io.capstan.server.coordinator.eventual.WriteStamps;
+import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.quorum.HintKeeper;
 import io.capstan.server.eventual.quorum.SliceQuorums;

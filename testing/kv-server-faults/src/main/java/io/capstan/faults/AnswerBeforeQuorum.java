@@ -3,7 +3,7 @@ package io.capstan.faults;
 import com.google.protobuf.ByteString;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.WriteOutcome;
-import io.capstan.server.coordinator.ShardReplica;
+import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.core.Row;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.SliceQuorums;

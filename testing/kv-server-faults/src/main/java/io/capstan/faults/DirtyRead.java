@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.CompareAndSet;
 import io.capstan.log.v1.Write;
-import io.capstan.server.coordinator.ShardReplica;
+import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.core.Row;
 import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.ForwardingShardLog;

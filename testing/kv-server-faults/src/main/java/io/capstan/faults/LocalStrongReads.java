@@ -2,7 +2,7 @@ package io.capstan.faults;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.coordinator.ShardReplica;
+import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.strong.request.ForwardingShardLog;
 import io.capstan.server.strong.request.ReadPoint;
 import io.capstan.server.strong.request.ShardLog;

@@ -5,7 +5,7 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.MigrationStep;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.coordinator.ShardReplica;
+import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.node.FaultProvider;
 import io.capstan.server.node.Seams;
 import io.capstan.server.node.Substitutes;

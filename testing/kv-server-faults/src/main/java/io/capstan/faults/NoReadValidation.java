@@ -2,7 +2,7 @@ package io.capstan.faults;
 
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.Write;
-import io.capstan.server.coordinator.ShardReplica;
+import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.ForwardingShardLog;
 import io.capstan.server.strong.request.ShardLog;

@@ -1,6 +1,6 @@
 package io.capstan.faults;
 
-import io.capstan.server.coordinator.ShardReplica;
+import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.eventual.quorum.ReadResult;
 import io.capstan.server.eventual.quorum.ReplicaKey;

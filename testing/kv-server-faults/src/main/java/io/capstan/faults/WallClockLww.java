@@ -1,7 +1,7 @@
 package io.capstan.faults;
 
 import com.google.protobuf.ByteString;
-import io.capstan.server.coordinator.WriteStamps;
+import io.capstan.server.coordinator.eventual.WriteStamps;
 import io.capstan.server.core.Row;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.SliceQuorums;

@@ -41,7 +41,8 @@ class FaultsArchitectureTest {
             "io.capstan.server.storage.files",
             "io.capstan.runtime",
             // What the parts that have substitutes are made of.
-            "io.capstan.server.coordinator",
+            "io.capstan.server.coordinator.eventual",
+            "io.capstan.server.coordinator.strong",
             "io.capstan.server.core..",
             "io.capstan.server.eventual..",
             "io.capstan.server.strong..",

@@ -8,7 +8,7 @@ import io.capstan.log.v1.DeleteRange;
 import io.capstan.log.v1.OpenSession;
 import io.capstan.log.v1.ShardEntry;
 import io.capstan.log.v1.Write;
-import io.capstan.server.coordinator.ShardReplica;
+import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.core.Effect;
 import io.capstan.server.core.MutableRows;
 import io.capstan.server.core.Row;

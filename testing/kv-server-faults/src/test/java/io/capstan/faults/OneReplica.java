@@ -6,7 +6,7 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.Write;
 import io.capstan.log.v1.WriteOutcome;
-import io.capstan.server.coordinator.ShardReplica;
+import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.core.Row;
 import io.capstan.server.node.Substitutes;
 import io.capstan.server.storage.MemoryRowStore;

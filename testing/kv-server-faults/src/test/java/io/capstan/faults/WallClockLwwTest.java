@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import io.capstan.server.coordinator.WriteStamps;
+import io.capstan.server.coordinator.eventual.WriteStamps;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.eventual.quorum.WriteResult;

@@ -4,10 +4,10 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
 import io.capstan.ring.Token;
-import io.capstan.server.coordinator.OperationRequest;
-import io.capstan.server.coordinator.OperationResponse;
-import io.capstan.server.coordinator.PackedPutsResponse.Answered;
-import io.capstan.server.coordinator.PackedPutsResponse.Deferred;
+import io.capstan.server.coordinator.request.OperationRequest;
+import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.coordinator.request.PackedPutsResponse.Answered;
+import io.capstan.server.coordinator.request.PackedPutsResponse.Deferred;
 import io.capstan.server.node.EventualNode;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.GetResult;

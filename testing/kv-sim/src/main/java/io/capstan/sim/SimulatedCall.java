@@ -2,8 +2,8 @@ package io.capstan.sim;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.coordinator.OperationRequest;
-import io.capstan.server.coordinator.OperationResponse;
+import io.capstan.server.coordinator.request.OperationRequest;
+import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.RequestContext;

@@ -2,7 +2,7 @@ package io.capstan.sim;
 
 import com.google.protobuf.ByteString;
 import io.capstan.faults.ForwardingSliceQuorums;
-import io.capstan.server.coordinator.WriteStamps;
+import io.capstan.server.coordinator.eventual.WriteStamps;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.core.quorum.SessionFloor;

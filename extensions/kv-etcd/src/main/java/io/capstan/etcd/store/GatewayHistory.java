@@ -7,7 +7,7 @@ import io.capstan.error.Failure;
 import io.capstan.history.SharedPolls;
 import io.capstan.protocol.Feature;
 import io.capstan.runtime.Randoms;
-import io.capstan.server.coordinator.OperationResponse;
+import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.security.Caller;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.HistoryRead;

@@ -5,7 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.ring.SliceRanges;
-import io.capstan.server.coordinator.OperationResponse;
+import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.node.EtcdProvider.Operations;
 import io.capstan.server.security.Caller;
 import io.capstan.v1.OpenSession;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.coordinator.OperationResponse;
+import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.security.Caller;
 import io.capstan.v1.OpenSessionResult;
 import io.capstan.v1.Operation;

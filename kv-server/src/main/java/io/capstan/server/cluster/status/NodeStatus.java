@@ -10,7 +10,7 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.upgrade.Upgrade;
-import io.capstan.server.coordinator.RequestRates;
+import io.capstan.server.coordinator.admission.RequestRates;
 import io.capstan.server.core.VersionFloor;
 import io.capstan.server.eventual.slice.EventualStatus;
 import io.capstan.server.frontend.grpc.AdminService;

@@ -6,7 +6,7 @@ import io.capstan.log.v1.MetadataCommand;
 import io.capstan.protocol.Feature;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.metadata.MetadataGroup;
-import io.capstan.server.coordinator.ShardReplica;
+import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.core.FirstRelease;
 import io.capstan.server.storage.files.DowngradeGuard;
 import io.capstan.server.storage.files.Identity;

@@ -1,9 +1,9 @@
 package io.capstan.server.coordinator.gateway;
 
 import io.capstan.server.coordinator.Destination;
-import io.capstan.server.coordinator.InboundQueue;
-import io.capstan.server.coordinator.OperationRequest;
-import io.capstan.server.coordinator.OperationResponse;
+import io.capstan.server.coordinator.admission.InboundQueue;
+import io.capstan.server.coordinator.request.OperationRequest;
+import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.security.Caller;
 import io.capstan.server.security.ForwardedCallers;
 import io.capstan.server.transport.Forwarder;

@@ -6,7 +6,7 @@ import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.ring.Token;
 import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.coordinator.Scans;
+import io.capstan.server.coordinator.request.Scans;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.Scan;

@@ -1,7 +1,7 @@
 package io.capstan.server.coordinator.gateway;
 
-import io.capstan.server.coordinator.OperationRequest;
-import io.capstan.server.coordinator.OperationResponse;
+import io.capstan.server.coordinator.request.OperationRequest;
+import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.security.Caller;
 import java.util.concurrent.CompletionStage;
 

@@ -2,7 +2,7 @@ package io.capstan.server.coordinator.gateway;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.coordinator.OperationResponse;
+import io.capstan.server.coordinator.request.OperationResponse;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** The limit on the memory of the gateway's pending requests. Thread-safe. */

@@ -4,7 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.TransactionCommand;
 import io.capstan.log.v1.WriteOutcome;
-import io.capstan.server.coordinator.ShardReplica;
+import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.Steps;
 import io.capstan.server.strong.apply.LockQueue;

@@ -6,7 +6,7 @@ import io.capstan.log.v1.TransactionCommand;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.coordinator.ShardReplica;
+import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.core.transaction.CommitRun;
 import io.capstan.server.core.transaction.Steps;
 import io.capstan.server.strong.apply.PendingTransactions;

@@ -5,7 +5,7 @@ import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.log.v1.TransactionStep;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.ring.SliceRanges;
-import io.capstan.server.coordinator.StrongReads;
+import io.capstan.server.coordinator.strong.StrongReads;
 import io.capstan.server.core.Evaluation;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.transaction.Steps;

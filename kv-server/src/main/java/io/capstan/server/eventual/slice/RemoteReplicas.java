@@ -6,7 +6,7 @@ import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.MembershipView;
-import io.capstan.server.coordinator.Placements;
+import io.capstan.server.coordinator.request.Placements;
 import io.capstan.server.eventual.crdt.LargeStates;
 import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.remote.AntiEntropyTraffic;

@@ -2,9 +2,9 @@ package io.capstan.server.frontend.grpc;
 
 import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
-import io.capstan.server.coordinator.OperationResponse;
-import io.capstan.server.coordinator.PackedGetsResponse;
-import io.capstan.server.coordinator.PackedPutsResponse.Answered;
+import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.coordinator.request.PackedGetsResponse;
+import io.capstan.server.coordinator.request.PackedPutsResponse.Answered;
 import io.capstan.v1.Error;
 import io.capstan.v1.Get;
 import io.capstan.v1.GetResult;

@@ -9,7 +9,7 @@ import io.capstan.peer.v1.ReplicaAnswers;
 import io.capstan.peer.v1.ReplicaFrame;
 import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.runtime.Flushes;
-import io.capstan.server.coordinator.InboundQueue;
+import io.capstan.server.coordinator.admission.InboundQueue;
 import io.capstan.server.transport.budget.ParsedSize;
 import io.capstan.server.transport.budget.StreamMemory;
 import io.grpc.stub.ServerCallStreamObserver;

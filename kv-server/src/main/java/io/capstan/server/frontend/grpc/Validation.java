@@ -6,7 +6,7 @@ import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.protocol.TransactSteps;
 import io.capstan.ring.SliceRanges;
-import io.capstan.server.coordinator.TransactionRequests;
+import io.capstan.server.coordinator.strong.TransactionRequests;
 import io.capstan.v1.BatchWrite;
 import io.capstan.v1.Check;
 import io.capstan.v1.CompareAndSet;

@@ -2,10 +2,10 @@ package io.capstan.server.strong.request;
 
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
-import io.capstan.server.strong.log.SharedTimeouts;
-import io.capstan.server.strong.log.SharedTimeouts.Alarm;
 import io.capstan.server.strong.raft.Leadership;
 import io.capstan.server.strong.raft.transport.RaftPeerSpec;
+import io.capstan.server.strong.scheduling.SharedTimeouts;
+import io.capstan.server.strong.scheduling.SharedTimeouts.Alarm;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;

@@ -14,7 +14,7 @@ import io.capstan.peer.v1.ShardCommand;
 import io.capstan.protocol.Feature;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.strong.log.ReplicaRuntime;
-import io.capstan.server.strong.log.SharedTimeouts.Alarm;
+import io.capstan.server.strong.scheduling.SharedTimeouts.Alarm;
 import io.capstan.server.transport.ReplicaPeers;
 import io.capstan.server.transport.budget.ParsedSize;
 import io.capstan.v1.Shard;

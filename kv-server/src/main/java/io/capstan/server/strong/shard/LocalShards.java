@@ -2,7 +2,7 @@ package io.capstan.server.strong.shard;
 
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.FoundingVoters;
-import io.capstan.server.coordinator.ShardReplica;
+import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.log.ShardSettings;
 import io.capstan.server.strong.raft.GroupStatus;

@@ -3,7 +3,7 @@ package io.capstan.server.cluster.clock;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.capstan.runtime.Ticker;
-import io.capstan.server.coordinator.ClockSkew;
+import io.capstan.server.coordinator.eventual.ClockSkew;
 import io.capstan.server.storage.files.ManualScheduler;
 import java.time.Duration;
 import java.time.Instant;

@@ -8,7 +8,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.OneNode;
-import io.capstan.server.coordinator.OperationResponse;
+import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.testing.Await;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.coordinator.OperationResponse;
+import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.OutcomeHeader;

@@ -12,7 +12,7 @@ import io.capstan.log.v1.Command;
 import io.capstan.log.v1.TransactionCommand;
 import io.capstan.ring.Shards;
 import io.capstan.ring.Token;
-import io.capstan.server.coordinator.ShardReplica;
+import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.core.Commands;
 import io.capstan.server.node.Seams;
 import io.capstan.server.node.Substitutes;

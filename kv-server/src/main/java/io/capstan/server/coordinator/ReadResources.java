@@ -1,9 +1,0 @@
-package io.capstan.server.coordinator;
-
-import io.capstan.runtime.Ticker;
-import io.capstan.server.eventual.quorum.InFlightRuns;
-import io.capstan.server.node.scheduling.KeyspaceScheduler;
-
-/** The memory, threads and timers that a coordinator's EVENTUAL reads share. */
-record ReadResources(
-    RowBudget budget, KeyspaceScheduler workers, InFlightRuns timers, Ticker ticker) {}

@@ -1,0 +1,267 @@
+package io.capstan.server.coordinator.admission;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.coordinator.request.OperationRequest;
+import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.coordinator.request.PackedGetsResponse;
+import io.capstan.server.coordinator.request.PackedPutsResponse;
+import io.capstan.server.coordinator.request.PackedPutsResponse.Answered;
+import io.capstan.server.coordinator.request.RequestSpans;
+import io.capstan.server.observability.metrics.Metrics;
+import io.capstan.server.observability.tracing.Tracing;
+import io.capstan.v1.Error;
+import io.capstan.v1.Outcome;
+import io.capstan.v1.PackedPuts;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * The admission and measurement that surround every request, single or packed: the in-flight
+ * limits, the trace span, the metrics and the slow request log. Thread-safe.
+ *
+ * <p>Each method runs its {@code work} if the node has capacity, and otherwise responds with
+ * OVERLOADED. The work must report errors in its response: if it throws or its stage fails, the
+ * capacity is never released. Latency is measured from the arrival time, {@code beganNanos}.
+ */
+public final class RequestAccounting {
+  private final Supplier<ClusterState> cluster;
+  private final InFlight inFlight;
+  private final RequestRates rates;
+  private final Metrics metrics;
+  private final SlowRequests slow;
+  private final Tracing tracing;
+  private final Ticker ticker;
+
+  public RequestAccounting(
+      Supplier<ClusterState> cluster,
+      InFlight inFlight,
+      RequestRates rates,
+      Metrics metrics,
+      SlowRequests slow,
+      Tracing tracing,
+      Ticker ticker) {
+    this.cluster = cluster;
+    this.inFlight = inFlight;
+    this.rates = rates;
+    this.metrics = metrics;
+    this.slow = slow;
+    this.tracing = tracing;
+    this.ticker = ticker;
+  }
+
+  /** Runs one operation. The work receives the request with this node's trace span. */
+  public CompletionStage<OperationResponse> runSingle(
+      OperationRequest request,
+      long beganNanos,
+      Function<OperationRequest, CompletionStage<OperationResponse>> work) {
+    return new SingleCharge(RequestSpans.begin(request, tracing), beganNanos).run(work);
+  }
+
+  /** Runs packed gets. Deferred gets are not recorded, because they return as single operations. */
+  public CompletionStage<PackedGetsResponse> runGets(
+      OperationRequest first,
+      List<ByteString> keys,
+      long beganNanos,
+      Function<OperationRequest, CompletionStage<PackedGetsResponse>> work) {
+    return new GetsCharge(first, keys, beganNanos).run(work);
+  }
+
+  /** Runs packed puts, and records them unless they are deferred. */
+  public CompletionStage<PackedPutsResponse> runPuts(
+      OperationRequest first,
+      PackedPuts puts,
+      long beganNanos,
+      Function<OperationRequest, CompletionStage<PackedPutsResponse>> work) {
+    return new PutsCharge(first, puts, beganNanos).run(work);
+  }
+
+  private static long sizeOf(List<ByteString> strings) {
+    long size = 0;
+    for (ByteString string : strings) {
+      size += string.size();
+    }
+    return size;
+  }
+
+  /** One request's share of the in-flight limits. It is its own callback, to save an allocation. */
+  private abstract class Charge<R> implements Function<R, R> {
+    final OperationRequest request;
+    final int operations;
+    private final long bytes;
+    private final long beganNanos;
+
+    Charge(OperationRequest request, int operations, long bytes, long beganNanos) {
+      this.request = request;
+      this.operations = operations;
+      this.bytes = bytes;
+      this.beganNanos = beganNanos;
+    }
+
+    abstract R refusal(Error error);
+
+    /** Returns the number of charged operations that succeeded. */
+    abstract int successes(R response);
+
+    /** Counts the keys of an admitted pack, which has bypassed {@link RequestRates#admit}. */
+    void countKeys(R response) {}
+
+    abstract void record(R response, long nowNanos);
+
+    final CompletionStage<R> run(Function<OperationRequest, CompletionStage<R>> work) {
+      long now = ticker.nanos();
+      try {
+        inFlight.enter(keyspace(), operations, bytes, now);
+      } catch (CapstanException overloaded) {
+        R refusal = refusal(overloaded.error());
+        record(refusal, now);
+        return CompletableFuture.completedFuture(refusal);
+      }
+      return work.apply(request).thenApply(this);
+    }
+
+    @Override
+    public final R apply(R response) {
+      long now = ticker.nanos();
+      inFlight.leave(keyspace(), operations, bytes, successes(response), beganNanos, now);
+      countKeys(response);
+      record(response, now);
+      return response;
+    }
+
+    final String keyspace() {
+      return request.header().getKeyspace();
+    }
+
+    /** Records {@code count} operations with the same outcome in the metrics and the slow log. */
+    final void recordLatency(OperationResponse response, int count, long nowNanos) {
+      slow.note(request, response, beganNanos, nowNanos);
+      // Unknown keyspace names would exhaust the metric labels.
+      String label = cluster.get().hasKeyspace(keyspace()) ? keyspace() : "";
+      metrics.requestsDone(
+          request.operation().getKindCase(),
+          request.header().getLevel(),
+          label,
+          nowNanos - beganNanos,
+          count);
+    }
+  }
+
+  private final class SingleCharge extends Charge<OperationResponse> {
+    SingleCharge(OperationRequest request, long beganNanos) {
+      super(
+          request,
+          InFlight.countOf(request.operation()),
+          request.operation().getSerializedSize(),
+          beganNanos);
+    }
+
+    @Override
+    OperationResponse refusal(Error error) {
+      return OperationResponse.refused(error);
+    }
+
+    @Override
+    int successes(OperationResponse response) {
+      return response.outcome().hasError() ? 0 : operations;
+    }
+
+    @Override
+    void record(OperationResponse response, long nowNanos) {
+      RequestSpans.end(request.span(), response);
+      metrics.history().record(request.operation(), response.outcome());
+      if (!response.outcome().hasReadChanges()) { // long polls would distort the latency metrics
+        recordLatency(response, 1, nowNanos);
+      }
+    }
+  }
+
+  private final class GetsCharge extends Charge<PackedGetsResponse> {
+    private final List<ByteString> keys;
+
+    GetsCharge(OperationRequest first, List<ByteString> keys, long beganNanos) {
+      super(first, keys.size(), sizeOf(keys), beganNanos);
+      this.keys = keys;
+    }
+
+    @Override
+    PackedGetsResponse refusal(Error error) {
+      return PackedGetsResponse.refused(error);
+    }
+
+    @Override
+    int successes(PackedGetsResponse response) {
+      int served = 0;
+      for (int i = 0; i < operations; i++) {
+        served += response.result(i) == null ? 0 : 1;
+      }
+      return served;
+    }
+
+    @Override
+    void countKeys(PackedGetsResponse response) {
+      for (int i = 0; i < operations; i++) {
+        if (response.result(i) != null) {
+          rates.count(keyspace(), keys.get(i));
+        }
+      }
+    }
+
+    @Override
+    void record(PackedGetsResponse response, long nowNanos) {
+      Error error = response.error();
+      int served = successes(response);
+      if (error != null) {
+        recordLatency(OperationResponse.refused(error), operations, nowNanos);
+      } else if (served > 0) {
+        var shared = new OperationResponse(response.header(), Outcome.getDefaultInstance());
+        recordLatency(shared, served, nowNanos);
+      }
+    }
+  }
+
+  private final class PutsCharge extends Charge<PackedPutsResponse> {
+    private final List<ByteString> keys;
+
+    PutsCharge(OperationRequest first, PackedPuts puts, long beganNanos) {
+      super(
+          first,
+          puts.getKeysCount(),
+          sizeOf(puts.getKeysList()) + sizeOf(puts.getValuesList()),
+          beganNanos);
+      this.keys = puts.getKeysList();
+    }
+
+    @Override
+    PackedPutsResponse refusal(Error error) {
+      return new Answered(OperationResponse.refused(error), Set.of());
+    }
+
+    @Override
+    int successes(PackedPutsResponse response) {
+      return response instanceof Answered answered && !answered.shared().outcome().hasError()
+          ? operations
+          : 0;
+    }
+
+    @Override
+    void countKeys(PackedPutsResponse response) {
+      if (response instanceof Answered) {
+        keys.forEach(key -> rates.count(keyspace(), key));
+      }
+    }
+
+    @Override
+    void record(PackedPutsResponse response, long nowNanos) {
+      if (response instanceof Answered answered) {
+        recordLatency(answered.shared(), operations, nowNanos);
+      }
+    }
+  }
+}

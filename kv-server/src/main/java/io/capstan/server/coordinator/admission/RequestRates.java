@@ -1,0 +1,129 @@
+package io.capstan.server.coordinator.admission;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.ring.BatchKeys;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.coordinator.request.Routing;
+import io.capstan.v1.HotKey;
+import io.capstan.v1.Operation;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Hot key detection and rate limiting per key and per keyspace on this node. The per-key limit
+ * applies only to hot keys, starting at the end of the window in which they became hot.
+ * Thread-safe.
+ */
+public final class RequestRates {
+  private static final int RETRY_AFTER_MILLIS = 100;
+
+  private final int keyRate;
+  private final Map<String, RateLimit> keyspaceLimits = new HashMap<>();
+  private final Ticker ticker;
+  private final HotKeys hotKeys;
+  private final BiConsumer<String, ByteString> sampled;
+  private final LongAdder refused = new LongAdder();
+  private volatile Limited limited = new Limited(List.of(), Map.of());
+
+  private record Limited(List<HotKey> hot, Map<HotKeys.Key, RateLimit> limits) {}
+
+  /** Creates the limiter. Rates are requests per second; a {@code keyRate} of 0 is unlimited. */
+  public RequestRates(int keyRate, Map<String, Integer> keyspaceRates, Ticker ticker) {
+    this(keyRate, keyspaceRates, ticker, (keyspace, key) -> {});
+  }
+
+  /** Creates a limiter that also passes each sampled keyspace and key to a listener. */
+  public RequestRates(
+      int keyRate,
+      Map<String, Integer> keyspaceRates,
+      Ticker ticker,
+      BiConsumer<String, ByteString> sampled) {
+    this.sampled = sampled;
+    this.keyRate = keyRate;
+    this.ticker = ticker;
+    this.hotKeys = new HotKeys(ticker.nanos());
+    keyspaceRates.forEach(
+        (name, rate) -> keyspaceLimits.put(name, new RateLimit(rate, ticker.nanos())));
+  }
+
+  /** Counts a request, and throws OVERLOADED if its key or keyspace is over the limit. */
+  public void admit(String keyspace, Operation operation) {
+    ByteString key = Routing.onlyKey(operation);
+    if (key != null) {
+      count(keyspace, key);
+    } else if (hotKeys.samplesNext()) {
+      operation.getBatchGet().getKeysList().forEach(each -> sampled.accept(keyspace, each));
+      BatchKeys.of(operation.getBatchWrite()).forEach(each -> sampled.accept(keyspace, each));
+    }
+    // Check the key first, so that its rejected requests do not consume the keyspace's quota.
+    if (key != null && keyRate > 0) {
+      require(
+          limited.limits().get(new HotKeys.Key(keyspace, key)),
+          "this key is hot and limited to %d requests per second per node (limit-key-rate); see kv"
+              + " admin hot");
+    }
+    require(
+        keyspaceLimits.get(keyspace),
+        "this keyspace is limited to %d requests per second per node (limit-keyspace-rates)");
+  }
+
+  /** Returns true if {@link #admit} may reject a request to the keyspace. */
+  public boolean limits(String keyspace) {
+    return keyRate > 0 || keyspaceLimits.containsKey(keyspace);
+  }
+
+  /** Counts a request toward hot key detection and the load of its shard. */
+  public void count(String keyspace, ByteString key) {
+    if (hotKeys.samplesNext()) {
+      sampled.accept(keyspace, key);
+      hotKeys.count(new HotKeys.Key(keyspace, key), ticker.nanos());
+      if (keyRate > 0) {
+        limitHotKeys();
+      }
+    }
+  }
+
+  private void require(@Nullable RateLimit limit, String refusal) {
+    if (limit != null && !limit.admit(ticker.nanos())) {
+      refused.increment();
+      throw CapstanException.of(
+              Failure.OVERLOADED, String.format(Locale.ROOT, refusal, limit.perSecond()))
+          .withRetryAfterMillis(RETRY_AFTER_MILLIS);
+    }
+  }
+
+  @SuppressWarnings("ReferenceEquality") // each window produces a new list instance
+  private synchronized void limitHotKeys() {
+    List<HotKey> hot = hottest();
+    if (hot == limited.hot()) {
+      return;
+    }
+    Map<HotKeys.Key, RateLimit> limits = new HashMap<>();
+    for (HotKey each : hot) {
+      var key = new HotKeys.Key(each.getKeyspace(), each.getKey());
+      limits.put(key, limited.limits().getOrDefault(key, new RateLimit(keyRate, ticker.nanos())));
+    }
+    limited = new Limited(hot, limits);
+  }
+
+  /** Returns the most requested keys of the last window, hottest first. */
+  public List<HotKey> hottest() {
+    return hotKeys.hottest(ticker.nanos());
+  }
+
+  /** Returns the requests per second of the hottest key, or 0 if no key is hot. */
+  public long highestKeyRate() {
+    return hottest().stream().mapToLong(HotKey::getRequestsPerSecond).max().orElse(0);
+  }
+
+  public long refused() {
+    return refused.sum();
+  }
+}

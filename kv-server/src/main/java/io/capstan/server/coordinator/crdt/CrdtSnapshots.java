@@ -1,0 +1,256 @@
+package io.capstan.server.coordinator.crdt;
+
+import com.google.protobuf.ByteString;
+import io.capstan.limits.Limits;
+import io.capstan.ring.CrdtKey;
+import io.capstan.server.coordinator.eventual.EventualContext;
+import io.capstan.server.core.Row;
+import io.capstan.server.core.crdt.Part;
+import io.capstan.server.core.crdt.PartView;
+import io.capstan.server.core.quorum.PageQuorum.Need;
+import io.capstan.server.core.quorum.Quorums;
+import io.capstan.server.core.quorum.SessionFloor;
+import io.capstan.server.eventual.crdt.PartPages;
+import io.capstan.server.eventual.quorum.PageRequest;
+import io.capstan.server.eventual.quorum.ReadResult;
+import io.capstan.server.eventual.quorum.ReplicaKey;
+import io.capstan.server.eventual.quorum.RowPage;
+import io.capstan.server.eventual.quorum.SliceQuorums;
+import io.capstan.server.node.scheduling.KeyspaceScheduler;
+import io.capstan.server.storage.RowKey;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Quorum reads of a CRDT's state row and part rows. A read from a majority writes back what fewer
+ * than a majority had, so that later majority reads include it (protocols.md Q7, Q10). Requests for
+ * one CRDT share the reads of its state, which can be large. Thread-safe.
+ */
+final class CrdtSnapshots {
+  private static final CompletionStage<Boolean> NOW = CompletableFuture.completedFuture(true);
+
+  private final SliceQuorums quorum;
+  private final KeyspaceScheduler workers;
+  private final SharedReads<StateRead, State> states;
+
+  private enum Guarantee {
+    /** The state may not be durable yet. */
+    NONE,
+    /** The replicas that returned the state have synced it. */
+    DURABLE,
+    /** A majority read also writes the state back. */
+    SETTLED
+  }
+
+  /** Everything that determines a read of a state row. Equal reads are shared. */
+  private record StateRead(
+      int keyspace,
+      CrdtKey crdt,
+      long epoch,
+      List<String> nodes,
+      int needed,
+      Guarantee guarantee) {}
+
+  private record State(
+      PartView view, Set<String> answered, boolean settled, AtomicLong admittedBytes) {}
+
+  /**
+   * The result of a read.
+   *
+   * @param stored the stored parts that are not tombstones
+   * @param isWhole false if there are more parts than one response can hold
+   * @param settled whether a majority of the replicas has everything that the read found
+   */
+  record Snapshot(
+      PartView view, List<Part> stored, boolean isWhole, Set<String> answered, boolean settled) {}
+
+  /** The part rows read so far. Used by one thread at a time. */
+  private static final class Found {
+    final List<Part> parts = new ArrayList<>();
+    long bytes;
+    boolean isEmpty = true;
+    boolean isWhole = true;
+    boolean settled = true;
+  }
+
+  CrdtSnapshots(SliceQuorums quorum, ReadResources resources) {
+    this.quorum = quorum;
+    this.workers = resources.workers();
+    this.states = new SharedReads<>(this::state, resources);
+  }
+
+  /** Reads the state and the parts with a prefix, from {@code needed} replicas. */
+  CompletionStage<Snapshot> read(
+      EventualContext context, CrdtKey crdt, ByteString prefix, int needed) {
+    ReplicaKey key = context.key(crdt.row());
+    StateRead read =
+        stateRead(context, crdt, context.replicas(key.slice()), needed, Guarantee.SETTLED);
+    Found found = new Found();
+    ByteString afterState = ByteString.copyFrom(RowKey.successor(key.key().toByteArray()));
+    PageRequest first =
+        PartPages.request(key.keyspaceIncarnation(), key.slice(), prefix, afterState);
+    CompletionStage<Void> parts = parts(context, crdt, first, needed, found);
+    CompletionStage<State> early = states.read(read, context, parts);
+    return parts
+        // A fold updates the state before it deletes parts, so the state must be read after them.
+        .thenCompose(done -> found.isEmpty ? early : states.read(read, context, NOW))
+        .thenApply(
+            state ->
+                new Snapshot(
+                    state.view(),
+                    found.parts,
+                    found.isWhole,
+                    state.answered(),
+                    state.settled() && found.settled));
+  }
+
+  /** Reads the state from {@code needed} replicas, with read repair but without waiting for it. */
+  CompletionStage<PartView> view(EventualContext context, CrdtKey crdt, int needed) {
+    List<String> nodes = context.replicas(context.key(crdt.row()).slice());
+    return states
+        .read(stateRead(context, crdt, nodes, needed, Guarantee.DURABLE), context, NOW)
+        .thenApply(State::view);
+  }
+
+  /** Reads the state from the first node that responds. Clients must not see the result. */
+  CompletionStage<CrdtLimits.Baseline> peek(
+      EventualContext context, CrdtKey crdt, List<String> nodes) {
+    return states
+        .read(stateRead(context, crdt, nodes, 1, Guarantee.NONE), context, NOW)
+        .thenApply(read -> new CrdtLimits.Baseline(read.view().state(), read.admittedBytes()));
+  }
+
+  /** Reads one row from {@code needed} replicas, with read repair but without waiting for it. */
+  CompletionStage<Optional<Row>> row(EventualContext context, ByteString userKey, int needed) {
+    ReplicaKey key = context.key(userKey);
+    return context
+        .reading(quorum)
+        .read(
+            key,
+            context.replicas(key.slice()),
+            needed,
+            SessionFloor.NONE,
+            context.request().deadlineNanos())
+        .thenApply(ReadResult::row);
+  }
+
+  private static StateRead stateRead(
+      EventualContext context, CrdtKey crdt, List<String> nodes, int needed, Guarantee guarantee) {
+    return new StateRead(
+        context.incarnation(), crdt, context.state().epoch(), nodes, needed, guarantee);
+  }
+
+  private CompletionStage<State> state(StateRead read, EventualContext context) {
+    ReplicaKey key = context.key(read.crdt().row());
+    return context
+        .reading(read.guarantee() == Guarantee.NONE ? quorum.unsynced() : quorum)
+        .read(
+            key, read.nodes(), read.needed(), SessionFloor.NONE, context.request().deadlineNanos())
+        .thenCompose(
+            result ->
+                read.guarantee() == Guarantee.SETTLED
+                    ? settled(context, key, result, read.needed())
+                    : CompletableFuture.completedFuture(result))
+        .thenApplyAsync(
+            result ->
+                new State(
+                    new PartView(read.crdt(), result.row().orElse(null)),
+                    result.answered(),
+                    result.settled(),
+                    new AtomicLong()),
+            workers.of(read.keyspace()));
+  }
+
+  private CompletionStage<ReadResult> settled(
+      EventualContext context, ReplicaKey key, ReadResult read, int needed) {
+    return read.row().isEmpty() || (read.settled() && context.replicaSets(key.slice()).size() == 1)
+        ? CompletableFuture.completedFuture(read)
+        : settle(context, key, read.row().get(), needed)
+            .thenApply(settled -> new ReadResult(read.row(), read.answered(), settled));
+  }
+
+  private CompletionStage<Void> parts(
+      EventualContext context, CrdtKey crdt, PageRequest request, int needed, Found found) {
+    int slice = request.slices().get(0);
+    List<String> replicas = context.replicas(slice);
+    return context
+        .reading(quorum)
+        .pages(request, List.of(new Need(replicas, needed)), context.request().deadlineNanos())
+        .thenComposeAsync(
+            pages -> {
+              RowPage page =
+                  RowPage.merge(pages.values(), request.order(), request.rows(), request.bytes());
+              found.isEmpty &= page.rows().isEmpty();
+              for (Part part : PartPages.parts(page)) {
+                found.parts.add(part);
+                found.bytes += part.key().name().size() + part.row().payload().size();
+              }
+              found.isWhole =
+                  page.next() == null || crdt.isCounter() || found.bytes < Limits.ANSWER_BYTES_MAX;
+              ByteString next = found.isWhole ? page.next() : null;
+              return settle(context, page, pages.values(), needed)
+                  .thenCompose(
+                      settled -> {
+                        found.settled &= settled;
+                        return next == null
+                            ? CompletableFuture.completedFuture(null)
+                            : parts(
+                                context,
+                                crdt,
+                                PartPages.request(
+                                    request.keyspaceIncarnation(), slice, request.prefix(), next),
+                                needed,
+                                found);
+                      });
+            },
+            workers.of(context.incarnation()));
+  }
+
+  /** Settles the rows of a page that fewer than a majority of the replicas returned. */
+  private CompletionStage<Boolean> settle(
+      EventualContext context, RowPage page, Collection<RowPage> responses, int needed) {
+    Map<RowPage.Entry, Integer> copies = new HashMap<>();
+    responses.forEach(each -> each.rows().forEach(entry -> copies.merge(entry, 1, Integer::sum)));
+    CompletionStage<Boolean> all = CompletableFuture.completedFuture(true);
+    for (RowPage.Entry entry : page.rows()) {
+      ReplicaKey key = context.key(entry.key());
+      if (copies.getOrDefault(entry, 0) < Quorums.majority(context.replicas(key.slice()).size())) {
+        all = all.thenCombine(settle(context, key, entry.row(), needed), Boolean::logicalAnd);
+      }
+    }
+    return all;
+  }
+
+  /** Stores a row on a majority, if the read was a majority read, and returns whether it did. */
+  private CompletionStage<Boolean> settle(
+      EventualContext context, ReplicaKey key, Row row, int needed) {
+    List<List<String>> sets = context.replicaSets(key.slice());
+    if (needed < Quorums.majority(sets.get(0).size())) {
+      return CompletableFuture.completedFuture(false);
+    }
+    CompletionStage<Boolean> all = CompletableFuture.completedFuture(true);
+    for (List<String> nodes : sets) {
+      all =
+          all.thenCombine(
+              quorum
+                  .under(context.request().span())
+                  .write(
+                      key,
+                      row,
+                      nodes,
+                      Quorums.majority(nodes.size()),
+                      context.request().deadlineNanos())
+                  .handle((stored, failure) -> failure == null),
+              Boolean::logicalAnd);
+    }
+    return all;
+  }
+}

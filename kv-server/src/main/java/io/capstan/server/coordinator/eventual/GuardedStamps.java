@@ -1,0 +1,55 @@
+package io.capstan.server.coordinator.eventual;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.runtime.Stamper;
+import io.capstan.version.Stamp;
+import io.capstan.version.Version;
+import java.util.function.LongFunction;
+
+/**
+ * A source of write stamps that checks for clock skew. It uses the client's stamp, which stays the
+ * same across retries, or issues one if the client sent none (protocols.md Q1). Thread-safe.
+ */
+public final class GuardedStamps implements WriteStamps {
+  private final ClockSkew skew;
+  private final Stamper stamper;
+
+  public GuardedStamps(ClockSkew skew, Stamper stamper) {
+    this.skew = skew;
+    this.stamper = stamper;
+  }
+
+  @Override
+  public Stamp after(Stamp predecessor) {
+    return issue(nowMillis -> stamper.nextAfter(predecessor, nowMillis));
+  }
+
+  /** Issues a stamp, and resets the stamper if a clock that was ahead has left it in the future. */
+  private Stamp issue(LongFunction<Stamp> next) {
+    long nowMillis = skew.nowMillis();
+    Stamp stamp = next.apply(nowMillis);
+    if (!skew.isTooFarAhead(stamp, nowMillis)) {
+      return stamp;
+    }
+    stamper.rejected(stamp);
+    return next.apply(nowMillis);
+  }
+
+  @Override
+  public Stamp of(ByteString given) {
+    if (given.isEmpty()) {
+      return issue(stamper::next);
+    }
+    try {
+      if (Version.parse(given.toByteArray()) instanceof Stamp stamp) {
+        skew.check(stamp);
+        return stamp;
+      }
+    } catch (IllegalArgumentException e) {
+      throw CapstanException.of(Failure.INVALID_ARGUMENT, "the stamp is " + e.getMessage());
+    }
+    throw CapstanException.of(Failure.INVALID_ARGUMENT, "the stamp is a version of a STRONG row");
+  }
+}

@@ -1,0 +1,129 @@
+package io.capstan.server.coordinator.request;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.log.v1.Idempotency;
+import io.capstan.log.v1.TransactionStep;
+import io.capstan.ring.ShardLayout;
+import io.capstan.server.core.IdempotencyTable;
+import io.capstan.server.core.transaction.Steps;
+import io.capstan.util.Sha256;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.Operation;
+import io.capstan.version.HybridTime;
+import io.capstan.version.Stamp;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Conversions of a caller's idempotency key to the identity of a write: a deduplication id in a
+ * STRONG keyspace (protocols.md R19), or a stamp in an EVENTUAL one (Q15). A retry can reach a node
+ * of another release, so the digests must never change.
+ */
+public final class IdempotencyKeys {
+  private static final int DIGEST_BYTES = 16;
+
+  /** A version 7 UUID (RFC 9562), whose first 48 bits are milliseconds since the Unix epoch. */
+  private static final Pattern UUID_V7 =
+      Pattern.compile(
+          "(?i)[0-7][0-9a-f]{7}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}");
+
+  private static final int UUID_TIME_SHIFT = 16;
+
+  private IdempotencyKeys() {}
+
+  public static boolean isKeyed(OperationRequest write) {
+    return !write.header().getIdempotencyKey().isEmpty();
+  }
+
+  /** Returns the identity under which a shard records the outcome of a keyed write. */
+  public static Idempotency identity(Keyspace keyspace, OperationRequest write) {
+    String user = write.user();
+    String scoped = user.length() + ":" + user + write.header().getIdempotencyKey();
+    Idempotency.Builder identity =
+        Idempotency.newBuilder()
+            .setId(digest(scoped.getBytes(UTF_8)))
+            .setFingerprint(digest(write.operation().toByteArray()))
+            .setRetentionMillis(IdempotencyTable.RETENTION_MILLIS);
+    firstKey(write.operation())
+        .map(ByteString::toByteArray)
+        .map(key -> ShardLayout.sliceOf(keyspace.getHashTags(), key))
+        .ifPresent(identity::setSlice);
+    return identity.build();
+  }
+
+  /**
+   * Returns a transaction's identity with a copy in each other keyspace that it writes. The copies
+   * are scoped by the name of the first keyspace, which survives a restore.
+   */
+  public static Idempotency withCopies(
+      Idempotency identity, Keyspace first, Stream<TransactionStep> steps) {
+    List<Integer> others =
+        steps
+            .filter(Steps::writes)
+            .map(TransactionStep::getKeyspaceIncarnation)
+            .filter(keyspace -> keyspace != first.getIncarnation())
+            .distinct()
+            .sorted()
+            .toList();
+    return others.isEmpty()
+        ? identity
+        : identity.toBuilder()
+            .addAllCopyKeyspaces(others)
+            .setCopyId(digest(identity.getId().concat(first.getNameBytes()).toByteArray()))
+            .build();
+  }
+
+  private static Optional<ByteString> firstKey(Operation write) {
+    return switch (write.getKindCase()) {
+      case BATCH_WRITE, TRANSACT -> Routing.keys(write).stream().findFirst();
+      case HISTORY_WRITE -> HistoryRequests.keys(write).stream().findFirst();
+      default -> Optional.ofNullable(Routing.onlyKey(write));
+    };
+  }
+
+  /**
+   * Returns the stamp of a keyed put or delete. Stamps sort like their keys, and different
+   * operations under one key get different stamps, as anti-entropy requires.
+   *
+   * @throws CapstanException if the keyspace has siblings, or the key is not a UUIDv7
+   */
+  public static Stamp stamp(Keyspace keyspace, OperationRequest write) {
+    UUID key = uuid(keyspace, write.header().getIdempotencyKey());
+    long fingerprint = digest(write.operation().toByteArray()).asReadOnlyByteBuffer().getLong();
+    // The next sequence number stays free for the tombstone that a node derives from the row.
+    long sequence = (fingerprint >>> 3) * 2;
+    long high = key.getMostSignificantBits();
+    return new Stamp(
+        HybridTime.ofMillis(high >>> UUID_TIME_SHIFT),
+        high,
+        key.getLeastSignificantBits(),
+        sequence);
+  }
+
+  private static UUID uuid(Keyspace keyspace, String key) {
+    if (keyspace.getSiblings()) {
+      throw CapstanException.of(
+          Failure.OPERATION_UNSUPPORTED,
+          "keyspace '%s' stores siblings and does not support idempotency keys; use the Java client, which retries safely, or another keyspace"
+              .formatted(keyspace.getName()));
+    }
+    if (!UUID_V7.matcher(key).matches()) {
+      throw CapstanException.of(
+          Failure.INVALID_ARGUMENT,
+          "keyspace '%s' is EVENTUAL and orders writes by time, so the idempotency key must be a version 7 UUID (RFC 9562); generate one just before the first attempt, or use a STRONG keyspace, which accepts any key"
+              .formatted(keyspace.getName()));
+    }
+    return UUID.fromString(key);
+  }
+
+  private static ByteString digest(byte[] content) {
+    return ByteString.copyFrom(Sha256.begin().digest(content), 0, DIGEST_BYTES);
+  }
+}

@@ -1,0 +1,163 @@
+package io.capstan.server.coordinator.request;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.protocol.TransactSteps;
+import io.capstan.ring.BatchKeys;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.session.ClusterIncarnation;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.Level;
+import io.capstan.v1.Mode;
+import io.capstan.v1.Operation;
+import io.capstan.v1.OperationHeader;
+import io.capstan.v1.Quorum;
+import io.capstan.v1.RequestContext;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Request routing, and checks of the client's view of the cluster against this node's. */
+public final class Routing {
+  private Routing() {}
+
+  /** Checks the client's assumed mode: stamps are for EVENTUAL writes, request ids for STRONG. */
+  public static void checkMode(OperationHeader header, Keyspace keyspace) {
+    boolean eventual = keyspace.getMode() == Mode.MODE_EVENTUAL;
+    boolean stamped = !header.getStamp().isEmpty();
+    if (eventual ? header.hasRequestId() : stamped) {
+      throw CapstanException.of(
+          Failure.EPOCH_STALE,
+          "keyspace '%s' is %s: a write in it has a %s; refresh the view of the cluster"
+              .formatted(
+                  keyspace.getName(),
+                  eventual ? "EVENTUAL" : "STRONG",
+                  eventual ? "stamp" : "request id"));
+    }
+  }
+
+  /** Returns true for operations on a session, which belongs to a shard and not to a keyspace. */
+  public static boolean isOnSession(Operation operation) {
+    return operation.hasOpenSession() || operation.hasFindOutcome();
+  }
+
+  /** Resolves a request's keyspace, or throws unless this node knows all that the sender knows. */
+  public static Keyspace keyspace(ClusterState state, OperationRequest request) {
+    checkCluster(state, request.context());
+    checkKnown(state, request.context());
+    OperationHeader header = request.header();
+    return isOnSession(request.operation())
+        ? Keyspace.getDefaultInstance()
+        : state.keyspace(header.getKeyspace(), header.getKeyspaceIncarnation());
+  }
+
+  /** Rejects options that apply only to EVENTUAL keyspaces instead of ignoring them. */
+  public static void checkStrong(OperationHeader header, Operation operation) {
+    if (header.getQuorum() != Quorum.QUORUM_UNSPECIFIED) {
+      throw CapstanException.of(
+          Failure.INVALID_ARGUMENT,
+          "a quorum applies only to EVENTUAL keyspaces; specify a level in a STRONG keyspace");
+    }
+    if (Scans.of(operation).getSlicesCount() > 0) {
+      throw CapstanException.of(
+          Failure.INVALID_ARGUMENT, "a scan of a STRONG keyspace names a shard, not slices");
+    }
+  }
+
+  public static void checkCluster(ClusterState state, RequestContext context) {
+    if (!state.formed()) {
+      throw CapstanException.of(
+          Failure.UNAVAILABLE, "this node has not formed or joined a cluster yet; try again");
+    }
+    String named = context.getClusterId();
+    if (!named.isEmpty() && !named.equals(state.clusterId())) {
+      throw CapstanException.of(
+          Failure.WRONG_CLUSTER,
+          "the request is for cluster %s, this node serves %s".formatted(named, state.clusterId()));
+    }
+    if (ClusterIncarnation.differ(context.getClusterIncarnation(), state.incarnation())) {
+      throw CapstanException.of(
+          Failure.WRONG_CLUSTER,
+          "the request is for another cluster that is also named %s; create a new client to connect to this one"
+              .formatted(state.clusterId()));
+    }
+  }
+
+  /**
+   * Returns true if the request needs a later epoch than this node has. Reads at level EVENTUAL
+   * accept any state, and replicas of EVENTUAL keyspaces check the placement themselves.
+   */
+  public static boolean isBehind(ClusterState state, OperationRequest request) {
+    return Long.compareUnsigned(request.context().getEpoch(), state.epoch()) > 0
+        && request.header().getLevel() != Level.LEVEL_EVENTUAL
+        && !state.isEventual(request.header().getKeyspace());
+  }
+
+  /** Rejects a request that needs a later epoch than this node has. */
+  public static void checkEpoch(ClusterState state, OperationRequest request) {
+    if (isBehind(state, request)) {
+      checkKnown(state, request.context());
+    }
+  }
+
+  /** Rejects any client whose epoch is later than this node's. */
+  public static void checkKnown(ClusterState state, RequestContext context) {
+    if (Long.compareUnsigned(context.getEpoch(), state.epoch()) > 0) {
+      throw CapstanException.of(
+          Failure.EPOCH_STALE,
+          "the request has cluster epoch %s, but this node is at epoch %d; try again"
+              .formatted(Long.toUnsignedString(context.getEpoch()), state.epoch()));
+    }
+  }
+
+  /**
+   * Returns the keys of a single-row operation or a batch, or the key that routes a transaction.
+   */
+  public static List<ByteString> keys(Operation operation) {
+    ByteString key = onlyKey(operation);
+    if (key != null) {
+      return List.of(key);
+    }
+    return switch (operation.getKindCase()) {
+      case TRANSACT -> List.of(TransactSteps.key(operation.getTransact().getSteps(0)));
+      case BATCH_GET -> operation.getBatchGet().getKeysList();
+      case BATCH_WRITE -> BatchKeys.of(operation.getBatchWrite());
+      default ->
+          throw CapstanException.of(
+              Failure.OPERATION_UNSUPPORTED, "this node does not support the operation");
+    };
+  }
+
+  /** Returns true if the header names a shard, and all keys belong to it. */
+  public static boolean areInNamedShard(
+      ClusterState state, Keyspace keyspace, OperationHeader header, List<ByteString> keys) {
+    if (!header.hasShard() || state.shards().size() == 1) {
+      return header.hasShard() && header.getShard() == 0;
+    }
+    return keys.stream()
+        .allMatch(key -> state.shardOf(keyspace, key.toByteArray()).getId() == header.getShard());
+  }
+
+  /** Returns the key of a single-row operation, or null for any other operation. */
+  public static @Nullable ByteString onlyKey(Operation operation) {
+    return switch (operation.getKindCase()) {
+      case GET -> operation.getGet().getKey();
+      case PUT -> operation.getPut().getKey();
+      case DELETE -> operation.getDelete().getKey();
+      case COMPARE_AND_SET -> operation.getCompareAndSet().getKey();
+      case INCREMENT -> operation.getIncrement().getKey();
+      case TOUCH -> operation.getTouch().getKey();
+      case GET_AND_SET -> operation.getGetAndSet().getKey();
+      default -> null;
+    };
+  }
+
+  /** Returns a read's level: the one requested, or the keyspace's default, or SESSION. */
+  public static Level level(OperationHeader header, Keyspace keyspace) {
+    if (header.getLevel() != Level.LEVEL_UNSPECIFIED) {
+      return header.getLevel();
+    }
+    Level defaultLevel = keyspace.getOptions().getDefaultLevel();
+    return defaultLevel == Level.LEVEL_UNSPECIFIED ? Level.LEVEL_SESSION : defaultLevel;
+  }
+}

@@ -1,0 +1,148 @@
+package io.capstan.server.coordinator.strong;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.log.v1.Command;
+import io.capstan.log.v1.WriteOutcome;
+import io.capstan.protocol.Feature;
+import io.capstan.ring.ShardLayout.Part;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.coordinator.request.OperationRequest;
+import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.coordinator.request.PackedGetsResponse;
+import io.capstan.server.coordinator.request.RequestSpans;
+import io.capstan.server.core.transaction.Plan;
+import io.capstan.server.observability.tracing.Span;
+import io.capstan.server.strong.request.LockWaits;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.Level;
+import io.capstan.v1.Operation;
+import io.capstan.v1.Shard;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The coordinator of operations in STRONG keyspaces, and on sessions, at this node's replicas.
+ * Thread-safe.
+ */
+public final class StrongOperations {
+  private final String self;
+  private final IntFunction<@Nullable ShardReplica> replicas;
+  private final StrongReads reads;
+  private final LockWaits waits;
+  private final TransactionRunner transactions;
+  private final Ticker ticker;
+
+  /** Creates the coordinator. {@code replicas} returns null for a shard not open on this node. */
+  public StrongOperations(
+      String self,
+      IntFunction<@Nullable ShardReplica> replicas,
+      StrongReads reads,
+      LockWaits waits,
+      TransactionRunner transactions,
+      Ticker ticker) {
+    this.self = self;
+    this.replicas = replicas;
+    this.reads = reads;
+    this.waits = waits;
+    this.transactions = transactions;
+    this.ticker = ticker;
+  }
+
+  public CompletionStage<OperationResponse> execute(
+      ClusterState state, Keyspace keyspace, OperationRequest request) {
+    Operation operation = request.operation();
+    Part part = ShardAddress.of(state, keyspace, request).direct();
+    request.span().note(RequestSpans.SHARD, part.shard().getId());
+    if (operation.hasTransact() || TransactionRequests.spansShards(state, keyspace, operation)) {
+      return transact(state, part, keyspace, request);
+    }
+    return StrongWrites.isWrite(operation)
+        ? write(state, part, keyspace, request)
+        : reads.read(state, replica(part.shard()), part, keyspace, request, ticker);
+  }
+
+  /** Executes packed gets of the shard that their header names. */
+  public CompletionStage<PackedGetsResponse> getAll(
+      ClusterState state, Keyspace keyspace, OperationRequest first, List<ByteString> keys) {
+    return reads.getAll(
+        state, replica(state.shard(first.header().getShard())), keyspace, first, keys);
+  }
+
+  private CompletionStage<OperationResponse> transact(
+      ClusterState state, Part part, Keyspace keyspace, OperationRequest request) {
+    ShardReplica primary = replica(part.shard());
+    Plan plan = TransactionRequests.plan(state, keyspace, part, request);
+    Receipts receipts = new Receipts(state, self, request, primary);
+    long deadline = request.deadlineNanos();
+    if (plan.writes()) {
+      return request
+          .span()
+          .begin(Span.Kind.INTERNAL, "commit", "")
+          .endWith(transactions.commit(plan, primary, deadline))
+          .thenApply(written -> receipts.written(request.operation(), part.slices(), written));
+    }
+    CompletionStage<WriteOutcome> rows = transactions.read(plan, primary, deadline);
+    return primary
+        .log()
+        .readPoint(Level.LEVEL_STRONG, 0, 0, deadline)
+        .thenCombine(rows, receipts::snapshot);
+  }
+
+  private CompletionStage<OperationResponse> write(
+      ClusterState state, Part part, Keyspace keyspace, OperationRequest request) {
+    if (request.header().hasSlices() || request.header().getRequestId().hasShard()) {
+      state.require(Feature.RESHARDING);
+    }
+    ShardReplica replica = replica(part.shard());
+    Operation operation = request.operation();
+    int keyspaceIncarnation = keyspace.getIncarnation();
+    Command command = StrongWrites.command(keyspace, part, request);
+    Receipts receipts = new Receipts(state, self, request, replica);
+    Span commit = request.span().begin(Span.Kind.INTERNAL, "commit", "");
+    return commit
+        .endWith(
+            waits.write(
+                replica.log(),
+                replica.rows().transactions().locks(),
+                command,
+                request.deadlineNanos()))
+        .thenCompose(
+            written -> {
+              OperationResponse response = receipts.written(operation, part.slices(), written);
+              return response.outcome().getHistoryWrite().hasTransaction()
+                  ? reads
+                      .history(replica, keyspaceIncarnation)
+                      .withRows(
+                          operation.getHistoryWrite().getTransaction(),
+                          written.outcome().getHistory(),
+                          response)
+                  : reads.withPresent(
+                      replica,
+                      new ServedSlices(state.layout(), keyspace, part, replica.rows()),
+                      operation,
+                      receipts,
+                      response);
+            });
+  }
+
+  private ShardReplica replica(Shard shard) {
+    ShardReplica replica = replicas.apply(shard.getId());
+    if (replica != null) {
+      return replica;
+    }
+    if (shard.getReplicasList().contains(self)) {
+      throw CapstanException.of(
+          Failure.UNAVAILABLE, "shard %d is still opening on this node".formatted(shard.getId()));
+    }
+    throw CapstanException.of(
+            Failure.NOT_A_REPLICA,
+            "shard %d is held by %s, not by this node"
+                .formatted(shard.getId(), shard.getReplicasList()))
+        .withTryNode(shard.getReplicas(0));
+  }
+}

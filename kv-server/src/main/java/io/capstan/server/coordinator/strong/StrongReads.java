@@ -1,0 +1,444 @@
+package io.capstan.server.coordinator.strong;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.history.RecentChanges;
+import io.capstan.limits.Limits;
+import io.capstan.log.v1.OwnershipRecord;
+import io.capstan.ring.KeyRanges;
+import io.capstan.ring.ShardLayout.Part;
+import io.capstan.ring.SliceRanges;
+import io.capstan.runtime.Flushes;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.coordinator.request.OperationRequest;
+import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.coordinator.request.PackedGetsResponse;
+import io.capstan.server.coordinator.request.RequestSpans;
+import io.capstan.server.coordinator.request.Routing;
+import io.capstan.server.coordinator.request.Scans;
+import io.capstan.server.core.Row;
+import io.capstan.server.core.transaction.Claim;
+import io.capstan.server.node.scheduling.KeyspaceScheduler;
+import io.capstan.server.storage.ScanOrder;
+import io.capstan.server.strong.apply.LockQueue;
+import io.capstan.server.strong.apply.RowReader;
+import io.capstan.server.strong.request.LockWaits;
+import io.capstan.server.strong.request.ReadPoint;
+import io.capstan.session.SessionToken;
+import io.capstan.v1.BatchGetResult;
+import io.capstan.v1.CompareAndSet;
+import io.capstan.v1.CompareAndSetResult;
+import io.capstan.v1.GetResult;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.Level;
+import io.capstan.v1.Operation;
+import io.capstan.v1.OperationHeader;
+import io.capstan.v1.Outcome;
+import io.capstan.v1.ReadChanges;
+import io.capstan.v1.Scan;
+import io.capstan.v1.ScanResult;
+import io.capstan.v1.Shard;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads in STRONG keyspaces. A read first obtains a log position (read point) that satisfies its
+ * consistency level, then reads rows at or after that position. Thread-safe.
+ *
+ * <p>Entries are applied concurrently, so a read may see data beyond its read point. The index for
+ * the session token is therefore taken after the rows are read, and covers everything they show.
+ *
+ * <p>Only the log can expire a row (protocols.md R9). If a row has expired by the local clock but
+ * not yet in the log, the leader appends a tick and the rows are read again.
+ */
+public final class StrongReads {
+  private final String self;
+  private final Executor readers;
+  private final KeyspaceScheduler turns;
+  private final InstantSource clock;
+  private final LockWaits waits;
+  private final RecentChanges<HistoryReads.Watched> recent = new RecentChanges<>();
+  private final CoalescedGets gets = new CoalescedGets();
+
+  /** Creates the read path. Reads that wait for their read point resume on {@code readers}. */
+  public StrongReads(String self, Executor readers, InstantSource clock, LockWaits waits) {
+    this.waits = waits;
+    this.self = self;
+    this.readers = readers;
+    this.turns = new KeyspaceScheduler(readers);
+    this.clock = clock;
+  }
+
+  CompletionStage<OperationResponse> read(
+      ClusterState state,
+      ShardReplica replica,
+      Part part,
+      Keyspace keyspace,
+      OperationRequest request,
+      Ticker ticker) {
+    Answer answer = new Answer(state, replica, part, keyspace, request);
+    if (isBulk(request.operation())) {
+      return answer
+          .begin()
+          .thenComposeAsync(
+              at -> answer.unlessLate(at, ticker), turns.of(keyspace.getIncarnation()));
+    }
+    return answer.afterReadPoint(
+        request.operation().hasReadChanges() ? at -> answer.changes(at, ticker) : answer::at);
+  }
+
+  /** Reads keys of one shard at one read point. {@code first} is the get of the first key. */
+  CompletionStage<PackedGetsResponse> getAll(
+      ClusterState state,
+      ShardReplica replica,
+      Keyspace keyspace,
+      OperationRequest first,
+      List<ByteString> keys) {
+    Shard shard = state.shard(first.header().getShard());
+    Answer answer =
+        new Answer(state, replica, new Part(shard, SliceRanges.of(shard)), keyspace, first);
+
+    return answer.afterReadPoint(
+        at -> {
+          OwnershipRecord before = replica.rows().ownership();
+          return new PackedLookups(
+                  key -> replica.rows().get(keyspace.getIncarnation(), key),
+                  answer.locks,
+                  keyspace.getIncarnation(),
+                  clock)
+              .read(keys, readers)
+              .thenApply(
+                  results ->
+                      answer.served.servedAllSince(before)
+                          ? answer.packed(at, results)
+                          : PackedGetsResponse.ALL_DEFERRED);
+        });
+  }
+
+  /** Returns the number of gets that reused another get's lookup. */
+  public long coalesced() {
+    return gets.coalesced();
+  }
+
+  /** Returns true if a read can copy megabytes, and so takes turns with other keyspaces. */
+  private static boolean isBulk(Operation read) {
+    return Scans.isScan(read)
+        || read.hasBatchGet()
+        || (read.getHistoryRead().hasRange() && !isSingleRow(read));
+  }
+
+  private static boolean isSingleRow(Operation read) {
+    return read.hasGet() || KeyRanges.isOne(read.getHistoryRead().getRange().getKeys());
+  }
+
+  HistoryReads history(ShardReplica replica, int incarnation) {
+    return new HistoryReads(
+        replica.rows().history(), replica.shard().getLineage(), incarnation, recent, readers);
+  }
+
+  /**
+   * Adds the current row to the outcome of a failed compare-and-set, if requested. The row is read
+   * after the comparison, so it is at least as new as the one that was compared.
+   */
+  CompletionStage<OperationResponse> withPresent(
+      ShardReplica replica,
+      ServedSlices served,
+      Operation operation,
+      Receipts receipts,
+      OperationResponse response) {
+    CompareAndSet compareAndSet = operation.getCompareAndSet();
+    CompareAndSetResult result = response.outcome().getCompareAndSet();
+    if (!compareAndSet.getWantPresent() || result.getApplied() || result.getVersion().isEmpty()) {
+      return CompletableFuture.completedFuture(response);
+    }
+    return CompletableFuture.supplyAsync(
+        () -> {
+          OwnershipRecord before = replica.rows().ownership();
+          Row row = replica.rows().get(served.keyspace().getIncarnation(), compareAndSet.getKey());
+          if (row == null
+              || !row.isLiveAt(clock.millis())
+              || !served.servedSince(before, operation)) {
+            return response;
+          }
+          return new OperationResponse(
+              receipts.upTo(response.header(), replica.log().visibleIndex()),
+              Outcome.newBuilder()
+                  .setCompareAndSet(result.toBuilder().setPresent(found(row)))
+                  .build());
+        },
+        readers);
+  }
+
+  /** Converts a live row to the result of a get. */
+  public static GetResult found(Row row) {
+    return GetResult.newBuilder()
+        .setFound(true)
+        .setValue(row.payload())
+        .setVersion(UnsafeByteOperations.unsafeWrap(row.version().toBytes()))
+        .setExpiresAtMillis(row.expiryMillis())
+        .build();
+  }
+
+  /** Returns the log index that a SESSION read must reflect, or {@code READ_STRONG}. */
+  private static long floor(
+      ClusterState state, ShardReplica replica, Keyspace keyspace, OperationRequest request) {
+    OperationHeader header = request.header();
+    boolean floorMatchesShard =
+        header.hasShard() || Scans.isScan(request.operation()) || !keyspace.getHashTags();
+    return floorMatchesShard
+        ? state.session(header.getSession()).strongFloor(replica.shard().getLineage())
+        : SessionToken.READ_STRONG; // the client does not support hash tags
+  }
+
+  /** The row lookup of one request, which runs once the read point is known. */
+  private final class Answer {
+    private final ShardReplica replica;
+    private final ServedSlices served;
+    private final int incarnation;
+    private final OperationRequest request;
+    private final long floor;
+    private final Level given;
+    private final Receipts receipts;
+    private final LockQueue locks;
+    private boolean sawExpiredRow;
+    private boolean mayHaveWaited;
+
+    /** The value of {@code next} beyond which a scan must not read, or empty. */
+    private ByteString pageEnd = ByteString.EMPTY;
+
+    Answer(
+        ClusterState state,
+        ShardReplica replica,
+        Part part,
+        Keyspace keyspace,
+        OperationRequest request) {
+      this.served = new ServedSlices(state.layout(), keyspace, part, replica.rows());
+      this.replica = replica;
+      this.incarnation = keyspace.getIncarnation();
+      this.request = request;
+      this.locks = replica.rows().transactions().locks();
+      Level level = Routing.level(request.header(), keyspace);
+      this.floor = level == Level.LEVEL_SESSION ? floor(state, replica, keyspace, request) : 0;
+      this.given = floor == SessionToken.READ_STRONG ? Level.LEVEL_STRONG : level;
+      this.receipts = new Receipts(state, self, request, replica);
+    }
+
+    /** Obtains the read point and then reads, on the calling thread if there was no wait. */
+    <T> CompletionStage<T> afterReadPoint(Function<ReadPoint, CompletionStage<T>> read) {
+      CompletionStage<ReadPoint> point = begin();
+      return point.toCompletableFuture().isDone()
+          ? point.thenCompose(read)
+          : point.thenComposeAsync(
+              read, isSingleRow(request.operation()) ? Flushes.hereOr(readers) : readers);
+    }
+
+    CompletionStage<ReadPoint> begin() {
+      RequestSpans.noteLevel(request.span(), given);
+      boolean reportsBound = request.header().getWantReceipt() && given != Level.LEVEL_STRONG;
+      return reportsBound ? readPointWithBound() : readPoint();
+    }
+
+    CompletionStage<OperationResponse> unlessLate(ReadPoint point, Ticker ticker) {
+      if (request.deadlineNanos() - ticker.nanos() <= 0) {
+        throw CapstanException.of(
+            Failure.OVERLOADED,
+            "the read waited until its deadline behind others of its keyspace; send fewer large reads at once");
+      }
+      return at(point);
+    }
+
+    private CompletionStage<ReadPoint> readPoint() {
+      long boundMillis = request.header().getMaxStalenessMillis();
+      return replica.log().readPoint(given, floor, boundMillis, request.deadlineNanos());
+    }
+
+    private CompletionStage<ReadPoint> readPointWithBound() {
+      return replica
+          .log()
+          .refreshStalenessBound(request.deadlineNanos())
+          .thenCompose(
+              micros ->
+                  readPoint().thenApply(at -> at.withWaitedMicros(micros + at.waitedMicros())));
+    }
+
+    /** Returns the response to packed gets, all of whose rows must have been read. */
+    PackedGetsResponse packed(ReadPoint point, List<@Nullable GetResult> results) {
+      return PackedGetsResponse.of(
+          answer(point, ByteString.EMPTY, Outcome.newBuilder()).header(), results);
+    }
+
+    CompletionStage<OperationResponse> at(ReadPoint point) {
+      OperationResponse response = readIfNoIntents(point);
+      return response != null
+          ? afterExpiry(response)
+          : readPastIntents(point).thenCompose(this::afterExpiry);
+    }
+
+    private CompletionStage<OperationResponse> afterExpiry(OperationResponse response) {
+      return sawExpiredRow
+          ? replica
+              .log()
+              .tick(request.deadlineNanos())
+              .thenComposeAsync(this::readPastIntents, readers)
+          : CompletableFuture.completedFuture(response);
+    }
+
+    /** Returns null if the shard has an intent that might affect the read. */
+    private @Nullable OperationResponse readIfNoIntents(ReadPoint point) {
+      if (request.operation().hasHistoryRead()) {
+        return read(point);
+      }
+      long stamp = locks.stamp();
+      OperationResponse response = locks.isFreeSince(stamp) ? read(point) : null;
+      return locks.isFreeSince(stamp) ? response : null;
+    }
+
+    /** Reads once the intents that the level must observe are resolved (protocols.md R23). */
+    private CompletionStage<OperationResponse> readPastIntents(ReadPoint point) {
+      mayHaveWaited = true;
+      if (Scans.isScan(request.operation()) && locks.blocks(claim())) {
+        // A trial read finds the end of the page, so that locks beyond it do not matter.
+        Outcome page = read(point).outcome();
+        pageEnd = (page.hasScan() ? page.getScan() : page.getReverseScan()).getNext();
+      }
+      Claim claim = claim();
+      long deadline = request.deadlineNanos();
+      return switch (given) {
+        case LEVEL_STRONG -> waits.read(locks, claim, deadline, () -> read(point));
+        case LEVEL_BOUNDED ->
+            waits
+                .awaitResolved(locks, claim, Long.MAX_VALUE, deadline)
+                .thenApply(done -> read(point));
+        default ->
+            waits
+                .awaitResolved(locks, claim, floor, deadline)
+                .thenApply(done -> read(locks.blocks(claim) ? point.withoutBound() : point));
+      };
+    }
+
+    private Scan range() {
+      Scan scan = Scans.of(request.operation());
+      if (pageEnd.isEmpty()) {
+        return scan;
+      }
+      return (request.operation().hasScan()
+              ? scan.toBuilder().setEnd(pageEnd)
+              : scan.toBuilder().setStart(pageEnd))
+          .build();
+    }
+
+    private Claim claim() {
+      Operation read = request.operation();
+      Scan scan = range();
+      return Scans.isScan(read)
+          ? Claim.range(incarnation, scan.getPrefix(), scan.getStart(), scan.getEnd(), false)
+          : Claim.reading(incarnation, Routing.keys(read));
+    }
+
+    CompletionStage<OperationResponse> changes(ReadPoint point, Ticker ticker) {
+      ReadChanges read = request.operation().getReadChanges();
+      return history(replica, incarnation)
+          .changes(read, request.deadlineNanos(), ticker)
+          .thenApply(page -> HistoryReads.withinMaxBytes(read, page))
+          .thenApply(
+              page -> answer(point, ByteString.EMPTY, Outcome.newBuilder().setReadChanges(page)));
+    }
+
+    private OperationResponse read(ReadPoint point) {
+      return served.read(request.operation(), () -> readRows(point));
+    }
+
+    private OperationResponse readRows(ReadPoint point) {
+      ByteString version = ByteString.EMPTY;
+      Outcome.Builder outcome = Outcome.newBuilder();
+      switch (request.operation().getKindCase()) {
+        case GET -> {
+          ByteString key = request.operation().getGet().getKey();
+          GetResult result =
+              result(
+                  mayHaveWaited
+                      ? replica.rows().get(incarnation, key)
+                      : gets.get(replica.rows(), incarnation, key, point));
+          version = result.getVersion();
+          outcome.setGet(result);
+        }
+        case BATCH_GET ->
+            outcome.setBatchGet(batch(request.operation().getBatchGet().getKeysList()));
+        case SCAN -> outcome.setScan(scan(range(), ScanOrder.FORWARD));
+        case REVERSE_SCAN -> outcome.setReverseScan(scan(range(), ScanOrder.REVERSE));
+        case HISTORY_READ ->
+            outcome.setHistoryRead(
+                history(replica, incarnation)
+                    .read(request.operation().getHistoryRead(), clock.millis()));
+        default -> throw new AssertionError(request.operation().getKindCase());
+      }
+      return answer(point, version, outcome);
+    }
+
+    private OperationResponse answer(ReadPoint point, ByteString version, Outcome.Builder outcome) {
+      long seen = Math.max(point.index(), replica.log().visibleIndex());
+      return receipts.read(point, given, seen, version, outcome.build());
+    }
+
+    private BatchGetResult batch(List<ByteString> keys) {
+      var results = BatchGetResult.newBuilder();
+      for (Optional<Row> row : replica.rows().getAll(incarnation, keys).rows()) {
+        results.addResults(result(row.orElse(null)));
+      }
+      return results.build();
+    }
+
+    private ScanResult scan(Scan scan, ScanOrder order) {
+      var range =
+          new RowReader.ScanRange(
+              incarnation,
+              scan.getPrefix(),
+              scan.getStart(),
+              scan.getEnd(),
+              order,
+              served.keyFilter());
+      int limit = scan.getLimit() == 0 ? Limits.SCAN_ROWS_MAX : scan.getLimit();
+      var bounds = new RowReader.ScanLimit(limit, Limits.SCAN_BYTES_MAX, scan.getKeysOnly());
+      RowReader.Page page = replica.rows().scan(range, bounds).rows();
+      var result = ScanResult.newBuilder().setNext(pageEnd);
+      for (RowReader.KeyedRow found : page.rows()) {
+        noteExpiry(found.row());
+        result.addRows(
+            ScanResult.Row.newBuilder()
+                .setKey(found.key())
+                .setValue(found.row().payload())
+                .setExpiresAtMillis(found.row().expiryMillis())
+                .setVersion(wrapped(found.row())));
+      }
+      if (page.next() != null) {
+        result.setNext(Scans.next(page.next(), order));
+      }
+      return result.build();
+    }
+
+    private GetResult result(@Nullable Row row) {
+      if (row == null) {
+        return GetResult.getDefaultInstance();
+      }
+      noteExpiry(row);
+      return found(row);
+    }
+
+    private void noteExpiry(Row row) {
+      sawExpiredRow |= row.expiryMillis() != 0 && !row.isLiveAt(clock.millis());
+    }
+
+    private static ByteString wrapped(Row row) {
+      return UnsafeByteOperations.unsafeWrap(row.version().toBytes());
+    }
+  }
+}

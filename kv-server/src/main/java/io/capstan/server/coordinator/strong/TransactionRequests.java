@@ -1,0 +1,184 @@
+package io.capstan.server.coordinator.strong;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.log.v1.Command;
+import io.capstan.log.v1.TransactionStep;
+import io.capstan.log.v1.Write;
+import io.capstan.log.v1.WriteOutcome;
+import io.capstan.protocol.Feature;
+import io.capstan.protocol.TransactSteps;
+import io.capstan.ring.ShardLayout;
+import io.capstan.ring.ShardLayout.Part;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.coordinator.request.IdempotencyKeys;
+import io.capstan.server.coordinator.request.OperationRequest;
+import io.capstan.server.coordinator.request.Routing;
+import io.capstan.server.core.transaction.Plan;
+import io.capstan.server.core.transaction.Steps;
+import io.capstan.v1.Check;
+import io.capstan.v1.CompareAndSet;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.Mode;
+import io.capstan.v1.Operation;
+import io.capstan.v1.OperationHeader;
+import io.capstan.v1.RequestId;
+import io.capstan.v1.Transact;
+import io.capstan.v1.TransactResult;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Conversions between the API and the {@link Plan} of a transaction, or of a batch that spans
+ * shards.
+ */
+public final class TransactionRequests {
+  private TransactionRequests() {}
+
+  /**
+   * Returns the single-row operation that has the limits of a step. A check counts as a conditional
+   * delete.
+   */
+  public static Operation asOperation(Transact.Step step) {
+    Operation.Builder single = Operation.newBuilder();
+    switch (step.getKindCase()) {
+      case PUT -> single.setPut(step.getPut());
+      case DELETE -> single.setDelete(step.getDelete());
+      case COMPARE_AND_SET -> single.setCompareAndSet(step.getCompareAndSet());
+      case INCREMENT -> single.setIncrement(step.getIncrement());
+      case CHECK -> single.setCompareAndSet(condition(step.getCheck()).setDelete(true));
+      case GET -> single.setGet(step.getGet());
+      case KIND_NOT_SET -> {}
+    }
+    return single.build();
+  }
+
+  private static CompareAndSet.Builder condition(Check check) {
+    CompareAndSet.Builder condition = CompareAndSet.newBuilder().setKey(check.getKey());
+    return switch (check.getExpectedCase()) {
+      case VERSION -> condition.setVersion(check.getVersion());
+      case ABSENT -> condition.setAbsent(true);
+      case PRESENT -> condition.setPresent(true);
+      case EXPECTED_VALUE -> condition.setExpectedValue(check.getExpectedValue());
+      case EXPECTED_NOT_SET -> condition;
+    };
+  }
+
+  /** Returns true for a batch in a STRONG keyspace whose keys are in several shards. */
+  static boolean spansShards(ClusterState state, Keyspace keyspace, Operation operation) {
+    return (operation.hasBatchGet() || operation.hasBatchWrite())
+        && state.shards().size() > 1
+        && Routing.keys(operation).stream()
+                .mapToInt(key -> state.shardOf(keyspace, key.toByteArray()).getId())
+                .distinct()
+                .limit(2)
+                .count()
+            > 1;
+  }
+
+  /** Resolves a step's keyspace, or throws if it does not support transactions. */
+  public static Keyspace resolve(ClusterState state, OperationHeader header, Transact.Step step) {
+    Keyspace keyspace =
+        state.keyspace(TransactSteps.keyspace(header, step), step.getKeyspaceIncarnation());
+    if (keyspace.getMode() == Mode.MODE_EVENTUAL) {
+      throw CapstanException.of(
+          Failure.OPERATION_UNSUPPORTED,
+          "keyspace '%s' is EVENTUAL; a transaction needs STRONG keyspaces"
+              .formatted(keyspace.getName()));
+    }
+    if (keyspace.hasHistory()) {
+      throw CapstanException.of(
+          Failure.OPERATION_UNSUPPORTED,
+          "keyspace '%s' has history; use its own transactions or a batch, which are limited to one shard"
+              .formatted(keyspace.getName()));
+    }
+    return keyspace;
+  }
+
+  /**
+   * Divides a validated request among the current shards. {@code first} is the header's keyspace.
+   */
+  static Plan plan(ClusterState state, Keyspace first, Part primary, OperationRequest request) {
+    Operation operation = request.operation();
+    List<Write> writes = logSteps(operation);
+    SortedMap<Integer, List<TransactionStep>> parts = new TreeMap<>();
+    for (int i = 0; i < writes.size(); i++) {
+      Keyspace keyspace =
+          operation.hasTransact()
+              ? resolve(state, request.header(), operation.getTransact().getSteps(i))
+              : first;
+      int slice = ShardLayout.sliceOf(keyspace.getHashTags(), writes.get(i).getKey().toByteArray());
+      var step =
+          TransactionStep.newBuilder()
+              .setPosition(i)
+              .setKeyspaceIncarnation(keyspace.getIncarnation())
+              .setSlice(keyspace.getPinned() ? Steps.PINNED_SLICE : slice)
+              .setWrite(writes.get(i));
+      parts
+          .computeIfAbsent(
+              state.layout().shardOf(keyspace, slice).getId(), shard -> new ArrayList<>())
+          .add(step.build());
+    }
+    Command.Builder identity =
+        StrongWrites.isWrite(operation)
+            ? StrongWrites.command(first, primary, request).toBuilder().clearKind()
+            : Command.newBuilder().setKeyspaceIncarnation(first.getIncarnation());
+    if (identity.hasIdempotency() && state.supports(Feature.IDEMPOTENCY_COPIES)) {
+      identity.setIdempotency(
+          IdempotencyKeys.withCopies(
+              identity.getIdempotency(), first, parts.values().stream().flatMap(List::stream)));
+    }
+    return new Plan(primary.shard().getId(), identity.build(), parts);
+  }
+
+  private static List<Write> logSteps(Operation operation) {
+    return switch (operation.getKindCase()) {
+      case BATCH_GET ->
+          operation.getBatchGet().getKeysList().stream().map(TransactionRequests::get).toList();
+      case BATCH_WRITE -> StrongWrites.batch(operation.getBatchWrite()).getWritesList();
+      default ->
+          operation.getTransact().getStepsList().stream()
+              .map(TransactionRequests::logStep)
+              .toList();
+    };
+  }
+
+  private static Write logStep(Transact.Step step) {
+    if (step.hasGet()) {
+      return get(step.getGet().getKey());
+    }
+    Write write =
+        StrongWrites.command(asOperation(step), RequestId.getDefaultInstance(), 0).getWrite();
+    return step.hasCheck()
+        ? write.toBuilder().setCheck(write.getCompareAndSet().toBuilder().clearUpdate()).build()
+        : write;
+  }
+
+  private static Write get(ByteString key) {
+    return Write.newBuilder().setKey(key).setGet(true).build();
+  }
+
+  /** Converts an outcome without an error. */
+  static TransactResult result(WriteOutcome done) {
+    TransactResult.Builder result = TransactResult.newBuilder().setApplied(done.getApplied());
+    int last = done.getPartsCount() - 1;
+    if (!done.getApplied() && last >= 0) {
+      return result.setFailedStep(last).setFailedVersion(done.getParts(last).getVersion()).build();
+    }
+    for (WriteOutcome part : done.getPartsList()) {
+      var step =
+          result
+              .addResultsBuilder()
+              .setVersion(part.getVersion())
+              .setExisted(part.getExisted())
+              .setValue(part.getNumber());
+      if (part.hasRow()) {
+        step.setRow(part.getRow());
+      }
+    }
+    return result.build();
+  }
+}

@@ -1,0 +1,17 @@
+package io.capstan.server.coordinator.strong;
+
+import io.capstan.log.v1.WriteOutcome;
+import io.capstan.server.core.transaction.Plan;
+import io.capstan.server.strong.request.CommandResult;
+import java.util.concurrent.CompletionStage;
+
+/** The executor of transactions whose primary has a replica on this node. Thread-safe. */
+public interface TransactionRunner {
+  /**
+   * Commits a transaction with writes. Failures have the same meaning as for a write to the log.
+   */
+  CompletionStage<CommandResult> commit(Plan plan, ShardReplica primary, long deadlineNanos);
+
+  /** Evaluates a transaction without writes at one point in time. */
+  CompletionStage<WriteOutcome> read(Plan plan, ShardReplica primary, long deadlineNanos);
+}
