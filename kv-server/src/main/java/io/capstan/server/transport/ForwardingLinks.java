@@ -24,10 +24,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ForwardingLinks implements Forwarder {
   private final ChannelFactory channels;
-  private final Supplier<Map<String, String>> addresses;
   private final Greeting greeting;
   private final ForwardingStream.Environment environment;
-  private final Map<String, Link> links = new ConcurrentHashMap<>();
+  private final PeerLinks<Link> links;
 
   /**
    * Creates a forwarder, whose connections close with {@code channels}.
@@ -45,7 +44,7 @@ public final class ForwardingLinks implements Forwarder {
       Ticker ticker,
       ScheduledExecutorService timers) {
     this.channels = channels;
-    this.addresses = addresses;
+    this.links = new PeerLinks<>(addresses, Link::new);
     this.greeting = greeting;
     this.environment =
         new ForwardingStream.Environment(context, timeout, channels.writer(), ticker, timers);
@@ -54,48 +53,23 @@ public final class ForwardingLinks implements Forwarder {
   @Override
   public CompletionStage<ResponseFrame.Item> forward(
       String nodeId, RequestFrame.Item.Builder item, long deadlineNanos) {
-    String address = addresses.get().get(nodeId);
-    if (address == null) {
+    Link link = links.getOrCreate(nodeId); if (link == null) {
       return CompletableFuture.failedFuture(
           CapstanException.of(Failure.UNAVAILABLE, "node " + nodeId + " is not a known member"));
-    }
-    Link link = currentLink(nodeId);
-    if (link == null) {
-      closeOutdatedLinks();
-      link = links.computeIfAbsent(nodeId, id -> new Link(address));
     }
     return link.stream(item.getOperation().hasReadChanges()).send(item, deadlineNanos);
   }
 
   @Override
   public boolean isSuspected(String nodeId) {
-    Link link = currentLink(nodeId);
+    Link link = links.current(nodeId);
     return link != null && link.isSuspected();
-  }
-
-  /** Returns the link to a node's current address, or null if there is none. */
-  private @Nullable Link currentLink(String nodeId) {
-    Link link = links.get(nodeId);
-    return link != null && link.connection.address().equals(addresses.get().get(nodeId))
-        ? link
-        : null;
-  }
-
-  private void closeOutdatedLinks() {
-    Map<String, String> current = addresses.get();
-    links.forEach(
-        (id, link) -> {
-          if (!link.connection.address().equals(current.get(id)) && links.remove(id, link)) {
-            link.connection.close();
-          }
-        });
   }
 
   /**
    * The streams to one node. Long polls have their own, so that they cannot fill the node's window.
    */
-  private final class Link {
-    final PeerConnection connection;
+  private final class Link implements PeerLinks.Link { private final PeerConnection connection;
     private final Map<Boolean, ForwardingStream> streams = new HashMap<>();
     private boolean failed;
 
@@ -105,7 +79,11 @@ public final class ForwardingLinks implements Forwarder {
               address, channels.open(address), greeting, environment.ticker(), false, () -> {});
     }
 
-    synchronized ForwardingStream stream(boolean longPolls) {
+    @Override public String address() { return connection.address(); }
+
+@Override public void close() { connection.close(); }
+
+synchronized ForwardingStream stream(boolean longPolls) {
       ForwardingStream stream = streams.get(longPolls);
       if (stream == null || stream.isBroken()) {
         failed |= stream != null;

@@ -1,5 +1,8 @@
 package io.capstan.server.transport;
 
+import java.util.concurrent.atomic.AtomicBoolean;
+import io.capstan.runtime.Sweeper;
+import io.capstan.runtime.Futures;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
@@ -35,19 +38,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One pipeline of forwarded operations. Operations that queue up before the writer runs share a
- * frame. A broken stream stays broken.
+ * frame.
  *
  * <p>An operation that fails while it is queued definitely had no effect. Once it is in a frame,
  * only the other node can say so. A node that is silent for {@value #SILENCE_MILLIS} ms is probed,
  * which distinguishes a slow operation from a partition without waiting for the operation's
  * deadline.
  *
- * <p>Thread-safe. Results are completed outside the monitor, because they may start retries.
+ * <p>Thread-safe.
  */
-final class ForwardingStream implements ClientResponseObserver<RequestFrame, ResponseFrame> {
+final class ForwardingStream extends FramedStream<ForwardingStream.Forwarded, ResponseFrame.Item, RequestFrame, ResponseFrame> {
   private static final int FORMAT = 1;
-  private static final int ITEMS_PER_FRAME = 256;
-  private static final int BYTES_PER_FRAME = 512 << 10;
+  
 
   /** Below the servers' message limit: exceeding that would break the stream for all callers. */
   private static final int ITEM_BYTES_MAX = Limits.FRAME_BYTES_MAX + (32 << 10);
@@ -63,64 +65,32 @@ final class ForwardingStream implements ClientResponseObserver<RequestFrame, Res
       Ticker ticker,
       ScheduledExecutorService timers) {}
 
-  private record Pending(
-      RequestFrame.Item.Builder item,
-      int bytes,
-      long deadlineNanos,
-      CompletableFuture<ResponseFrame.Item> result) {}
+  record Forwarded(RequestFrame.Item.Builder item, long deadlineNanos) {}
 
-  private final PeerConnection connection;
-  private final Environment environment;
-  private final Runnable wakeWriter = this::scheduleFlush;
-  private final AtomicLong framesReceived = new AtomicLong();
-  private volatile boolean open;
-  private volatile @Nullable String brokenBy;
+private final PeerConnection connection;
+private final Environment environment;
+private final Sweeper sweeper;
+private final AtomicBoolean flushScheduled = new AtomicBoolean();
 
-  // Guarded by this.
-  private final Queue<Pending> queued = new ArrayDeque<>();
-  private final Map<Long, Pending> sent = new HashMap<>();
-  private @Nullable ClientCallStreamObserver<RequestFrame> frames;
-  private long lastId;
-  private long lastFrame;
-  private long silentMillis;
-  private boolean flushScheduled;
-  private boolean sweepScheduled;
+// Confined to nextFrame.
+private long lastFrame;
 
-  private ForwardingStream(PeerConnection connection, Environment environment) {
+// Confined to the sweep.
+private long framesSeen;
+private long silentMillis;
+
+private ForwardingStream(PeerConnection connection, Environment environment) {
     this.connection = connection;
-    this.environment = environment;
+    this.environment = environment; this.sweeper = new Sweeper(environment.timers(), SWEEP_MILLIS, this::isWaiting, this::sweep);
   }
 
   /** Returns a stream that queues operations until the handshake completes. */
   static ForwardingStream open(PeerConnection connection, Environment environment) {
     ForwardingStream stream = new ForwardingStream(connection, environment);
-    // The stream must not be canceled with the gRPC call that happens to open it.
-    environment.writer().execute(Context.ROOT.wrap(stream::connect));
+    Runnable connect = () -> stream.connect(connection, KeyValueGrpc.getPipelineMethod(), environment.timeout());
+// The stream must not be canceled with the gRPC call that happens to open it.
+    environment.writer().execute(Context.ROOT.wrap(connect));
     return stream;
-  }
-
-  private void connect() {
-    var unused =
-        connection
-            .greet(environment.timeout())
-            .whenComplete(
-                (hello, failure) -> {
-                  if (failure != null) {
-                    abort("the handshake failed");
-                    return;
-                  }
-                  connection.stream(KeyValueGrpc.getPipelineMethod(), this);
-                  open = true;
-                  flush();
-                });
-  }
-
-  boolean isOpen() {
-    return open && !isBroken();
-  }
-
-  boolean isBroken() {
-    return brokenBy != null;
   }
 
   /** Queues an operation. See {@link Forwarder#forward}. */
@@ -133,170 +103,64 @@ final class ForwardingStream implements ClientResponseObserver<RequestFrame, Res
               "request bytes: %d, limit FRAME_BYTES_MAX = %d"
                   .formatted(bytes, Limits.FRAME_BYTES_MAX)));
     }
-    return enqueue(new Pending(item, bytes, deadlineNanos, new CompletableFuture<>()));
-  }
+long id = nextId();
+var result = enqueue(id, new Forwarded(item.setId(id), deadlineNanos), bytes);
+sweeper.soon();
+return result;
+}
 
-  private synchronized CompletionStage<ResponseFrame.Item> enqueue(Pending pending) {
-    String reason = brokenBy;
-    if (reason != null) {
-      return CompletableFuture.failedFuture(unsent(reason));
-    }
-    queued.add(pending);
-    scheduleSweep();
-    Flushes.soon(wakeWriter);
-    return pending.result();
-  }
+@Override void flush() {
+ if (flushScheduled.compareAndSet(false, true)) {
+  environment.writer().execute(() -> { flushScheduled.set(false); drain(); });
+ }
+}
 
-  private synchronized void scheduleFlush() {
-    if (!flushScheduled) {
-      flushScheduled = true;
-      environment.writer().execute(this::flush);
-    }
-  }
+@Override
+@Nullable RequestFrame nextFrame() {
+ if (!hasQueued()) { return null; }
+ RequestFrame.Builder frame = RequestFrame.newBuilder().setFormat(FORMAT).setContext(environment.context().get());
+ long now = environment.ticker().nanos();
+ takeBatch(next -> {
+   long millisLeft = TimeUnit.NANOSECONDS.toMillis(next.deadlineNanos() - now);
+   next.item().getHeaderBuilder().setDeadlineMillis((int) Math.max(1, millisLeft));
+   frame.addItems(next.item());
+ });
+ return frame.getItemsCount() == 0 ? null : frame.setNumber(++lastFrame).build();
+}
 
-  private synchronized void flush() {
-    flushScheduled = false;
-    while (isOpen() && frames != null && !queued.isEmpty() && frames.isReady()) {
-      frames.onNext(nextFrame());
-    }
-  }
+@Override void deliver(ResponseFrame frame) {
+ for (ResponseFrame.Item item : frame.getItemsList()) {
+  CompletableFuture<ResponseFrame.Item> result = remove(item.getId());
+  if (result != null) { result.complete(item); }
+ }
+}
 
-  private RequestFrame nextFrame() {
-    RequestFrame.Builder frame = RequestFrame.newBuilder();
-    long now = environment.ticker().nanos();
-    int bytes = 0;
-    do {
-      Pending pending = queued.remove();
-      long millisLeft = TimeUnit.NANOSECONDS.toMillis(pending.deadlineNanos() - now);
-      pending.item().getHeaderBuilder().setDeadlineMillis((int) Math.max(1, millisLeft));
-      frame.addItems(pending.item().setId(++lastId));
-      sent.put(lastId, pending);
-      bytes += pending.bytes();
-    } while (!queued.isEmpty()
-        && frame.getItemsCount() < ITEMS_PER_FRAME
-        && bytes + queued.element().bytes() <= BYTES_PER_FRAME);
-    return frame
-        .setFormat(FORMAT)
-        .setNumber(++lastFrame)
-        .setContext(environment.context().get())
-        .build();
-  }
+@Override CapstanException failure(CapstanException cause, boolean sent) {
+ String address = connection.address();
+ String reason = cause.error().getMessage();
+ return sent ? CapstanException.of(Failure.OUTCOME_UNKNOWN, "the request was forwarded to the node at %s, which did not answer: %s".formatted(address, reason))
+  : CapstanException.of(Failure.UNAVAILABLE, "the request could not be forwarded to the node at %s: %s".formatted(address, reason));
+}
 
-  @Override
-  public synchronized void beforeStart(ClientCallStreamObserver<RequestFrame> stream) {
-    stream.setOnReadyHandler(this::flush);
-    frames = stream;
-  }
+/** Enforces all deadlines with one timer, which runs only while operations are pending. */
+private void sweep() {
+ long now = environment.ticker().nanos();
+ fail(pending -> now - pending.deadlineNanos() >= 0, () -> CapstanException.of(Failure.DEADLINE_EXCEEDED, "the deadline passed"));
+ long frames = framesReceived();
+ silentMillis = (frames == framesSeen ? silentMillis : 0) + SWEEP_MILLIS;
+ framesSeen = frames;
+ if (silentMillis % SILENCE_MILLIS == 0 && isOpen()) { probe(); }
+}
 
-  @Override
-  public void onNext(ResponseFrame frame) {
-    framesReceived.incrementAndGet();
-    Flushes.after(() -> frame.getItemsList().forEach(this::complete));
-  }
-
-  private void complete(ResponseFrame.Item item) {
-    Pending pending;
-    synchronized (this) {
-      silentMillis = 0;
-      pending = sent.remove(item.getId());
-    }
-    if (pending != null) {
-      pending.result().complete(item);
-    }
-  }
-
-  @Override
-  public void onError(Throwable failure) {
-    abort(GrpcErrors.fromStatus(failure).error().getMessage());
-  }
-
-  @Override
-  public void onCompleted() {
-    abort("it ended the stream");
-  }
-
-  private void abort(String reason) {
-    ClientCallStreamObserver<RequestFrame> started;
-    synchronized (this) {
-      started = isOpen() ? frames : null;
-      brokenBy = reason;
-    }
-    fail(pending -> true, reason);
-    if (started != null) {
-      started.cancel(reason, null);
-    }
-  }
-
-  private synchronized void scheduleSweep() {
-    if (!sweepScheduled && !(queued.isEmpty() && sent.isEmpty())) {
-      sweepScheduled = true;
-      var unused = environment.timers().schedule(this::sweep, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
-    }
-  }
-
-  /** Enforces all deadlines with one timer, which runs only while operations are pending. */
-  private void sweep() {
-    long now = environment.ticker().nanos();
-    fail(pending -> now - pending.deadlineNanos() >= 0, "the deadline passed");
-    boolean silent;
-    synchronized (this) {
-      silentMillis += SWEEP_MILLIS;
-      silent = silentMillis % SILENCE_MILLIS == 0;
-      sweepScheduled = false;
-      scheduleSweep();
-    }
-    if (silent && isOpen()) {
-      probe();
-    }
-  }
-
-  /** Aborts the stream unless the node responds in time, to the probe or to any operation. */
-  private void probe() {
-    long framesBefore = framesReceived.get();
-    var request =
-        ClockRequest.newBuilder().setClusterId(environment.context().get().getClusterId());
-    Deadline deadline = Deadline.after(environment.timeout().toNanos(), TimeUnit.NANOSECONDS);
-    var unused =
-        connection
-            .send(PeerGrpc.getClockMethod(), request.build(), deadline)
-            .whenComplete(
-                (clock, failure) -> {
-                  if (failure != null
-                      && deadline.isExpired()
-                      && framesReceived.get() == framesBefore) {
-                    abort("it has stopped responding");
-                  }
-                });
-  }
-
-  private void fail(Predicate<Pending> failed, String reason) {
-    List<Pending> neverSent;
-    List<Pending> unanswered;
-    synchronized (this) {
-      neverSent = remove(queued, failed);
-      unanswered = remove(sent.values(), failed);
-    }
-    neverSent.forEach(pending -> pending.result().completeExceptionally(unsent(reason)));
-    unanswered.forEach(pending -> pending.result().completeExceptionally(unanswered(reason)));
-  }
-
-  private static List<Pending> remove(Collection<Pending> from, Predicate<Pending> selected) {
-    List<Pending> removed = from.stream().filter(selected).toList();
-    from.removeIf(selected);
-    return removed;
-  }
-
-  private CapstanException unsent(String reason) {
-    return CapstanException.of(
-        Failure.UNAVAILABLE,
-        "the request could not be forwarded to the node at %s: %s"
-            .formatted(connection.address(), reason));
-  }
-
-  private CapstanException unanswered(String reason) {
-    return CapstanException.of(
-        Failure.OUTCOME_UNKNOWN,
-        "the request was forwarded to the node at %s, which did not answer: %s"
-            .formatted(connection.address(), reason));
-  }
+/** Aborts the stream unless the node responds in time, to the probe or to any operation. The probe is a separate call, because a busy pipeline stops reading frames. */
+private void probe() {
+ long framesBefore = framesReceived();
+ var request = ClockRequest.newBuilder().setClusterId(environment.context().get().getClusterId());
+ Deadline deadline = Deadline.after(environment.timeout().toNanos(), TimeUnit.NANOSECONDS);
+ Futures.onCompletion(connection.send(PeerGrpc.getClockMethod(), request.build(), deadline), (clock, failure) -> {
+   if (failure != null && deadline.isExpired() && framesReceived() == framesBefore) {
+     abort(CapstanException.of(Failure.UNAVAILABLE, "it has stopped responding"));
+   }
+ });
+}
 }

@@ -1,5 +1,6 @@
 package io.capstan.server.transport;
 
+import io.capstan.runtime.Futures;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.peer.v1.ClockRequest;
@@ -61,7 +62,7 @@ public final class GrpcPeerClient implements PeerClient {
   private final Timeouts timeouts;
   private final Ticker ticker;
   private final Runnable helloFailed;
-  private final Map<String, PeerConnection> members = new ConcurrentHashMap<>();
+  private final PeerLinks<PeerConnection> members;
   private volatile boolean closed;
 
   /**
@@ -83,7 +84,7 @@ public final class GrpcPeerClient implements PeerClient {
     this.greeting = greeting;
     this.timeouts = timeouts;
     this.ticker = ticker;
-    this.helloFailed = helloFailed;
+    this.helloFailed = helloFailed; this.members = new PeerLinks<>(addresses, this::connect);
   }
 
   @Override
@@ -187,8 +188,7 @@ public final class GrpcPeerClient implements PeerClient {
     if (call.isDone()) {
       return;
     }
-    clock(nodeId, timeout)
-        .whenComplete(
+    Futures.onCompletion(clock(nodeId, timeout),
             (millis, failure) -> {
               if (failure != null && CapstanException.from(failure).failure().mayPass()) {
                 call.completeExceptionally(
@@ -215,8 +215,7 @@ public final class GrpcPeerClient implements PeerClient {
   @Override
   public void close() {
     closed = true;
-    members.values().forEach(PeerConnection::close);
-    members.clear();
+    members.close();
   }
 
   private <Q, R> CompletionStage<R> member(
@@ -224,7 +223,7 @@ public final class GrpcPeerClient implements PeerClient {
     if (closed) {
       return CompletableFuture.failedStage(stopping());
     }
-    PeerConnection connection = connection(nodeId);
+    PeerConnection connection = members.getOrCreate(nodeId);
     if (connection == null) {
       return CompletableFuture.failedStage(
           CapstanException.of(Failure.UNAVAILABLE, "node " + nodeId + " is not a known member"));
@@ -237,35 +236,7 @@ public final class GrpcPeerClient implements PeerClient {
       PeerConnection connection, MethodDescriptor<Q, R> method, Q request, Duration timeout) {
     Deadline deadline = Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS);
     CompletableFuture<R> result = new CompletableFuture<>();
-    connection
-        .greet(shorter(timeout, timeouts.peerHello()))
-        .whenComplete(
-            (hello, refusal) -> {
-              if (refusal != null) {
-                result.completeExceptionally(refusal);
-              } else {
-                forward(connection.send(method, request, deadline), result);
-              }
-            });
-    return result;
-  }
-
-  /** Returns a member's connection, or null for a non-member. A cache miss closes stale ones. */
-  private @Nullable PeerConnection connection(String nodeId) {
-    Map<String, String> now = addresses.get();
-    String address = now.get(nodeId);
-    PeerConnection cached = members.get(nodeId);
-    if (address != null && cached != null && cached.address().equals(address)) {
-      return cached;
-    }
-    members.forEach((id, each) -> closeIfMoved(id, each, now));
-    return address == null ? null : members.computeIfAbsent(nodeId, id -> connect(address));
-  }
-
-  private void closeIfMoved(String nodeId, PeerConnection connection, Map<String, String> now) {
-    if (!connection.address().equals(now.get(nodeId)) && members.remove(nodeId, connection)) {
-      connection.close();
-    }
+    forward(connection.greet(shorter(timeout, timeouts.peerHello())).thenCompose(hello -> connection.send(method, request, deadline)), result); return result;
   }
 
   private <R> CompletionStage<R> once(
@@ -275,8 +246,7 @@ public final class GrpcPeerClient implements PeerClient {
     }
     PeerConnection connection = connect(address);
     CompletableFuture<R> result = new CompletableFuture<>();
-    use.apply(connection)
-        .whenComplete(
+    Futures.onCompletion(use.apply(connection),
             (value, failure) -> {
               connection.close();
               complete(result, value, failure);
@@ -293,13 +263,13 @@ public final class GrpcPeerClient implements PeerClient {
   }
 
   private static <R> void forward(CompletionStage<R> from, CompletableFuture<R> to) {
-    from.whenComplete((value, failure) -> complete(to, value, failure));
+    Futures.onCompletion(from,(value, failure) -> complete(to, value, failure));
   }
 
   private static <R> void complete(
       CompletableFuture<R> future, R value, @Nullable Throwable failure) {
     if (failure != null) {
-      future.completeExceptionally(failure);
+      future.completeExceptionally(Futures.unwrap(failure));
     } else {
       future.complete(value);
     }

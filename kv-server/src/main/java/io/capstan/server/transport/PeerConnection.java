@@ -1,5 +1,6 @@
 package io.capstan.server.transport;
 
+import io.capstan.runtime.Futures;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
@@ -40,9 +41,9 @@ import org.slf4j.LoggerFactory;
  * call retries a failed connection, at most every {@value #RECONNECT_MILLIS} ms, instead of waiting
  * for gRPC's exponential backoff.
  */
-final class PeerConnection implements AutoCloseable {
+final class PeerConnection implements PeerLinks.Link, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerConnection.class);
-  private static final int RECONNECT_MILLIS = 200;
+  private static final int RECONNECT_MILLIS = 200; private static final long DISK_REFUSAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** Generous: a snapshot chunk holds at least one row, and a deduplication record can be large. */
   private static final int ANSWER_BYTES_MAX = 256 << 20;
@@ -71,10 +72,15 @@ final class PeerConnection implements AutoCloseable {
   private final AtomicBoolean reachable = new AtomicBoolean();
 
   private final AtomicBoolean lost = new AtomicBoolean();
-  private final AtomicBoolean diskRefused = new AtomicBoolean();
+  
 
   /** The security failure that was logged last, or empty after a successful handshake. */
   private final AtomicReference<String> securityFailure = new AtomicReference<>("");
+
+private volatile @Nullable DiskRefusal diskRefusal;
+
+/** A handshake that failed with DISK_REPLACED, and when it did. */
+private record DiskRefusal(CompletableFuture<HelloResponse> handshake, long nanos) {}
 
   /**
    * Creates a connection that connects on the first call.
@@ -100,12 +106,12 @@ final class PeerConnection implements AutoCloseable {
     watch(channel.getState(false));
   }
 
-  String address() {
+  @Override public String address() {
     return address;
   }
 
   /** Performs the handshake unless it is cached. Fails with a definite {@link CapstanException}. */
-  CompletionStage<HelloResponse> greet(Duration timeout) {
+  CompletionStage<HelloResponse> greet(Duration timeout) { DiskRefusal refused = diskRefusal; if (refused != null && ticker.nanos() - refused.nanos() >= DISK_REFUSAL_NANOS) { cachedHandshake.compareAndSet(refused.handshake(), null); }
     CompletableFuture<HelloResponse> handshake = new CompletableFuture<>();
     CompletableFuture<HelloResponse> existing = cachedHandshake.compareAndExchange(null, handshake);
     if (existing != null) {
@@ -113,8 +119,7 @@ final class PeerConnection implements AutoCloseable {
     }
     reconnectSoon();
     Deadline deadline = Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS);
-    send(PeerGrpc.getHelloMethod(), greeting.request(), deadline)
-        .whenComplete((response, thrown) -> settle(handshake, response, thrown));
+    Futures.onCompletion(send(PeerGrpc.getHelloMethod(), greeting.request(), deadline), (response, thrown) -> settle(handshake, response, thrown));
     return handshake;
   }
 
@@ -128,9 +133,9 @@ final class PeerConnection implements AutoCloseable {
   }
 
   /** Opens a bidirectional stream. The handshake must have succeeded. */
-  <Q, R> void stream(MethodDescriptor<Q, R> method, StreamObserver<R> reachable) {
+  <Q, R> void stream(MethodDescriptor<Q, R> method, StreamObserver<R> responses) {
     CallOptions options = CallOptions.DEFAULT.withMaxInboundMessageSize(ANSWER_BYTES_MAX);
-    var unused = ClientCalls.asyncBidiStreamingCall(channel.newCall(method, options), reachable);
+    var unused = ClientCalls.asyncBidiStreamingCall(channel.newCall(method, options), responses);
   }
 
   /** Drops an unresponsive connection, so that the next call reconnects. */
@@ -151,12 +156,11 @@ final class PeerConnection implements AutoCloseable {
         response != null ? greeting.refusal(response) : refusedByPeer(thrown);
     if (refusal.isPresent()) {
       boolean isTransient = refusal.get().failure() == Failure.DISK_REPLACED;
-      if (!isTransient || !diskRefused.getAndSet(true)) {
+      if (!isTransient || diskRefusal == null) {
         LOG.error("Handshake with {} was rejected: {}", address, refusal.get().getMessage());
       }
       if (isTransient) {
-        CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS)
-            .execute(() -> cachedHandshake.compareAndSet(handshake, null));
+        diskRefusal = new DiskRefusal(handshake, ticker.nanos());
       }
       helloFailed.run();
       handshake.completeExceptionally(refusal.get());

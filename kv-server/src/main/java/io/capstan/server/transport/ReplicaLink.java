@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * silence continues. A peer that responds keeps its stream until a write is older than any caller's
  * deadline.
  */
-final class ReplicaLink {
+final class ReplicaLink implements PeerLinks.Link {
   /** The maximum heap that the requests in flight occupy. */
   private static final long UNANSWERED_BYTES_MAX = 32L << 20;
 
@@ -41,7 +41,6 @@ final class ReplicaLink {
   private final long timeoutNanos;
   private final long requestAgeMaxNanos;
   private final Ticker ticker;
-  private final AtomicBoolean opening = new AtomicBoolean();
   private volatile @Nullable ReplicaStream stream;
   // Guarded by this.
   private long progressSeen;
@@ -82,31 +81,28 @@ final class ReplicaLink {
     this.ticker = ticker;
   }
 
-  PeerConnection connection() {
-    return connection;
-  }
+  @Override public String address() { return connection.address(); }
 
   /** Returns true if the stream is open and has no request in flight. */
   boolean isIdle() {
     ReplicaStream now = stream;
-    return now != null && !now.isBroken() && !now.isWaiting();
+    return now != null && now.isOpen() && !now.isWaiting();
   }
 
   /** Returns true if the peer has sent nothing since the last probe. */
   synchronized boolean awaitsProbe() {
     ReplicaStream now = stream;
-    return probed && now != null && now.answers() == progressSeen;
+    return probed && now != null && now.framesReceived() == progressSeen;
   }
 
   boolean isUp() {
     ReplicaStream now = stream;
-    return now != null && !now.isBroken();
+    return now != null && now.isOpen();
   }
 
   CompletionStage<ReplicaAnswer> send(ReplicaRequest.Builder request) {
     ReplicaStream now = stream;
-    if (now == null || now.isBroken()) {
-      return CompletableFuture.failedFuture(
+    if (now == null || !now.isOpen()) { return CompletableFuture.failedFuture(
           CapstanException.of(
               Failure.UNAVAILABLE, "no stream to the replica at " + connection.address()));
     }
@@ -116,8 +112,7 @@ final class ReplicaLink {
   /** Opens the stream if it is not open, and aborts it if it makes no progress. */
   void maintain() {
     ReplicaStream now = stream;
-    if (now == null || now.isBroken()) {
-      open();
+    if (now == null || !now.isOpen()) { reopenIfBroken();
       return;
     }
     Health health = health(now);
@@ -138,18 +133,16 @@ final class ReplicaLink {
         Failure.UNAVAILABLE, "the replica at " + connection.address() + " " + problem);
   }
 
-  void close() {
-    ReplicaStream now = stream;
+  @Override public void close() { ReplicaStream now = stream;
     if (now != null) {
-      now.abort(CapstanException.of(Failure.UNAVAILABLE, "this node is shutting down"));
-    }
+      now.abort(CapstanException.of(Failure.UNAVAILABLE, "this node is shutting down")); } connection.close();
   }
 
   private synchronized Health health(ReplicaStream now) {
-    long answers = now.answers();
+    long frames = now.framesReceived();
     long nanos = ticker.nanos();
-    if (!now.isWaiting() || answers != progressSeen) {
-      progressSeen = answers;
+    if (!now.isWaiting() || frames != progressSeen) {
+      progressSeen = frames;
       silentSinceNanos = nanos;
       probed = false;
     } else if (!probed && nanos - silentSinceNanos >= timeoutNanos / PROBE_DIVISOR) {
@@ -174,34 +167,14 @@ final class ReplicaLink {
     return id;
   }
 
-  private void open() {
-    if (!opening.compareAndSet(false, true)) {
-      return;
-    }
-    var unused =
-        connection
-            .greet(helloTimeout)
-            .whenComplete(
-                (hello, refusal) -> {
-                  try {
-                    if (refusal == null) {
-                      begin();
-                    }
-                  } finally {
-                    opening.set(false);
-                  }
-                });
-  }
-
-  private synchronized void begin() {
-    ReplicaStream opened =
-        new ReplicaStream(
-            template.toBuilder().setEpoch(epoch.getAsLong()).build(), UNANSWERED_BYTES_MAX);
-    progressSeen = 0;
-    silentSinceNanos = ticker.nanos();
-    probed = false;
-    marks.clear();
-    connection.stream(PeerGrpc.getReplicateMethod(), opened);
-    stream = opened;
-  }
-}
+private synchronized void reopenIfBroken() {
+ReplicaStream last = stream;
+if (last != null && !last.isBroken()) { return; }
+ReplicaStream opening = new ReplicaStream(template.toBuilder().setEpoch(epoch.getAsLong()).build(), UNANSWERED_BYTES_MAX);
+progressSeen = 0;
+silentSinceNanos = ticker.nanos();
+probed = false;
+marks.clear();
+opening.connect(connection, PeerGrpc.getReplicateMethod(), helloTimeout);
+stream = opening;
+}}

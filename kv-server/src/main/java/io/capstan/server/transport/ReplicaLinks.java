@@ -30,9 +30,9 @@ public final class ReplicaLinks implements ReplicaPeers {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaLinks.class);
 
   /** The maintenance interval while a link is down or has requests in flight. */
-  private static final long TEND_MILLIS = 100;
+  private static final long BUSY_INTERVAL_MILLIS = 100;
 
-  private static final long IDLE_TEND_MILLIS_MAX = 500;
+  private static final long IDLE_INTERVAL_MILLIS_MAX = 500;
 
   private final ChannelFactory channels;
   private final Supplier<Map<String, String>> addresses;
@@ -40,10 +40,10 @@ public final class ReplicaLinks implements ReplicaPeers {
   private final Greeting greeting;
   private final Timeouts timeouts;
   private final Ticker ticker;
-  private final Map<String, ReplicaLink> links = new ConcurrentHashMap<>();
+  private final PeerLinks<ReplicaLink> links;
   // Members whose link failure has already been logged.
   private final Set<String> failing = ConcurrentHashMap.newKeySet();
-  private final ScheduledFuture<?> tending;
+  private final ScheduledFuture<?> maintenance;
   private final Sweeper whileBusy;
   private volatile boolean closed;
 
@@ -68,12 +68,12 @@ public final class ReplicaLinks implements ReplicaPeers {
     this.epoch = epoch;
     this.greeting = greeting;
     this.timeouts = timeouts;
-    this.ticker = ticker;
-    this.whileBusy = new Sweeper(timers, TEND_MILLIS, this::isBusy, this::tend);
+    this.ticker = ticker; this.links = new PeerLinks<>(addresses, this::connect);
+    this.whileBusy = new Sweeper(timers, BUSY_INTERVAL_MILLIS, this::isBusy, this::maintain);
     // A link's timeout counts from when it was last seen idle, so the interval must be far shorter.
     long idleMillis =
-        Math.min(IDLE_TEND_MILLIS_MAX, Math.max(TEND_MILLIS, timeouts.peerCall().toMillis() / 10));
-    this.tending = timers.scheduleWithFixedDelay(this::tend, 0, idleMillis, TimeUnit.MILLISECONDS);
+        Math.min(IDLE_INTERVAL_MILLIS_MAX, Math.max(BUSY_INTERVAL_MILLIS, timeouts.peerCall().toMillis() / 10));
+    this.maintenance = timers.scheduleWithFixedDelay(this::maintain, 0, idleMillis, TimeUnit.MILLISECONDS);
   }
 
   /** Connects promptly to members that were added or have moved. */
@@ -82,13 +82,13 @@ public final class ReplicaLinks implements ReplicaPeers {
   }
 
   private boolean isBusy() {
-    return !links.values().stream().allMatch(ReplicaLink::isIdle);
+    return !links.allMatch(ReplicaLink::isIdle);
   }
 
   /** Returns true if the stream to the node is open and making progress. */
   @Override
   public boolean isReachable(String nodeId) {
-    ReplicaLink link = links.get(nodeId);
+    ReplicaLink link = links.cached(nodeId);
     boolean up = link != null && link.isUp();
     if (!up) {
       whileBusy.soon();
@@ -100,28 +100,21 @@ public final class ReplicaLinks implements ReplicaPeers {
   @Override
   public CompletionStage<ReplicaAnswer> replicate(String nodeId, ReplicaRequest.Builder request) {
     whileBusy.soon();
-    ReplicaLink link = links.get(nodeId);
+    ReplicaLink link = links.cached(nodeId);
     return link != null
         ? link.send(request)
         : CompletableFuture.failedFuture(
             CapstanException.of(Failure.UNAVAILABLE, "no stream to the replicas of " + nodeId));
   }
 
-  private void tend() {
+  private void maintain() {
     if (closed) {
       return;
     }
-    Map<String, String> now = addresses.get();
-    links.forEach(
-        (id, link) -> {
-          if (!link.connection().address().equals(now.get(id)) && links.remove(id, link)) {
-            close(link);
-          }
-        });
-    now.forEach(
+    links.closeOutdated(); addresses.get().forEach(
         (id, address) -> {
           if (!id.equals(greeting.self().getId())) {
-            tend(id, address);
+            maintain(id, address);
           }
         });
     if (isBusy()) {
@@ -130,9 +123,9 @@ public final class ReplicaLinks implements ReplicaPeers {
   }
 
   /** Maintains one link, catching failures so that they do not affect the other links. */
-  private void tend(String id, String address) {
+  private void maintain(String id, String address) {
     try {
-      links.computeIfAbsent(id, unused -> connect(address)).maintain();
+      ReplicaLink link = links.getOrCreate(id); if (link != null) { link.maintain(); }
       failing.remove(id);
     } catch (RuntimeException e) {
       if (failing.add(id)) {
@@ -160,16 +153,12 @@ public final class ReplicaLinks implements ReplicaPeers {
         ticker);
   }
 
-  private static void close(ReplicaLink link) {
-    link.close();
-    link.connection().close();
-  }
+  
 
   @Override
   public void close() {
     closed = true;
-    tending.cancel(false);
-    links.values().forEach(ReplicaLinks::close);
-    links.clear();
+    maintenance.cancel(false);
+    links.close();
   }
 }
