@@ -2,13 +2,12 @@ package io.capstan.client;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.history.HistoryRequests;
 import io.capstan.history.SharedPolls;
 import io.capstan.limits.Limits;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.HistoryRead;
 import io.capstan.v1.HistoryResult;
-import io.capstan.v1.HistoryWrite;
-import io.capstan.v1.Lease;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.Position;
@@ -36,11 +35,13 @@ public final class ShardHistory implements HistoryOperations {
   private final AsyncKeyspace keyspace;
   private final int incarnation;
   private final int shard;
+  private final HistoryRequests requests;
 
   ShardHistory(AsyncKeyspace keyspace, int incarnation, int shard) {
     this.incarnation = incarnation;
     this.keyspace = keyspace;
     this.shard = shard;
+    this.requests = new HistoryRequests(shard, /* large= */ false);
   }
 
   public int shard() {
@@ -59,7 +60,7 @@ public final class ShardHistory implements HistoryOperations {
 
   @Override
   public CompletionStage<HistoryResult> transact(Transaction transaction) {
-    return write(HistoryWrite.newBuilder().setTransaction(transaction));
+    return write(requests.transact(transaction));
   }
 
   /**
@@ -67,7 +68,7 @@ public final class ShardHistory implements HistoryOperations {
    * {@link Limits#LARGE_RANGE_BYTES_MAX}. Fails while an upgrade from release 2 is unfinished.
    */
   public CompletionStage<HistoryResult> transactLarge(Transaction transaction) {
-    return write(HistoryWrite.newBuilder().setTransaction(transaction).setLarge(true));
+    return write(new HistoryRequests(shard, /* large= */ true).transact(transaction));
   }
 
   /**
@@ -76,29 +77,27 @@ public final class ShardHistory implements HistoryOperations {
    * @param id the lease id, or 0 to let the shard choose one
    */
   public CompletionStage<HistoryResult> grant(long id, Duration ttl) {
-    return write(
-        HistoryWrite.newBuilder()
-            .setGrant(Lease.newBuilder().setId(id).setTtlMillis(ttl.toMillis())));
+    return write(requests.grant(id, ttl));
   }
 
   /** Renews a lease. Fails with LEASE_UNKNOWN if the lease has ended. */
   public CompletionStage<HistoryResult> keepAlive(long lease) {
-    return write(HistoryWrite.newBuilder().setKeepAlive(lease));
+    return write(requests.keepAlive(lease));
   }
 
   /** Revokes a lease and deletes its rows. */
   public CompletionStage<HistoryResult> revoke(long lease) {
-    return write(HistoryWrite.newBuilder().setRevoke(lease));
+    return write(requests.revoke(lease));
   }
 
   /** Discards the history before {@code revision}. */
   public CompletionStage<HistoryResult> compact(long revision) {
-    return write(HistoryWrite.newBuilder().setCompact(revision));
+    return write(requests.compact(revision));
   }
 
   /** Returns the latest revision and the oldest retained one. */
   public CompletionStage<HistoryResult> revisions() {
-    return read(HistoryRead.newBuilder());
+    return read(requests.revisions());
   }
 
   @Override
@@ -108,17 +107,16 @@ public final class ShardHistory implements HistoryOperations {
 
   @Override
   public CompletionStage<HistoryResult> range(Range range) {
-    return read(HistoryRead.newBuilder().setRange(range));
+    return read(requests.range(range));
   }
 
   public CompletionStage<HistoryResult> lease(HistoryRead.OneLease lease) {
-    return read(HistoryRead.newBuilder().setLease(lease));
+    return read(requests.lease(lease));
   }
 
   /** Returns one page of leases, starting at the given id. */
   public CompletionStage<HistoryResult> leases(long start) {
-    return read(
-        HistoryRead.newBuilder().setLeases(HistoryRead.Leases.newBuilder().setStart(start)));
+    return read(requests.leases(start));
   }
 
   /** Returns one page of changes. Identical long polls of one client share a single request. */
@@ -129,7 +127,9 @@ public final class ShardHistory implements HistoryOperations {
         .polls()
         .changes(
             watchRequest(request),
-            sent -> submit(Operation.newBuilder().setReadChanges(sent), Outcome::getReadChanges));
+            sent ->
+                submit(
+                    Operation.newBuilder().setReadChanges(sent).build(), Outcome::getReadChanges));
   }
 
   /**
@@ -180,18 +180,16 @@ public final class ShardHistory implements HistoryOperations {
         keyspace.header(incarnation), request.toBuilder().setShard(shard).build());
   }
 
-  private CompletionStage<HistoryResult> write(HistoryWrite.Builder write) {
-    return submit(
-        Operation.newBuilder().setHistoryWrite(write.setShard(shard)), Outcome::getHistoryWrite);
+  private CompletionStage<HistoryResult> write(Operation operation) {
+    return submit(operation, Outcome::getHistoryWrite);
   }
 
-  private CompletionStage<HistoryResult> read(HistoryRead.Builder read) {
-    return submit(
-        Operation.newBuilder().setHistoryRead(read.setShard(shard)), Outcome::getHistoryRead);
+  private CompletionStage<HistoryResult> read(Operation operation) {
+    return submit(operation, Outcome::getHistoryRead);
   }
 
-  private <T> CompletionStage<T> submit(Operation.Builder request, Function<Outcome, T> result) {
-    Operation operation = request.build();
+  private <T> CompletionStage<T> submit(Operation operation, Function<Outcome, T> result) {
+
     try {
       Limits.checkFrame(operation.getSerializedSize());
     } catch (CapstanException e) {

@@ -60,7 +60,8 @@ record AdminListener(AdminHttp http) implements AutoCloseable {
             parts.view,
             parts.access,
             (node, request) -> merges(parts, node, request),
-            ticker);
+            ticker,
+            parts.timers);
     return new AdminPages(
         parts.metrics::scrape,
         parts.liveness::notLive,

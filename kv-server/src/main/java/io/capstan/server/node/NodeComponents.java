@@ -2,6 +2,7 @@ package io.capstan.server.node;
 
 import io.capstan.error.CapstanException;
 import io.capstan.protocol.Feature;
+import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.clock.PeerClocks;
 import io.capstan.server.cluster.metadata.AddressChanges;
 import io.capstan.server.cluster.metadata.Hellos;
@@ -115,6 +116,7 @@ final class NodeComponents {
   final LocalShards shards;
   final LockWaits lockWaits;
   final LeaderCalls leaders;
+  final Timers timers;
   final Resolver resolver;
   final TransactionCoordinator transactions;
   final Migrations migrations;
@@ -138,6 +140,7 @@ final class NodeComponents {
    */
   NodeComponents(ServerConfig config, Seams seams, Consumer<CapstanException> fatal)
       throws IOException {
+    timers = seams.timers();
     this.config = config;
     threads = NodeThreads.start(seams.ticker());
     readiness = new Readiness(threads.readiness(), threads.timer());
@@ -177,6 +180,7 @@ final class NodeComponents {
             greeting,
             config.timeouts(),
             seams.ticker(),
+            seams.timers(),
             metrics::peerHelloFailed);
     PeerClocks clocks =
         new PeerClocks(

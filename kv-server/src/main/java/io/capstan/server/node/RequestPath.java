@@ -30,7 +30,7 @@ record RequestPath(
             operations,
             parts.threads.workers(),
             forwarder(parts),
-            shard -> parts.shards.log(shard).map(log -> log.group().leaderNodeId()).orElse(""));
+            parts.leaders.cache());
     parts.metrics.count(Metric.REQUEST_FORWARDED, nodes::forwarded);
     Gateway gateway =
         new Gateway(

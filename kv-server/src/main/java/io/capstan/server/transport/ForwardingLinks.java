@@ -12,10 +12,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A forwarder that uses the other nodes' Pipeline method, which never forwards and which every
@@ -53,7 +51,8 @@ public final class ForwardingLinks implements Forwarder {
   @Override
   public CompletionStage<ResponseFrame.Item> forward(
       String nodeId, RequestFrame.Item.Builder item, long deadlineNanos) {
-    Link link = links.getOrCreate(nodeId); if (link == null) {
+    Link link = links.getOrCreate(nodeId);
+    if (link == null) {
       return CompletableFuture.failedFuture(
           CapstanException.of(Failure.UNAVAILABLE, "node " + nodeId + " is not a known member"));
     }
@@ -69,7 +68,8 @@ public final class ForwardingLinks implements Forwarder {
   /**
    * The streams to one node. Long polls have their own, so that they cannot fill the node's window.
    */
-  private final class Link implements PeerLinks.Link { private final PeerConnection connection;
+  private final class Link implements PeerLinks.Link {
+    private final PeerConnection connection;
     private final Map<Boolean, ForwardingStream> streams = new HashMap<>();
     private boolean failed;
 
@@ -79,11 +79,17 @@ public final class ForwardingLinks implements Forwarder {
               address, channels.open(address), greeting, environment.ticker(), false, () -> {});
     }
 
-    @Override public String address() { return connection.address(); }
+    @Override
+    public String address() {
+      return connection.address();
+    }
 
-@Override public void close() { connection.close(); }
+    @Override
+    public void close() {
+      connection.close();
+    }
 
-synchronized ForwardingStream stream(boolean longPolls) {
+    synchronized ForwardingStream stream(boolean longPolls) {
       ForwardingStream stream = streams.get(longPolls);
       if (stream == null || stream.isBroken()) {
         failed |= stream != null;

@@ -32,7 +32,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A request that fails while it is queued is never sent, so it definitely had no effect.
  *
- * <p>Thread-safe. Any thread may queue requests; one thread at a time packs and sends frames. No lock is held while a result completes, so its callbacks may send again.
+ * <p>Thread-safe. Any thread may queue requests; one thread at a time packs and sends frames. No
+ * lock is held while a result completes, so its callbacks may send again.
  *
  * @param <Q> a request
  * @param <R> a response
@@ -66,8 +67,8 @@ abstract class FramedStream<Q, R, F, G> implements ClientResponseObserver<F, G> 
     }
 
     boolean isClaimed() {
- return get();
- }
+      return get();
+    }
 
     /** Returns true for one caller only, which either sends the request or fails it as unsent. */
     boolean claim() {
@@ -75,7 +76,10 @@ abstract class FramedStream<Q, R, F, G> implements ClientResponseObserver<F, G> 
     }
   }
 
-  /** Returns a frame built with {@link #takeBatch}, or null if there is nothing to send. Calls never overlap. */
+  /**
+   * Returns a frame built with {@link #takeBatch}, or null if there is nothing to send. Calls never
+   * overlap.
+   */
   abstract @Nullable F nextFrame();
 
   /** Completes the result that {@link #remove} returns for each response in the frame. */
@@ -189,8 +193,8 @@ abstract class FramedStream<Q, R, F, G> implements ClientResponseObserver<F, G> 
   }
 
   /**
-   * Sends frames while the call is ready, and cancels the call if the stream is broken. Both happen here
-   * because gRPC calls are not thread-safe, and sending on a canceled call throws.
+   * Sends frames while the call is ready, and cancels the call if the stream is broken. Both happen
+   * here because gRPC calls are not thread-safe, and sending on a canceled call throws.
    */
   final void drain() {
     if (drainRequests.getAndIncrement() != 0) {

@@ -1,6 +1,5 @@
 package io.capstan.server.transport;
 
-import io.capstan.runtime.Futures;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.peer.v1.ClockRequest;
@@ -24,7 +23,9 @@ import io.capstan.peer.v1.ProposeResponse;
 import io.capstan.peer.v1.ShareCheckpointRequest;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import io.capstan.server.node.config.Timeouts;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.v1.AdminGrpc;
@@ -39,7 +40,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -61,6 +61,7 @@ public final class GrpcPeerClient implements PeerClient {
   private final Greeting greeting;
   private final Timeouts timeouts;
   private final Ticker ticker;
+  private final Timers timers;
   private final Runnable helloFailed;
   private final PeerLinks<PeerConnection> members;
   private volatile boolean closed;
@@ -78,13 +79,16 @@ public final class GrpcPeerClient implements PeerClient {
       Greeting greeting,
       Timeouts timeouts,
       Ticker ticker,
+      Timers timers,
       Runnable helloFailed) {
     this.channels = channels;
     this.addresses = addresses;
     this.greeting = greeting;
     this.timeouts = timeouts;
     this.ticker = ticker;
-    this.helloFailed = helloFailed; this.members = new PeerLinks<>(addresses, this::connect);
+    this.timers = timers;
+    this.helloFailed = helloFailed;
+    this.members = new PeerLinks<>(addresses, this::connect);
   }
 
   @Override
@@ -180,24 +184,24 @@ public final class GrpcPeerClient implements PeerClient {
   /** Probes a node while a call is open, and fails the call if a probe goes unanswered. */
   private void failWhenSilent(String nodeId, CompletableFuture<?> call) {
     Duration interval = timeouts.peerCall().dividedBy(2);
-    CompletableFuture.delayedExecutor(interval.toNanos(), TimeUnit.NANOSECONDS, Runnable::run)
-        .execute(() -> probe(nodeId, call, interval));
+    timers.schedule(interval, () -> probe(nodeId, call, interval));
   }
 
   private void probe(String nodeId, CompletableFuture<?> call, Duration timeout) {
     if (call.isDone()) {
       return;
     }
-    Futures.onCompletion(clock(nodeId, timeout),
-            (millis, failure) -> {
-              if (failure != null && CapstanException.from(failure).failure().mayPass()) {
-                call.completeExceptionally(
-                    CapstanException.of(
-                        Failure.DEADLINE_EXCEEDED, "node " + nodeId + " has stopped responding"));
-              } else {
-                failWhenSilent(nodeId, call);
-              }
-            });
+    Futures.onCompletion(
+        clock(nodeId, timeout),
+        (millis, failure) -> {
+          if (failure != null && CapstanException.from(failure).failure().mayPass()) {
+            call.completeExceptionally(
+                CapstanException.of(
+                    Failure.DEADLINE_EXCEEDED, "node " + nodeId + " has stopped responding"));
+          } else {
+            failWhenSilent(nodeId, call);
+          }
+        });
   }
 
   @Override
@@ -236,7 +240,12 @@ public final class GrpcPeerClient implements PeerClient {
       PeerConnection connection, MethodDescriptor<Q, R> method, Q request, Duration timeout) {
     Deadline deadline = Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS);
     CompletableFuture<R> result = new CompletableFuture<>();
-    forward(connection.greet(shorter(timeout, timeouts.peerHello())).thenCompose(hello -> connection.send(method, request, deadline)), result); return result;
+    forward(
+        connection
+            .greet(shorter(timeout, timeouts.peerHello()))
+            .thenCompose(hello -> connection.send(method, request, deadline)),
+        result);
+    return result;
   }
 
   private <R> CompletionStage<R> once(
@@ -246,11 +255,12 @@ public final class GrpcPeerClient implements PeerClient {
     }
     PeerConnection connection = connect(address);
     CompletableFuture<R> result = new CompletableFuture<>();
-    Futures.onCompletion(use.apply(connection),
-            (value, failure) -> {
-              connection.close();
-              complete(result, value, failure);
-            });
+    Futures.onCompletion(
+        use.apply(connection),
+        (value, failure) -> {
+          connection.close();
+          complete(result, value, failure);
+        });
     return result;
   }
 
@@ -263,7 +273,7 @@ public final class GrpcPeerClient implements PeerClient {
   }
 
   private static <R> void forward(CompletionStage<R> from, CompletableFuture<R> to) {
-    Futures.onCompletion(from,(value, failure) -> complete(to, value, failure));
+    Futures.onCompletion(from, (value, failure) -> complete(to, value, failure));
   }
 
   private static <R> void complete(

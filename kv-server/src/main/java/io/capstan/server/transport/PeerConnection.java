@@ -1,11 +1,11 @@
 package io.capstan.server.transport;
 
-import io.capstan.runtime.Futures;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
 import io.capstan.peer.v1.HelloResponse;
 import io.capstan.peer.v1.PeerGrpc;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.util.TlsFailures;
 import io.grpc.CallOptions;
@@ -43,7 +43,8 @@ import org.slf4j.LoggerFactory;
  */
 final class PeerConnection implements PeerLinks.Link, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerConnection.class);
-  private static final int RECONNECT_MILLIS = 200; private static final long DISK_REFUSAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final int RECONNECT_MILLIS = 200;
+  private static final long DISK_REFUSAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** Generous: a snapshot chunk holds at least one row, and a deduplication record can be large. */
   private static final int ANSWER_BYTES_MAX = 256 << 20;
@@ -72,15 +73,14 @@ final class PeerConnection implements PeerLinks.Link, AutoCloseable {
   private final AtomicBoolean reachable = new AtomicBoolean();
 
   private final AtomicBoolean lost = new AtomicBoolean();
-  
 
   /** The security failure that was logged last, or empty after a successful handshake. */
   private final AtomicReference<String> securityFailure = new AtomicReference<>("");
 
-private volatile @Nullable DiskRefusal diskRefusal;
+  private volatile @Nullable DiskRefusal diskRefusal;
 
-/** A handshake that failed with DISK_REPLACED, and when it did. */
-private record DiskRefusal(CompletableFuture<HelloResponse> handshake, long nanos) {}
+  /** A handshake that failed with DISK_REPLACED, and when it did. */
+  private record DiskRefusal(CompletableFuture<HelloResponse> handshake, long nanos) {}
 
   /**
    * Creates a connection that connects on the first call.
@@ -106,12 +106,17 @@ private record DiskRefusal(CompletableFuture<HelloResponse> handshake, long nano
     watch(channel.getState(false));
   }
 
-  @Override public String address() {
+  @Override
+  public String address() {
     return address;
   }
 
   /** Performs the handshake unless it is cached. Fails with a definite {@link CapstanException}. */
-  CompletionStage<HelloResponse> greet(Duration timeout) { DiskRefusal refused = diskRefusal; if (refused != null && ticker.nanos() - refused.nanos() >= DISK_REFUSAL_NANOS) { cachedHandshake.compareAndSet(refused.handshake(), null); }
+  CompletionStage<HelloResponse> greet(Duration timeout) {
+    DiskRefusal refused = diskRefusal;
+    if (refused != null && ticker.nanos() - refused.nanos() >= DISK_REFUSAL_NANOS) {
+      cachedHandshake.compareAndSet(refused.handshake(), null);
+    }
     CompletableFuture<HelloResponse> handshake = new CompletableFuture<>();
     CompletableFuture<HelloResponse> existing = cachedHandshake.compareAndExchange(null, handshake);
     if (existing != null) {
@@ -119,7 +124,9 @@ private record DiskRefusal(CompletableFuture<HelloResponse> handshake, long nano
     }
     reconnectSoon();
     Deadline deadline = Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS);
-    Futures.onCompletion(send(PeerGrpc.getHelloMethod(), greeting.request(), deadline), (response, thrown) -> settle(handshake, response, thrown));
+    Futures.onCompletion(
+        send(PeerGrpc.getHelloMethod(), greeting.request(), deadline),
+        (response, thrown) -> settle(handshake, response, thrown));
     return handshake;
   }
 

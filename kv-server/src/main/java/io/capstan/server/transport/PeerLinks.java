@@ -8,7 +8,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One link per member, which is closed after the member has left or changed its address. Each kind of traffic has its own instance, and therefore its own connections. Thread-safe.
+ * One link per member, which is closed after the member has left or changed its address. Each kind
+ * of traffic has its own instance, and therefore its own connections. Thread-safe.
  */
 final class PeerLinks<L extends PeerLinks.Link> implements AutoCloseable {
   /** A connection to one address, with any streams on it. */

@@ -12,7 +12,6 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -81,7 +80,10 @@ final class ReplicaLink implements PeerLinks.Link {
     this.ticker = ticker;
   }
 
-  @Override public String address() { return connection.address(); }
+  @Override
+  public String address() {
+    return connection.address();
+  }
 
   /** Returns true if the stream is open and has no request in flight. */
   boolean isIdle() {
@@ -102,7 +104,8 @@ final class ReplicaLink implements PeerLinks.Link {
 
   CompletionStage<ReplicaAnswer> send(ReplicaRequest.Builder request) {
     ReplicaStream now = stream;
-    if (now == null || !now.isOpen()) { return CompletableFuture.failedFuture(
+    if (now == null || !now.isOpen()) {
+      return CompletableFuture.failedFuture(
           CapstanException.of(
               Failure.UNAVAILABLE, "no stream to the replica at " + connection.address()));
     }
@@ -112,7 +115,8 @@ final class ReplicaLink implements PeerLinks.Link {
   /** Opens the stream if it is not open, and aborts it if it makes no progress. */
   void maintain() {
     ReplicaStream now = stream;
-    if (now == null || !now.isOpen()) { reopenIfBroken();
+    if (now == null || !now.isOpen()) {
+      reopenIfBroken();
       return;
     }
     Health health = health(now);
@@ -133,9 +137,13 @@ final class ReplicaLink implements PeerLinks.Link {
         Failure.UNAVAILABLE, "the replica at " + connection.address() + " " + problem);
   }
 
-  @Override public void close() { ReplicaStream now = stream;
+  @Override
+  public void close() {
+    ReplicaStream now = stream;
     if (now != null) {
-      now.abort(CapstanException.of(Failure.UNAVAILABLE, "this node is shutting down")); } connection.close();
+      now.abort(CapstanException.of(Failure.UNAVAILABLE, "this node is shutting down"));
+    }
+    connection.close();
   }
 
   private synchronized Health health(ReplicaStream now) {
@@ -167,14 +175,19 @@ final class ReplicaLink implements PeerLinks.Link {
     return id;
   }
 
-private synchronized void reopenIfBroken() {
-ReplicaStream last = stream;
-if (last != null && !last.isBroken()) { return; }
-ReplicaStream opening = new ReplicaStream(template.toBuilder().setEpoch(epoch.getAsLong()).build(), UNANSWERED_BYTES_MAX);
-progressSeen = 0;
-silentSinceNanos = ticker.nanos();
-probed = false;
-marks.clear();
-opening.connect(connection, PeerGrpc.getReplicateMethod(), helloTimeout);
-stream = opening;
-}}
+  private synchronized void reopenIfBroken() {
+    ReplicaStream last = stream;
+    if (last != null && !last.isBroken()) {
+      return;
+    }
+    ReplicaStream opening =
+        new ReplicaStream(
+            template.toBuilder().setEpoch(epoch.getAsLong()).build(), UNANSWERED_BYTES_MAX);
+    progressSeen = 0;
+    silentSinceNanos = ticker.nanos();
+    probed = false;
+    marks.clear();
+    opening.connect(connection, PeerGrpc.getReplicateMethod(), helloTimeout);
+    stream = opening;
+  }
+}

@@ -68,12 +68,16 @@ public final class ReplicaLinks implements ReplicaPeers {
     this.epoch = epoch;
     this.greeting = greeting;
     this.timeouts = timeouts;
-    this.ticker = ticker; this.links = new PeerLinks<>(addresses, this::connect);
+    this.ticker = ticker;
+    this.links = new PeerLinks<>(addresses, this::connect);
     this.whileBusy = new Sweeper(timers, BUSY_INTERVAL_MILLIS, this::isBusy, this::maintain);
     // A link's timeout counts from when it was last seen idle, so the interval must be far shorter.
     long idleMillis =
-        Math.min(IDLE_INTERVAL_MILLIS_MAX, Math.max(BUSY_INTERVAL_MILLIS, timeouts.peerCall().toMillis() / 10));
-    this.maintenance = timers.scheduleWithFixedDelay(this::maintain, 0, idleMillis, TimeUnit.MILLISECONDS);
+        Math.min(
+            IDLE_INTERVAL_MILLIS_MAX,
+            Math.max(BUSY_INTERVAL_MILLIS, timeouts.peerCall().toMillis() / 10));
+    this.maintenance =
+        timers.scheduleWithFixedDelay(this::maintain, 0, idleMillis, TimeUnit.MILLISECONDS);
   }
 
   /** Connects promptly to members that were added or have moved. */
@@ -111,12 +115,15 @@ public final class ReplicaLinks implements ReplicaPeers {
     if (closed) {
       return;
     }
-    links.closeOutdated(); addresses.get().forEach(
-        (id, address) -> {
-          if (!id.equals(greeting.self().getId())) {
-            maintain(id, address);
-          }
-        });
+    links.closeOutdated();
+    addresses
+        .get()
+        .forEach(
+            (id, address) -> {
+              if (!id.equals(greeting.self().getId())) {
+                maintain(id, address);
+              }
+            });
     if (isBusy()) {
       whileBusy.soon();
     }
@@ -125,7 +132,10 @@ public final class ReplicaLinks implements ReplicaPeers {
   /** Maintains one link, catching failures so that they do not affect the other links. */
   private void maintain(String id, String address) {
     try {
-      ReplicaLink link = links.getOrCreate(id); if (link != null) { link.maintain(); }
+      ReplicaLink link = links.getOrCreate(id);
+      if (link != null) {
+        link.maintain();
+      }
       failing.remove(id);
     } catch (RuntimeException e) {
       if (failing.add(id)) {
@@ -152,8 +162,6 @@ public final class ReplicaLinks implements ReplicaPeers {
         timeouts.requestDeadlineMax(),
         ticker);
   }
-
-  
 
   @Override
   public void close() {

@@ -1,35 +1,26 @@
 package io.capstan.server.transport;
 
-import java.util.function.Predicate;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.error.GrpcErrors;
 import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaAnswers;
 import io.capstan.peer.v1.ReplicaFrame;
 import io.capstan.peer.v1.ReplicaRequest;
-import io.capstan.runtime.Flushes;
 import io.capstan.server.core.quorum.Footprints;
-import io.grpc.stub.ClientCallStreamObserver;
-import io.grpc.stub.ClientResponseObserver;
-import java.util.List;
-import java.util.Map;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stream of requests to another node's replicas. The heap that pending requests occupy is bounded, so a slow peer causes hinted handoff rather than memory growth. Thread-safe.
+ * A stream of requests to another node's replicas. The heap that pending requests occupy is
+ * bounded, so a slow peer causes hinted handoff rather than memory growth. Thread-safe.
  */
-final class ReplicaStream extends FramedStream<ReplicaRequest, ReplicaAnswer, ReplicaFrame, ReplicaAnswers> {
+final class ReplicaStream
+    extends FramedStream<ReplicaRequest, ReplicaAnswer, ReplicaFrame, ReplicaAnswers> {
   static final int FORMAT = 1;
 
   /** The size above which a request is sent in fragments, because a frame could not hold it. */
@@ -109,7 +100,8 @@ final class ReplicaStream extends FramedStream<ReplicaRequest, ReplicaAnswer, Re
   private @Nullable ReplicaFrame nextBatch() {
     ReplicaFrame.Builder frame = template.toBuilder();
     takeBatch(frame::addRequests);
-    if (frame.getRequestsCount() == 1 && frame.getRequests(0).getSerializedSize() > FRAGMENT_BYTES) {
+    if (frame.getRequestsCount() == 1
+        && frame.getRequests(0).getSerializedSize() > FRAGMENT_BYTES) {
       unsent = frame.getRequests(0).toByteString();
       return nextFragment();
     }

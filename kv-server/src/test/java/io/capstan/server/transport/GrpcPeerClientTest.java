@@ -15,6 +15,7 @@ import io.capstan.peer.v1.JoinRequest;
 import io.capstan.peer.v1.ProposeRequest;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import io.capstan.server.node.config.HostPort;
 import io.capstan.server.node.config.Timeouts;
 import io.capstan.transport.PlaintextChannels;
@@ -266,6 +267,7 @@ class GrpcPeerClientTest {
         greeting("demo", "n1"),
         timeouts,
         Ticker.system(),
+        Timers.system(),
         helloFailures::incrementAndGet);
   }
 

@@ -180,7 +180,8 @@ class ReplicaLinkTest {
   void whatIsUnansweredIsBoundedInBytes() {
     awaitUp();
     ReplicaStream stream = new ReplicaStream(INTRODUCTION, 5000);
-    connection.stream(PeerGrpc.getReplicateMethod(), stream); stream.afterStart();
+    connection.stream(PeerGrpc.getReplicateMethod(), stream);
+    stream.afterStart();
     peer.silent(true);
     String large = "k".repeat(400);
     List<CompletionStage<ReplicaAnswer>> held = new ArrayList<>();
@@ -196,7 +197,8 @@ class ReplicaLinkTest {
   void answersMakeRoomForMore() {
     awaitUp();
     ReplicaStream stream = new ReplicaStream(INTRODUCTION, 5000);
-    connection.stream(PeerGrpc.getReplicateMethod(), stream); stream.afterStart();
+    connection.stream(PeerGrpc.getReplicateMethod(), stream);
+    stream.afterStart();
     String large = "k".repeat(400);
     for (int i = 0; i < 10; i++) {
       assertEquals(large, answer(stream.send(read(large))));

@@ -1,7 +1,7 @@
 package io.capstan.server.transport;
 
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -27,7 +27,8 @@ class ReplicaStreamTest {
 
   @Test
   void aStreamThatBreaksWhileAFrameIsPackedIsCancelledAfterThatFrame() {
-    stream.beforeStart(call); stream.afterStart();
+    stream.beforeStart(call);
+    stream.afterStart();
     call.beforeSending = () -> stream.abort(gone);
 
     CompletableFuture<?> answer = stream.send(ReplicaRequest.newBuilder()).toCompletableFuture();
@@ -38,7 +39,8 @@ class ReplicaStreamTest {
 
   @Test
   void aBrokenStreamIsCancelledOnceAndSendsNothing() {
-    stream.beforeStart(call); stream.afterStart();
+    stream.beforeStart(call);
+    stream.afterStart();
     stream.abort(gone);
     stream.onCompleted();
 
@@ -54,7 +56,8 @@ class ReplicaStreamTest {
     large.getPageBuilder().setPrefix(ByteString.copyFrom(new byte[5 << 20]));
     var unused = List.of(roomy.send(ReplicaRequest.newBuilder()), roomy.send(large));
 
-    roomy.beforeStart(call); roomy.afterStart();
+    roomy.beforeStart(call);
+    roomy.afterStart();
     var unusedToo = roomy.send(ReplicaRequest.newBuilder());
 
     assertEquals(
@@ -80,36 +83,46 @@ class ReplicaStreamTest {
     assertTrue(fill(ReplicaRequest.newBuilder()) > 50);
   }
 
-  @Test void aRequestThatExpiresInTheQueueIsNeverSent() {
-stream.beforeStart(call);
-var expired = stream.send(ReplicaRequest.newBuilder()).toCompletableFuture();
-stream.expire(stream.lastId(), () -> gone);
-assertTrue(expired.isCompletedExceptionally());
-assertFalse(stream.hasQueued());
+  @Test
+  void aRequestThatExpiresInTheQueueIsNeverSent() {
+    stream.beforeStart(call);
+    var expired = stream.send(ReplicaRequest.newBuilder()).toCompletableFuture();
+    stream.expire(stream.lastId(), () -> gone);
+    assertTrue(expired.isCompletedExceptionally());
+    assertFalse(stream.hasQueued());
 
-stream.afterStart();
-assertEquals(List.of(), call.events);
-}
+    stream.afterStart();
+    assertEquals(List.of(), call.events);
+  }
 
-@Test void aFlushThatOverlapsAnExpiryDoesNotSendTheFailedRequest() {
-stream.beforeStart(call);
-var unused = stream.send(ReplicaRequest.newBuilder()).whenComplete((answer, failure) -> stream.afterStart());
-stream.expire(stream.lastId(), () -> gone);
+  @Test
+  void aFlushThatOverlapsAnExpiryDoesNotSendTheFailedRequest() {
+    stream.beforeStart(call);
+    var unused =
+        stream
+            .send(ReplicaRequest.newBuilder())
+            .whenComplete((answer, failure) -> stream.afterStart());
+    stream.expire(stream.lastId(), () -> gone);
 
-assertTrue(stream.isOpen());
-assertEquals(List.of(), call.events);
-}
+    assertTrue(stream.isOpen());
+    assertEquals(List.of(), call.events);
+  }
 
-@Test void anExceptionWhileSendingBreaksTheStreamAndFailsItsRequests() {
-stream.beforeStart(call);
-stream.afterStart();
-call.beforeSending = () -> { throw new IllegalStateException("scripted"); };
+  @Test
+  void anExceptionWhileSendingBreaksTheStreamAndFailsItsRequests() {
+    stream.beforeStart(call);
+    stream.afterStart();
+    call.beforeSending =
+        () -> {
+          throw new IllegalStateException("scripted");
+        };
 
-assertTrue(stream.send(ReplicaRequest.newBuilder()).toCompletableFuture().isCompletedExceptionally());
-assertEquals(List.of("cancel"), call.events);
-}
+    assertTrue(
+        stream.send(ReplicaRequest.newBuilder()).toCompletableFuture().isCompletedExceptionally());
+    assertEquals(List.of("cancel"), call.events);
+  }
 
-/** Sends a request until it is refused, and returns how often it was accepted. */
+  /** Sends a request until it is refused, and returns how often it was accepted. */
   private int fill(ReplicaRequest.Builder request) {
     int accepted = 0;
     while (!stream.send(request).toCompletableFuture().isDone()) {

@@ -4,16 +4,19 @@ import com.google.protobuf.ByteString;
 import io.capstan.client.HistoryOperations;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.history.HistoryRequests;
 import io.capstan.history.SharedPolls;
 import io.capstan.protocol.Feature;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Randoms;
 import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.core.Attempts;
+import io.capstan.server.core.Attempts.Decision;
+import io.capstan.server.core.Attempts.Policy;
 import io.capstan.server.security.Caller;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.HistoryRead;
 import io.capstan.v1.HistoryResult;
-import io.capstan.v1.HistoryWrite;
-import io.capstan.v1.Lease;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
@@ -61,53 +64,50 @@ public final class GatewayHistory implements HistoryOperations {
 
   @Override
   public CompletionStage<HistoryResult> transact(Transaction transaction) {
-    return write(HistoryWrite.newBuilder().setTransaction(transaction));
+    return write(requests().transact(transaction));
   }
 
   /** Runs a transaction that has no puts or deletes, if possible without a log entry. */
   public CompletionStage<HistoryResult> evaluate(Transaction transaction) {
     return store.supports(Feature.LARGE_HISTORY_WRITES)
-        ? read(HistoryRead.newBuilder().setTransaction(transaction))
+        ? read(requests().evaluate(transaction))
         : transact(transaction);
   }
 
   /** Grants a lease. If {@code id} is 0, the shard chooses one. */
   public CompletionStage<HistoryResult> grant(long id, Duration ttl) {
-    return write(
-        HistoryWrite.newBuilder()
-            .setGrant(Lease.newBuilder().setId(id).setTtlMillis(ttl.toMillis())));
+    return write(requests().grant(id, ttl));
   }
 
   public CompletionStage<HistoryResult> keepAlive(long lease) {
-    return write(HistoryWrite.newBuilder().setKeepAlive(lease));
+    return write(requests().keepAlive(lease));
   }
 
   public CompletionStage<HistoryResult> revoke(long lease) {
-    return write(HistoryWrite.newBuilder().setRevoke(lease));
+    return write(requests().revoke(lease));
   }
 
   public CompletionStage<HistoryResult> compact(long revision) {
-    return write(HistoryWrite.newBuilder().setCompact(revision));
+    return write(requests().compact(revision));
   }
 
   /** Returns the latest revision and the oldest retained one. */
   public CompletionStage<HistoryResult> revisions() {
-    return read(HistoryRead.newBuilder());
+    return read(requests().revisions());
   }
 
   @Override
   public CompletionStage<HistoryResult> range(Range range) {
-    return read(HistoryRead.newBuilder().setRange(range));
+    return read(requests().range(range));
   }
 
   public CompletionStage<HistoryResult> lease(HistoryRead.OneLease lease) {
-    return read(HistoryRead.newBuilder().setLease(lease));
+    return read(requests().lease(lease));
   }
 
   /** Returns one page of leases, starting at the given id. */
   public CompletionStage<HistoryResult> leases(long start) {
-    return read(
-        HistoryRead.newBuilder().setLeases(HistoryRead.Leases.newBuilder().setStart(start)));
+    return read(requests().leases(start));
   }
 
   /** Returns one page of changes. Identical long polls of one user share a single request. */
@@ -116,7 +116,10 @@ public final class GatewayHistory implements HistoryOperations {
     return store.stores.polls.changes(
         asked(request),
         sent ->
-            submit(header, Operation.newBuilder().setReadChanges(sent), Outcome::getReadChanges));
+            submit(
+                header,
+                Operation.newBuilder().setReadChanges(sent).build(),
+                Outcome::getReadChanges));
   }
 
   /**
@@ -135,13 +138,17 @@ public final class GatewayHistory implements HistoryOperations {
         request.toBuilder().setShard(store.binding.shard()).build());
   }
 
-  private CompletionStage<HistoryResult> write(HistoryWrite.Builder write) {
-    write.setShard(store.binding.shard()).setLarge(store.supports(Feature.LARGE_HISTORY_WRITES));
+  private HistoryRequests requests() {
+    return new HistoryRequests(store.binding.shard(), store.supports(Feature.LARGE_HISTORY_WRITES));
+  }
+
+  private CompletionStage<HistoryResult> write(Operation operation) {
+
     return submit(
         coordinates && store.supports(Feature.IDEMPOTENCY_KEYS)
             ? withIdempotencyKey()
             : store.binding.strong(),
-        Operation.newBuilder().setHistoryWrite(write),
+        operation,
         Outcome::getHistoryWrite);
   }
 
@@ -153,8 +160,8 @@ public final class GatewayHistory implements HistoryOperations {
         .build();
   }
 
-  private CompletionStage<HistoryResult> read(HistoryRead.Builder read) {
-    var operation = Operation.newBuilder().setHistoryRead(read.setShard(store.binding.shard()));
+  private CompletionStage<HistoryResult> read(Operation operation) {
+
     if (header.getLevel() == Level.LEVEL_STRONG || !store.stores.hasReplica()) {
       return submit(header, operation, Outcome::getHistoryRead);
     }
@@ -167,15 +174,14 @@ public final class GatewayHistory implements HistoryOperations {
 
   private CompletionStage<?> awaitSession(ByteString token) {
     var session = header.toBuilder().setLevel(Level.LEVEL_SESSION).setSession(token);
-    var revisions =
-        Operation.newBuilder()
-            .setHistoryRead(HistoryRead.newBuilder().setShard(store.binding.shard()));
-    return submit(session.setNoForwarding(true).build(), revisions, Outcome::getHistoryRead);
+
+    return submit(
+        session.setNoForwarding(true).build(), requests().revisions(), Outcome::getHistoryRead);
   }
 
   private <T> CompletionStage<T> submit(
-      OperationHeader sent, Operation.Builder operation, Function<Outcome, T> extract) {
-    Submission<T> submission = new Submission<>(sent, operation.build(), extract);
+      OperationHeader sent, Operation operation, Function<Outcome, T> extract) {
+    Submission<T> submission = new Submission<>(sent, operation, extract);
     submission.send();
     return submission.result;
   }
@@ -186,22 +192,34 @@ public final class GatewayHistory implements HistoryOperations {
     private final OperationHeader sent;
     private final Operation operation;
     private final Function<Outcome, T> extract;
-    private int attempts;
-    private boolean mayHaveHappened;
+    private Attempts attempts;
+    private int sends;
 
     Submission(OperationHeader sent, Operation operation, Function<Outcome, T> extract) {
       this.sent = sent;
       this.operation = operation;
       this.extract = extract;
+      this.attempts = Attempts.of(operation.hasHistoryWrite(), isJoin());
     }
 
     void send() {
-      attempts++;
+      sends++;
       var response =
           operation.hasHistoryWrite() && sent.getIdempotencyKey().isEmpty()
               ? store.stores.sessions.execute(store.caller, sent, operation, this::timeout)
               : store.stores.backend().gateway().execute(store.caller, sent, operation, timeout());
-      var unused = response.thenAccept(this::answered);
+      failOnException(response.thenAccept(this::answered));
+    }
+
+    /** Ends the submission if a step throws, without a claim about its outcome. */
+    private void failOnException(CompletionStage<?> step) {
+      Futures.onCompletion(
+          step,
+          (done, bug) -> {
+            if (bug != null) {
+              result.completeExceptionally(new IllegalStateException(Futures.unwrap(bug)));
+            }
+          });
     }
 
     private Duration timeout() {
@@ -227,12 +245,16 @@ public final class GatewayHistory implements HistoryOperations {
     }
 
     private void failed(OperationResponse response, Failure failure) {
-      mayHaveHappened |= !failure.definite();
-      if (shouldRepeat(failure)) {
-        var unused = Calls.pause(OVERLOAD_PAUSE_MILLIS).thenRun(this::send);
+      attempts = attempts.after(failure);
+      Policy policy =
+          store.supports(Feature.LARGE_HISTORY_WRITES)
+              ? Policy.BACKOFF_AFTER_UPGRADE
+              : Policy.BACKOFF;
+      if (attempts.decide(policy, failure) == Decision.RETRY && hasTime()) {
+        failOnException(Calls.pause(OVERLOAD_PAUSE_MILLIS).thenRun(this::send));
       } else {
         OperationResponse last =
-            mayHaveHappened && !failure.recorded() ? response.afterEarlierAttempt() : response;
+            attempts.mayHaveHappened() ? response.afterEarlierAttempt() : response;
         result.completeExceptionally(CapstanException.from(last.outcome().getError()));
       }
     }
@@ -249,16 +271,8 @@ public final class GatewayHistory implements HistoryOperations {
           && transaction.getThen(0).hasPut();
     }
 
-    private boolean shouldRepeat(Failure failure) {
-      // The leader may learn a moment after this node that the upgrade is finished.
-      boolean leaderLags =
-          failure == Failure.VERSION_UNSUPPORTED && store.supports(Feature.LARGE_HISTORY_WRITES);
-      return (failure == Failure.OVERLOADED
-              || failure == Failure.SESSION_EXPIRED
-              || leaderLags
-              || (mayHaveHappened && failure.retryable() && isJoin()))
-          && attempts < OVERLOAD_ATTEMPTS
-          && timeout().toMillis() > 2 * OVERLOAD_PAUSE_MILLIS;
+    private boolean hasTime() {
+      return sends < OVERLOAD_ATTEMPTS && timeout().toMillis() > 2 * OVERLOAD_PAUSE_MILLIS;
     }
   }
 }

@@ -6,17 +6,15 @@ import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.security.Caller;
 import io.capstan.server.security.ForwardedCallers;
+import io.capstan.server.strong.shard.LeaderCache;
 import io.capstan.server.transport.Forwarder;
 import io.capstan.v1.RequestFrame;
 import io.capstan.v1.Shard;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Node selection and delivery for one attempt of a request. Thread-safe; never blocks. */
@@ -25,21 +23,17 @@ public final class Dispatcher {
   private final LocalOperations local;
   private final InboundQueue inbound;
   private final Forwarder forwarder;
-  private final IntFunction<String> leaders;
-  private final Map<Integer, String> leaderHints = new ConcurrentHashMap<>();
+  private final LeaderCache leaders;
+
   private final LongAdder forwarded = new LongAdder();
 
-  /**
-   * Creates the dispatcher of the node {@code self}.
-   *
-   * @param leaders returns a shard's leader according to the local replica, or an empty string
-   */
+  /** Creates the dispatcher of the node {@code self}. */
   public Dispatcher(
       String self,
       LocalOperations local,
       Executor workers,
       Forwarder forwarder,
-      IntFunction<String> leaders) {
+      LeaderCache leaders) {
     this.self = self;
     this.local = local;
     this.inbound = new InboundQueue(workers);
@@ -85,22 +79,18 @@ public final class Dispatcher {
 
   private String leader(Destination destination) {
     Shard shard = destination.shard();
-    if (shard == null) {
-      return "";
-    }
-    String known = leaders.apply(shard.getId());
-    return known.isEmpty() ? leaderHints.getOrDefault(shard.getId(), "") : known;
+    return shard == null ? "" : leaders.likely(shard.getId());
   }
 
   /** Returns true if the local replica names the node as the leader of the destination's shard. */
   boolean isKnownLeader(String node, Destination destination) {
     Shard shard = destination.shard();
-    return shard != null && leaders.apply(shard.getId()).equals(node);
+    return shard != null && leaders.known(shard.getId()).equals(node);
   }
 
   /** Records a shard's leader, for use while this node has no replica that knows it. */
   void noteLeader(Shard shard, String node) {
-    leaderHints.put(shard.getId(), node);
+    leaders.confirm(shard.getId(), node);
   }
 
   /** Makes one attempt at a node. */

@@ -153,8 +153,11 @@ final class Relay {
                         .write(part.shard().getId(), adopt.setSlices(part.slices()).build())
                         .toCompletableFuture())
             .toArray(CompletableFuture<?>[]::new);
-    return CompletableFuture.allOf(writes)
-        .handle((done, failure) -> opened)
-        .completeOnTimeout(opened, ADOPTION_MILLIS, TimeUnit.MILLISECONDS);
+    var adopted = CompletableFuture.allOf(writes).handle((done, failure) -> opened);
+    var timeout =
+        environment
+            .timers()
+            .schedule(() -> adopted.complete(opened), ADOPTION_MILLIS, TimeUnit.MILLISECONDS);
+    return adopted.whenComplete((done, failure) -> timeout.cancel(false));
   }
 }

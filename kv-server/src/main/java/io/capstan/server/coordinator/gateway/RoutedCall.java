@@ -3,6 +3,7 @@ package io.capstan.server.coordinator.gateway;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.Coordinator;
@@ -10,6 +11,9 @@ import io.capstan.server.coordinator.Destination;
 import io.capstan.server.coordinator.admission.KeptExpiries;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.core.Attempts;
+import io.capstan.server.core.Attempts.Decision;
+import io.capstan.server.core.Attempts.Policy;
 import io.capstan.server.security.Caller;
 import io.capstan.v1.Error;
 import io.capstan.v1.Level;
@@ -17,21 +21,21 @@ import io.capstan.v1.Operation;
 import io.capstan.v1.Shard;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The attempts of one request, until a node serves it or the time for retries ends.
  *
- * <p>A round tries each candidate node once. A write is sent again only if every earlier attempt
- * definitely had no effect, or if it has an idempotency key or a request id. After an attempt with
- * an unknown outcome, only a recorded error is reported as definite (protocols.md R7).
+ * <p>A round tries each candidate node once. {@link Attempts} decides which failures are retried,
+ * and whether the outcome is unknown. A write is repeatable if it has an idempotency key or a
+ * request id.
  *
  * <p>A repeatable request that needs the leader is hedged if its node is slow and may no longer
  * lead. The overdue attempt stays open: its success counts, and a write is not refused before it
@@ -45,17 +49,6 @@ final class RoutedCall {
   private static final long PAUSE_MILLIS_MAX = 100;
   private static final long HEDGE_PAUSE_MILLIS = 250;
   private static final long HEDGE_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-  /** The refusals that another node, or the same node after an election, may not repeat. */
-  private static final Set<Failure> TRY_ELSEWHERE =
-      Set.of(
-          Failure.NOT_LEADER,
-          Failure.NOT_A_REPLICA,
-          Failure.EPOCH_STALE,
-          Failure.UNAVAILABLE,
-          Failure.NOT_CAUGHT_UP,
-          Failure.BOUND_NOT_MET,
-          Failure.REPLICA_FAILED);
 
   /**
    * The collaborators that all calls share.
@@ -87,7 +80,7 @@ final class RoutedCall {
   private volatile OperationRequest request;
   private long retriesSinceNanos;
   private long pauseMillis = FIRST_PAUSE_MILLIS;
-  private boolean mayHaveHappened;
+  private Attempts attempts;
   private boolean awaitedKeyspace;
   private @Nullable Error lastError;
 
@@ -95,6 +88,7 @@ final class RoutedCall {
     this.environment = environment;
     this.caller = caller;
     this.request = request;
+    this.attempts = Attempts.of(Coordinator.isWrite(request.operation()), isRepeatable());
     long now = environment.ticker().nanos();
     // A refusal must reach the caller before its deadline, or the caller could not rely on it.
     this.retryLimitNanos = now + (request.deadlineNanos() - now) / 4 * 3;
@@ -119,9 +113,7 @@ final class RoutedCall {
       ClusterState state = environment.cluster().get();
       Destination destination = locate(state);
       if (destination == null || !mayForward(state)) {
-        var unused =
-            send(nodes.self(), destination, environment.ticker().nanos())
-                .thenAccept(this::finishLocal);
+        then(send(nodes.self(), destination, environment.ticker().nanos()), this::finishLocal);
         return;
       }
       boolean follow = !suggested.isEmpty() && nodes.isUsable(suggested, tried);
@@ -157,15 +149,26 @@ final class RoutedCall {
       environment.hedges().add(this);
     }
     current.set(attempt);
-    var unused =
-        attempt
-            .response()
-            .thenAccept(
-                response -> {
-                  if (takeOver(attempt) || !response.outcome().hasError()) {
-                    answered(attempt, response);
-                  }
-                });
+    then(
+        attempt.response(),
+        response -> {
+          if (takeOver(attempt) || !response.outcome().hasError()) {
+            answered(attempt, response);
+          }
+        });
+  }
+
+  /**
+   * Continues after a stage. If the step throws, the call ends without a claim about its outcome.
+   */
+  private <T> void then(CompletionStage<T> stage, Consumer<T> step) {
+    Futures.onCompletion(
+        stage.thenAccept(step),
+        (done, bug) -> {
+          if (bug != null) {
+            result.complete(Gateway.refused(bug).afterEarlierAttempt());
+          }
+        });
   }
 
   private boolean mayHedge(Attempt attempt) {
@@ -308,19 +311,15 @@ final class RoutedCall {
   private void failed(Destination destination, OperationResponse response) {
     Error error = response.outcome().getError();
     Failure failure = Failure.of(error.getCode());
-    boolean isWrite = Coordinator.isWrite(request.operation());
-    boolean repeatable =
-        (failure == Failure.OUTCOME_UNKNOWN && isRepeatable())
-            || (failure == Failure.OVERLOADED && !overdue.isEmpty());
-    if (isWrite && !failure.definite()) {
-      mayHaveHappened = true;
+    attempts = attempts.after(failure);
+    if (attempts.mayHaveHappened() && !failure.definite()) {
       pinKeyspace(destination);
-    } else if (failure.recorded() || (!isWrite && !failure.mayPass())) {
-      mayHaveHappened = false;
+    } else if (attempts.isSettledBy(failure)) {
       overdue.clear(); // they cannot change the outcome
     }
     lastError = error;
-    if (!repeatable && !TRY_ELSEWHERE.contains(failure)) {
+    Policy policy = overdue.isEmpty() ? Policy.ROUTING : Policy.HEDGED_ROUTING;
+    if (attempts.decide(policy, failure) != Decision.RETRY) {
       finish(response);
     } else if (hasTime(0)) {
       attempt(error.getTryNode());
@@ -369,7 +368,7 @@ final class RoutedCall {
       finishUnavailable(
           "node %s can reach no %s among %s; try again or use another node, and check kv status"
               .formatted(environment.nodes().self(), missing, destination.replicas()));
-    } else if (failure == Failure.OUTCOME_UNKNOWN && !mayHaveHappened) {
+    } else if (failure == Failure.OUTCOME_UNKNOWN && !attempts.mayHaveHappened()) {
       finishUnavailable(last.getMessage()); // a read has no effect
     } else {
       finish(OperationResponse.refused(last));
@@ -382,10 +381,10 @@ final class RoutedCall {
 
   private void finish(OperationResponse response) {
     if (overdue.isEmpty() || !response.outcome().hasError()) {
-      result.complete(mayHaveHappened ? response.afterEarlierAttempt() : response);
+      result.complete(attempts.mayHaveHappened() ? response.afterEarlierAttempt() : response);
     } else {
       var responses = overdue.stream().map(Attempt::response).toArray(CompletableFuture<?>[]::new);
-      var unused = CompletableFuture.anyOf(responses).thenRun(() -> attempt(""));
+      then(CompletableFuture.anyOf(responses), first -> attempt(""));
     }
   }
 }

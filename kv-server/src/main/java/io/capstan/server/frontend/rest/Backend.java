@@ -3,6 +3,7 @@ package io.capstan.server.frontend.rest;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.gateway.Gateway;
 import io.capstan.server.observability.metrics.ClientMeters;
@@ -24,7 +25,8 @@ public record Backend(
     Supplier<ClusterState> cluster,
     Access access,
     BiFunction<String, ReadMergesRequest, CompletionStage<ReadMergesResponse>> merges,
-    Ticker ticker) {
+    Ticker ticker,
+    Timers timers) {
   /** Returns the cluster's state, or throws UNAVAILABLE if this node does not know it yet. */
   public ClusterState state() {
     ClusterState state = cluster.get();

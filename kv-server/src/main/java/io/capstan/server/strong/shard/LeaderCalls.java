@@ -12,7 +12,11 @@ import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.peer.v1.ShardCommand;
 import io.capstan.protocol.Feature;
+import io.capstan.runtime.Futures;
 import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.core.Attempts;
+import io.capstan.server.core.Attempts.Decision;
+import io.capstan.server.core.Attempts.Policy;
 import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.scheduling.SharedTimeouts.Alarm;
 import io.capstan.server.transport.ReplicaPeers;
@@ -21,11 +25,11 @@ import io.capstan.v1.Shard;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntFunction;
@@ -55,13 +59,10 @@ public final class LeaderCalls implements ShardCalls {
 
   private final String self;
   private final Supplier<ClusterState> cluster;
-  private final IntFunction<String> knownLeaders;
+  private final LeaderCache leaders;
   private final ShardCalls local;
   private final ReplicaPeers peers;
   private final ReplicaRuntime runtime;
-
-  /** The node to ask first for each shard, unless the local replica knows the leader. */
-  private final Map<Integer, String> lastTried = new ConcurrentHashMap<>();
 
   /**
    * Creates the client and server.
@@ -78,10 +79,15 @@ public final class LeaderCalls implements ShardCalls {
       ReplicaRuntime runtime) {
     this.self = self;
     this.cluster = cluster;
-    this.knownLeaders = knownLeaders;
+    this.leaders = new LeaderCache(knownLeaders);
     this.local = local;
     this.peers = peers;
     this.runtime = runtime;
+  }
+
+  /** Returns this node's leader cache, which the gateway shares. */
+  public LeaderCache cache() {
+    return leaders;
   }
 
   /** Executes a command with the default timeout. */
@@ -92,8 +98,7 @@ public final class LeaderCalls implements ShardCalls {
   @Override
   public CompletionStage<WriteOutcome> call(int shard, Command command, long deadlineNanos) {
     Call call = new Call(shard, command, deadlineNanos);
-    String leader = knownLeaders.apply(shard);
-    call.attempt(leader.isEmpty() ? lastTried.getOrDefault(shard, "") : leader);
+    call.attempt(leaders.likely(shard));
     return call.result;
   }
 
@@ -160,7 +165,8 @@ public final class LeaderCalls implements ShardCalls {
 
   /**
    * The attempts of one command. Each starts when the previous one has failed or is overdue.
-   * Overdue attempts stay open, and the first outcome wins.
+   * Overdue attempts stay open, and the first outcome wins. A failure of the call never proves that
+   * the command had no effect, whatever its code (see {@link ShardCalls}).
    */
   private final class Call {
     private final CompletableFuture<WriteOutcome> result = new CompletableFuture<>();
@@ -193,6 +199,19 @@ public final class LeaderCalls implements ShardCalls {
       new Attempt(node).start();
     }
 
+    /** Runs a callback, whose exception must not leave the caller waiting. */
+    private void runStep(Runnable step) {
+      try {
+        step.run();
+      } catch (RejectedExecutionException stopped) {
+        result.completeExceptionally(
+            CapstanException.of(Failure.UNAVAILABLE, "this node is shutting down"));
+      } catch (RuntimeException bug) {
+        result.completeExceptionally(bug);
+        throw bug;
+      }
+    }
+
     /** Returns the next replica in turn that does not hold the command. */
     private String guess() {
       Shard placed = cluster.get().layout().find(shard);
@@ -211,7 +230,10 @@ public final class LeaderCalls implements ShardCalls {
     private final class Attempt {
       private final AtomicBoolean continued = new AtomicBoolean();
       private final Alarm alarm =
-          runtime.scheduler().alarms().create(() -> runtime.replies().execute(this::overdue));
+          runtime
+              .scheduler()
+              .alarms()
+              .create(() -> runtime.replies().execute(() -> runStep(this::overdue)));
       private final String node;
 
       Attempt(String node) {
@@ -220,12 +242,10 @@ public final class LeaderCalls implements ShardCalls {
 
       void start() {
         holders.add(node);
-        lastTried.put(shard, node);
         setAlarm();
-        var unused =
-            CompletableFuture.completedFuture(node)
-                .thenCompose(Call.this::send)
-                .whenComplete(this::ended);
+        Futures.onCompletion(
+            CompletableFuture.completedFuture(node).thenCompose(Call.this::send),
+            (outcome, failure) -> runStep(() -> ended(outcome, failure)));
       }
 
       private void setAlarm() {
@@ -235,7 +255,7 @@ public final class LeaderCalls implements ShardCalls {
       }
 
       private void overdue() {
-        String leader = knownLeaders.apply(shard);
+        String leader = leaders.known(shard);
         if (leader.equals(node) && millisLeft() > 0 && !continued.get()) {
           setAlarm();
         } else if (continued.compareAndSet(false, true)) {
@@ -250,8 +270,7 @@ public final class LeaderCalls implements ShardCalls {
       private void askOthersFirst() {
         Shard placed = cluster.get().layout().find(shard);
         if (placed != null) {
-          int next = placed.getReplicasList().indexOf(node) + 1;
-          lastTried.replace(shard, node, placed.getReplicas(next % placed.getReplicasCount()));
+          leaders.skip(placed, node);
         }
       }
 
@@ -259,16 +278,19 @@ public final class LeaderCalls implements ShardCalls {
         boolean isCurrent = continued.compareAndSet(false, true);
         alarm.cancel();
         if (failure == null) {
-          lastTried.put(shard, node);
+          leaders.confirm(shard, node);
           result.complete(outcome);
           return;
         }
         CapstanException cause = CapstanException.from(failure);
         holders.remove(node);
-        askOthersFirst();
-        if (!cause.failure().retryable() && cause.failure().definite()) {
+        if (Attempts.REPEATABLE_WRITE.decide(Policy.SHARD_COMMAND, cause.failure())
+            != Decision.RETRY) {
           result.completeExceptionally(cause);
-        } else if (isCurrent) {
+          return;
+        }
+        askOthersFirst();
+        if (isCurrent) {
           String hint = cause.error().getTryNode();
           retry(cause, hint.isEmpty() || holders.contains(hint) ? pauseMillis() : RETRY_MILLIS);
         }
@@ -309,7 +331,7 @@ public final class LeaderCalls implements ShardCalls {
 
     private void retry(CapstanException cause, long pauseMillis) {
       if (hasTime() && !cluster.get().isRetired(shard)) {
-        Runnable again = () -> attempt(cause.error().getTryNode());
+        Runnable again = () -> runStep(() -> attempt(cause.error().getTryNode()));
         var unused =
             runtime
                 .timers()

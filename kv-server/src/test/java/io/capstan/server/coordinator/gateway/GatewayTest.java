@@ -15,6 +15,7 @@ import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.security.Caller;
+import io.capstan.server.strong.shard.LeaderCache;
 import io.capstan.server.testing.Await;
 import io.capstan.server.transport.Forwarder;
 import io.capstan.v1.Get;
@@ -254,7 +255,8 @@ class GatewayTest {
   }
 
   private Gateway gateway(Executor workers) {
-    Dispatcher dispatcher = new Dispatcher("n1", nodes, workers, nodes, shard -> leader);
+    Dispatcher dispatcher =
+        new Dispatcher("n1", nodes, workers, nodes, new LeaderCache(shard -> leader));
     return new Gateway(
         () -> state,
         dispatcher,

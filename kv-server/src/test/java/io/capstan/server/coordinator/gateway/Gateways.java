@@ -9,6 +9,7 @@ import io.capstan.server.coordinator.OneNode;
 import io.capstan.server.node.config.ServerConfig;
 import io.capstan.server.node.config.Timeouts;
 import io.capstan.server.strong.migration.ShardWriter;
+import io.capstan.server.strong.shard.LeaderCache;
 import io.capstan.server.transport.Forwarder;
 import io.capstan.v1.RequestFrame;
 import io.capstan.v1.ResponseFrame;
@@ -36,7 +37,8 @@ public final class Gateways {
   /** Returns the gateway of a node n1 that leads every shard and cannot reach other nodes. */
   public static Gateway isolated(
       Supplier<ClusterState> cluster, LocalOperations local, Executor workers, Ticker ticker) {
-    Dispatcher nodes = new Dispatcher("n1", local, workers, new Unreachable(), shard -> "n1");
+    Dispatcher nodes =
+        new Dispatcher("n1", local, workers, new Unreachable(), new LeaderCache(shard -> "n1"));
     return new Gateway(cluster, nodes, NO_MIGRATIONS, TIMEOUTS, 64 << 20, ticker, TIMER);
   }
 

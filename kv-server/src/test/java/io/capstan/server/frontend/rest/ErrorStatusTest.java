@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.OneNode;
 import io.capstan.server.coordinator.gateway.Gateways;
@@ -201,7 +202,8 @@ class ErrorStatusTest implements LocalOperations {
             cluster,
             new Access(cluster, InstantSource.system()),
             (node, read) -> new CompletableFuture<>(),
-            ticker);
+            ticker,
+            Timers.system());
     ConsoleApi console =
         new ConsoleApi(
             "n1",

@@ -99,6 +99,19 @@ final class LeaderCallsTest {
     assertTrue(sent.isEmpty());
   }
 
+  @Test
+  void theSharedCacheDirectsACallAndLearnsFromIt() throws InterruptedException {
+    calls.cache().confirm(0, "n2");
+    var call = call();
+    Sent first = sent.take();
+    assertEquals("n2", first.node());
+    first.redirectTo("n3");
+    sent.take().succeed();
+
+    Await.result(call);
+    assertEquals("n3", calls.cache().likely(0));
+  }
+
   private CompletionStage<?> call() {
     return calls.call(0, PREPARE, time.in(Duration.ofSeconds(20)));
   }

@@ -3,6 +3,7 @@ package io.capstan.server.frontend.console.playground;
 import com.google.protobuf.ByteString;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.OneNode;
 import io.capstan.server.coordinator.gateway.Gateway;
@@ -84,7 +85,8 @@ public final class Playgrounds {
         this::state,
         access,
         (id, read) -> new CompletableFuture<>(),
-        Ticker.system());
+        Ticker.system(),
+        Timers.system());
   }
 
   private ClusterState state() {
