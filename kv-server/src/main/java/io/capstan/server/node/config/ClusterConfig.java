@@ -188,25 +188,6 @@ public record ClusterConfig(
     }
   }
 
-  /**
-   * Rejects host names with an underscore, which the Raft library cannot resolve. Clients and
-   * EVENTUAL replicas can, so a joining node or a single-node cluster may use such a name.
-   */
-  void requireRaftHosts(String advertised) {
-    if (initialNodes.size() > 1) {
-      Stream.concat(Stream.of(advertised), initialNodes.stream().map(node -> node.address().host()))
-          .filter(host -> host.indexOf('_') >= 0)
-          .findFirst()
-          .ifPresent(ClusterConfig::refuseUnderscore);
-    }
-  }
-
-  private static void refuseUnderscore(String host) {
-    throw new ConfigException(
-        "The host %s contains an underscore, which Raft cannot resolve. In %s and %s, use IP addresses or names of letters, digits, '-' and '.'."
-            .formatted(host, INITIAL_NODES.key(), ListenConfig.ADVERTISE.key()));
-  }
-
   private static void requireExactlyOne(List<InitialNode> initial, List<HostPort> seeds) {
     if (initial.isEmpty() == seeds.isEmpty()) {
       throw new ConfigException(

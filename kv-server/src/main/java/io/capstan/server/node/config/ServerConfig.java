@@ -47,7 +47,6 @@ public record ServerConfig(
     cluster.requirePlanFor(node.id());
     SecurityConfig security = SecurityConfig.of(values);
     ListenConfig listen = ListenConfig.of(values, security);
-    cluster.requireRaftHosts(listen.advertisedHost());
     return new ServerConfig(
         node,
         cluster,

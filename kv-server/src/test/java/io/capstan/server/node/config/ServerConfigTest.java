@@ -160,17 +160,10 @@ class ServerConfigTest {
   }
 
   @Test
-  void nodesThatRaftCannotCallByTheirNamesAreRefused() {
-    String refusal = "The host db_1 contains an underscore, which Raft cannot resolve";
-    assertRefusedExactly(
-        refusal, "--node-id=n1", "--cluster-id=demo", "--initial-nodes=n1=db_1:1,n2=h:2");
-    assertRefusedExactly(
-        refusal,
-        "--node-id=n1",
-        "--cluster-id=demo",
-        "--initial-nodes=n1=h:1,n2=h:2",
-        "--advertise=db_1");
-    for (String way : List.of("--initial-nodes=n1=db_1:1", "--join=db_2:1")) {
+  void hostNamesMayContainUnderscores() {
+    for (String way :
+        List.of(
+            "--initial-nodes=n1=db_1:1,n2=db_2:1", "--initial-nodes=n1=db_1:1", "--join=db_2:1")) {
       ServerConfig config =
           ServerConfig.ofFlags(
               List.of("--node-id=n1", "--cluster-id=demo", "--advertise=db_1", way));
