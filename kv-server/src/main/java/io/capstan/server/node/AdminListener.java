@@ -61,16 +61,16 @@ record AdminListener(AdminHttp http) implements AutoCloseable {
             parts.access,
             (node, request) -> merges(parts, node, request),
             ticker,
-            parts.timers);
+            parts.seams.timers());
     return new AdminPages(
         parts.metrics::scrape,
         parts.liveness::notLive,
-        parts.status::notReady,
+        parts.management.health()::notReady,
         new ConsoleApi(
             parts.self.getId(),
             parts.view,
-            parts.status::status,
-            parts.peers::nodeStatus,
+            parts.management.status()::status,
+            parts.cluster.peers()::nodeStatus,
             workers,
             ticker),
         new Playground(
@@ -83,9 +83,10 @@ record AdminListener(AdminHttp http) implements AutoCloseable {
     return node.equals(parts.self.getId())
         ? completedFuture(request)
             .thenComposeAsync(
-                read -> parts.status.merges(read.getKeyspaceIncarnation(), read),
+                read ->
+                    parts.management.administration().merges(read.getKeyspaceIncarnation(), read),
                 parts.threads.workers())
-        : parts.peers.readMerges(node, request);
+        : parts.cluster.peers().readMerges(node, request);
   }
 
   /** Waits for the HTTP requests in flight, which may need the gRPC port to complete. */

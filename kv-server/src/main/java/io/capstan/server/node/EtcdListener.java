@@ -115,7 +115,12 @@ record EtcdListener(
   private static EtcdProvider.Backend backend(
       NodeComponents parts, EtcdProvider.Operations gateway) {
     return new EtcdProvider.Backend(
-        gateway, parts.access, parts.view, parts.metadata, parts.status, parts.threads.workers());
+        gateway,
+        parts.access,
+        parts.view,
+        parts.cluster.metadata(),
+        parts.management.status(),
+        parts.threads.workers());
   }
 
   private static EtcdProvider.Port describe(
@@ -127,7 +132,7 @@ record EtcdListener(
     // The readiness check takes locks of the Raft groups, so probes report its latest result.
     var notReady = new AtomicReference<>(Optional.of("the node is starting"));
     parts.readiness.listen(
-        ready -> notReady.set(ready ? Optional.empty() : parts.status.notReady()));
+        ready -> notReady.set(ready ? Optional.empty() : parts.management.health().notReady()));
     return new EtcdProvider.Port(
         parts.config.security().tls().isPresent(),
         new Authenticator(parts.access, parts.config.security()),
@@ -141,7 +146,7 @@ record EtcdListener(
                 stopping.get()
                     ? Optional.of("the node is stopping")
                     : Objects.requireNonNull(notReady.get()),
-                !parts.disk.writesAllowed(),
+                !parts.storage.disk().writesAllowed(),
                 stopping.get()));
   }
 

@@ -86,13 +86,8 @@ public final class EventualNode {
     shards =
         new EventualShards(
             config,
-            machine.rows(),
-            machine.completeness(),
-            machine.closed(),
+            EventualStorage.unlimited(machine.rows(), machine.completeness(), machine.closed()),
             machine.decisions(),
-            Optional::empty,
-            Optional::empty,
-            () -> Long.MAX_VALUE,
             view,
             machine.peers(),
             new PeerClocks(
@@ -120,13 +115,8 @@ public final class EventualNode {
     WorkerLagProbe workerLag =
         new WorkerLagProbe(threads, ticker); // Requests never queue for a thread here.
     moves = new SliceMoves(view, machine.decisions(), machine.epochs(), workerLag, ticker);
-    transfers =
-        shards.transfers(
-            machine.decisions(),
-            machine.epochs(),
-            new PeerTimeout(config.timeouts().requestDeadlineMax(), machine.waiting()),
-            workerLag,
-            substitutes);
+    transfers = shards.newTransfers(machine.decisions(), machine.epochs(), workerLag, substitutes);
+
     view.listen(state -> threads.execute(this::moveSlices));
   }
 

@@ -1,7 +1,7 @@
 package io.capstan.server.node;
 
 import io.capstan.runtime.Threads;
-import io.capstan.server.cluster.placement.SliceTransfers;
+import io.capstan.server.cluster.placement.ArrivingSlices;
 import io.capstan.server.eventual.antientropy.Rebuild;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.replica.ReplicaWriter;
@@ -46,7 +46,7 @@ record EventualThreads(
         Threads.fixed("capstan-sums", 1),
         Threads.fixed("capstan-rebuild", Rebuild.THREADS),
         NodeThreads.fixed("capstan-slices", 1),
-        Threads.fixed("capstan-merge", SliceTransfers.AT_ONCE),
+        Threads.fixed("capstan-merge", ArrivingSlices.AT_ONCE),
         NodeThreads.fixed("capstan-eventual-purge", 1),
         PeerTimeout.BLOCKING);
   }

@@ -84,52 +84,61 @@ final class Listeners {
   private List<BindableService> services(BooleanSupplier recovering) {
     Greeter greeter =
         new Greeter(
-            parts.greeting,
+            parts.cluster.greeting(),
             ClusterEntry.first(parts.config.cluster()),
             parts.view,
             recovering,
-            parts.addressChanges::arrived,
-            () -> LeaderBalance.led(parts.shards.logs()));
+            parts.cluster.addressChanges()::arrived,
+            () -> LeaderBalance.led(parts.strong.local().logs()));
     PeerService peerService =
         new PeerService(
             greeter,
             parts.view,
-            parts.metadata,
-            new TermCheckHandler(parts.strong.raft(), parts.greeting.clusterId())::answer,
-            new FreshnessHandler(parts.shards::byLineage, parts.greeting.clusterId(), parts.runtime)
+            parts.cluster.metadata(),
+            new TermCheckHandler(parts.strong.raft(), parts.cluster.greeting().clusterId())::answer,
+            new FreshnessHandler(
+                    parts.strong.local()::byLineage,
+                    parts.cluster.greeting().clusterId(),
+                    parts.runtime)
                 ::answer,
             request ->
                 request.hasShardCommand()
-                    ? parts.leaders.answer(request)
+                    ? parts.transactions.leaders().answer(request)
                     : parts.eventual.requests().answer(request),
             request ->
                 parts.strong.snapshots().answer(request).toBuilder()
-                    .setBusy(parts.workerLag.isHigh())
+                    .setBusy(parts.threads.workerLag().isHigh())
                     .build(),
-            () -> MetadataApplier.replica(parts.rows.get()),
+            () -> MetadataApplier.replica(parts.storage.strong().get()),
             parts.strong.check()::answer,
             request -> StaleDiskCheck.answer(request, parts.strong.raft(), parts.view.get()),
-            parts.checkpoints::answer,
+            parts.backups.checkpoints()::answer,
             parts.runtime.clock(),
             parts.threads.workers());
     this.peerService = peerService;
     UserAccounts users =
-        new UserAccounts(parts.view, parts.metadata, parts.peers, parts.runtime.clock());
+        new UserAccounts(
+            parts.view, parts.cluster.metadata(), parts.cluster.peers(), parts.runtime.clock());
     return List.of(
         data(),
         new AdminService(
             parts.self.getId(),
             parts.view,
-            parts.metadata,
-            parts.changes,
-            parts.shardChanges,
-            parts.earlierClients,
-            parts.status,
+            parts.cluster.metadata(),
+            parts.cluster.changes(),
+            parts.resharding.changes(),
+            parts.resharding.earlierClients(),
+            parts.management.status(),
+            parts.management.administration(),
             parts.access,
             users,
             parts.threads.workers()),
         new BackupService(
-            parts.checkpoints, parts.pauses, users, parts.access, parts.threads.backup()),
+            parts.backups.checkpoints(),
+            parts.backups.pauses(),
+            users,
+            parts.access,
+            parts.threads.backup()),
         peerService);
   }
 
@@ -144,7 +153,7 @@ final class Listeners {
             parts.runtime.ticker(),
             parts.config.timeouts(),
             parts.config.limits().streamOperations(),
-            parts.substitutes::newFrames);
+            parts.seams.substitutes()::newFrames);
     data = service;
     parts.metrics.count(Metric.FRAMES_DROPPED, service::droppedFrames);
     return service;

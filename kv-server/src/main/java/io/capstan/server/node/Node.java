@@ -61,12 +61,12 @@ public final class Node implements AutoCloseable {
    */
   public void start() throws IOException {
     listeners.startAdmin();
-    var unused = new MetadataApplier(parts.rows.get(), parts.view::advance).restore();
+    var unused = new MetadataApplier(parts.storage.strong().get(), parts.view::advance).restore();
     // A node with a stale disk must not serve anything.
     parts
         .strong
         .raft()
-        .requireLatest(StaleDiskCheck.ask(parts.view.get(), parts.self, parts.peers));
+        .requireLatest(StaleDiskCheck.ask(parts.view.get(), parts.self, parts.cluster.peers()));
     RunningServer listening = listeners.startGrpc(() -> recovering.getAsBoolean());
     parts.strong.raft().start();
     startFreshnessProbes();
@@ -74,20 +74,21 @@ public final class Node implements AutoCloseable {
 
     parts.liveness.beat(); // From here on, liveness requires the periodic tasks to run.
     parts.threads.repeat(this::submitPeriodicTasks, HOUSEKEEPING_MILLIS);
-    parts.reclaimer.start(parts.threads.compacting());
+    parts.storage.startReclaiming(parts.threads.compacting());
     listeners.startEtcd();
     enter();
-    parts.readiness.start(() -> parts.status.notReady().isEmpty(), listening::setServing);
+    parts.readiness.start(
+        () -> parts.management.health().notReady().isEmpty(), listening::setServing);
     LOG.info(
         "node {} of cluster {} listens on {}",
         parts.self.getId(),
-        parts.greeting.clusterId(),
+        parts.cluster.greeting().clusterId(),
         parts.self.getAddress());
   }
 
   private void startFreshnessProbes() {
     Timeouts timeouts = parts.config.timeouts();
-    parts.shards.onFreshnessDemand(parts.strong.freshness()::wake);
+    parts.strong.local().onFreshnessDemand(parts.strong.freshness()::wake);
     parts.strong.freshness().start(timeouts.freshnessInterval(), timeouts.freshnessContinuous());
   }
 
@@ -104,7 +105,7 @@ public final class Node implements AutoCloseable {
             parts.connections::refresh)
         .forEach(parts.threads.membership()::execute);
     parts.threads.purging().execute(parts.strong.purges()::run);
-    parts.threads.workers().execute(parts.resolver::sweep);
+    parts.threads.workers().execute(parts.transactions.resolver()::sweep);
   }
 
   private void follow(ClusterState state) {
@@ -116,7 +117,7 @@ public final class Node implements AutoCloseable {
     } else if (refusal.isPresent()) {
       stopped.completeExceptionally(refusal.get());
     } else {
-      parts.threads.membership().execute(parts.upgrade::follow);
+      parts.threads.membership().execute(parts.cluster.upgrade()::follow);
       parts.threads.membership().execute(parts.placement::follow);
       parts.threads.membership().execute(parts.readiness::recheck);
     }
@@ -130,17 +131,18 @@ public final class Node implements AutoCloseable {
             parts.strong.raft(),
             parts.strong.states(),
             parts.view,
-            parts.metadata,
+            parts.cluster.metadata(),
             new MetadataFollower(
-                parts.greeting.clusterId(),
+                parts.cluster.greeting().clusterId(),
                 parts.self,
                 parts.view,
-                parts.peers,
-                parts.rows,
+                parts.cluster.peers(),
+                parts.storage.strong(),
                 parts.runtime.random(),
+                parts.seams.timers(),
                 parts.threads.membership()),
             this::recordLostDisk,
-            parts.peers,
+            parts.cluster.peers(),
             parts.threads.timer(),
             parts.threads.membership());
     BooleanSupplier stillRecovering = entry.recovering();
@@ -157,7 +159,7 @@ public final class Node implements AutoCloseable {
 
   private void recordLostDisk() {
     try {
-      parts.completeness.lost("its disk was replaced", parts.runtime.random());
+      parts.storage.completeness().lost("its disk was replaced", parts.runtime.random());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -168,15 +170,15 @@ public final class Node implements AutoCloseable {
       return;
     }
     // Retry failed replicas: the cause of the failure may have cleared.
-    parts.strong.raft().reopen(parts.rows::reopen);
-    parts.upgrade.follow();
+    parts.strong.raft().reopen(parts.storage.strong()::reopen);
+    parts.cluster.upgrade().follow();
     parts.placement.run();
-    parts.earlierClients.flush();
-    parts.shardPolicy.run();
-    parts.addressChanges.run();
+    parts.resharding.earlierClients().flush();
+    parts.resharding.policy().run();
+    parts.cluster.addressChanges().run();
     parts.strong.restore().begin();
-    if (parts.checkpoints.hasOpen()) {
-      parts.threads.backup().execute(parts.checkpoints::endIdle);
+    if (parts.backups.checkpoints().hasOpen()) {
+      parts.threads.backup().execute(parts.backups.checkpoints()::endIdle);
     }
     parts.strong.check().run(parts.view.get());
     parts.readiness.recheck();
@@ -199,18 +201,18 @@ public final class Node implements AutoCloseable {
     close(parts.strong.raft()::handOver);
     listeners.close();
     parts.strong.freshness().close();
-    parts.shards.close();
+    parts.strong.local().close();
     for (AutoCloseable part :
         List.<AutoCloseable>of(
-            parts.checkpoints,
+            parts.backups.checkpoints(),
             parts.eventual,
             parts.strong.raft(),
-            parts.peers,
+            parts.cluster.peers(),
             parts.channels,
-            parts.disk,
-            parts.rows,
-            parts.eventualRows,
-            parts.directory,
+            parts.storage.disk(),
+            parts.storage.strong(),
+            parts.storage.eventual(),
+            parts.storage.directory(),
             parts.tracing,
             parts.metrics)) {
       close(part);

@@ -5,7 +5,10 @@ import io.capstan.server.eventual.replica.ClosedStamps;
 import io.capstan.server.eventual.replica.Completeness;
 import io.capstan.server.eventual.slice.EventualRows;
 import io.capstan.server.node.config.ServerConfig;
+import io.capstan.server.observability.metrics.Metric;
+import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.SpaceReclaimer;
 import io.capstan.server.storage.cache.BoundedRowCache;
 import io.capstan.server.storage.cache.CachedRowStore;
 import io.capstan.server.storage.cache.RowCache;
@@ -21,6 +24,7 @@ import io.capstan.server.storage.rocksdb.RocksRowStore;
 import io.capstan.server.strong.shard.StrongRows;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BiFunction;
 
@@ -118,6 +122,22 @@ record NodeStorage(
       strong.close();
       throw e;
     }
+  }
+
+  /** Starts reclaiming the space of deleted rows, until {@code thread} is shut down. */
+  void startReclaiming(ScheduledExecutorService thread) {
+    new SpaceReclaimer(
+            List.of(strong, this::eventual), () -> !disk.writesAllowed(), disk::usableBytes)
+        .start(thread);
+  }
+
+  void watch(Metrics metrics) {
+    metrics.count(Metric.ROW_CACHE_LOOKUPS, rowCache::lookups);
+    metrics.count(Metric.ROW_CACHE_MISSES, rowCache::misses);
+    metrics.watch(Metric.ROW_CACHE_BYTES, rowCache::bytes);
+    metrics.watch(Metric.DISK_FREE, disk::usableBytes);
+    metrics.watch(Metric.DISK_TOTAL, disk::totalBytes);
+    metrics.watch(Metric.DISK_REFUSING, () -> disk.writesAllowed() ? 0 : 1);
   }
 
   /** Returns the capacity of the file system, or 0 if it does not report one. */

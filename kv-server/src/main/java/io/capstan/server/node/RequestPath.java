@@ -30,13 +30,13 @@ record RequestPath(
             operations,
             parts.threads.workers(),
             forwarder(parts),
-            parts.leaders.cache());
+            parts.transactions.leaders().cache());
     parts.metrics.count(Metric.REQUEST_FORWARDED, nodes::forwarded);
     Gateway gateway =
         new Gateway(
             () -> stateIfStarted(parts, started),
             nodes,
-            parts.leaders::call,
+            parts.transactions.leaders()::call,
             parts.config.timeouts(),
             parts.config.limits().inFlightBytes(),
             parts.runtime.ticker(),
@@ -60,7 +60,7 @@ record RequestPath(
         parts.channels,
         parts.view::addresses,
         () -> context(parts.view.get()),
-        parts.greeting,
+        parts.cluster.greeting(),
         parts.config.timeouts().peerHello(),
         parts.runtime.ticker(),
         parts.threads.timer());
@@ -78,7 +78,7 @@ record RequestPath(
     return new Coordinator(
         parts.view,
         parts.eventual.placements(),
-        parts.disk,
+        parts.storage.disk(),
         parts.rates,
         new RequestAccounting(
             parts.view,
@@ -91,10 +91,10 @@ record RequestPath(
             parts.runtime.ticker()),
         new StrongOperations(
             parts.self.getId(),
-            parts.shards::replica,
-            parts.reads,
-            parts.lockWaits,
-            parts.transactions,
+            parts.strong.local()::replica,
+            parts.transactions.reads(),
+            parts.transactions.lockWaits(),
+            parts.transactions.coordinator(),
             parts.runtime.ticker()),
         parts.eventual.operations(),
         parts.runtime.ticker());

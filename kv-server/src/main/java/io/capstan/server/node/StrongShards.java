@@ -2,15 +2,14 @@ package io.capstan.server.node;
 
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.metadata.StagedMetadataSnapshot;
-import io.capstan.server.cluster.upgrade.Upgrade;
 import io.capstan.server.node.config.ServerConfig;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
-import io.capstan.server.observability.metrics.WorkerLagProbe;
 import io.capstan.server.storage.files.NodeDirectory;
 import io.capstan.server.strong.apply.ShardSnapshots;
 import io.capstan.server.strong.log.RaftSettings;
 import io.capstan.server.strong.log.ReplicaRuntime;
+import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.host.RaftHost;
 import io.capstan.server.strong.request.FreshnessProbe;
 import io.capstan.server.strong.request.SharedTermChecks;
@@ -63,16 +62,14 @@ record StrongShards(
       ServerConfig config,
       Seams seams,
       NodeStorage storage,
-      Upgrade upgrade,
-      io.capstan.v1.Node self,
-      MembershipView view,
-      PeerClient peers,
+      Membership membership,
       Connections connections,
       ReplicaRuntime runtime,
-      WorkerLagProbe workerLag,
       NodeThreads threads)
       throws IOException {
-    String id = self.getId();
+    String id = membership.id();
+    MembershipView view = membership.view();
+    PeerClient peers = membership.peers();
     String cluster = config.cluster().clusterId();
     StrongRows rows = storage.strong();
     NodeDirectory directory = storage.directory();
@@ -98,7 +95,7 @@ record StrongShards(
     RaftHost raft =
         new RaftHost(
             SessionToken.fingerprint(cluster),
-            RaftPeers.voter(self),
+            RaftPeers.voter(membership.self()),
             directory.raft(),
             settings,
             states,
@@ -119,7 +116,7 @@ record StrongShards(
             new SharedTermChecks(new StreamedTermChecks(raft, view, peers::termCheck)),
             settings.shard(),
             runtime,
-            own -> seams.substitutes().strongReplica(upgrade.guard(own)));
+            own -> seams.substitutes().strongReplica(membership.upgrade().guard(own)));
     ShardCommands commands = new ShardCommands(local, runtime);
     ShardRestore restore =
         new ShardRestore(
@@ -132,7 +129,7 @@ record StrongShards(
                 cluster, raft, metadataCopy, peers, runtime.ticker(), threads.membership()),
             peers,
             storage.disk()::hasPlenty,
-            workerLag,
+            threads.workerLag(),
             runtime.ticker(),
             threads.copying());
     Runnable flush = seams.substitutes().flushBeforePurge(() -> rows.get().flush());
@@ -168,6 +165,10 @@ record StrongShards(
             threads.hashing(),
             runtime),
         new FreshnessProbe(id, cluster, local::logs, peers::freshness, runtime));
+  }
+
+  boolean leadsMetadata() {
+    return raft.group(states.metadataLineage()).filter(RaftGroup::leads).isPresent();
   }
 
   void watch(Metrics metrics) {

@@ -68,13 +68,11 @@ class EventualShardsTest {
     EventualShards shards =
         new EventualShards(
             config,
-            rows,
-            Completeness.of(FileOps.system(), directory),
-            ClosedStamps.of(FileOps.system(), directory, nanos::get),
+            EventualStorage.unlimited(
+                rows,
+                Completeness.of(FileOps.system(), directory),
+                ClosedStamps.of(FileOps.system(), directory, nanos::get)),
             new NoDecisions(),
-            Optional::empty,
-            Optional::empty,
-            () -> Long.MAX_VALUE,
             view,
             new ReplicaLinks(
                 channels,

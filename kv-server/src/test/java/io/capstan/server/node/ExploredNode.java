@@ -9,6 +9,7 @@ import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.FakePeers;
 import io.capstan.server.cluster.metadata.MembershipView;
@@ -74,7 +75,7 @@ final class ExploredNode implements PurgeLimits, LogHolds.Progress {
   private final MoveExplorer explorer;
   private final Path directory;
   private final MetadataGroup metadata =
-      new MetadataGroup(view, new FakePeers(), Duration.ofSeconds(10));
+      new MetadataGroup(view, new FakePeers(), Duration.ofSeconds(10), Timers.system());
   private final LogHolds holds = new LogHolds(Ticker.system());
   private final AtomicLong writes = new AtomicLong();
   private final AtomicBoolean swapping = new AtomicBoolean();

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.MetadataCommand;
+import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.FakePeers;
 import io.capstan.server.cluster.metadata.ManualMetadataLog;
 import io.capstan.server.cluster.metadata.MembershipView;
@@ -32,7 +33,8 @@ class TokenOverlapTest {
   private final MembershipView view = new MembershipView();
   private final ManualMetadataLog log = new ManualMetadataLog(view);
   private final FakePeers peers = new FakePeers();
-  private final MetadataGroup metadata = new MetadataGroup(view, peers, Await.LONGEST);
+  private final MetadataGroup metadata =
+      new MetadataGroup(view, peers, Await.LONGEST, Timers.system());
   private final UserAccounts users = new UserAccounts(view, metadata, peers, clock);
   private final Access access = new Access(view, clock);
   private String first = "";

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.UserChange;
+import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.FakePeers;
 import io.capstan.server.cluster.metadata.ManualMetadataLog;
 import io.capstan.server.cluster.metadata.MembershipView;
@@ -28,7 +29,8 @@ class UserAccountsTest {
   private final MembershipView view = new MembershipView();
   private final ManualMetadataLog log = new ManualMetadataLog(view);
   private final FakePeers peers = new FakePeers();
-  private final MetadataGroup metadata = new MetadataGroup(view, peers, Await.LONGEST);
+  private final MetadataGroup metadata =
+      new MetadataGroup(view, peers, Await.LONGEST, Timers.system());
   private final UserAccounts users =
       new UserAccounts(view, metadata, peers, InstantSource.system());
 

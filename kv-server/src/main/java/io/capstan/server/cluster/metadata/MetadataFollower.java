@@ -3,18 +3,19 @@ package io.capstan.server.cluster.metadata;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.peer.v1.ProposeRequest;
+import io.capstan.runtime.Timers;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.StoreClosedException;
 import io.capstan.server.storage.StoreException;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.Node;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -31,7 +32,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class MetadataFollower {
   /** Minimum interval between fetches of the same epoch. */
-  private static final long REFETCH_MILLIS = 100;
+  private static final Duration REFETCH_INTERVAL = Duration.ofMillis(100);
 
   private static final Logger LOG = LoggerFactory.getLogger(MetadataFollower.class);
 
@@ -41,6 +42,7 @@ public final class MetadataFollower {
   private final PeerClient peers;
   private final Supplier<RowStore> store;
   private final RandomGenerator random;
+  private final Timers timers;
   private final Executor background;
   private final AtomicReference<ClusterMetadata> latest =
       new AtomicReference<>(ClusterMetadata.getDefaultInstance());
@@ -65,6 +67,7 @@ public final class MetadataFollower {
       PeerClient peers,
       Supplier<RowStore> store,
       RandomGenerator random,
+      Timers timers,
       Executor background) {
     this.clusterId = clusterId;
     this.self = self;
@@ -72,6 +75,7 @@ public final class MetadataFollower {
     this.peers = peers;
     this.store = store;
     this.random = random;
+    this.timers = timers;
     this.background = background;
     view.fetchBy(this::fetch);
   }
@@ -109,8 +113,7 @@ public final class MetadataFollower {
     var unused =
         CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
             .thenRun(() -> end(next, true));
-    CompletableFuture.delayedExecutor(REFETCH_MILLIS, TimeUnit.MILLISECONDS)
-        .execute(() -> lastFetch.compareAndSet(next, null));
+    timers.schedule(REFETCH_INTERVAL, () -> lastFetch.compareAndSet(next, null));
     return next.answered();
   }
 

@@ -8,6 +8,7 @@ import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.peer.v1.ProposeRequest;
 import io.capstan.protocol.Feature;
+import io.capstan.runtime.Timers;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.Node;
@@ -15,7 +16,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -44,15 +44,17 @@ public final class MetadataGroup {
   private final MembershipView view;
   private final PeerClient peers;
   private final Duration timeout;
+  private final Timers timers;
   private volatile @Nullable Log local;
   private volatile Consumer<ClusterMetadata> stateListener = metadata -> {};
   private volatile Predicate<Feature> downgradeGuard = feature -> true;
 
   /** Creates the client, which waits up to {@code timeout} for a committed change to arrive. */
-  public MetadataGroup(MembershipView view, PeerClient peers, Duration timeout) {
+  public MetadataGroup(MembershipView view, PeerClient peers, Duration timeout, Timers timers) {
     this.view = view;
     this.peers = peers;
     this.timeout = timeout;
+    this.timers = timers;
   }
 
   /** Sets the listener for the state in each response from the leader. */
@@ -124,9 +126,8 @@ public final class MetadataGroup {
 
   private CompletionStage<MetadataResult> awaitEpoch(MetadataResult done) {
     long epoch = done.getMetadata().getEpoch();
-    return view.reached(epoch)
-        .toCompletableFuture()
-        .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
+    return timers
+        .failAfter(timeout, view.reached(epoch).toCompletableFuture())
         .thenApply(state -> done)
         .exceptionallyCompose(late -> CompletableFuture.failedFuture(notReceived(epoch)));
   }

@@ -3,12 +3,14 @@ package io.capstan.server.cluster.recovery;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.peer.v1.ShareCheckpointRequest;
+import io.capstan.runtime.Timers;
 import io.capstan.server.frontend.grpc.BackupService;
 import io.capstan.v1.BeginCheckpointResponse;
 import io.capstan.v1.PauseTransactionsRequest;
 import io.capstan.v1.PauseTransactionsResponse;
 import io.capstan.v1.ShardMark;
 import io.capstan.v1.Store;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +20,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /**
@@ -40,14 +41,20 @@ final class CheckpointRound {
   private final Set<Integer> shards;
   private final Members members;
   private final BackupService.Pauses pauses;
+  private final Timers timers;
   private final RandomGenerator random;
 
   /** Creates a round whose checkpoints must together contain all {@code shards}. */
   CheckpointRound(
-      Set<Integer> shards, Members members, BackupService.Pauses pauses, RandomGenerator random) {
+      Set<Integer> shards,
+      Members members,
+      BackupService.Pauses pauses,
+      Timers timers,
+      RandomGenerator random) {
     this.shards = shards;
     this.members = members;
     this.pauses = pauses;
+    this.timers = timers;
     this.random = random;
   }
 
@@ -145,8 +152,7 @@ final class CheckpointRound {
               sources.entrySet().stream()
                   .map(source -> ask(source.getKey(), source.getValue()))
                   .toArray(CompletableFuture<?>[]::new));
-      var late =
-          new CompletableFuture<Boolean>().completeOnTimeout(true, millis, TimeUnit.MILLISECONDS);
+      var late = timers.delay(Duration.ofMillis(millis));
       var unused =
           all.runAfterEither(CompletableFuture.allOf(late, covered), () -> done.complete(true));
       return done.thenApply(ended -> result());

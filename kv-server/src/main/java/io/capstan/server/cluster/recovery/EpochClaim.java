@@ -4,14 +4,15 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.peer.v1.ShareCheckpointRequest;
 import io.capstan.protocol.Feature;
+import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MembershipView;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -19,7 +20,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * grants an epoch once, also across restarts, and any two majorities share a member.
  */
 final class EpochClaim {
-  private static final long TIMEOUT_SECONDS = 10;
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private enum Vote {
     GRANTED,
@@ -30,7 +31,10 @@ final class EpochClaim {
   /** The first epoch in which this process saw that the upgrade from release 3 is finished. */
   private final AtomicLong upgradedEpoch = new AtomicLong(Long.MAX_VALUE);
 
-  EpochClaim(MembershipView view) {
+  private final Timers timers;
+
+  EpochClaim(MembershipView view, Timers timers) {
+    this.timers = timers;
     view.listen(
         state -> {
           if (state.supports(Feature.SHARED_CHECKPOINTS)) {
@@ -64,12 +68,13 @@ final class EpochClaim {
             });
   }
 
-  private static CompletableFuture<Vote> vote(String node, CheckpointRound.Members members) {
-    return members
-        .send(node, ShareCheckpointRequest.newBuilder().setClaim(true))
-        .thenApply(granted -> Vote.GRANTED)
-        .exceptionally(failure -> CheckpointRound.endsRound(failure) ? Vote.REFUSED : Vote.NONE)
-        .toCompletableFuture()
-        .completeOnTimeout(Vote.NONE, TIMEOUT_SECONDS, TimeUnit.SECONDS);
+  private CompletableFuture<Vote> vote(String node, CheckpointRound.Members members) {
+    CompletableFuture<Vote> vote =
+        members
+            .send(node, ShareCheckpointRequest.newBuilder().setClaim(true))
+            .thenApply(granted -> Vote.GRANTED)
+            .exceptionally(failure -> CheckpointRound.endsRound(failure) ? Vote.REFUSED : Vote.NONE)
+            .toCompletableFuture();
+    return timers.completeAfter(TIMEOUT, vote, Vote.NONE);
   }
 }

@@ -6,6 +6,7 @@ import io.capstan.log.v1.MetadataCommand;
 import io.capstan.peer.v1.ShareCheckpointRequest;
 import io.capstan.protocol.Feature;
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.metadata.MetadataGroup;
@@ -48,6 +49,7 @@ public final class Release2Backups implements BackupService.Checkpoints, AutoClo
   private final PeerClient peers;
   private final BackupService.Pauses pauses;
   private final Executor blocking;
+  private final Timers timers;
   private final RandomGenerator random;
 
   /** The rounds in progress by epoch. Each yields the reason to report if this node is left out. */
@@ -65,16 +67,18 @@ public final class Release2Backups implements BackupService.Checkpoints, AutoClo
       BackupService.Pauses pauses,
       Executor blocking,
       Ticker ticker,
+      Timers timers,
       RandomGenerator random) {
     this.self = self;
     this.store = store;
     this.shared = new SharedCheckpoints(store, ticker);
-    this.claim = new EpochClaim(cluster);
+    this.claim = new EpochClaim(cluster, timers);
     this.cluster = cluster;
     this.metadata = metadata;
     this.peers = peers;
     this.pauses = pauses;
     this.blocking = blocking;
+    this.timers = timers;
     this.random = random;
   }
 
@@ -185,7 +189,8 @@ public final class Release2Backups implements BackupService.Checkpoints, AutoClo
 
   private CheckpointRound round(ClusterState state, long epoch) {
     Set<Integer> shards = state.shards().stream().map(Shard::getId).collect(Collectors.toSet());
-    return new CheckpointRound(shards, (node, step) -> send(node, epoch, step), pauses, random);
+    return new CheckpointRound(
+        shards, (node, step) -> send(node, epoch, step), pauses, timers, random);
   }
 
   private static List<String> holders(ClusterState state) {

@@ -3,11 +3,13 @@ package io.capstan.server.eventual.feed;
 import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
 import io.capstan.ring.KeyRanges;
+import io.capstan.runtime.Timers;
 import io.capstan.server.core.Row;
 import io.capstan.v1.Change;
 import io.capstan.v1.FeedPosition;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableMap;
@@ -15,7 +17,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 
 /**
  * A bounded, sequence-numbered buffer of the changes that this node has recently merged in one
@@ -73,16 +74,13 @@ final class MergeFeed {
   }
 
   /** Completes when a change at or after {@code from} may be available, or on timeout. */
-  synchronized CompletionStage<?> await(long from, long nanos) {
+  synchronized CompletionStage<?> await(long from, Duration timeout, Timers timers) {
     if (from < next) {
       return CompletableFuture.completedFuture(true);
     }
     Waiter waiter = new Waiter(new CompletableFuture<>());
     waiting.add(waiter);
-    return waiter
-        .ended()
-        .completeOnTimeout(false, nanos, TimeUnit.NANOSECONDS)
-        .thenRun(() -> leave(waiter));
+    return timers.completeAfter(timeout, waiter.ended(), false).thenRun(() -> leave(waiter));
   }
 
   private synchronized void leave(Waiter waiter) {

@@ -1,6 +1,7 @@
 package io.capstan.server.eventual.feed;
 
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.ExpiryMark;
 import io.capstan.server.eventual.merkle.MerkleTrees;
@@ -41,7 +42,8 @@ public final class MergeFeeds {
   }
 
   /** Returns a page of changes, long-polling if there are none. */
-  public CompletionStage<ReadMergesResponse> read(int keyspace, ReadMergesRequest request) {
+  public CompletionStage<ReadMergesResponse> read(
+      int keyspace, ReadMergesRequest request, Timers timers) {
     long now = ticker.nanos();
     evictIdle(now);
     MergeFeed feed =
@@ -52,19 +54,19 @@ public final class MergeFeeds {
                     new InUse(existing == null ? new MergeFeed(now) : existing.feed(), now))
             .feed();
     long millis = Math.min(WAIT_MILLIS_MAX, Integer.toUnsignedLong(request.getWaitMillis()));
-    return read(feed, request, now + TimeUnit.MILLISECONDS.toNanos(millis));
+    return read(feed, request, now + TimeUnit.MILLISECONDS.toNanos(millis), timers);
   }
 
   private CompletionStage<ReadMergesResponse> read(
-      MergeFeed feed, ReadMergesRequest request, long endNanos) {
+      MergeFeed feed, ReadMergesRequest request, long endNanos, Timers timers) {
     ReadMergesResponse page = feed.page(request);
     long left = endNanos - ticker.nanos();
     if (page.getChangesCount() > 0 || page.getGap() || !request.hasFrom() || left <= 0) {
       return CompletableFuture.completedFuture(withinMaxBytes(page, request));
     }
     ReadMergesRequest rest = request.toBuilder().setFrom(page.getNext()).build();
-    return feed.await(page.getNext().getNext(), left)
-        .thenComposeAsync(woken -> read(feed, rest, endNanos), readers);
+    return feed.await(page.getNext().getNext(), Duration.ofNanos(left), timers)
+        .thenComposeAsync(woken -> read(feed, rest, endNanos, timers), readers);
   }
 
   private static ReadMergesResponse withinMaxBytes(

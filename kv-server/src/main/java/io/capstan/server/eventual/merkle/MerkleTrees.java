@@ -128,6 +128,20 @@ public final class MerkleTrees {
     return present;
   }
 
+  /** Returns a lower bound on when a row becomes removable, for each scanned slice that has one. */
+  public Map<KeyspaceSlice, Long> removableFromMillis() {
+    Map<KeyspaceSlice, Long> slices = new HashMap<>();
+    present()
+        .forEach(
+            (slice, tree) -> {
+              long from = tree.removableFromMillis();
+              if (from != Long.MAX_VALUE) {
+                slices.put(slice, from);
+              }
+            });
+    return slices;
+  }
+
   /** Returns the tree of a slice, scanning the slice if necessary. */
   public MerkleTree of(KeyspaceSlice slice) {
     scanLock.lock();

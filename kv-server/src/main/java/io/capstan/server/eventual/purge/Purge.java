@@ -1,8 +1,6 @@
 package io.capstan.server.eventual.purge;
 
 import com.google.protobuf.ByteString;
-import io.capstan.error.CapstanException;
-import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.ring.CrdtKey;
 import io.capstan.runtime.Ticker;
@@ -12,7 +10,6 @@ import io.capstan.server.core.crdt.Entries;
 import io.capstan.server.core.quorum.ExpiryMark;
 import io.capstan.server.core.quorum.GcTimes;
 import io.capstan.server.core.quorum.LastWriteWins;
-import io.capstan.server.core.quorum.PurgeHorizon;
 import io.capstan.server.eventual.crdt.CrdtFolder;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.merkle.MerkleTree;
@@ -27,31 +24,23 @@ import io.capstan.server.eventual.replica.ClosedStamps;
 import io.capstan.server.eventual.replica.LocalReplica;
 import io.capstan.server.eventual.replica.ReplicaWriter;
 import io.capstan.server.storage.ScanOrder;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The local side of tombstone GC (protocols.md Q4). It takes part in the cluster's GC rounds, and
- * removes tombstones and expired rows once a round has established that no replica needs them.
- * Until then, it replaces expired values with {@link ExpiryMark}s, which needs no round. The same
- * pass folds CRDTs. Thread-safe.
+ * The local side of tombstone GC (protocols.md Q4). It removes tombstones and expired rows once a
+ * round has established that no replica needs them. Until then, it replaces expired values with
+ * {@link ExpiryMark}s, which needs no round. The same pass folds CRDTs. Thread-safe.
  */
 public final class Purge {
   private static final Logger LOG = LoggerFactory.getLogger(Purge.class);
@@ -80,16 +69,12 @@ public final class Purge {
   private static final long FOLD_BYTES_MAX = 1 << 20;
 
   private final ClosedStamps closed;
-  private final BooleanSupplier lacksRows;
   private final ReplicaWriter writer;
   private final LocalReplica local;
   private final Replica repairing;
   private final CrdtFolder folder;
-  private final LongSupplier youngestMillis;
   private final LongSupplier expiredMillis;
-  private final Supplier<Optional<CapstanException>> newFeatureRefusal;
   private final PeerTimeout timeout;
-  private final Executor blocking;
   private final AtomicLong removed = new AtomicLong();
   private final Ticker ticker;
   // Confined to the thread that calls run().
@@ -99,112 +84,33 @@ public final class Purge {
   /**
    * Creates an instance.
    *
-   * @param lacksRows tests whether this node has lost rows that are not yet rebuilt
    * @param repairing a view of the local replica that repairs corrupt rows
-   * @param youngestMillis supplies the latest time, by the local clock, before which no write can
-   *     still be in flight; throws if the clock is unreliable
    * @param expiredMillis supplies the time before which expired values may be discarded, or 0 if
    *     none may be
-   * @param newFeatureRefusal supplies the reason why features unknown to release 1 are disallowed,
-   *     or empty if they are allowed
-   * @param blocking a serial executor for blocking work
    */
   public Purge(
       ClosedStamps closed,
-      BooleanSupplier lacksRows,
       ReplicaWriter writer,
       LocalReplica local,
       Replica repairing,
       CrdtFolder folder,
-      LongSupplier youngestMillis,
       LongSupplier expiredMillis,
-      Supplier<Optional<CapstanException>> newFeatureRefusal,
       PeerTimeout timeout,
-      Ticker ticker,
-      Executor blocking) {
+      Ticker ticker) {
     this.closed = closed;
-    this.lacksRows = lacksRows;
     this.writer = writer;
     this.local = local;
     this.repairing = repairing;
     this.folder = folder;
-    this.youngestMillis = youngestMillis;
     this.expiredMillis = expiredMillis;
-    this.newFeatureRefusal = newFeatureRefusal;
     this.timeout = timeout;
     this.ticker = ticker;
-    this.blocking = blocking;
     this.restsUntilNanos = ticker.nanos();
-  }
-
-  /**
-   * Stops accepting rows stamped before the cutoff until the round is decided. When the stage
-   * completes, all rows accepted so far are durable.
-   */
-  public CompletionStage<Void> close(int keyspaceIncarnation, long round, PurgeHorizon through) {
-    return CompletableFuture.supplyAsync(
-            () -> {
-              checkCanClose(through.latestMillis());
-              persist(() -> closed.close(keyspaceIncarnation, round, through));
-              return writer.flush();
-            },
-            blocking)
-        .thenCompose(flushed -> flushed);
-  }
-
-  private void checkCanClose(long throughMillis) {
-    newFeatureRefusal
-        .get()
-        .ifPresent(
-            refusal -> {
-              throw refusal;
-            });
-    if (lacksRows.getAsBoolean()) {
-      throw CapstanException.of(
-          Failure.NOT_CAUGHT_UP, "this node has lost rows and cannot take part in a purge");
-    }
-    long youngest = youngestMillis.getAsLong();
-    if (throughMillis > youngest) {
-      throw CapstanException.of(
-          Failure.CLOCK_SKEW,
-          "by this node's clock, stamps can be closed only up to %d because later writes may be in flight, but %d was requested"
-              .formatted(youngest, throughMillis));
-    }
-  }
-
-  /** Undoes {@link #close} for a failed round. */
-  public CompletionStage<Void> release(int keyspaceIncarnation, long round) {
-    return CompletableFuture.runAsync(
-        () -> persist(() -> closed.release(keyspaceIncarnation, round)), blocking);
-  }
-
-  private interface FileWork {
-    void run() throws IOException;
-  }
-
-  private static void persist(FileWork work) {
-    try {
-      work.run();
-    } catch (IOException e) {
-      throw CapstanException.of(
-          Failure.REPLICA_FAILED, "this node cannot persist its purge state: " + e);
-    }
   }
 
   /** Returns a lower bound on when a row becomes removable, for each scanned slice that has one. */
   public Map<KeyspaceSlice, Long> removableFromMillis() {
-    Map<KeyspaceSlice, Long> slices = new HashMap<>();
-    writer
-        .trees()
-        .present()
-        .forEach(
-            (slice, tree) -> {
-              long from = tree.removableFromMillis();
-              if (from != Long.MAX_VALUE) {
-                slices.put(slice, from);
-              }
-            });
-    return slices;
+    return writer.trees().removableFromMillis();
   }
 
   /** Returns the number of tombstones in the slices scanned so far. */

@@ -22,7 +22,7 @@ import io.capstan.server.eventual.merkle.MerkleRequest;
 import io.capstan.server.eventual.merkle.MerkleResponse;
 import io.capstan.server.eventual.merkle.SliceParts;
 import io.capstan.server.eventual.merkle.SliceSum;
-import io.capstan.server.eventual.purge.Purge;
+import io.capstan.server.eventual.purge.PurgeParticipant;
 import io.capstan.server.eventual.quorum.KnownRows;
 import io.capstan.server.eventual.quorum.PageRequest;
 import io.capstan.server.eventual.quorum.Replica;
@@ -50,7 +50,7 @@ public final class ReplicaRequests {
   private final Replica localReplica;
   private final Fence fence;
   private final Tracing tracing;
-  private final Purge purge;
+  private final PurgeParticipant purge;
 
   /** A check that rejects requests based on outdated metadata. */
   public interface Fence {
@@ -64,7 +64,8 @@ public final class ReplicaRequests {
     void check(int keyspaceIncarnation, int slice, long epoch);
   }
 
-  public ReplicaRequests(Replica localReplica, Fence fence, Tracing tracing, Purge purge) {
+  public ReplicaRequests(
+      Replica localReplica, Fence fence, Tracing tracing, PurgeParticipant purge) {
     this.localReplica = localReplica;
     this.fence = fence;
     this.tracing = tracing;

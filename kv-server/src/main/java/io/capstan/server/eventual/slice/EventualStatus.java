@@ -3,20 +3,15 @@ package io.capstan.server.eventual.slice;
 import io.capstan.server.cluster.clock.PeerClocks;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.eventual.antientropy.Rebuild;
-import io.capstan.server.eventual.feed.MergeFeeds;
 import io.capstan.server.eventual.hints.HintStore;
 import io.capstan.server.eventual.quorum.QuorumOperations;
 import io.capstan.server.eventual.replica.ArrivingRows;
 import io.capstan.server.eventual.replica.Completeness;
-import io.capstan.server.eventual.replica.ConflictPages;
 import io.capstan.server.eventual.replica.ReplicaWriter;
 import io.capstan.server.eventual.replica.SliceRows;
 import io.capstan.server.storage.StoreException;
-import io.capstan.v1.SliceDigest;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletionStage;
 
 /**
  * The state of this node's EVENTUAL replicas, as reported to operators and the readiness check.
@@ -27,8 +22,6 @@ public final class EventualStatus {
   private final MembershipView view;
   private final ReplicaWriter writer;
   private final SliceRows rows;
-  private final ConflictPages conflicts;
-  private final SliceDigests digests;
   private final ArrivingRows arriving;
   private final HintStore hints;
   private final Completeness completeness;
@@ -41,8 +34,6 @@ public final class EventualStatus {
       MembershipView view,
       ReplicaWriter writer,
       SliceRows rows,
-      ConflictPages conflicts,
-      SliceDigests digests,
       ArrivingRows arriving,
       HintStore hints,
       Completeness completeness,
@@ -53,8 +44,6 @@ public final class EventualStatus {
     this.view = view;
     this.writer = writer;
     this.rows = rows;
-    this.conflicts = conflicts;
-    this.digests = digests;
     this.arriving = arriving;
     this.hints = hints;
     this.completeness = completeness;
@@ -75,14 +64,6 @@ public final class EventualStatus {
     } catch (StoreException notOpen) {
       return 0;
     }
-  }
-
-  public MergeFeeds feeds() {
-    return writer.feeds();
-  }
-
-  public ConflictPages conflicts() {
-    return conflicts;
   }
 
   /** Returns the number of pending hints for each target node. */
@@ -121,11 +102,6 @@ public final class EventualStatus {
     return clocks.isSettled()
         ? Optional.empty()
         : Optional.of("the node has not compared its clock with all other nodes yet");
-  }
-
-  /** Computes a digest of each slice that this node holds, over all EVENTUAL keyspaces. */
-  public CompletionStage<List<SliceDigest>> digest() {
-    return digests.take();
   }
 
   /** Returns the number of other members whose replica is reachable. */

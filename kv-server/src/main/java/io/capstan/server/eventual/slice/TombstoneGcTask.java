@@ -144,7 +144,7 @@ public final class TombstoneGcTask implements AutoCloseable {
    * Records the cluster's GC decisions after this node has received slices. Before it counts as
    * their replica, the node must reject rows that the source replicas have already purged.
    */
-  public void bind(ClusterState state) {
+  public void recordBeforeServing(ClusterState state) {
     try {
       recordDecisions(state);
     } catch (IOException e) {

@@ -81,18 +81,26 @@ import org.jspecify.annotations.Nullable;
 
 /** The gRPC service for cluster status and administration. Thread-safe; calls run on workers. */
 public final class AdminService extends AdminGrpc.AdminImplBase {
-  /** The status queries and shard operations that the service delegates to the local node. */
+  /** The status queries that the service delegates to the local node. */
   public interface LocalNode {
     /** Returns the shard's leader, or an empty string if unknown or the shard is not local. */
     String leader(int shard);
 
     GetNodeStatusResponse status(GetNodeStatusRequest request);
 
-    /** Returns the wall-clock time that this node would give a log entry. */
-    long clockMillis();
-
     /** Returns a stage that completes when the node is ready, or after a short timeout. */
     CompletionStage<Void> awaitReady();
+
+    /** Returns the member with the latest addresses known to this node. */
+    default Node located(Node member) {
+      return member;
+    }
+  }
+
+  /** The operations on the local node's replicas. */
+  public interface LocalAdministration {
+    /** Returns the wall-clock time that this node would give a log entry. */
+    long clockMillis();
 
     /**
      * Returns one future per local shard, which yields the shard's digest once the mark with this
@@ -122,11 +130,6 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     /** Enables the formats that earlier releases cannot read. */
     CompletionStage<Void> finishUpgrade(Collection<String> without);
 
-    /** Returns the member with the latest addresses known to this node. */
-    default Node located(Node member) {
-      return member;
-    }
-
     /** Returns the current digests of the slices that this node holds. */
     CompletionStage<List<SliceDigest>> slices();
 
@@ -144,6 +147,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   private final MemberChanges members;
   private final ShardChanges shardChanges;
   private final LocalNode local;
+  private final LocalAdministration admin;
   private final Access access;
   private final UserAccounts users;
   private final Executor workers;
@@ -156,16 +160,18 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
       ShardChanges shardChanges,
       EarlierClientDetector earlierClients,
       LocalNode local,
+      LocalAdministration admin,
       Access access,
       UserAccounts users,
       Executor workers) {
     this.discovery = new ClusterDiscovery(self, cluster, metadata, local, earlierClients);
-    this.digests = new DigestStreams(local, access, workers);
+    this.digests = new DigestStreams(admin, access, workers);
     this.cluster = cluster;
     this.metadata = metadata;
     this.members = members;
     this.shardChanges = shardChanges;
     this.local = local;
+    this.admin = admin;
     this.access = access;
     this.users = users;
     this.workers = workers;
@@ -182,7 +188,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         Need.KNOWN,
         () ->
             CompletableFuture.completedFuture(
-                GetTimeResponse.newBuilder().setMillis(local.clockMillis()).build()),
+                GetTimeResponse.newBuilder().setMillis(admin.clockMillis()).build()),
         answer);
   }
 
@@ -285,7 +291,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     String action = "raise the versions of keyspace " + request.getKeyspace();
     // All keyspaces of a shard share its versions, which can never be lowered again.
     Need need =
-        local.isAheadOfClock(request.getAbove())
+        admin.isAheadOfClock(request.getAbove())
             ? Need.admin(action + " ahead of the clock")
             : new Need(Role.ROLE_ADMIN, request.getKeyspace(), action);
     onWorker(
@@ -295,7 +301,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
                 .thenApply(state -> requireKnownShards(request, state))
                 .thenCompose(
                     state ->
-                        local.raiseVersions(
+                        admin.raiseVersions(
                             request.getShardsList(),
                             state.keyspace(request.getKeyspace(), 0),
                             request.getAbove()))
@@ -319,7 +325,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         Need.admin("reset shard time").withDetails(AuditDetails.fields(request)),
         () ->
             latestWith(Feature.TIME_RESET)
-                .thenCompose(state -> local.resetTime(request.getShardsList()))
+                .thenCompose(state -> admin.resetTime(request.getShardsList()))
                 .thenApply(AdminService::adjusted),
         answer);
   }
@@ -349,7 +355,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     onWorker(
         Need.admin("compare replicas"),
         () ->
-            local
+            admin
                 .mark(request.getNonce())
                 .thenApply(shards -> MarkResponse.newBuilder().addAllShards(shards).build()),
         answer);
@@ -363,7 +369,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         () ->
             CompletableFuture.completedFuture(
                 RebuildShardResponse.newBuilder()
-                    .setFrom(local.rebuild(request.getShard()))
+                    .setFrom(admin.rebuild(request.getShard()))
                     .build()),
         answer);
   }
@@ -375,7 +381,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         Need.admin(name.isEmpty() ? "compact all keyspaces" : "compact keyspace " + name),
         () ->
             CompletableFuture.completedFuture(
-                local.compact(name.isEmpty() ? null : cluster.get().keyspace(name, 0))),
+                admin.compact(name.isEmpty() ? null : cluster.get().keyspace(name, 0))),
         answer);
   }
 
@@ -385,7 +391,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     onWorker(
         Need.admin("finish the upgrade").withDetails(AuditDetails.fields(request)),
         () ->
-            local
+            admin
                 .finishUpgrade(request.getWithoutList())
                 .thenApply(done -> FinishUpgradeResponse.getDefaultInstance()),
         answer);
@@ -477,7 +483,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
           Keyspace keyspace = cluster.get().keyspace(request.getKeyspace(), 0);
           requireJournal(keyspace);
           return CompletableFuture.completedFuture(
-              local.conflicts(keyspace.getIncarnation(), request));
+              admin.conflicts(keyspace.getIncarnation(), request));
         },
         answer);
   }
@@ -492,7 +498,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
           Keyspace keyspace =
               cluster.get().keyspace(request.getKeyspace(), request.getKeyspaceIncarnation());
           HistoryValidation.check(request, keyspace);
-          return local
+          return admin
               .merges(keyspace.getIncarnation(), request)
               .thenApply(page -> page.toBuilder().setEpoch(cluster.get().epoch()).build());
         },

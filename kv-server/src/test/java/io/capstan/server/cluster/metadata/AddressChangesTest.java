@@ -9,6 +9,7 @@ import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import io.capstan.v1.Node;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,7 +36,7 @@ class AddressChangesTest {
         self,
         List.of(configured),
         view,
-        new MetadataGroup(view, peers, Duration.ofSeconds(1)),
+        new MetadataGroup(view, peers, Duration.ofSeconds(1), Timers.system()),
         peers,
         Ticker.system(),
         stopped::add);

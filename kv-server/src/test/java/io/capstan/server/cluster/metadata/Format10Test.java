@@ -8,6 +8,7 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.peer.v1.HelloResponse;
 import io.capstan.protocol.Feature;
+import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.upgrade.Upgrade;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.files.DowngradeGuard;
@@ -62,7 +63,7 @@ class Format10Test {
   void open() throws IOException {
     Identity identity = Identity.create("demo", "n1", new SplittableRandom(1));
     directory = NodeDirectory.open(files, root, "demo", "n1", () -> identity, 1);
-    MetadataGroup group = new MetadataGroup(view, peers, Await.LONGEST);
+    MetadataGroup group = new MetadataGroup(view, peers, Await.LONGEST, Timers.system());
     group.open(log);
     upgrade =
         new Upgrade(DowngradeGuard.of(files, directory), directory, group, view, Runnable::run);

@@ -10,6 +10,7 @@ import io.capstan.log.v1.MetadataResult;
 import io.capstan.peer.v1.ProposeRequest;
 import io.capstan.peer.v1.ProposeResponse;
 import io.capstan.runtime.Randoms;
+import io.capstan.runtime.Timers;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.testing.Await;
@@ -136,6 +137,13 @@ class MetadataFollowerTest {
 
   private MetadataFollower follower() {
     return new MetadataFollower(
-        Clusters.ID, Clusters.node(4), view, peers, () -> store, Randoms.seeded(7), background);
+        Clusters.ID,
+        Clusters.node(4),
+        view,
+        peers,
+        () -> store,
+        Randoms.seeded(7),
+        Timers.system(),
+        background);
   }
 }

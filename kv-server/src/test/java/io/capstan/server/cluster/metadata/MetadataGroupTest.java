@@ -12,6 +12,7 @@ import io.capstan.peer.v1.HelloResponse;
 import io.capstan.peer.v1.ProposeRequest;
 import io.capstan.peer.v1.ProposeResponse;
 import io.capstan.protocol.Feature;
+import io.capstan.runtime.Timers;
 import io.capstan.server.testing.Await;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,7 +28,8 @@ class MetadataGroupTest {
 
   private final MembershipView view = new MembershipView();
   private final FakePeers peers = new FakePeers();
-  private final MetadataGroup group = new MetadataGroup(view, peers, Await.LONGEST);
+  private final MetadataGroup group =
+      new MetadataGroup(view, peers, Await.LONGEST, Timers.system());
 
   @BeforeEach
   void form() {
@@ -129,7 +131,7 @@ class MetadataGroupTest {
 
   @Test
   void aChangeThatThisNodeDoesNotHearOfInTimeIsOfUnknownOutcomeHere() {
-    var impatient = new MetadataGroup(view, peers, Duration.ofMillis(1));
+    var impatient = new MetadataGroup(view, peers, Duration.ofMillis(1), Timers.system());
     impatient.open(new Replica("n1", CompletableFuture.completedFuture(DONE)));
     CapstanException refusal = Await.failure(impatient.propose(COMMAND));
     assertEquals(Failure.OUTCOME_UNKNOWN, refusal.failure());

@@ -7,6 +7,7 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.protocol.Feature;
+import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.resharding.ShardChanges;
 import io.capstan.server.testing.Await;
 import io.capstan.v1.ChangeShardsRequest;
@@ -22,7 +23,8 @@ import org.junit.jupiter.api.Test;
 class OutdatedShardPlanTest {
   private final MembershipView view = new MembershipView();
   private final FakePeers peers = new FakePeers();
-  private final MetadataGroup group = new MetadataGroup(view, peers, Await.LONGEST);
+  private final MetadataGroup group =
+      new MetadataGroup(view, peers, Await.LONGEST, Timers.system());
   private int plansToOutdate;
 
   @BeforeEach

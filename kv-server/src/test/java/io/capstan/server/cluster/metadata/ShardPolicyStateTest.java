@@ -7,6 +7,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
+import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.resharding.EarlierClientDetector;
 import io.capstan.server.cluster.resharding.ShardChanges;
 import io.capstan.server.testing.Await;
@@ -29,7 +30,8 @@ class ShardPolicyStateTest {
 
   private final MembershipView view = new MembershipView();
   private final FakePeers peers = new FakePeers();
-  private final MetadataGroup group = new MetadataGroup(view, peers, Await.LONGEST);
+  private final MetadataGroup group =
+      new MetadataGroup(view, peers, Await.LONGEST, Timers.system());
   private final ShardChanges changes = new ShardChanges(view, group, peers, Runnable::run);
   private final EarlierClientDetector detector =
       new EarlierClientDetector(view, group::propose, InstantSource.fixed(Instant.ofEpochMilli(7)));

@@ -6,6 +6,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataResult;
+import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.FakePeers;
 import io.capstan.server.cluster.metadata.MembershipView;
@@ -53,7 +54,8 @@ class PlacedGroupsTest {
       RaftHost host = cluster.start("n1").host.orElseThrow();
       HeldLog log = new HeldLog(new ArrayList<>(), "n1");
       var metadata =
-          new MetadataGroup(new MembershipView(), new FakePeers(), Duration.ofMinutes(1));
+          new MetadataGroup(
+              new MembershipView(), new FakePeers(), Duration.ofMinutes(1), Timers.system());
       metadata.open(log);
       Queue<Runnable> background = new ConcurrentLinkedQueue<>();
       new PlacedGroups(

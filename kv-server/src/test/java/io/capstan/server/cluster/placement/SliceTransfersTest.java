@@ -36,22 +36,32 @@ class SliceTransfersTest {
   private final MembershipView view = new MembershipView();
   private final FakeReplica n1 = new FakeReplica();
   private final FakeReplica n2 = new FakeReplica();
-  private final SliceTransfers transfers =
-      new SliceTransfers(
+  private final PeerTimeout timeout = PeerTimeout.of(Duration.ofSeconds(10));
+  private final SliceMerger merger =
+      new SliceMerger(
           "n1",
           view,
-          new NeverLeads(),
-          members -> CompletableFuture.completedFuture(Map.of()),
           n1,
           node -> Optional.of(n2),
-          new SliceRows(n1.store),
           n1.writer(),
-          () -> {},
-          PeerTimeout.of(Duration.ofSeconds(10)),
+          timeout,
           new WorkerLagProbe(Runnable::run, now::get),
-          UnaryOperator.identity(),
-          now::get,
-          Runnable::run,
+          now::get);
+  private final SliceTransfers transfers =
+      new SliceTransfers(
+          view,
+          new DepartedSlices(
+              "n1", view, merger, new SliceRows(n1.store), n1.writer(), timeout, now::get),
+          new ArrivingSlices(
+              "n1",
+              new NeverLeads(),
+              members -> CompletableFuture.completedFuture(Map.of()),
+              merger,
+              () -> {},
+              timeout,
+              UnaryOperator.identity(),
+              now::get,
+              Runnable::run),
           Runnable::run);
 
   @AfterEach

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.peer.v1.ShareCheckpointRequest;
+import io.capstan.runtime.Timers;
 import io.capstan.server.testing.Await;
 import io.capstan.v1.BeginCheckpointResponse;
 import io.capstan.v1.PauseTransactionsRequest;
@@ -70,7 +71,8 @@ class CheckpointRoundTest {
   }
 
   private CompletionStage<Map<String, BeginCheckpointResponse>> run(String... nodes) {
-    return new CheckpointRound(Set.of(0, 1), this::send, this::pause, () -> 1).run(List.of(nodes));
+    return new CheckpointRound(Set.of(0, 1), this::send, this::pause, Timers.system(), () -> 1)
+        .run(List.of(nodes));
   }
 
   private CompletionStage<BeginCheckpointResponse> send(

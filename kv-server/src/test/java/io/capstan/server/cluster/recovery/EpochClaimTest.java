@@ -8,6 +8,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.protocol.Feature;
+import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.v1.BeginCheckpointResponse;
 import java.util.List;
@@ -18,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /** Claims in a cluster of three nodes, some of which do not respond. */
 class EpochClaimTest {
   private final MembershipView view = new MembershipView();
-  private final EpochClaim claim = new EpochClaim(view);
+  private final EpochClaim claim = new EpochClaim(view, Timers.system());
 
   @Test
   void aBackupThatStartedBeforeTheUpgradeFinishedNeedsEveryVote() {

@@ -7,6 +7,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.peer.v1.ShareCheckpointRequest;
 import io.capstan.runtime.Randoms;
+import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.FakePeers;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.metadata.MetadataGroup;
@@ -54,7 +55,7 @@ class SharedCheckpointsTest {
             () -> true,
             () -> nanos,
             random);
-    var metadata = new MetadataGroup(view, peers, Await.LONGEST);
+    var metadata = new MetadataGroup(view, peers, Await.LONGEST, Timers.system());
     node =
         new Release2Backups(
             "n1",
@@ -65,6 +66,7 @@ class SharedCheckpointsTest {
             pause -> new CompletableFuture<>(),
             Runnable::run,
             () -> nanos,
+            Timers.system(),
             random);
   }
 

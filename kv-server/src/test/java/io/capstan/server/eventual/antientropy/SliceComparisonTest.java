@@ -49,7 +49,8 @@ class SliceComparisonTest {
   private final AtomicLong bytes = new AtomicLong();
   private final AtomicLong requests = new AtomicLong();
   private final ReplicaRequests answering =
-      new ReplicaRequests(there, (incarnation, slice, epoch) -> {}, Tracing.OFF, there.purge());
+      new ReplicaRequests(
+          there, (incarnation, slice, epoch) -> {}, Tracing.OFF, there.purgeParticipant());
   private final RemoteReplica remote =
       new RemoteReplica(
           () -> true,

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.ring.KeyRanges;
+import io.capstan.runtime.Timers;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.ExpiryMark;
 import io.capstan.server.eventual.merkle.MerkleTrees;
@@ -84,7 +85,7 @@ class MergeFeedsTest {
   }
 
   private CompletableFuture<ReadMergesResponse> read(ReadMergesRequest.Builder request) {
-    return feeds.read(KEYSPACE, request.build()).toCompletableFuture();
+    return feeds.read(KEYSPACE, request.build(), Timers.system()).toCompletableFuture();
   }
 
   @Test

@@ -59,6 +59,7 @@ class PurgeTest {
   private ReplicaWriter writer;
   private LocalReplica replica;
   private Purge purge;
+  private PurgeParticipant participant;
   private long youngestMillis = 1000;
   private long expiredMillis;
   private long nanos;
@@ -92,23 +93,27 @@ class PurgeTest {
             Runnable::run,
             () -> full ? Optional.of("the disk is full") : Optional.empty(),
             Ticker.system());
-    purge =
-        new Purge(
+    participant =
+        new PurgeParticipant(
             closed,
             () -> lacksRows,
             writer,
-            replica,
-            replica,
-            FakeReplica.NO_FOLDER,
             () -> youngestMillis,
-            () -> expiredMillis,
             () ->
                 mayGoBack
                     ? Optional.of(CapstanException.of(Failure.VERSION_UNSUPPORTED, "new"))
                     : Optional.empty(),
-            new PeerTimeout(Duration.ofSeconds(10), this::await),
-            () -> nanos,
             Runnable::run);
+    purge =
+        new Purge(
+            closed,
+            writer,
+            replica,
+            replica,
+            FakeReplica.NO_FOLDER,
+            () -> expiredMillis,
+            new PeerTimeout(Duration.ofSeconds(10), this::await),
+            () -> nanos);
   }
 
   private <T> T await(CompletableFuture<T> future, Duration limit)
@@ -167,13 +172,13 @@ class PurgeTest {
   @Test
   void whileARoundIsOpenNoEarlierRowIsTakenAndLaterOnesAre() {
     store("old", value(10));
-    Await.result(purge.close(KEYSPACE, 1, PurgeHorizon.ofAll(100)));
+    Await.result(participant.close(KEYSPACE, 1, PurgeHorizon.ofAll(100)));
     assertEquals(Failure.UNAVAILABLE, refusal("new", value(50)));
     assertEquals(Failure.UNAVAILABLE, refusal("old", deleted(50)));
     store("old", value(5)); // nothing new
     store("new", value(100));
     store("old", deleted(101));
-    Await.result(purge.release(KEYSPACE, 1));
+    Await.result(participant.release(KEYSPACE, 1));
     store("other", value(50));
   }
 
@@ -185,7 +190,7 @@ class PurgeTest {
     store("kept", value(12));
     store("deleted later", deleted(120));
     assertEquals(5, Await.result(replica.sum(KEYSPACE, 3)).rows());
-    Await.result(purge.close(KEYSPACE, 1, PurgeHorizon.ofAll(100)));
+    Await.result(participant.close(KEYSPACE, 1, PurgeHorizon.ofAll(100)));
     purge.run(List.of(SLICE));
     assertTrue(held("gone").isPresent(), "nothing is decided yet");
     closed.decided(KEYSPACE, PurgeHorizon.ofAll(100), 0);
@@ -241,10 +246,10 @@ class PurgeTest {
   @Test
   void aNodeDoesNotCloseWhatMayBeWrittenStillNorWhenItHasLostRows() {
     assertEquals(
-        Failure.CLOCK_SKEW, Await.code(purge.close(KEYSPACE, 1, PurgeHorizon.ofAll(1001))));
+        Failure.CLOCK_SKEW, Await.code(participant.close(KEYSPACE, 1, PurgeHorizon.ofAll(1001))));
     lacksRows = true;
     assertEquals(
-        Failure.NOT_CAUGHT_UP, Await.code(purge.close(KEYSPACE, 1, PurgeHorizon.ofAll(100))));
+        Failure.NOT_CAUGHT_UP, Await.code(participant.close(KEYSPACE, 1, PurgeHorizon.ofAll(100))));
     assertEquals(0, closed.closedMillis(KEYSPACE, 3));
   }
 
@@ -252,7 +257,8 @@ class PurgeTest {
   void aNodeThatMayGoBackToAReleaseWithoutPurgesClosesNothing() {
     mayGoBack = true;
     assertEquals(
-        Failure.VERSION_UNSUPPORTED, Await.code(purge.close(KEYSPACE, 1, PurgeHorizon.ofAll(100))));
+        Failure.VERSION_UNSUPPORTED,
+        Await.code(participant.close(KEYSPACE, 1, PurgeHorizon.ofAll(100))));
     assertEquals(0, closed.closedMillis(KEYSPACE, 3));
   }
 
@@ -369,7 +375,7 @@ class PurgeTest {
   void aRoundForOtherSlicesNeitherClosesNorPurgesThisOne() throws Exception {
     store("k", deleted(10));
     var unused = Await.result(replica.sum(KEYSPACE, 3));
-    Await.result(purge.close(KEYSPACE, 1, PurgeHorizon.of(100, List.of(2, 4))));
+    Await.result(participant.close(KEYSPACE, 1, PurgeHorizon.of(100, List.of(2, 4))));
     store("while closed", value(50));
     closed.decided(KEYSPACE, PurgeHorizon.of(100, List.of(2, 4)), 100);
     store("after the decision", value(50));

@@ -11,6 +11,7 @@ import io.capstan.server.eventual.merkle.MerkleRequest;
 import io.capstan.server.eventual.merkle.MerkleResponse;
 import io.capstan.server.eventual.merkle.SliceSum;
 import io.capstan.server.eventual.purge.Purge;
+import io.capstan.server.eventual.purge.PurgeParticipant;
 import io.capstan.server.eventual.replica.ClosedStamps;
 import io.capstan.server.eventual.replica.LocalReplica;
 import io.capstan.server.eventual.replica.RepairingReplica;
@@ -208,19 +209,21 @@ public final class FakeReplica implements Replica, AutoCloseable {
 
   /** What removes its rows. */
   public Purge purge() {
+    // The ticker is stopped, so that the purge never rests.
     return new Purge(
         closed,
-        () -> false,
         writer,
         real,
         real,
         NO_FOLDER,
-        () -> Long.MAX_VALUE,
         () -> 0,
-        Optional::empty,
         PeerTimeout.of(Duration.ofSeconds(10)),
-        () -> 0, // so that it need not rest
-        Runnable::run);
+        () -> 0);
+  }
+
+  public PurgeParticipant purgeParticipant() {
+    return new PurgeParticipant(
+        closed, () -> false, writer, () -> Long.MAX_VALUE, Optional::empty, Runnable::run);
   }
 
   /** The row it holds, whatever it says to others. */

@@ -21,7 +21,10 @@ class PageOfSlicesTest {
   private final Set<Integer> given = new HashSet<>();
   private final ReplicaRequests requests =
       new ReplicaRequests(
-          replica, (keyspace, slice, epoch) -> check(slice), Tracing.OFF, replica.purge());
+          replica,
+          (keyspace, slice, epoch) -> check(slice),
+          Tracing.OFF,
+          replica.purgeParticipant());
 
   @AfterEach
   void close() {

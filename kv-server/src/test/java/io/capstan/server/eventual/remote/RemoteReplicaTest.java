@@ -42,7 +42,8 @@ class RemoteReplicaTest {
 
   private final FakeReplica there = new FakeReplica();
   private final ReplicaRequests answering =
-      new ReplicaRequests(there, (incarnation, slice, epoch) -> {}, Tracing.OFF, there.purge());
+      new ReplicaRequests(
+          there, (incarnation, slice, epoch) -> {}, Tracing.OFF, there.purgeParticipant());
   private final RemoteReplica remote =
       new RemoteReplica(() -> true, request -> answering.answer(request.build()), Ticker.system());
 
@@ -165,7 +166,8 @@ class RemoteReplicaTest {
 
     ReplicaAnswer answer =
         Await.result(
-            new ReplicaRequests(there, fence, Tracing.OFF, there.purge()).answer(request.build()));
+            new ReplicaRequests(there, fence, Tracing.OFF, there.purgeParticipant())
+                .answer(request.build()));
 
     assertEquals(Failure.EPOCH_STALE, Failure.of(answer.getError().getCode()));
   }

@@ -79,7 +79,7 @@ class DroppedKeyspacesTest {
             replica,
             (incarnation, slice, epoch) -> new ClusterState(metadata).eventual(incarnation),
             Tracing.OFF,
-            replica.purge());
+            replica.purgeParticipant());
     var mutation =
         Mutation.newBuilder()
             .setKey(ByteString.copyFromUtf8(key))

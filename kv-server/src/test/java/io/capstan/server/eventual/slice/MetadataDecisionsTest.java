@@ -7,6 +7,7 @@ import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.log.v1.PurgeDeleted;
+import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.FakePeers;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.metadata.MetadataGroup;
@@ -21,7 +22,8 @@ import org.junit.jupiter.api.Test;
 /** Whom a decision about deleted rows needs, when no other node answers. */
 class MetadataDecisionsTest {
   private final MembershipView view = new MembershipView();
-  private final MetadataGroup group = new MetadataGroup(view, new FakePeers(), Await.LONGEST);
+  private final MetadataGroup group =
+      new MetadataGroup(view, new FakePeers(), Await.LONGEST, Timers.system());
   private final List<byte[]> entries = new ArrayList<>();
   private final MetadataDecisions decisions = new MetadataDecisions(lineage -> true, view, group);
 

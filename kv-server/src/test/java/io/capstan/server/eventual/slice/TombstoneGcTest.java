@@ -134,7 +134,7 @@ class TombstoneGcTest {
     }
     FakeReplica replica = replica(node);
     return new ReplicaRequests(
-            replica, (keyspace, slice, epoch) -> {}, Tracing.OFF, replica.purge())
+            replica, (keyspace, slice, epoch) -> {}, Tracing.OFF, replica.purgeParticipant())
         .answer(request.build())
         .thenApply(
             answer -> {
@@ -261,7 +261,7 @@ class TombstoneGcTest {
     ManualScheduler timers = new ManualScheduler();
     TombstoneGcTask purges = purges(node, timers, KEPT);
     rounds.run();
-    purges.bind(new ClusterState(view.get().metadata()));
+    purges.recordBeforeServing(new ClusterState(view.get().metadata()));
     assertEquals(youngestMillis, node.closed().purgedMillis(KEYSPACE, 0));
     purges.close();
     timers.shutdownNow();

@@ -9,6 +9,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
 import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.FakePeers;
 import io.capstan.server.cluster.metadata.MemberChanges;
 import io.capstan.server.cluster.metadata.MembershipView;
@@ -78,8 +79,9 @@ class AdminServiceTest {
 
   private AdminService service() {
     FakePeers peers = new FakePeers();
-    MetadataGroup metadata = new MetadataGroup(view, peers, Await.LONGEST);
+    MetadataGroup metadata = new MetadataGroup(view, peers, Await.LONGEST, Timers.system());
     MemberChanges members = new MemberChanges(view, metadata, peers);
+    TwoShards local = new TwoShards();
     return new AdminService(
         "n1",
         view,
@@ -87,13 +89,15 @@ class AdminServiceTest {
         members,
         new ShardChanges(view, metadata, peers, Runnable::run),
         new EarlierClientDetector(view, metadata::propose, InstantSource.system()),
-        new TwoShards(),
+        local,
+        local,
         new Access(view, InstantSource.system()),
         new UserAccounts(view, metadata, peers, InstantSource.system()),
         work::add);
   }
 
-  private final class TwoShards implements AdminService.LocalNode {
+  private final class TwoShards
+      implements AdminService.LocalNode, AdminService.LocalAdministration {
     @Override
     public long clockMillis() {
       return 0;

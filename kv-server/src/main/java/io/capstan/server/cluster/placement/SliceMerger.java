@@ -1,0 +1,142 @@
+package io.capstan.server.cluster.placement;
+
+import static io.capstan.server.cluster.placement.MoveQuorums.eventual;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.eventual.antientropy.SliceComparison;
+import io.capstan.server.eventual.crdt.StaleStates;
+import io.capstan.server.eventual.quorum.PeerTimeout;
+import io.capstan.server.eventual.quorum.Replica;
+import io.capstan.server.eventual.quorum.ReplicaLostException;
+import io.capstan.server.eventual.replica.ReplicaWriter;
+import io.capstan.server.observability.metrics.WorkerLagProbe;
+import io.capstan.v1.Keyspace;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The exchange of a moving slice's rows between this node and other replicas. Thread-safe; blocks.
+ */
+public final class SliceMerger {
+  private static final Logger LOG = LoggerFactory.getLogger(SliceMerger.class);
+
+  private final String self;
+  private final MembershipView view;
+  private final Replica local;
+  private final Function<String, Optional<Replica>> replicas;
+  private final ReplicaWriter writer;
+  private final PeerTimeout timeout;
+  private final WorkerLagProbe lagProbe;
+  private final Ticker ticker;
+  private final Set<String> corruptNodes = ConcurrentHashMap.newKeySet();
+
+  public SliceMerger(
+      String self,
+      MembershipView view,
+      Replica local,
+      Function<String, Optional<Replica>> replicas,
+      ReplicaWriter writer,
+      PeerTimeout timeout,
+      WorkerLagProbe lagProbe,
+      Ticker ticker) {
+    this.self = self;
+    this.view = view;
+    this.local = local;
+    this.replicas = replicas;
+    this.writer = writer;
+    this.timeout = timeout;
+    this.lagProbe = lagProbe;
+    this.ticker = ticker;
+  }
+
+  /** Returns true if the node has reported a corrupt row since {@link #forgetCorruption}. */
+  boolean isCorrupt(String node) {
+    return corruptNodes.contains(node);
+  }
+
+  void forgetCorruption() {
+    corruptNodes.clear();
+  }
+
+  /**
+   * Returns true if this node took part in every tombstone GC round of the slice. Such a replica
+   * keeps its CRDT states whole, and rejects rows that have been garbage-collected.
+   */
+  private boolean isEstablished(ClusterState state, int slice) {
+    return state.replicasOfSlice(slice).contains(self);
+  }
+
+  /** Merges a slice with the given nodes, and returns those with which the merge succeeded. */
+  List<String> merge(ClusterState state, int slice, List<String> nodes) {
+    List<String> merged = new ArrayList<>();
+    boolean trimmed = isEstablished(state, slice);
+    for (String node : nodes) {
+      Optional<Replica> remote = replicas.apply(node).filter(Replica::isReachable);
+      trimmed = trimmed || (remote.isPresent() && trimCrdts(state, slice, remote.get()));
+      if (trimmed && remote.isPresent() && merge(state, slice, node, remote.get())) {
+        merged.add(node);
+      }
+    }
+    return merged;
+  }
+
+  private boolean trimCrdts(ClusterState state, int slice, Replica remote) {
+    StaleStates states =
+        new StaleStates(
+            local, state.holdersOfSlice(slice).include(self) ? remote : null, writer, timeout);
+    try {
+      for (Keyspace keyspace : eventual(state)) {
+        if (keyspace.getSiblings()) {
+          int incarnation = keyspace.getIncarnation();
+          states.trim(incarnation, slice, view.get().purgedMillis(incarnation, slice));
+        }
+      }
+      return true;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // The node is shutting down.
+    } catch (ReplicaLostException e) {
+      LOG.debug("Cannot prepare the CRDTs of slice {} for a move; will retry", slice, e);
+    }
+    return false;
+  }
+
+  private boolean merge(ClusterState state, int slice, String node, Replica remote) {
+    Replica own = isEstablished(state, slice) ? replicas.apply(self).orElseThrow() : local;
+    for (Keyspace keyspace : eventual(state)) {
+      SliceThrottle pace = new SliceThrottle(lagProbe, ticker);
+      SliceComparison comparison =
+          state.holdersOfSlice(slice).include(self)
+              ? SliceComparison.forMove(own, remote, timeout, pace)
+              : SliceComparison.forLeaving(local, remote, timeout, pace);
+      try {
+        var unused = comparison.compare(keyspace.getIncarnation(), slice);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt(); // The node is shutting down.
+        return false;
+      } catch (ReplicaLostException e) {
+        Optional<Failure> refusal = e.refusal().map(CapstanException::failure);
+        if (refusal.filter(Failure.CORRUPT_ROW::equals).isPresent()) {
+          corruptNodes.add(node);
+        }
+        if (refusal.filter(Failure.KEYSPACE_GONE::equals).isEmpty()) {
+          LOG.debug("slice {} cannot be merged with {} now", slice, node, e);
+          return false;
+        }
+      }
+      if (!pace.afterSlice()) {
+        return false;
+      }
+    }
+    return true;
+  }
+}

@@ -1,0 +1,96 @@
+package io.capstan.server.cluster.status;
+
+import io.capstan.server.eventual.slice.EventualStatus;
+import io.capstan.server.strong.migration.Migrations;
+import io.capstan.server.strong.raft.GroupStatus;
+import io.capstan.server.strong.raft.host.RaftHost;
+import io.capstan.server.strong.shard.LocalShards;
+import io.capstan.server.strong.shard.ShardRestore;
+import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.ShardStatus;
+import java.util.Map;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** The part of a node's status that describes its replicas. Thread-safe. */
+public final class ReplicaReport {
+  private final LocalShards shards;
+  private final ShardRestore restore;
+  private final EventualStatus eventual;
+  private final RaftHost host;
+  private final long metadataLineage;
+  private final ReplicaUsage usage;
+  private final Migrations migrations;
+  private final LongSupplier differences;
+
+  public ReplicaReport(
+      LocalShards shards,
+      ShardRestore restore,
+      EventualStatus eventual,
+      RaftHost host,
+      long metadataLineage,
+      ReplicaUsage usage,
+      Migrations migrations,
+      LongSupplier differences) {
+    this.shards = shards;
+    this.restore = restore;
+    this.eventual = eventual;
+    this.host = host;
+    this.metadataLineage = metadataLineage;
+    this.usage = usage;
+    this.migrations = migrations;
+    this.differences = differences;
+  }
+
+  /** Returns the bytes received from other nodes in snapshot and slice transfers. */
+  public long copiedBytes() {
+    return restore.copiedBytes() + eventual.copiedBytes();
+  }
+
+  String leader(int shard) {
+    return shards.leader(shard);
+  }
+
+  void addTo(GetNodeStatusResponse.Builder status) {
+    status.setCopiedBytes(copiedBytes()).setDifferingReplicas(differences.getAsLong());
+    addShards(status);
+    status.setEventualBytes(eventual.diskBytes());
+    eventual.hints().forEach((node, rows) -> status.addHintsBuilder().setNode(node).setRows(rows));
+    host.group(metadataLineage)
+        .ifPresent(group -> status.setMetadata(toShardStatus(0, group.status(), null, "")));
+  }
+
+  private void addShards(GetNodeStatusResponse.Builder status) {
+    Map<Integer, Long> copied = restore.progress();
+    shards
+        .statuses()
+        .forEach(
+            (shard, group) ->
+                status.addShards(
+                    toShardStatus(shard, group, copied.get(shard), restore.failure(shard))
+                        .toBuilder()
+                        .setRowBytes(usage.diskBytes(shard))
+                        .setUsage(usage.of(shard))
+                        .setTimeAheadMillis(shards.timeAheadMillis(shard))));
+    status
+        .getShardsBuilderList()
+        .forEach(shard -> migrations.progress(shard.getShard()).ifPresent(shard::setMigration));
+  }
+
+  private static ShardStatus toShardStatus(
+      int shard, GroupStatus group, @Nullable Long copiedBytes, String copyFailure) {
+    var status =
+        ShardStatus.newBuilder()
+            .setShard(shard)
+            .setLeader(group.leaderNodeId())
+            .setTerm(group.term())
+            .setCommittedIndex(group.committed())
+            .setAppliedIndex(group.applied().index())
+            .setLogBytes(group.logBytes());
+    status.setCopyFailure(copyFailure);
+    if (copiedBytes != null) {
+      status.setCopiedBytes(copiedBytes);
+    }
+    return group.failure() == null ? status.build() : status.setFailure(group.failure()).build();
+  }
+}

@@ -1,0 +1,123 @@
+package io.capstan.server.node;
+
+import io.capstan.error.CapstanException;
+import io.capstan.peer.v1.ReplicaAnswer;
+import io.capstan.protocol.Feature;
+import io.capstan.runtime.Stamper;
+import io.capstan.server.cluster.clock.ExpiryClock;
+import io.capstan.server.cluster.clock.PeerClocks;
+import io.capstan.server.cluster.clock.SteadyClock;
+import io.capstan.server.coordinator.eventual.ClockSkew;
+import io.capstan.server.eventual.crdt.CrdtFolder;
+import io.capstan.server.eventual.purge.Purge;
+import io.capstan.server.eventual.purge.PurgeParticipant;
+import io.capstan.server.eventual.remote.ReplicaRequests;
+import io.capstan.server.eventual.slice.Decisions;
+import io.capstan.server.eventual.slice.TombstoneGc;
+import io.capstan.server.eventual.slice.TombstoneGcTask;
+import io.capstan.server.node.config.EventualConfig;
+import io.capstan.server.node.config.ServerConfig;
+import io.capstan.server.strong.log.ReplicaRuntime;
+import java.time.Duration;
+import java.util.function.LongSupplier;
+
+/** The wiring of tombstone GC and expiry in EVENTUAL keyspaces. */
+final class EventualGc {
+  private final EventualReplicas replicas;
+  private final ReplicaRuntime runtime;
+  private final Duration purgeAfter;
+  private final LongSupplier clock;
+  private final PurgeParticipant participant;
+  private final Purge purge;
+
+  EventualGc(
+      ServerConfig config,
+      EventualReplicas replicas,
+      ClockSkew skew,
+      PeerClocks clocks,
+      ReplicaRuntime runtime) {
+    this.replicas = replicas;
+    this.runtime = runtime;
+    EventualConfig eventual = config.eventual();
+    purgeAfter = Tuning.purgeAfter(config);
+    Duration inFlight = Tuning.maxInFlightStampLag(config);
+    clock =
+        new SteadyClock(
+            skew::nowMillis,
+            purgeAfter.isZero() ? inFlight : purgeAfter,
+            eventual.purgeStartDelay(),
+            runtime.ticker());
+    participant =
+        new PurgeParticipant(
+            replicas.storage.closed(),
+            replicas.storage::hasLostRows,
+            replicas.writer,
+            () -> clock.getAsLong() - inFlight.minus(eventual.clockSkewMax()).toMillis(),
+            replicas.storage.gcRefusal(),
+            replicas.threads.summing());
+    ExpiryClock expiry =
+        new ExpiryClock(
+            skew::nowMillis,
+            clocks,
+            eventual.clockSkewMax(),
+            eventual.purgeStartDelay(),
+            runtime.ticker());
+    purge =
+        new Purge(
+            replicas.storage.closed(),
+            replicas.writer,
+            replicas.own,
+            replicas.byNode.local(),
+            new CrdtFolder(
+                replicas.byNode::folding,
+                skew::nowMillis,
+                eventual.clockSkewMax().multipliedBy(2),
+                new Stamper(runtime.random()),
+                runtime.replies()),
+            // Release 2 shows expiry marks as deletes in watches, and they fail its GC rounds.
+            () -> replicas.view.get().supports(Feature.EXPIRY_MARKS) ? expiry.expiredMillis() : 0,
+            replicas.timeout,
+            runtime.ticker());
+  }
+
+  PurgeParticipant participant() {
+    return participant;
+  }
+
+  /**
+   * Starts the periodic task, whose rounds reach this node's own replica through {@code requests}.
+   */
+  TombstoneGcTask start(Decisions decisions, ReplicaRequests requests) {
+    LongSupplier youngestMillis = () -> clock.getAsLong() - purgeAfter.toMillis();
+    return new TombstoneGcTask(
+        replicas.storage.closed(),
+        purge,
+        new TombstoneGc(
+            replicas.view,
+            decisions,
+            replicas.storage.closed(),
+            youngestMillis,
+            purgeAfter,
+            (node, request) ->
+                node.equals(replicas.self)
+                    ? requests.answer(request.build()).thenApply(EventualGc::accepted)
+                    : replicas.links.replicate(node, request.setEpoch(replicas.view.get().epoch())),
+            node -> replicas.byNode.of(node).orElseThrow(),
+            replicas.timeout,
+            runtime.ticker(),
+            runtime.random()),
+        youngestMillis,
+        purgeAfter,
+        replicas.slices::held,
+        replicas.threads.purging(),
+        runtime.timers());
+  }
+
+  /** Returns the response or throws its error, so that a local call behaves like a remote one. */
+  private static ReplicaAnswer accepted(ReplicaAnswer answer) {
+    if (answer.hasError()) {
+      throw CapstanException.from(answer.getError());
+    }
+    return answer;
+  }
+}

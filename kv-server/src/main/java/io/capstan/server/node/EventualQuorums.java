@@ -1,0 +1,56 @@
+package io.capstan.server.node;
+
+import io.capstan.server.eventual.crdt.CrdtHints;
+import io.capstan.server.eventual.hints.HintDelivery;
+import io.capstan.server.eventual.hints.HintStore;
+import io.capstan.server.eventual.quorum.QuorumOperations;
+import io.capstan.server.node.config.EventualConfig;
+import io.capstan.server.observability.metrics.Metric;
+import io.capstan.server.observability.metrics.Metrics;
+import io.capstan.server.strong.log.ReplicaRuntime;
+
+/**
+ * The wiring of quorum reads and writes, with hinted handoff for the replicas that miss a write.
+ */
+record EventualQuorums(QuorumOperations operations, HintStore hints, HintDelivery delivery) {
+  static EventualQuorums start(
+      EventualConfig eventual,
+      EventualReplicas replicas,
+      ReplicaRuntime runtime,
+      Substitutes substitutes) {
+    HintStore hints =
+        new HintStore(
+            replicas.storage.rows(),
+            replicas.writer,
+            eventual.hintRowsMax(),
+            eventual.hintBytesMax(),
+            () -> replicas.storage.full().get().isEmpty());
+    QuorumOperations quorum =
+        new QuorumOperations(
+            replicas.byNode::of,
+            CrdtHints.keeper(substitutes.hintKeeper(hints)),
+            runtime.ticker(),
+            runtime.timers(),
+            eventual.hedgeAfter(),
+            incarnation -> replicas.view.get().eventual(incarnation).getLinearizableRegister());
+    CrdtHints crdtHints =
+        new CrdtHints(
+            replicas.own,
+            key -> replicas.view.get().purgedMillis(key.keyspaceIncarnation(), key.slice()),
+            runtime.replies());
+    HintDelivery delivery =
+        new HintDelivery(
+            hints,
+            node -> replicas.byNode.of(node).map(crdtHints::target),
+            runtime.clock()::millis,
+            runtime.replies(),
+            runtime.timers());
+    return new EventualQuorums(quorum, hints, delivery);
+  }
+
+  void watch(Metrics metrics) {
+    metrics.watch(Metric.EVENTUAL_HINTS, hints::total);
+    metrics.watch(Metric.EVENTUAL_HINTS_BYTES, hints::totalBytes);
+    metrics.count(Metric.EVENTUAL_HINTS_DROPPED, hints::dropped);
+  }
+}

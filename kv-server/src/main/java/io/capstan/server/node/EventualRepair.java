@@ -1,0 +1,77 @@
+package io.capstan.server.node;
+
+import io.capstan.server.eventual.antientropy.AntiEntropy;
+import io.capstan.server.eventual.antientropy.Rebuild;
+import io.capstan.server.eventual.antientropy.RepairBudget;
+import io.capstan.server.eventual.replica.HeldReplica;
+import io.capstan.server.node.config.EventualConfig;
+import io.capstan.server.observability.metrics.Metric;
+import io.capstan.server.observability.metrics.Metrics;
+import io.capstan.server.strong.log.ReplicaRuntime;
+import java.util.List;
+
+/** The wiring of anti-entropy and of the rebuild of lost rows, which share one bandwidth limit. */
+record EventualRepair(AntiEntropy antiEntropy, Rebuild rebuild) implements AutoCloseable {
+  static EventualRepair start(
+      EventualConfig eventual,
+      EventualReplicas replicas,
+      ReplicaRuntime runtime,
+      Substitutes substitutes) {
+    RepairBudget budget =
+        new RepairBudget(
+            eventual.repairBytesPerSecond(),
+            replicas.remotes::comparedBytes,
+            runtime.ticker(),
+            replicas.timeout);
+    AntiEntropy antiEntropy =
+        new AntiEntropy(
+            new HeldReplica(replicas.byNode.local(), replicas::holds),
+            replicas.remotes::forComparison,
+            node -> substitutes.comparedSlices(replicas.slices.compared(node)),
+            () -> comparedMembers(replicas),
+            eventual.compareInterval(),
+            replicas.timeout,
+            budget,
+            runtime.ticker(),
+            replicas.threads.comparing(),
+            runtime.timers());
+    Rebuild rebuild =
+        new Rebuild(
+            replicas.storage.completeness(),
+            new HeldReplica(replicas.byNode.copying(), replicas::holds),
+            replicas.remotes::forComparison,
+            () -> replicas.slices.held().map(substitutes::rebuiltSlices),
+            replicas.timeout,
+            budget,
+            runtime.ticker(),
+            replicas.threads.rebuilding(),
+            runtime.timers());
+    return new EventualRepair(antiEntropy, rebuild);
+  }
+
+  /**
+   * Returns the peers with which this node initiates anti-entropy. The list is empty while the node
+   * has lost rows, because the missing rows would appear deleted.
+   */
+  static List<String> comparedMembers(EventualReplicas replicas) {
+    if (replicas.storage.hasLostRows()) {
+      return List.of();
+    }
+    return replicas.view.others(replicas.self).stream()
+        .filter(node -> node.compareTo(replicas.self) > 0)
+        .toList();
+  }
+
+  void watch(Metrics metrics) {
+    metrics.count(Metric.EVENTUAL_COMPARED_ROWS, antiEntropy::repaired);
+    metrics.count(Metric.EVENTUAL_COMPARISONS_FAILED, antiEntropy::failed);
+    metrics.watchByPeer(Metric.EVENTUAL_UNCOMPARED_SLICES, antiEntropy::slicesLeft);
+    metrics.watchByPeer(Metric.EVENTUAL_AGREEMENT_AGE, antiEntropy::agreementAgeSeconds);
+  }
+
+  @Override
+  public void close() {
+    antiEntropy.close();
+    rebuild.close();
+  }
+}

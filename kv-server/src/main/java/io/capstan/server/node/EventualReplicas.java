@@ -1,0 +1,121 @@
+package io.capstan.server.node;
+
+import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.coordinator.request.Placements;
+import io.capstan.server.eventual.antientropy.FileRepair;
+import io.capstan.server.eventual.quorum.PeerTimeout;
+import io.capstan.server.eventual.replica.ArrivingRows;
+import io.capstan.server.eventual.replica.LocalReplica;
+import io.capstan.server.eventual.replica.ReplicaWriter;
+import io.capstan.server.eventual.replica.SliceRows;
+import io.capstan.server.eventual.slice.EventualSlices;
+import io.capstan.server.eventual.slice.RemoteReplicas;
+import io.capstan.server.eventual.slice.SliceReplicas;
+import io.capstan.server.node.config.ServerConfig;
+import io.capstan.server.observability.metrics.Metric;
+import io.capstan.server.observability.metrics.Metrics;
+import io.capstan.server.strong.log.ReplicaRuntime;
+import io.capstan.server.transport.ReplicaPeers;
+import java.time.Duration;
+
+/**
+ * The wiring of this node's EVENTUAL replica and the proxies of the other nodes' replicas. Quorums,
+ * repair, tombstone GC and slice transfers build on them. {@link EventualShards} closes the
+ * components.
+ */
+final class EventualReplicas {
+  /** The heap for the writer's queue, and as much again for the rows that reads hold. */
+  static final long BUDGET_BYTES =
+      Math.max(32L << 20, Math.min(256L << 20, Runtime.getRuntime().maxMemory() / 8));
+
+  final String self;
+  final MembershipView view;
+  final EventualStorage storage;
+  final ReplicaPeers links;
+  final EventualThreads threads;
+  final PeerTimeout timeout;
+  final Placements placements;
+  final RemoteReplicas remotes;
+  final ReplicaWriter writer;
+  final SliceRows rows;
+  final EventualSlices slices;
+  final LocalReplica own;
+  final FileRepair fileRepair;
+  final SliceReplicas byNode;
+  final ArrivingRows arriving;
+
+  EventualReplicas(
+      ServerConfig config,
+      EventualStorage storage,
+      MembershipView view,
+      ReplicaPeers links,
+      ReplicaRuntime runtime,
+      EventualThreads threads) {
+    this.self = config.node().id();
+    this.view = view;
+    this.storage = storage;
+    this.links = links;
+    this.threads = threads;
+    timeout = new PeerTimeout(config.timeouts().requestDeadlineMax(), threads.waiting());
+    placements = new Placements(view, runtime.replies(), runtime.diskStalls(), runtime.timers());
+    remotes = new RemoteReplicas(links, view, placements, runtime.ticker(), runtime.replies());
+    writer =
+        new ReplicaWriter(
+            threads.writing(),
+            storage.rows(),
+            runtime.ticker(),
+            incarnation -> view.get().isDropped(incarnation),
+            storage.closed(),
+            incarnation -> view.get().conflictJournal(incarnation),
+            runtime.replies(),
+            threads.fetching(),
+            runtime.diskStalls(),
+            BUDGET_BYTES);
+    rows = new SliceRows(storage.rows());
+    slices = new EventualSlices(self, view);
+    own =
+        new LocalReplica(
+            writer,
+            rows,
+            this::syncWithin,
+            threads.reading(),
+            threads.summing(),
+            storage.full(),
+            runtime.ticker());
+    fileRepair =
+        new FileRepair(
+            storage.rows(),
+            writer,
+            storage.completeness(),
+            remotes::forComparison,
+            slices::held,
+            storage.spareBytes(),
+            timeout,
+            runtime.ticker(),
+            runtime.random(),
+            threads.rebuilding(),
+            runtime.timers());
+    byNode =
+        new SliceReplicas(
+            self, view, slices, own, storage.closed(), storage.completeness(), fileRepair, remotes);
+    arriving = new ArrivingRows(byNode.copying());
+  }
+
+  boolean holds(int slice) {
+    return view.get().holdersOfSlice(slice).include(self);
+  }
+
+  private Duration syncWithin(int incarnation) {
+    return Duration.ofMillis(view.get().eventual(incarnation).getOptions().getSyncIntervalMillis());
+  }
+
+  void watch(Metrics metrics) {
+    metrics.count(Metric.EVENTUAL_CONFLICTS, writer.conflicts()::journalled);
+    metrics.count(Metric.EVENTUAL_CONFLICTS_EVICTED, writer.conflicts()::evicted);
+    metrics.count(Metric.EVENTUAL_STAMP_CONFLICTS, writer::stampConflicts);
+    metrics.count(Metric.EVENTUAL_COMPARED_BYTES, remotes::comparedBytes);
+    metrics.watch(Metric.EVENTUAL_INCOMPLETE, () -> storage.hasLostRows() ? 1 : 0);
+    metrics.watch(Metric.EVENTUAL_DAMAGED, () -> fileRepair.isCorrupt() ? 1 : 0);
+    metrics.count(Metric.EVENTUAL_FILE_REPAIRS, fileRepair::repairs);
+  }
+}

@@ -1,0 +1,49 @@
+package io.capstan.server.node;
+
+import io.capstan.error.CapstanException;
+import io.capstan.protocol.Feature;
+import io.capstan.server.eventual.replica.ClosedStamps;
+import io.capstan.server.eventual.replica.Completeness;
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.files.DiskGuard;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * The on-disk state of a node's EVENTUAL replicas, and the limits on writing to it.
+ *
+ * @param completeness tracks whether the store has lost rows
+ * @param closed the stamps up to which old rows are rejected
+ * @param gcRefusal supplies an error while tombstone GC would prevent a downgrade to release 1
+ * @param full supplies the reason why the disk cannot take more rows, or empty if it can
+ * @param spareBytes supplies the free disk space beyond the reserve
+ */
+record EventualStorage(
+    RowStore rows,
+    Completeness completeness,
+    ClosedStamps closed,
+    Supplier<Optional<CapstanException>> gcRefusal,
+    Supplier<Optional<String>> full,
+    LongSupplier spareBytes) {
+  static EventualStorage of(NodeStorage storage) {
+    DiskGuard disk = storage.disk();
+    return new EventualStorage(
+        storage.eventual(),
+        storage.completeness(),
+        storage.closed(),
+        () -> storage.downgradeGuard().refusal(Feature.TOMBSTONE_GC),
+        () -> disk.admitsWrite() ? Optional.empty() : Optional.of(disk.refusal()),
+        disk::spareBytes);
+  }
+
+  /** Returns storage that is never full and is never downgraded. */
+  static EventualStorage unlimited(RowStore rows, Completeness completeness, ClosedStamps closed) {
+    return new EventualStorage(
+        rows, completeness, closed, Optional::empty, Optional::empty, () -> Long.MAX_VALUE);
+  }
+
+  boolean hasLostRows() {
+    return completeness.loss().isPresent();
+  }
+}

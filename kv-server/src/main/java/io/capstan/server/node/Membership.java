@@ -1,0 +1,104 @@
+package io.capstan.server.node;
+
+import io.capstan.error.CapstanException;
+import io.capstan.server.cluster.clock.PeerClocks;
+import io.capstan.server.cluster.metadata.AddressChanges;
+import io.capstan.server.cluster.metadata.MemberChanges;
+import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.cluster.metadata.MetadataGroup;
+import io.capstan.server.cluster.upgrade.Upgrade;
+import io.capstan.server.node.config.ServerConfig;
+import io.capstan.server.observability.metrics.Metric;
+import io.capstan.server.observability.metrics.Metrics;
+import io.capstan.server.storage.files.NodeDirectory;
+import io.capstan.server.strong.log.ReplicaRuntime;
+import io.capstan.server.transport.FormatRanges;
+import io.capstan.server.transport.Greeting;
+import io.capstan.server.transport.GrpcPeerClient;
+import io.capstan.server.transport.PeerClient;
+import io.capstan.server.transport.ReplicaLinks;
+import io.capstan.transport.ChannelFactory;
+import java.util.function.Consumer;
+
+/**
+ * The wiring through which a node knows its cluster, calls the other members and changes the
+ * metadata.
+ *
+ * @param self this node as it introduces itself
+ * @param view the latest cluster state that this node knows
+ * @param metadata proposes changes of that state
+ */
+record Membership(
+    io.capstan.v1.Node self,
+    MembershipView view,
+    Greeting greeting,
+    PeerClient peers,
+    MetadataGroup metadata,
+    Upgrade upgrade,
+    AddressChanges addressChanges,
+    MemberChanges changes) {
+  /** Wires the components. {@code fatal} receives an error that must stop the node. */
+  static Membership of(
+      ServerConfig config,
+      Seams seams,
+      NodeStorage storage,
+      ChannelFactory channels,
+      Metrics metrics,
+      NodeThreads threads,
+      Consumer<CapstanException> fatal) {
+    NodeDirectory directory = storage.directory();
+    MembershipView view = new MembershipView();
+    var self = Tuning.introduction(config, directory.identity().incarnation());
+    Greeting greeting = new Greeting(config.cluster().clusterId(), self, FormatRanges.OURS);
+    PeerClient peers =
+        new GrpcPeerClient(
+            channels,
+            view::addresses,
+            greeting,
+            config.timeouts(),
+            seams.ticker(),
+            seams.timers(),
+            metrics::peerHelloFailed);
+    MetadataGroup metadata =
+        new MetadataGroup(view, peers, config.timeouts().requestDeadlineMax(), seams.timers());
+    Upgrade upgrade =
+        new Upgrade(storage.downgradeGuard(), directory, metadata, view, threads.membership());
+    metadata.setDowngradeGuard(storage.downgradeGuard()::allows);
+    AddressChanges addressChanges =
+        new AddressChanges(
+            self, Tuning.configuredNodes(config), view, metadata, peers, seams.ticker(), fatal);
+    MemberChanges changes = new MemberChanges(view, metadata, peers);
+    return new Membership(self, view, greeting, peers, metadata, upgrade, addressChanges, changes);
+  }
+
+  String id() {
+    return self.getId();
+  }
+
+  /** Starts comparing this node's clock with those of the other members. */
+  PeerClocks startClocks(Seams seams, NodeThreads threads) {
+    return new PeerClocks(
+        () -> view.others(id()), peers::clock, seams.clock(), seams.ticker(), threads.timer());
+  }
+
+  /** Opens the streams to the other members' replicas, which follow changes of the membership. */
+  ReplicaLinks openLinks(ServerConfig config, ChannelFactory channels, ReplicaRuntime runtime) {
+    ReplicaLinks links =
+        new ReplicaLinks(
+            channels,
+            view::addresses,
+            () -> view.get().epoch(),
+            greeting,
+            config.timeouts(),
+            runtime.ticker(),
+            runtime.timers());
+    view.listen(state -> links.refresh());
+    return links;
+  }
+
+  void watch(Metrics metrics) {
+    metrics.watch(Metric.CLUSTER_EPOCH, () -> view.get().epoch());
+    metrics.watch(Metric.MOVES_LEFT, () -> view.get().movesLeft());
+    metrics.watch(Metric.MIGRATIONS_LEFT, () -> view.get().migrations().size());
+  }
+}
