@@ -40,6 +40,7 @@ record Resharding(
             seams.substitutes()::migrationSteps,
             threads.workerLag(),
             seams.ticker(),
+            seams.timers(),
             threads.migrating());
     ShardChanges shardChanges =
         new ShardChanges(cluster.view(), cluster.metadata(), cluster.peers(), threads.workers());

@@ -38,13 +38,21 @@ record Transactions(
       ReplicaRuntime runtime,
       NodeThreads threads) {
     InstantSource shardTime = () -> Instant.ofEpochMilli(runtime.shardClock().millis());
-    LockWaits lockWaits = new LockWaits(seams.ticker(), threads.workers());
-    StrongReads reads = new StrongReads(cluster.id(), threads.workers(), shardTime, lockWaits);
+    LockWaits lockWaits = new LockWaits(seams.ticker(), seams.timers(), threads.workers());
+    StrongReads reads =
+        new StrongReads(cluster.id(), threads.workers(), shardTime, seams.timers(), lockWaits);
     Leaders known = new Leaders(cluster.id(), shards::leader);
     RunningAttempts running = new RunningAttempts();
     Participant participant =
         new Participant(
-            shards::replica, known, running, lockWaits, disk, shardTime, threads.workers());
+            shards::replica,
+            known,
+            running,
+            lockWaits,
+            disk,
+            shardTime,
+            seams.timers(),
+            threads.workers());
     LeaderCalls leaders =
         new LeaderCalls(cluster.id(), cluster.view(), shards::leader, participant, links, runtime);
     Resolver resolver =

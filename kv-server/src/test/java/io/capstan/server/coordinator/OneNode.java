@@ -9,6 +9,7 @@ import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Stamper;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.clock.PeerClocks;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MembershipView;
@@ -169,16 +170,17 @@ public final class OneNode {
 
   private StrongOperations strong(DiskGuard guard) {
     Ticker ticker = Ticker.system();
-    LockWaits waits = new LockWaits(ticker, Runnable::run);
+    LockWaits waits = new LockWaits(ticker, Timers.system(), Runnable::run);
     Leaders leaders = new Leaders("n1", id -> "n1");
     RunningAttempts running = new RunningAttempts();
     Participant local =
-        new Participant(replicas::get, leaders, running, waits, guard, clock, Runnable::run);
+        new Participant(
+            replicas::get, leaders, running, waits, guard, clock, Timers.system(), Runnable::run);
     Resolver resolver = new Resolver(this::state, replicas::get, leaders, local, ticker);
     return new StrongOperations(
         "n1",
         replicas::get,
-        new StrongReads("n1", task -> readers.execute(task), clock, waits),
+        new StrongReads("n1", task -> readers.execute(task), clock, Timers.system(), waits),
         waits,
         new TransactionCoordinator(leaders, local, running, resolver, waits, ticker, 0),
         ticker);

@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -125,5 +126,38 @@ public final class RequestRates {
 
   public long refused() {
     return refused.sum();
+  }
+
+  /** A rate limiter (generic cell rate algorithm) that allows a one-second burst. Thread-safe. */
+  private static final class RateLimit {
+    private static final long BURST_NANOS = 1_000_000_000;
+
+    private final int perSecond;
+
+    /** The theoretical arrival time: when the admitted requests are paid off at the steady rate. */
+    private final AtomicLong dueNanos;
+
+    RateLimit(int perSecond, long nowNanos) {
+      this.perSecond = perSecond;
+      this.dueNanos = new AtomicLong(nowNanos);
+    }
+
+    int perSecond() {
+      return perSecond;
+    }
+
+    /** Admits and counts one request, or returns false if the rate is exceeded. */
+    boolean admit(long nowNanos) {
+      while (true) {
+        long due = dueNanos.get();
+        long ahead = Math.max(0, due - nowNanos) + BURST_NANOS / perSecond;
+        if (ahead > BURST_NANOS) {
+          return false;
+        }
+        if (dueNanos.compareAndSet(due, nowNanos + ahead)) {
+          return true;
+        }
+      }
+    }
   }
 }

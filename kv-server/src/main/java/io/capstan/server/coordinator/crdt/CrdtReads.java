@@ -84,7 +84,7 @@ final class CrdtReads {
             failure ->
                 CompletableFuture.failedFuture(
                     level == Level.LEVEL_SESSION
-                        ? explained(context, failure, unsettled)
+                        ? withAdvice(context, failure, unsettled)
                         : failure))
         .thenApply(
             snapshot -> {
@@ -129,7 +129,7 @@ final class CrdtReads {
         : Optional.of(new Stamp(HybridTime.ofMillis(millis), 0, 0, 0));
   }
 
-  private static Throwable explained(
+  private static Throwable withAdvice(
       EventualContext context, Throwable failure, boolean unsettled) {
     CapstanException cause = CapstanException.from(failure);
     if (cause.failure() != Failure.UNAVAILABLE) {

@@ -157,7 +157,7 @@ final class CrdtSnapshots {
         .thenCompose(
             result ->
                 read.guarantee() == Guarantee.SETTLED
-                    ? settled(context, key, result, read.needed())
+                    ? settleIfNeeded(context, key, result, read.needed())
                     : CompletableFuture.completedFuture(result))
         .thenApplyAsync(
             result ->
@@ -169,7 +169,7 @@ final class CrdtSnapshots {
             workers.of(read.keyspace()));
   }
 
-  private CompletionStage<ReadResult> settled(
+  private CompletionStage<ReadResult> settleIfNeeded(
       EventualContext context, ReplicaKey key, ReadResult read, int needed) {
     return read.row().isEmpty() || (read.settled() && context.replicaSets(key.slice()).size() == 1)
         ? CompletableFuture.completedFuture(read)

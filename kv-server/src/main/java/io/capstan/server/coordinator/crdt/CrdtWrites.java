@@ -56,7 +56,7 @@ final class CrdtWrites {
           operation.hasPut()
               ? CrdtUpdates.of(crdt, operation.getPut(), stamp)
               : CrdtUpdates.of(crdt, operation.getDelete().getCrdt(), stamp);
-      written = admitted(context, crdt, key, update);
+      written = writeWithinLimits(context, crdt, key, update);
     }
     // A removal names what its sender has just read.
     return written.thenApply(done -> response(context, key, stamp, done, true));
@@ -73,7 +73,7 @@ final class CrdtWrites {
     return requests.add(context, request, BigInteger.valueOf(addition.getDelta()), stamp);
   }
 
-  private CompletionStage<CompletedWrite> admitted(
+  private CompletionStage<CompletedWrite> writeWithinLimits(
       EventualContext context, CrdtKey crdt, ReplicaKey key, CrdtState update) {
     List<String> nodes = new ArrayList<>(context.replicas(key.slice()));
     if (isOwnStateStale && nodes.remove(context.self())) {

@@ -2,6 +2,7 @@ package io.capstan.server.coordinator.crdt;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Futures;
 import io.capstan.server.coordinator.eventual.EventualContext;
 import io.capstan.server.coordinator.eventual.QueuedRequest;
 import io.capstan.server.eventual.quorum.InFlightRuns;
@@ -112,8 +113,8 @@ final class SharedReads<K, V> {
       }
       workers.execute(
           () -> {
-            var unused =
-                resources.budget().admit(keyspace, 0, nowNanos + ADMISSION_NANOS, this::start);
+            Futures.reportFailure(
+                resources.budget().admit(keyspace, 0, nowNanos + ADMISSION_NANOS, this::start));
           });
     }
 

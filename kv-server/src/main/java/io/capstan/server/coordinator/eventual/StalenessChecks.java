@@ -1,5 +1,6 @@
 package io.capstan.server.coordinator.eventual;
 
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.Placements;
@@ -118,17 +119,15 @@ public final class StalenessChecks {
     }
     List<String> replicas = state.holdersOfSlice(shown.key().slice()).read();
     long deadline = ticker.nanos() + COMPARED_WITHIN_NANOS;
-    var unused =
-        quorum
-            .read(shown.key(), replicas, replicas.size(), SessionFloor.NONE, deadline)
-            .whenComplete(
-                (latest, failure) -> {
-                  if (failure == null) {
-                    report(shown, latest.row());
-                  } else {
-                    queueRetry(shown);
-                  }
-                });
+    Futures.onCompletion(
+        quorum.read(shown.key(), replicas, replicas.size(), SessionFloor.NONE, deadline),
+        (latest, failure) -> {
+          if (failure == null) {
+            report(shown, latest.row());
+          } else {
+            queueRetry(shown);
+          }
+        });
   }
 
   private void report(Shown shown, Optional<Row> latest) {

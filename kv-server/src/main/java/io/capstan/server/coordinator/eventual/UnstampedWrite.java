@@ -121,7 +121,8 @@ public record UnstampedWrite(
         .apply(request.with(header.build()).with(Operation.newBuilder().setGet(get).build()))
         .exceptionallyCompose(
             failure ->
-                CompletableFuture.failedFuture(register ? failure : explained(failure, quorum)))
+                CompletableFuture.failedFuture(
+                    register ? failure : withWriteAdvice(failure, quorum)))
         .thenApply(read -> state.session(read.header().getSession()).latestStamp());
   }
 
@@ -134,7 +135,7 @@ public record UnstampedWrite(
   }
 
   /** Replaces the advice of a failed read, which does not apply to a write. */
-  private static Throwable explained(Throwable failure, Quorum quorum) {
+  private static Throwable withWriteAdvice(Throwable failure, Quorum quorum) {
     return CapstanException.from(failure).failure() != Failure.UNAVAILABLE
         ? failure
         : CapstanException.of(

@@ -1,5 +1,7 @@
 package io.capstan.server.coordinator.request;
 
+import io.capstan.runtime.Futures;
+import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.node.scheduling.DiskStalls;
@@ -29,13 +31,9 @@ public final class Placements {
   private final Executor afterTimeout;
   private final AtomicLong refusals = new AtomicLong();
 
-  /** Times out on the JDK's shared timer, and resumes waiting operations on {@code workers}. */
+  /** Times out on the system's timers, and resumes waiting operations on {@code workers}. */
   public Placements(MembershipView view, Executor workers) {
-    this(
-        view,
-        workers,
-        new DiskStalls(),
-        CompletableFuture.delayedExecutor(WAIT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
+    this(view, workers, new DiskStalls(), task -> Timers.system().schedule(WAIT_TIMEOUT, task));
   }
 
   /** Times out on {@code timers}, and resumes waiting operations on {@code workers}. */
@@ -72,7 +70,8 @@ public final class Placements {
 
   /** Returns a state newer than the given epoch, or the current state after a short timeout. */
   public CompletionStage<ClusterState> after(long epoch) {
-    var unused = view.fetched(epoch + 1);
+    // The wait below times out if the fetch fails.
+    Futures.onCompletion(view.fetched(epoch + 1), (result, failure) -> {});
     return withTimeout(view.reached(epoch + 1), epoch + 1);
   }
 

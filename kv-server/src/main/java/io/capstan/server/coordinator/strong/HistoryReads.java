@@ -5,6 +5,7 @@ import io.capstan.history.RecentChanges;
 import io.capstan.log.v1.HistoryOutcome;
 import io.capstan.ring.KeyRanges;
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.core.history.ChangeReads;
 import io.capstan.server.core.history.HistoryView;
@@ -71,7 +72,8 @@ record HistoryReads(
   }
 
   /** Returns a page of changes. If there are none yet, waits once for a change (a long poll). */
-  CompletionStage<ChangesResult> changes(ReadChanges request, long deadlineNanos, Ticker ticker) {
+  CompletionStage<ChangesResult> changes(
+      ReadChanges request, long deadlineNanos, Ticker ticker, Timers timers) {
     ChangesResult page = page(request);
     long nanos =
         Math.min(
@@ -86,7 +88,7 @@ record HistoryReads(
     }
     return history
         .waiters()
-        .await(keyspace, request.getKeys(), next, nanos)
+        .await(keyspace, request.getKeys(), next, nanos, timers)
         .thenApplyAsync(
             from ->
                 page(

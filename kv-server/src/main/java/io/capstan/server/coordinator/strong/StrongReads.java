@@ -12,6 +12,7 @@ import io.capstan.ring.ShardLayout.Part;
 import io.capstan.ring.SliceRanges;
 import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
@@ -65,17 +66,20 @@ public final class StrongReads {
   private final Executor readers;
   private final KeyspaceScheduler turns;
   private final InstantSource clock;
+  private final Timers timers;
   private final LockWaits waits;
   private final RecentChanges<HistoryReads.Watched> recent = new RecentChanges<>();
   private final CoalescedGets gets = new CoalescedGets();
 
   /** Creates the read path. Reads that wait for their read point resume on {@code readers}. */
-  public StrongReads(String self, Executor readers, InstantSource clock, LockWaits waits) {
+  public StrongReads(
+      String self, Executor readers, InstantSource clock, Timers timers, LockWaits waits) {
     this.waits = waits;
     this.self = self;
     this.readers = readers;
     this.turns = new KeyspaceScheduler(readers);
     this.clock = clock;
+    this.timers = timers;
   }
 
   CompletionStage<OperationResponse> read(
@@ -85,15 +89,15 @@ public final class StrongReads {
       Keyspace keyspace,
       OperationRequest request,
       Ticker ticker) {
-    Answer answer = new Answer(state, replica, part, keyspace, request);
+    Lookup lookup = new Lookup(state, replica, part, keyspace, request);
     if (isBulk(request.operation())) {
-      return answer
+      return lookup
           .begin()
           .thenComposeAsync(
-              at -> answer.unlessLate(at, ticker), turns.of(keyspace.getIncarnation()));
+              at -> lookup.unlessLate(at, ticker), turns.of(keyspace.getIncarnation()));
     }
-    return answer.afterReadPoint(
-        request.operation().hasReadChanges() ? at -> answer.changes(at, ticker) : answer::at);
+    return lookup.afterReadPoint(
+        request.operation().hasReadChanges() ? at -> lookup.changes(at, ticker) : lookup::at);
   }
 
   /** Reads keys of one shard at one read point. {@code first} is the get of the first key. */
@@ -104,22 +108,22 @@ public final class StrongReads {
       OperationRequest first,
       List<ByteString> keys) {
     Shard shard = state.shard(first.header().getShard());
-    Answer answer =
-        new Answer(state, replica, new Part(shard, SliceRanges.of(shard)), keyspace, first);
+    Lookup lookup =
+        new Lookup(state, replica, new Part(shard, SliceRanges.of(shard)), keyspace, first);
 
-    return answer.afterReadPoint(
+    return lookup.afterReadPoint(
         at -> {
           OwnershipRecord before = replica.rows().ownership();
           return new PackedLookups(
                   key -> replica.rows().get(keyspace.getIncarnation(), key),
-                  answer.locks,
+                  lookup.locks,
                   keyspace.getIncarnation(),
                   clock)
               .read(keys, readers)
               .thenApply(
                   results ->
-                      answer.served.servedAllSince(before)
-                          ? answer.packed(at, results)
+                      lookup.served.servedAllSince(before)
+                          ? lookup.packed(at, results)
                           : PackedGetsResponse.ALL_DEFERRED);
         });
   }
@@ -189,7 +193,7 @@ public final class StrongReads {
   }
 
   /** Returns the log index that a SESSION read must reflect, or {@code READ_STRONG}. */
-  private static long floor(
+  private static long sessionFloor(
       ClusterState state, ShardReplica replica, Keyspace keyspace, OperationRequest request) {
     OperationHeader header = request.header();
     boolean floorMatchesShard =
@@ -200,7 +204,7 @@ public final class StrongReads {
   }
 
   /** The row lookup of one request, which runs once the read point is known. */
-  private final class Answer {
+  private final class Lookup {
     private final ShardReplica replica;
     private final ServedSlices served;
     private final int incarnation;
@@ -215,7 +219,7 @@ public final class StrongReads {
     /** The value of {@code next} beyond which a scan must not read, or empty. */
     private ByteString pageEnd = ByteString.EMPTY;
 
-    Answer(
+    Lookup(
         ClusterState state,
         ShardReplica replica,
         Part part,
@@ -227,7 +231,8 @@ public final class StrongReads {
       this.request = request;
       this.locks = replica.rows().transactions().locks();
       Level level = Routing.level(request.header(), keyspace);
-      this.floor = level == Level.LEVEL_SESSION ? floor(state, replica, keyspace, request) : 0;
+      this.floor =
+          level == Level.LEVEL_SESSION ? sessionFloor(state, replica, keyspace, request) : 0;
       this.given = floor == SessionToken.READ_STRONG ? Level.LEVEL_STRONG : level;
       this.receipts = new Receipts(state, self, request, replica);
     }
@@ -273,7 +278,7 @@ public final class StrongReads {
     /** Returns the response to packed gets, all of whose rows must have been read. */
     PackedGetsResponse packed(ReadPoint point, List<@Nullable GetResult> results) {
       return PackedGetsResponse.of(
-          answer(point, ByteString.EMPTY, Outcome.newBuilder()).header(), results);
+          response(point, ByteString.EMPTY, Outcome.newBuilder()).header(), results);
     }
 
     CompletionStage<OperationResponse> at(ReadPoint point) {
@@ -347,10 +352,10 @@ public final class StrongReads {
     CompletionStage<OperationResponse> changes(ReadPoint point, Ticker ticker) {
       ReadChanges read = request.operation().getReadChanges();
       return history(replica, incarnation)
-          .changes(read, request.deadlineNanos(), ticker)
+          .changes(read, request.deadlineNanos(), ticker, timers)
           .thenApply(page -> HistoryReads.withinMaxBytes(read, page))
           .thenApply(
-              page -> answer(point, ByteString.EMPTY, Outcome.newBuilder().setReadChanges(page)));
+              page -> response(point, ByteString.EMPTY, Outcome.newBuilder().setReadChanges(page)));
     }
 
     private OperationResponse read(ReadPoint point) {
@@ -381,10 +386,11 @@ public final class StrongReads {
                     .read(request.operation().getHistoryRead(), clock.millis()));
         default -> throw new AssertionError(request.operation().getKindCase());
       }
-      return answer(point, version, outcome);
+      return response(point, version, outcome);
     }
 
-    private OperationResponse answer(ReadPoint point, ByteString version, Outcome.Builder outcome) {
+    private OperationResponse response(
+        ReadPoint point, ByteString version, Outcome.Builder outcome) {
       long seen = Math.max(point.index(), replica.log().visibleIndex());
       return receipts.read(point, given, seen, version, outcome.build());
     }
@@ -417,7 +423,7 @@ public final class StrongReads {
                 .setKey(found.key())
                 .setValue(found.row().payload())
                 .setExpiresAtMillis(found.row().expiryMillis())
-                .setVersion(wrapped(found.row())));
+                .setVersion(versionOf(found.row())));
       }
       if (page.next() != null) {
         result.setNext(Scans.next(page.next(), order));
@@ -437,7 +443,7 @@ public final class StrongReads {
       sawExpiredRow |= row.expiryMillis() != 0 && !row.isLiveAt(clock.millis());
     }
 
-    private static ByteString wrapped(Row row) {
+    private static ByteString versionOf(Row row) {
       return UnsafeByteOperations.unsafeWrap(row.version().toBytes());
     }
   }

@@ -4,6 +4,8 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.TransactionCommand;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.runtime.Futures;
+import io.capstan.runtime.Timers;
 import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.Steps;
@@ -13,12 +15,12 @@ import io.capstan.server.strong.request.LockWaits;
 import io.capstan.server.strong.request.ReadPoint;
 import io.capstan.server.strong.request.ShardLog;
 import io.capstan.v1.Level;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 
 /**
  * The pauses that backups hold on the shards that this node leads (protocols.md R24). Thread-safe.
@@ -27,12 +29,14 @@ final class BackupPauses {
   private record Id(int shard, long pause) {}
 
   private final LockWaits waits;
+  private final Timers timers;
 
   /** The future of each pause, which ends the pause when it completes. */
   private final Map<Id, CompletableFuture<Boolean>> active = new ConcurrentHashMap<>();
 
-  BackupPauses(LockWaits waits) {
+  BackupPauses(LockWaits waits, Timers timers) {
     this.waits = waits;
+    this.timers = timers;
   }
 
   /** Starts or ends a pause on a replica that has reached a STRONG read point. */
@@ -49,13 +53,14 @@ final class BackupPauses {
     LockQueue.Turn turn = pending.locks().enter(Claim.ALL_SHARED, true);
     CompletableFuture<Boolean> end = new CompletableFuture<>();
     active.put(id, end);
-    var unused =
-        end.completeOnTimeout(true, pause.getMillis(), TimeUnit.MILLISECONDS)
+    Futures.reportFailure(
+        timers
+            .completeAfter(Duration.ofMillis(pause.getMillis()), end, true)
             .thenRun(
                 () -> {
                   active.remove(id, end);
                   turn.close();
-                });
+                }));
     return waits
         .read(turn, deadlineNanos, () -> markWithoutIntents(replica))
         .thenCompose(mark -> awaitApplied(replica.log(), deadlineNanos).thenApply(point -> mark))

@@ -9,6 +9,8 @@ import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.log.v1.TransactionCommand;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.runtime.Flushes;
+import io.capstan.runtime.Futures;
+import io.capstan.runtime.Timers;
 import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.Steps;
@@ -60,6 +62,7 @@ public final class Participant implements ShardCalls {
       LockWaits waits,
       DiskGuard disk,
       InstantSource clock,
+      Timers timers,
       Executor workers) {
     this.replicas = replicas;
     this.leaders = leaders;
@@ -68,7 +71,7 @@ public final class Participant implements ShardCalls {
     this.disk = disk;
     this.clock = clock;
     this.workers = workers;
-    this.pauses = new BackupPauses(waits);
+    this.pauses = new BackupPauses(waits, timers);
   }
 
   @Override
@@ -89,9 +92,10 @@ public final class Participant implements ShardCalls {
     return switch (message.getKindCase()) {
       case PREPARE -> prepare(replica, command, deadlineNanos);
       case RESOLVE -> resolve(replica, command, deadlineNanos);
-      case READ -> confirmed(replica, deadlineNanos, () -> read(replica, command, deadlineNanos));
+      case READ ->
+          afterLeadershipCheck(replica, deadlineNanos, () -> read(replica, command, deadlineNanos));
       case PAUSE ->
-          confirmed(
+          afterLeadershipCheck(
               replica,
               deadlineNanos,
               () -> pauses.apply(replica, message.getPause(), deadlineNanos));
@@ -125,7 +129,7 @@ public final class Participant implements ShardCalls {
         Failure.OPERATION_UNSUPPORTED, "the command is not part of a migration or transaction");
   }
 
-  private CompletionStage<WriteOutcome> confirmed(
+  private CompletionStage<WriteOutcome> afterLeadershipCheck(
       ShardReplica replica, long deadlineNanos, Supplier<CompletionStage<WriteOutcome>> read) {
     return replica
         .log()
@@ -169,7 +173,7 @@ public final class Participant implements ShardCalls {
 
   private void track(Preparation preparation, CompletionStage<?> vote) {
     preparing.put(preparation, vote);
-    var unused = vote.whenComplete((outcome, failure) -> preparing.remove(preparation, vote));
+    Futures.onCompletion(vote, (outcome, failure) -> preparing.remove(preparation, vote));
   }
 
   /**

@@ -4,6 +4,7 @@ import io.capstan.log.v1.AttemptId;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.TransactionCommand;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.strong.ShardReplica;
@@ -112,7 +113,7 @@ public final class Resolver {
       }
       if (age >= RECOVER_NANOS && leaders.isLeading(shard) && recovering.add(run)) {
         recoveries.increment();
-        var unused = finish(run).whenComplete((done, failure) -> recovering.remove(run));
+        Futures.reportFailure(finish(run).whenComplete((done, failure) -> recovering.remove(run)));
       }
     }
   }
@@ -153,13 +154,15 @@ public final class Resolver {
   private void forgetNow(int primary) {
     List<AttemptId> attempts = takeForgettable(primary);
     if (!attempts.isEmpty()) {
-      var unused =
+      // Recovery finds the commit records again if this fails.
+      Futures.onCompletion(
           call(
               primary,
               Command.newBuilder()
                   .setTransaction(
                       TransactionCommand.newBuilder().setCleanUp(true).addAllForget(attempts))
-                  .build());
+                  .build()),
+          (result, failure) -> {});
     }
   }
 

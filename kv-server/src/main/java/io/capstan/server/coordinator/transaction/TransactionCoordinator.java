@@ -4,6 +4,7 @@ import io.capstan.limits.Limits;
 import io.capstan.log.v1.AttemptId;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.coordinator.strong.TransactionRunner;
@@ -75,7 +76,7 @@ public final class TransactionCoordinator implements TransactionRunner {
         plan.parts().size() == 1
             ? execution.decide(plan.asOneCommand())
             : execution.attempt(false).thenCompose(execution::retryIfContended);
-    return outcome.thenApply(done -> new CommandResult(counted(done), execution.decidedAt));
+    return outcome.thenApply(done -> new CommandResult(countOutcome(done), execution.decidedAt));
   }
 
   @Override
@@ -85,7 +86,7 @@ public final class TransactionCoordinator implements TransactionRunner {
     return new OptimisticRead(plan, limitingRows(), execution.callDeadline())
         .run()
         .thenCompose(execution::retryIfContended)
-        .thenApply(this::counted);
+        .thenApply(this::countOutcome);
   }
 
   /** Returns calls that fail as soon as their rows together exceed the limit of a response. */
@@ -106,7 +107,7 @@ public final class TransactionCoordinator implements TransactionRunner {
                 });
   }
 
-  private WriteOutcome counted(WriteOutcome outcome) {
+  private WriteOutcome countOutcome(WriteOutcome outcome) {
     if (outcome.getErrorValue() == 0) {
       (outcome.getApplied() ? commits : conflicts).increment();
     }
@@ -173,8 +174,8 @@ public final class TransactionCoordinator implements TransactionRunner {
           || run.outcome().getCommit().getIntentsCount() > 0) {
         running.remove(run.attempt()); // an inquiry is now needed, or finds the commit record
       }
-      var unused =
-          resolver.finish(run).whenComplete((done, failure) -> running.remove(run.attempt()));
+      Futures.reportFailure(
+          resolver.finish(run).whenComplete((done, failure) -> running.remove(run.attempt())));
       return CompletableFuture.completedFuture(run.outcome());
     }
 

@@ -2,8 +2,10 @@ package io.capstan.server.strong.apply;
 
 import com.google.protobuf.ByteString;
 import io.capstan.ring.KeyRanges;
+import io.capstan.runtime.Timers;
 import io.capstan.server.core.history.History;
 import io.capstan.v1.KeyRange;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -13,7 +15,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
@@ -55,7 +56,8 @@ public final class ChangeWaiters {
    * @return the revision to read from; no earlier revision at or after {@code next} changed the
    *     keys
    */
-  public CompletionStage<Long> await(int keyspace, KeyRange keys, long next, long nanos) {
+  public CompletionStage<Long> await(
+      int keyspace, KeyRange keys, long next, long nanos, Timers timers) {
     Waiter waiter = new Waiter();
     OfKeyspace state;
     synchronized (this) {
@@ -70,9 +72,8 @@ public final class ChangeWaiters {
       waiting.add(waiter);
       count.incrementAndGet();
     }
-    return waiter
-        .ended
-        .completeOnTimeout(false, nanos, TimeUnit.NANOSECONDS)
+    return timers
+        .completeAfter(Duration.ofNanos(nanos), waiter.ended, false)
         .thenApply(woken -> Math.max(next, leave(state, keys, waiter)));
   }
 

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Mark;
+import io.capstan.runtime.Futures;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ShardKeys;
 import io.capstan.server.storage.StoreClosedException;
@@ -68,7 +69,6 @@ public final class DigestMarks implements AutoCloseable {
    * @return the digest; fails with {@link Failure#OVERLOADED} if {@link #ARMED_MAX} digests are
    *     pending, and with {@link Failure#UNAVAILABLE} on {@link #close}
    */
-  @SuppressWarnings("FutureReturnValueIgnored") // releasing the slot cannot fail
   public CompletableFuture<Digest> arm(long nonce) {
     Armed armed = new Armed(nonce, new CompletableFuture<>());
     synchronized (lock) {
@@ -81,7 +81,7 @@ public final class DigestMarks implements AutoCloseable {
       unfinished++;
       waiting.add(armed);
     }
-    armed.digest().whenComplete((digest, failure) -> finished(armed));
+    Futures.onCompletion(armed.digest(), (digest, failure) -> finished(armed));
     return armed.digest();
   }
 
@@ -106,15 +106,15 @@ public final class DigestMarks implements AutoCloseable {
     List<CompletableFuture<Digest>> digests = takeWaiting(mark.getNonce());
     if (mark.getCompared()) {
       CompletableFuture<Digest> own = new CompletableFuture<>();
-      var unused =
-          own.whenComplete(
-              (digest, failure) -> {
-                if (failure == null) {
-                  compared = new Compared(mark.getNonce(), position, Optional.of(digest.sha256()));
-                } else {
-                  comparisonFailed(mark, position, failure);
-                }
-              });
+      Futures.onCompletion(
+          own,
+          (digest, failure) -> {
+            if (failure == null) {
+              compared = new Compared(mark.getNonce(), position, Optional.of(digest.sha256()));
+            } else {
+              comparisonFailed(mark, position, failure);
+            }
+          });
       digests.add(own);
     }
     if (digests.isEmpty()) {

@@ -9,6 +9,7 @@ import io.capstan.log.v1.ShardChange;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.ring.SliceRanges;
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.Hellos;
 import io.capstan.server.cluster.metadata.MetadataGroup;
@@ -24,7 +25,6 @@ import io.capstan.v1.MigrationProgress;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
@@ -55,6 +55,7 @@ public final class Migrations {
   private final UnaryOperator<ShardWriter> decorator;
   private final WorkerLagProbe workerLag;
   private final Ticker ticker;
+  private final Timers timers;
   private final Executor thread;
   private final AtomicBoolean running = new AtomicBoolean();
   private final LongAdder copiedBytes = new LongAdder();
@@ -77,6 +78,7 @@ public final class Migrations {
       UnaryOperator<ShardWriter> decorator,
       WorkerLagProbe workerLag,
       Ticker ticker,
+      Timers timers,
       Executor thread) {
     this.cluster = cluster;
     this.metadata = metadata;
@@ -87,6 +89,7 @@ public final class Migrations {
     this.decorator = decorator;
     this.workerLag = workerLag;
     this.ticker = ticker;
+    this.timers = timers;
     this.thread = thread;
   }
 
@@ -203,9 +206,7 @@ public final class Migrations {
       WriteOutcome outcome =
           await(writer.write(shard, Command.newBuilder().setMigration(step).build()));
       if (outcome.getConflict()) { // delays the repetition of the step
-        return await(
-            new CompletableFuture<WriteOutcome>()
-                .completeOnTimeout(outcome, PAUSE_MAX.toMillis(), TimeUnit.MILLISECONDS));
+        return await(timers.delay(PAUSE_MAX).thenApply(elapsed -> outcome));
       }
       if (step.hasChunk()) {
         int bytes = step.getChunk().getSerializedSize();

@@ -1,5 +1,6 @@
 package io.capstan.server.strong.raft;
 
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Poll;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.strong.raft.transport.RaftPeerSpec;
@@ -89,7 +90,7 @@ public final class Handover {
   public static void stepDown(RaftServer.Division leader) {
     RaftGroupId group = leader.getMemberId().getGroupId();
     try {
-      var unused =
+      Futures.onCompletion(
           leader
               .getRaftServer()
               .transferLeadershipAsync(
@@ -99,7 +100,12 @@ public final class Handover {
                       group,
                       0,
                       null,
-                      TRANSFER_MAX.toMillis()));
+                      TRANSFER_MAX.toMillis())),
+          (reply, failure) -> {
+            if (failure != null) {
+              LOG.debug("The leader of {} did not step down", group, failure);
+            }
+          });
     } catch (IOException e) {
       LOG.info("The replica of {} is closing, and need not step down", group, e);
     }
@@ -131,7 +137,9 @@ public final class Handover {
   private static CompletableFuture<Void> transfer(RaftServer.Division replica, RaftPeerId to)
       throws IOException {
     RaftGroupId group = replica.getMemberId().getGroupId();
-    ((RatisStateMachine) replica.getStateMachine()).appenders().ifPresent(all -> all.hasten(to));
+    ((RatisStateMachine) replica.getStateMachine())
+        .appenders()
+        .ifPresent(all -> all.catchUpNow(to));
     TransferLeadershipRequest request =
         new TransferLeadershipRequest(
             ClientId.randomId(), replica.getId(), group, 0, to, TRANSFER_MAX.toMillis());

@@ -13,24 +13,16 @@ import io.capstan.server.strong.raft.storage.RaftDirectory;
 import io.capstan.server.strong.raft.transport.RaftPeerSpec;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.protocol.ClientId;
-import org.apache.ratis.protocol.Message;
-import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
-import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
@@ -39,7 +31,6 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
-import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
@@ -59,10 +50,7 @@ public final class RaftGroup implements EntryLog {
   private final CampaignPolicy campaigns;
   private final long deletedLogEnd;
   private final int entryBytesMax;
-  private final RaftClientAsynchronousProtocol submitter;
-  private final ClientId clientId = ClientId.randomId();
-  private final AtomicLong callIds = new AtomicLong();
-  private final Queue<Long> replied = new ConcurrentLinkedQueue<>();
+  private final EntrySubmitter submitter;
   private volatile String reopenFailure = "";
   private volatile boolean rowsReopened;
 
@@ -83,11 +71,7 @@ public final class RaftGroup implements EntryLog {
     this.campaigns = campaigns;
     this.directory = directory;
     this.entryBytesMax = entryBytesMax - ENTRY_OVERHEAD_BYTES;
-    // A division handles requests on the caller's thread; the server would add two thread hops.
-    this.submitter =
-        division instanceof RaftClientAsynchronousProtocol direct
-            ? direct
-            : division.getRaftServer();
+    this.submitter = new EntrySubmitter(lineage, division);
   }
 
   /** Returns the group's id in the cluster. */
@@ -223,7 +207,7 @@ public final class RaftGroup implements EntryLog {
     if (refusal != null) {
       return CompletableFuture.failedFuture(refusal);
     }
-    return machine.submissions().watch(() -> handOver(entry));
+    return machine.submissions().watch(() -> append(entry));
   }
 
   @Override
@@ -236,36 +220,9 @@ public final class RaftGroup implements EntryLog {
     return appenders().map(GroupAppenders::roundTripNanos).orElse(0L);
   }
 
-  private CompletionStage<Object> handOver(byte[] entry) {
+  private CompletionStage<Object> append(byte[] entry) {
     appenders().ifPresent(all -> all.submitted(entry.length));
-    long callId = callIds.incrementAndGet();
-    try {
-      var reply = submitter.submitClientRequestAsync(request(callId, entry));
-      return SubmitOutcome.of(lineage, reply.whenComplete((done, failed) -> replied.add(callId)));
-    } catch (IOException | RuntimeException e) {
-      return CompletableFuture.failedFuture(SubmitOutcome.failure(lineage, e));
-    }
-  }
-
-  /**
-   * Builds a request that also evicts the received replies from Ratis's retry cache. A reply holds
-   * the outcomes of a whole entry, which would otherwise survive young collections until they
-   * expire.
-   */
-  private RaftClientRequest request(long callId, byte[] entry) {
-    List<Long> evicted = new ArrayList<>();
-    for (Long id = replied.poll(); id != null; id = replied.poll()) {
-      evicted.add(id);
-    }
-    return RaftClientRequest.newBuilder()
-        .setClientId(clientId)
-        .setServerId(division.getId())
-        .setGroupId(division.getMemberId().getGroupId())
-        .setCallId(callId)
-        .setRepliedCallIds(evicted)
-        .setMessage(Message.valueOf(UnsafeByteOperations.unsafeWrap(entry)))
-        .setType(RaftClientRequest.writeRequestType())
-        .build();
+    return submitter.submit(entry);
   }
 
   /** Returns the reason why this replica cannot serve as the leader, or null if it can. */

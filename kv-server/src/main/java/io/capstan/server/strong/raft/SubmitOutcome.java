@@ -2,8 +2,8 @@ package io.capstan.server.strong.raft;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Futures;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.exceptions.GroupMismatchException;
@@ -36,10 +36,7 @@ final class SubmitOutcome {
   }
 
   static CapstanException failure(long lineage, Throwable thrown) {
-    Throwable cause =
-        thrown instanceof CompletionException && thrown.getCause() != null
-            ? thrown.getCause()
-            : thrown;
+    Throwable cause = Futures.unwrap(thrown);
     if (cause instanceof CapstanException error) {
       return error;
     }

@@ -2,6 +2,7 @@ package io.capstan.server.strong.raft;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Futures;
 import io.capstan.server.strong.raft.appender.GroupAppenders;
 import io.capstan.server.strong.raft.transport.RaftPeerSpec;
 import java.io.IOException;
@@ -10,7 +11,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -145,10 +145,7 @@ public final class Voters {
   }
 
   private static CapstanException failure(Throwable thrown) {
-    Throwable cause =
-        thrown instanceof CompletionException && thrown.getCause() != null
-            ? thrown.getCause()
-            : thrown;
+    Throwable cause = Futures.unwrap(thrown);
     if (cause instanceof ReconfigurationTimeoutException) {
       return CapstanException.of(
           Failure.OUTCOME_UNKNOWN, "the new replica is not responding, or is no longer planned");

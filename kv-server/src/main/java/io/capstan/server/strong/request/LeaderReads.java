@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.runtime.Flushes;
+import io.capstan.runtime.Futures;
 import io.capstan.server.strong.log.LogPosition;
 import io.capstan.server.strong.log.ReadMode;
 import io.capstan.server.strong.log.ReplicaRuntime;
@@ -15,7 +16,6 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -278,10 +278,7 @@ public final class LeaderReads {
 
     /** Maps NOT_CAUGHT_UP to UNAVAILABLE, the error for any STRONG read that times out. */
     private static Throwable definite(Throwable failure) {
-      Throwable cause =
-          failure instanceof CompletionException && failure.getCause() != null
-              ? failure.getCause()
-              : failure;
+      Throwable cause = Futures.unwrap(failure);
       boolean timedOut =
           cause instanceof CapstanException error && error.failure() == Failure.NOT_CAUGHT_UP;
       return timedOut

@@ -6,10 +6,12 @@ import io.capstan.log.v1.Command;
 import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.Steps;
 import io.capstan.server.strong.apply.LockQueue;
 import io.capstan.server.strong.log.LogPosition;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -28,19 +30,21 @@ public final class LockWaits {
   private static final long WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
   /** The longest time for which a resolution waits to share an entry with another write. */
-  private static final long RESOLVE_DELAY_MILLIS = 10;
+  private static final Duration RESOLVE_DELAY = Duration.ofMillis(10);
 
   /** The result of a command that was never submitted. */
   private static final CommandResult LOCKED =
       new CommandResult(Steps.CONFLICT, LogPosition.NOTHING);
 
   private final Ticker ticker;
+  private final Timers timers;
   private final Executor workers;
   private final LongAdder waits = new LongAdder();
 
   /** Creates an instance whose requests resume on {@code workers}. */
-  public LockWaits(Ticker ticker, Executor workers) {
+  public LockWaits(Ticker ticker, Timers timers, Executor workers) {
     this.ticker = ticker;
+    this.timers = timers;
     this.workers = workers;
   }
 
@@ -90,9 +94,8 @@ public final class LockWaits {
   /** Writes the resolution of an intent, briefly deferring it unless a request needs its keys. */
   public CompletionStage<CommandResult> resolve(
       ShardLog log, LockQueue locks, Command command, long deadlineNanos) {
-    return locks
-        .whenNeeded(command.getTransaction().getAttempt())
-        .completeOnTimeout(true, RESOLVE_DELAY_MILLIS, TimeUnit.MILLISECONDS)
+    return timers
+        .completeAfter(RESOLVE_DELAY, locks.whenNeeded(command.getTransaction().getAttempt()), true)
         .thenComposeAsync(due -> log.write(command, deadlineNanos), Flushes.hereOr(workers));
   }
 
@@ -184,8 +187,8 @@ public final class LockWaits {
     }
     waits.increment();
     locks.flush();
-    return event
-        .orTimeout(left, TimeUnit.NANOSECONDS)
+    return timers
+        .failAfter(Duration.ofNanos(left), event)
         .handleAsync((done, failure) -> failure == null, workers);
   }
 

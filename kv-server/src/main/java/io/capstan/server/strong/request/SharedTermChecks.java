@@ -3,6 +3,7 @@ package io.capstan.server.strong.request;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
 import io.capstan.runtime.Flushes;
+import io.capstan.runtime.Futures;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -53,10 +54,9 @@ public final class SharedTermChecks implements PeerTerms {
   private void send(String nodeId, List<Check> checks) {
     TermCheckRequest combined = checks.size() == 1 ? checks.get(0).request() : combine(checks);
     try {
-      var unused =
-          peers
-              .termCheck(nodeId, combined)
-              .whenComplete((answer, failure) -> completeAll(checks, combined, answer, failure));
+      Futures.onCompletion(
+          peers.termCheck(nodeId, combined),
+          (answer, failure) -> completeAll(checks, combined, answer, failure));
     } catch (RuntimeException e) {
       checks.forEach(check -> check.answer().completeExceptionally(e));
     }

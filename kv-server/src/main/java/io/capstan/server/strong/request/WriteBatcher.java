@@ -5,6 +5,7 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.ShardEntry;
 import io.capstan.runtime.Flushes;
+import io.capstan.runtime.Futures;
 import io.capstan.server.core.EntryCodec;
 import io.capstan.server.strong.apply.ShardApplied;
 import io.capstan.server.strong.log.EntryLog;
@@ -20,7 +21,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -190,13 +190,13 @@ public final class WriteBatcher implements AutoCloseable {
       int commands = entry.getCommandsCount();
       byte[] encoded = EntryCodec.encode(entry.build());
       runtime.events().entrySubmitted(commands, encoded.length);
-      return log.submit(encoded).thenApply(result -> checked(result, commands));
+      return log.submit(encoded).thenApply(result -> requireOutcomes(result, commands));
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
   }
 
-  private static ShardApplied checked(Object result, int commands) {
+  private static ShardApplied requireOutcomes(Object result, int commands) {
     if (result instanceof ShardApplied applied && applied.outcomes().size() == commands) {
       return applied;
     }
@@ -220,7 +220,7 @@ public final class WriteBatcher implements AutoCloseable {
   }
 
   private CapstanException entryFailure(@Nullable Throwable failure) {
-    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    Throwable cause = failure == null ? null : Futures.unwrap(failure);
     if (cause instanceof CapstanException error) {
       return error;
     }

@@ -2,6 +2,7 @@ package io.capstan.server.strong.shard;
 
 import io.capstan.peer.v1.CopyMetadataRequest;
 import io.capstan.peer.v1.CopyMetadataResponse;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.StagedMetadataSnapshot;
 import io.capstan.server.strong.log.LogPosition;
@@ -61,19 +62,16 @@ public final class MetadataRestore {
     if (ticker.nanos() - pausedUntilNanos < 0 || !busy.compareAndSet(false, true)) {
       return;
     }
-    var unused =
-        stagedOrFetched(from)
-            .thenAcceptAsync(last -> install(group, last), background)
-            .whenComplete(
-                (done, failure) -> {
-                  if (failure != null) {
-                    LOG.warn(
-                        "Cannot restore the metadata from a snapshot of node {}", from, failure);
-                    pausedUntilNanos = ticker.nanos() + PAUSE_AFTER_FAILURE.toNanos();
-                    group.snapshotFailed();
-                  }
-                  busy.set(false);
-                });
+    Futures.onCompletion(
+        stagedOrFetched(from).thenAcceptAsync(last -> install(group, last), background),
+        (done, failure) -> {
+          if (failure != null) {
+            LOG.warn("Cannot restore the metadata from a snapshot of node {}", from, failure);
+            pausedUntilNanos = ticker.nanos() + PAUSE_AFTER_FAILURE.toNanos();
+            group.snapshotFailed();
+          }
+          busy.set(false);
+        });
   }
 
   private CompletionStage<LogPosition> stagedOrFetched(String from) {

@@ -3,6 +3,7 @@ package io.capstan.server.strong.shard;
 import com.google.protobuf.ByteString;
 import io.capstan.peer.v1.HashOfShardRequest;
 import io.capstan.peer.v1.HashOfShardResponse;
+import io.capstan.runtime.Futures;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.strong.apply.DigestMarks;
 import io.capstan.server.strong.log.ReplicaRuntime;
@@ -109,7 +110,7 @@ public final class ReplicaCheck {
   }
 
   private void mark(int shard) {
-    var unused =
+    Futures.reportFailure(
         shards
             .compare(shard, runtime.random().nextLong())
             .thenAccept(
@@ -117,7 +118,7 @@ public final class ReplicaCheck {
                   if (!written) {
                     schedule.cancel(shard);
                   }
-                });
+                }));
   }
 
   private void compare(Shard shard, DigestMarks.Compared own) {
@@ -143,10 +144,13 @@ public final class ReplicaCheck {
             .build();
     for (String other : others) {
       if (!reported.containsKey(other)) {
-        var unused =
-            peers
-                .hashOfShard(other, request)
-                .thenAccept(answer -> onDigest(shard, own, other, answer.getSha256(), reported));
+        Futures.onCompletion(
+            peers.hashOfShard(other, request),
+            (answer, failure) -> {
+              if (failure == null) { // otherwise the next pass asks again
+                onDigest(shard, own, other, answer.getSha256(), reported);
+              }
+            });
       }
     }
   }

@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.Mark;
+import io.capstan.runtime.Futures;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ShardKeys;
 import io.capstan.server.storage.StoreUnreadableException;
@@ -60,7 +61,7 @@ public final class ShardCommands {
                     .setRows(digest.rows())
                     .setSha256(digest.sha256())
                     .build());
-    var unused = response.whenComplete((digest, failure) -> armed.cancel(false));
+    Futures.onCompletion(response, (digest, failure) -> armed.cancel(false));
     return response;
   }
 

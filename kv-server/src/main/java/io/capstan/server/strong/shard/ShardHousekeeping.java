@@ -2,6 +2,7 @@ package io.capstan.server.strong.shard;
 
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.DropKeyspace;
+import io.capstan.runtime.Futures;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.strong.apply.ShardApplier;
 import io.capstan.server.strong.log.ReplicaRuntime;
@@ -63,21 +64,18 @@ public final class ShardHousekeeping {
             .setKeyspaceIncarnation(incarnation)
             .setDropKeyspace(DropKeyspace.getDefaultInstance())
             .build();
-    var unused =
-        local
-            .log()
-            .write(drop, deadline())
-            .whenComplete(
-                (written, failure) -> {
-                  local.dropping().remove(incarnation);
-                  if (failure != null) {
-                    LOG.info(
-                        "Shard {} has not dropped keyspace {} yet; will retry",
-                        shard,
-                        incarnation,
-                        failure);
-                  }
-                });
+    Futures.onCompletion(
+        local.log().write(drop, deadline()),
+        (written, failure) -> {
+          local.dropping().remove(incarnation);
+          if (failure != null) {
+            LOG.info(
+                "Shard {} has not dropped keyspace {} yet; will retry",
+                shard,
+                incarnation,
+                failure);
+          }
+        });
   }
 
   /**
@@ -99,19 +97,23 @@ public final class ShardHousekeeping {
 
   /** Writes consecutive ticks, because each entry deletes only a limited number of expired rows. */
   private void tickUntilCaughtUp(LocalShard local) {
-    var unused =
-        local
-            .log()
-            .tick(deadline())
-            .whenCompleteAsync(
-                (position, failure) -> {
-                  if (failure == null && local.applier().hasExpiryBacklog()) {
-                    tickUntilCaughtUp(local);
-                  } else {
-                    local.ticking().set(false);
-                  }
-                },
-                runtime.replies());
+    Futures.onCompletion(
+        local.log().tick(deadline()),
+        (position, failure) -> {
+          if (failure == null) {
+            runtime.replies().execute(() -> afterTick(local));
+          } else {
+            local.ticking().set(false);
+          }
+        });
+  }
+
+  private void afterTick(LocalShard local) {
+    if (local.applier().hasExpiryBacklog()) {
+      tickUntilCaughtUp(local);
+    } else {
+      local.ticking().set(false);
+    }
   }
 
   private long deadline() {

@@ -15,6 +15,7 @@ import io.capstan.log.v1.Command;
 import io.capstan.log.v1.HistoryCommand;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.ring.KeyRanges;
+import io.capstan.runtime.Timers;
 import io.capstan.server.core.Commands;
 import io.capstan.server.storage.RowStore;
 import io.capstan.v1.HistoryWrite;
@@ -123,7 +124,8 @@ class HistoryLimitsTest {
             .replica
             .applier
             .waiters()
-            .await(KEYSPACE, KeyRanges.one(copyFromUtf8(LONG + 5)), 3, Long.MAX_VALUE)
+            .await(
+                KEYSPACE, KeyRanges.one(copyFromUtf8(LONG + 5)), 3, Long.MAX_VALUE, Timers.system())
             .toCompletableFuture();
     HistoryWrite.Builder large = delete(LONG + 69).setLarge(true);
     large.mergeFrom(delete("k").build()).mergeFrom(delete(LONG + 1).build());
@@ -226,9 +228,13 @@ class HistoryLimitsTest {
     ChangeWaiters waiters = history.replica.applier.waiters();
     long hour = Duration.ofHours(1).toNanos();
     CompletableFuture<Long> ofKey =
-        waiters.await(KEYSPACE, KeyRanges.one(copyFromUtf8("c0")), 3, hour).toCompletableFuture();
+        waiters
+            .await(KEYSPACE, KeyRanges.one(copyFromUtf8("c0")), 3, hour, Timers.system())
+            .toCompletableFuture();
     CompletableFuture<Long> ofPrefix =
-        waiters.await(KEYSPACE, KeyRanges.prefix(copyFromUtf8("c")), 3, hour).toCompletableFuture();
+        waiters
+            .await(KEYSPACE, KeyRanges.prefix(copyFromUtf8("c")), 3, hour, Timers.system())
+            .toCompletableFuture();
 
     put("b", 1, 0);
     put("d", 1, 0);
@@ -237,7 +243,11 @@ class HistoryLimitsTest {
 
     assertEquals(List.of(5L, 5L), List.of(ofKey.getNow(0L), ofPrefix.getNow(0L)));
     assertEquals(
-        4, waiters.await(KEYSPACE, KeyRanges.ALL, 4, hour).toCompletableFuture().getNow(0L));
+        4,
+        waiters
+            .await(KEYSPACE, KeyRanges.ALL, 4, hour, Timers.system())
+            .toCompletableFuture()
+            .getNow(0L));
   }
 
   @Test

@@ -4,8 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
 import io.capstan.log.v1.AttemptId;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.DeleteRange;
@@ -13,7 +16,6 @@ import io.capstan.log.v1.MigrationStep;
 import io.capstan.log.v1.TransactionCommand;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.ring.SliceRanges;
-import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Commands;
 import io.capstan.server.core.transaction.Claim;
 import io.capstan.server.core.transaction.Plans;
@@ -23,9 +25,12 @@ import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.LockWaits;
 import io.capstan.server.strong.request.ReadPoint;
 import io.capstan.server.strong.request.ShardLog;
+import io.capstan.server.testing.FakeTimers;
 import io.capstan.v1.Level;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
@@ -37,10 +42,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 class IntentsTest {
   private static final Claim READ = Claim.reading(Replica.KEYSPACE, List.of(Plans.KEY));
   private static final Command PUT = Commands.in(Replica.KEYSPACE, Commands.put("k", "7"));
+  private static final long DEADLINE = TimeUnit.MINUTES.toNanos(1);
 
   private final MemoryRowStore store = new MemoryRowStore();
   private final Replica replica = new Replica(store);
   private final LockQueue locks = replica.applier.transactions().locks();
+  private final FakeTimers time = new FakeTimers();
+  private final LockWaits waits = new LockWaits(time, time, Runnable::run);
+  private final StalledLog log = new StalledLog();
 
   @Test
   void aBlockedWriteIsNotRecordedAsItsOutcome() {
@@ -187,22 +196,64 @@ class IntentsTest {
   @ParameterizedTest
   @CsvSource({"true, 3", "false, 1"})
   void onlyStalePreparesLeaveTheQueueBeforeTheyAreApplied(boolean stale, int expected) {
-    StalledLog log = new StalledLog();
-    LockWaits waits = new LockWaits(Ticker.system(), Runnable::run);
     Command command =
         Command.newBuilder()
             .setTransaction(message().setPrepare(true).addAllSteps(Plans.of(0, "0+").steps(0)))
             .build();
     LockQueue.Turn first = locks.enter(Claim.of(command), true);
-    long deadline = Ticker.system().nanos() + TimeUnit.MINUTES.toNanos(1);
     for (int i = 0; i < 3; i++) {
-      var unused = waits.prepare(log, locks, command, () -> stale, deadline);
+      var unused = waits.prepare(log, locks, command, () -> stale, DEADLINE);
     }
     assertEquals(0, log.submitted);
 
     first.close();
 
     assertEquals(expected, log.submitted);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"60000, 1000", "400, 300"})
+  void aLockWaitTimesOutAfterOneSecondOrThreeQuartersOfTheDeadline(
+      long deadlineMillis, long waitMillis) {
+    prepare("0+");
+    long deadline = TimeUnit.MILLISECONDS.toNanos(deadlineMillis);
+    var write = waits.write(log, locks, PUT, deadline).toCompletableFuture();
+    var read = waits.read(locks, READ, deadline, () -> "row").toCompletableFuture();
+
+    time.advance(Duration.ofMillis(waitMillis - 1));
+    assertFalse(write.isDone() || read.isDone());
+    time.advance(Duration.ofMillis(1));
+
+    assertTrue(write.isDone() && read.isDone());
+    assertTrue(write.join().outcome().getConflict());
+    assertEquals(
+        Failure.UNAVAILABLE,
+        CapstanException.from(assertThrows(CompletionException.class, read::join)).failure());
+    assertEquals(0, log.submitted);
+  }
+
+  @Test
+  void releasingALockSubmitsTheWaitingWriteAndCancelsItsTimer() {
+    long index = prepare("0+");
+    var unused = waits.write(log, locks, PUT, DEADLINE);
+    assertEquals(1, time.pending());
+
+    resolve(index);
+
+    assertEquals(1, log.submitted);
+    assertEquals(0, time.pending());
+  }
+
+  @Test
+  void aDeferredResolutionIsSubmittedAfterTenMilliseconds() {
+    Command resolution =
+        Command.newBuilder().setTransaction(message().setResolve(prepare("0+"))).build();
+    var unused = waits.resolve(log, locks, resolution, DEADLINE);
+
+    time.advance(Duration.ofMillis(9));
+    assertEquals(0, log.submitted);
+    time.advance(Duration.ofMillis(1));
+    assertEquals(1, log.submitted);
   }
 
   /** A log that never commits. */

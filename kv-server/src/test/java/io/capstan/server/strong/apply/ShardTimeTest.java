@@ -15,6 +15,7 @@ import io.capstan.log.v1.RaiseVersions;
 import io.capstan.log.v1.ResetTime;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.ring.KeyRanges;
+import io.capstan.runtime.Timers;
 import io.capstan.server.core.Commands;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.VersionFloor;
@@ -115,7 +116,12 @@ class ShardTimeTest {
             .replica
             .applier
             .waiters()
-            .await(KEYSPACE, KeyRanges.prefix(text("other")), old + 1, Await.LONGEST.toNanos());
+            .await(
+                KEYSPACE,
+                KeyRanges.prefix(text("other")),
+                old + 1,
+                Await.LONGEST.toNanos(),
+                Timers.system());
 
     shard.apply(
         Command.newBuilder()

@@ -1,5 +1,6 @@
 package io.capstan.server.strong.raft.appender;
 
+import io.capstan.runtime.Futures;
 import io.capstan.server.strong.raft.transport.RaftLinks;
 import io.capstan.server.strong.raft.transport.RaftLoop;
 import java.time.Duration;
@@ -99,7 +100,7 @@ public final class GroupAppenders {
   }
 
   /** Brings a follower up to date at once, because it has begun to serve reads or is to lead. */
-  public void hasten(RaftPeerId follower) {
+  public void catchUpNow(RaftPeerId follower) {
     loop.execute(() -> reportReaders(follower));
   }
 
@@ -165,19 +166,20 @@ public final class GroupAppenders {
   /** Passes a result to an appender on the loop, unless the appender has stopped by then. */
   <T> void onCompletion(
       FollowerAppender appender, CompletableFuture<T> result, Consumer<T> action) {
-    var unused =
-        result.whenCompleteAsync(
-            (value, failure) -> {
-              try {
-                if (appender.log().isRunning()) {
-                  action.accept(result.join());
-                }
-              } catch (RuntimeException e) {
-                fail(appender, e);
-              }
-              advanceSoon();
-            },
-            loop);
+    Futures.onCompletion(
+        result, (value, failure) -> loop.execute(() -> deliver(appender, result, action)));
+  }
+
+  private <T> void deliver(
+      FollowerAppender appender, CompletableFuture<T> result, Consumer<T> action) {
+    try {
+      if (appender.log().isRunning()) {
+        action.accept(result.join());
+      }
+    } catch (RuntimeException e) {
+      fail(appender, e);
+    }
+    advanceSoon();
   }
 
   private void advanceSoon() {

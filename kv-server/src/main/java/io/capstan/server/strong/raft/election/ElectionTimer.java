@@ -1,5 +1,6 @@
 package io.capstan.server.strong.raft.election;
 
+import io.capstan.runtime.Futures;
 import io.capstan.server.strong.log.RaftSettings;
 import io.capstan.server.strong.raft.Candidacy;
 import io.capstan.server.strong.raft.RaftGroup;
@@ -91,10 +92,10 @@ public final class ElectionTimer {
     if (remaining > 0) {
       checkAfter(remaining);
     } else {
-      var unused =
+      Futures.reportFailure(
           (formerLeader ? majorityAnswers() : CompletableFuture.completedFuture(null))
               .thenRunAsync(this::campaign, loop.blocking())
-              .whenCompleteAsync((done, failure) -> checkAfter(RETRY_NANOS), loop);
+              .whenCompleteAsync((done, failure) -> checkAfter(RETRY_NANOS), loop));
     }
   }
 
@@ -139,7 +140,9 @@ public final class ElectionTimer {
     }
   }
 
-  /** Pings the other voters. The result fails unless they form a majority with this replica. */
+  /**
+   * Pings the other voters. The result is canceled unless they form a majority with this replica.
+   */
   private CompletableFuture<Void> majorityAnswers() {
     var majority = new CompletableFuture<Void>();
     Set<String> answered = ConcurrentHashMap.newKeySet();
@@ -155,9 +158,9 @@ public final class ElectionTimer {
                     }
                   }));
     }
-    var unused =
-        CompletableFuture.allOf(pings.toArray(CompletableFuture<?>[]::new))
-            .whenComplete((done, failure) -> majority.cancel(false));
+    Futures.onCompletion(
+        CompletableFuture.allOf(pings.toArray(CompletableFuture<?>[]::new)),
+        (done, failure) -> majority.cancel(false));
     return majority;
   }
 

@@ -55,7 +55,7 @@ public final class VoteRequests {
         return Optional.empty();
       }
       boolean granted =
-          !VoterConnections.isLocal(request)
+          !VoterConnections.isWarmUp(request)
               && mayVote(group, request, candidate)
               && !isBehind(candidateLast, VotingLog.end(group));
       if (granted && !request.getPreVote()) {

@@ -2,6 +2,7 @@ package io.capstan.server.strong.raft.host;
 
 import io.capstan.peer.v1.DiskCheckRequest;
 import io.capstan.peer.v1.DiskCheckResponse;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.node.scheduling.DiskStalls;
@@ -19,6 +20,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -102,7 +104,7 @@ final class DiskWatchdog implements AutoCloseable {
   private void watchLogs() {
     for (RaftGroup group : List.copyOf(logs.keySet())) {
       if (group.isClosed()) {
-        logs.remove(group).close();
+        Objects.requireNonNull(logs.remove(group)).close();
       }
     }
     server
@@ -134,15 +136,18 @@ final class DiskWatchdog implements AutoCloseable {
   }
 
   private void ask(RaftLinks links, RaftPeerSpec peer) {
-    var unused =
-        links
-            .callAddress(
-                peer.raftAddress(),
-                RaftMethod.DISK_CHECK,
-                DiskCheckRequest.getDefaultInstance(),
-                Priority.NORMAL)
-            .thenApply(reply -> Duration.ofMillis(reply.body().getLatencyMillis()))
-            .thenAccept(latency -> peers.report(peer.nodeId(), latency, ticker.nanos()));
+    Futures.onCompletion(
+        links.callAddress(
+            peer.raftAddress(),
+            RaftMethod.DISK_CHECK,
+            DiskCheckRequest.getDefaultInstance(),
+            Priority.NORMAL),
+        (reply, failure) -> {
+          if (failure == null) { // a silent peer does not count as healthier
+            Duration latency = Duration.ofMillis(reply.body().getLatencyMillis());
+            peers.report(peer.nodeId(), latency, ticker.nanos());
+          }
+        });
   }
 
   private void decide(Set<String> healthier) {
@@ -175,10 +180,15 @@ final class DiskWatchdog implements AutoCloseable {
         && replica.getInfo().isLeader()
         && Candidacy.hasStableRole(replica)
         && resigning.add(group)) {
-      var unused =
+      Futures.onCompletion(
           CompletableFuture.completedFuture(replica)
-              .thenComposeAsync(leader -> Handover.resign(leader, healthier::contains), blocking)
-              .whenComplete((done, failure) -> resigning.remove(group));
+              .thenComposeAsync(leader -> Handover.resign(leader, healthier::contains), blocking),
+          (done, failure) -> {
+            resigning.remove(group);
+            if (failure != null) {
+              LOG.debug("Leadership transfer of group {} failed", group.lineage(), failure);
+            }
+          });
     }
   }
 

@@ -1,5 +1,7 @@
 package io.capstan.server.strong.raft.host;
 
+import io.capstan.runtime.Futures;
+import io.capstan.runtime.Timers;
 import io.capstan.server.strong.raft.ElectionGuard;
 import io.capstan.server.strong.raft.Handover;
 import io.capstan.server.strong.raft.RaftGroup;
@@ -55,7 +57,8 @@ final class RatisRpc implements RaftServerRpc, ServerFactory {
   /** The number of checks per election timeout that a pending vote request is still needed. */
   private static final int VOTE_CHECKS = 20;
 
-  private static final long ELECTION_REPLY_MILLIS = 100;
+  /** Measured in real time, like the timeouts of Ratis itself. */
+  private static final Duration ELECTION_REPLY_TIMEOUT = Duration.ofMillis(100);
 
   private final RaftTransport transport;
   private final Endpoint address;
@@ -106,7 +109,8 @@ final class RatisRpc implements RaftServerRpc, ServerFactory {
     RaftPeerId leader = replica.getInfo().getLeaderId();
     if (leader != null && !leader.equals(replica.getId())) {
       RaftRpcRequestProto header = VoterConnections.header(replica.getMemberId(), leader);
-      var unused = send(header, RaftMethod.ANNOUNCE_READERS, header);
+      Futures.onCompletion(
+          send(header, RaftMethod.ANNOUNCE_READERS, header), (reply, failure) -> {});
     }
   }
 
@@ -156,7 +160,7 @@ final class RatisRpc implements RaftServerRpc, ServerFactory {
   @Override
   public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
     RaftRpcRequestProto header = request.getServerRequest();
-    if (VoterConnections.isLocal(request)) {
+    if (VoterConnections.isWarmUp(request)) {
       return await(send(header, RaftMethod.REQUEST_VOTE, request));
     }
     RaftGroup group =
@@ -236,9 +240,8 @@ final class RatisRpc implements RaftServerRpc, ServerFactory {
   @Override
   public StartLeaderElectionReplyProto startLeaderElection(StartLeaderElectionRequestProto request)
       throws IOException {
-    return await(
-        send(request.getServerRequest(), RaftMethod.START_ELECTION, request)
-            .orTimeout(ELECTION_REPLY_MILLIS, TimeUnit.MILLISECONDS));
+    var reply = send(request.getServerRequest(), RaftMethod.START_ELECTION, request);
+    return await(Timers.system().failAfter(ELECTION_REPLY_TIMEOUT, reply));
   }
 
   private <Q, R> CompletableFuture<RaftReply<R>> send(

@@ -115,7 +115,7 @@ public final class PeerRequests implements RaftHandler {
   private RequestVoteReplyProto preVote(RaftGroup group, RequestVoteRequestProto request)
       throws IOException {
     RequestVoteReplyProto reply = decide(group, request);
-    if (VoterConnections.isLocal(request)) {
+    if (VoterConnections.isWarmUp(request)) {
       return reply;
     }
     if (reply.getServerReply().getSuccess()) {
@@ -187,7 +187,7 @@ public final class PeerRequests implements RaftHandler {
   public CompletableFuture<RaftRpcReplyProto> announceReaders(RaftRpcRequestProto request) {
     addressee(request)
         .appenders()
-        .ifPresent(all -> all.hasten(RaftPeerId.valueOf(request.getRequestorId())));
+        .ifPresent(all -> all.catchUpNow(RaftPeerId.valueOf(request.getRequestorId())));
     return CompletableFuture.completedFuture(RaftRpcReplyProto.getDefaultInstance());
   }
 

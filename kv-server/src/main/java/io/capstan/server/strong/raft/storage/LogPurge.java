@@ -1,5 +1,6 @@
 package io.capstan.server.strong.raft.storage;
 
+import io.capstan.runtime.Futures;
 import io.capstan.server.strong.log.LogPosition;
 import io.capstan.server.strong.log.LogSize;
 import java.io.IOException;
@@ -43,7 +44,8 @@ public final class LogPurge {
     // A replica that is being added is not yet a voter, so only the hold protects its entries.
     long last = Math.min(unneeded, Math.min(held, durable.index()) - 1);
     if (!segments.isEmpty() && segments.get(0).end() <= last) {
-      var unused = division.getRaftLog().purge(last);
+      // Ratis logs a failed purge.
+      Futures.onCompletion(division.getRaftLog().purge(last), (result, failure) -> {});
     }
   }
 

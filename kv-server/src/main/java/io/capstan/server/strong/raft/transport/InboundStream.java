@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.GrpcErrors;
 import io.capstan.peer.v1.RaftFrame;
 import io.capstan.peer.v1.RaftMessage;
+import io.capstan.runtime.Futures;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -91,18 +92,16 @@ final class InboundStream extends ServerCall.Listener<InputStream> {
       leader = leader == null ? RaftPeerId.valueOf(header.getRequestorId()) : leader;
     }
     boolean background = message.getBackground();
-    var unused =
-        method
-            .handle(handler, request)
-            .whenComplete(
-                (result, failure) -> {
-                  if (failure == null) {
-                    reply.setBody(method.replies().encode(result));
-                  } else {
-                    reply.setError(JavaUtils.unwrapCompletionException(failure).toString());
-                  }
-                  send(reply.build(), background);
-                });
+    Futures.onCompletion(
+        method.handle(handler, request),
+        (result, failure) -> {
+          if (failure == null) {
+            reply.setBody(method.replies().encode(result));
+          } else {
+            reply.setError(JavaUtils.unwrapCompletionException(failure).toString());
+          }
+          send(reply.build(), background);
+        });
   }
 
   /** Queues a reply. Called by any thread. */

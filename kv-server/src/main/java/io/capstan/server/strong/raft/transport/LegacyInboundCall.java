@@ -2,6 +2,7 @@ package io.capstan.server.strong.raft.transport;
 
 import com.google.protobuf.ByteString;
 import io.capstan.peer.v1.RaftMessage.Kind;
+import io.capstan.runtime.Futures;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -51,7 +52,7 @@ final class LegacyInboundCall extends ServerCall.Listener<ByteString> {
     try {
       CompletableFuture<ByteString> reply = handle(RaftMethod.of(kind), request);
       replies.add(reply);
-      var unused = reply.whenCompleteAsync((body, failure) -> sendReplies(failure), loop);
+      Futures.onCompletion(reply, (body, failure) -> loop.execute(() -> sendReplies(failure)));
     } catch (IOException e) {
       end(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
     }

@@ -5,6 +5,7 @@ import io.capstan.peer.v1.RaftGrpc;
 import io.capstan.peer.v1.RaftMessage;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.runtime.Flushes;
+import io.capstan.runtime.Futures;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ConnectivityState;
@@ -12,6 +13,9 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -186,7 +190,13 @@ final class RaftConnection extends ClientCall.Listener<RaftFrame> {
               Priority.NORMAL,
               loop.nanos(),
               new CompletableFuture<>());
-      var unused = ping.reply().thenRun(() -> roundTrip.record(loop.nanos() - ping.startNanos()));
+      Futures.onCompletion(
+          ping.reply(),
+          (reply, failure) -> {
+            if (failure == null) {
+              roundTrip.record(loop.nanos() - ping.startNanos());
+            }
+          });
       enqueue(ping);
       busySincePing = false;
     }
@@ -217,6 +227,33 @@ final class RaftConnection extends ClientCall.Listener<RaftFrame> {
       List<RaftCall<?, ?>> lost = List.copyOf(pending.values());
       pending.clear();
       lost.forEach(call -> call.fail(cause));
+    }
+  }
+
+  /**
+   * The network's round-trip time on one connection: the minimum of the last few pings, which
+   * excludes the delays of a busy CPU. Not thread-safe.
+   */
+  private static final class RoundTrip {
+    private static final int SAMPLES = 8;
+
+    /** Fewer pings than this can all be slow by chance. */
+    private static final int SAMPLES_MIN = 3;
+
+    private final Deque<Long> samples = new ArrayDeque<>();
+    private long nanos;
+
+    void record(long sampleNanos) {
+      if (samples.size() == SAMPLES) {
+        samples.removeFirst();
+      }
+      samples.add(sampleNanos);
+      nanos = samples.size() < SAMPLES_MIN ? 0 : Collections.min(samples);
+    }
+
+    /** Returns the estimate, or 0 if there is none yet. */
+    long nanos() {
+      return nanos;
     }
   }
 }

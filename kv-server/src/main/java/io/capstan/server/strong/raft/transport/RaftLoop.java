@@ -12,6 +12,8 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The threads that a node's Raft groups share. One event loop owns all Raft connections and log
@@ -21,6 +23,7 @@ import java.util.concurrent.TimeUnit;
  * <p>Tasks that are submitted after {@link #close} are discarded.
  */
 public final class RaftLoop implements Executor, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(RaftLoop.class);
   private static final long IDLE_THREAD_SECONDS = 30;
   private static final long CLOSE_SECONDS_MAX = 5;
 
@@ -61,9 +64,15 @@ public final class RaftLoop implements Executor, AutoCloseable {
     }
   }
 
-  /** Runs a task after a delay. Must be called on the loop. */
+  /** Runs a task after a delay, and logs its exception. Must be called on the loop. */
   public Future<?> schedule(Runnable task, long delayNanos) {
-    return loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+    return loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS)
+        .addListener(
+            done -> {
+              if (!done.isSuccess() && !done.isCancelled()) {
+                LOG.error("A scheduled Raft task failed", done.cause());
+              }
+            });
   }
 
   /** Returns the executor for tasks that can block. */

@@ -1,15 +1,23 @@
 package io.capstan.server.strong.raft.transport;
 
 import io.capstan.peer.v1.RaftGrpc;
+import io.capstan.server.observability.logging.Audit;
 import io.capstan.server.transport.budget.BoundedParser;
+import io.capstan.transport.PeerCertificates;
 import io.capstan.transport.SystemNameResolverProvider;
 import io.grpc.ChannelCredentials;
+import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
 import io.grpc.ServerCredentials;
+import io.grpc.ServerInterceptor;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
@@ -138,5 +146,40 @@ public record RaftTransport(
               }
             });
     return listening;
+  }
+
+  /**
+   * An interceptor that admits only nodes to the Raft port.
+   *
+   * @param tls whether callers need a certificate, which the handshake has verified to be a node's
+   */
+  private record PeersOnly(boolean tls) implements ServerInterceptor {
+    @Override
+    public <Q, P> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, P> call, Metadata headers, ServerCallHandler<Q, P> next) {
+      if (!tls || hasCertificate(call)) {
+        return next.startCall(call, headers);
+      }
+      String reason = "only nodes may call this port";
+      Audit.refused(
+          "an unauthenticated caller",
+          address(call),
+          call.getMethodDescriptor().getFullMethodName(),
+          reason);
+      call.close(Status.PERMISSION_DENIED.withDescription(reason), new Metadata());
+      return new ServerCall.Listener<>() {};
+    }
+
+    private static String address(ServerCall<?, ?> call) {
+      return call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)
+              instanceof InetSocketAddress remote
+          ? remote.getAddress().getHostAddress()
+          : "";
+    }
+
+    private static boolean hasCertificate(ServerCall<?, ?> call) {
+      return !PeerCertificates.of(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION))
+          .isEmpty();
+    }
   }
 }

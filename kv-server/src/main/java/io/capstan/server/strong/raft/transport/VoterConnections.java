@@ -37,7 +37,7 @@ public final class VoterConnections {
   }
 
   /** Returns true if the request is a warm-up rather than a candidate's pre-vote. */
-  public static boolean isLocal(RequestVoteRequestProto request) {
+  public static boolean isWarmUp(RequestVoteRequestProto request) {
     return request.getPreVote() && request.getCandidateTerm() == 0;
   }
 
