@@ -18,8 +18,9 @@ final class SteadyWriter implements Runnable {
   @Override
   public void run() {
     CompletableFuture<Long> waiter = acknowledged;
-    write
-        .get()
+    // An exception would silently end the periodic task, so it counts as a failed write.
+    CompletableFuture.completedStage(write)
+        .thenCompose(start -> start.get().thenRun(() -> {}))
         .whenComplete(
             (result, failure) -> {
               if (failure == null) {

@@ -29,4 +29,15 @@ class SteadyWriterTest {
     assertEquals(1, writer.takeFailures());
     assertEquals(0, writer.takeFailures());
   }
+
+  @Test
+  void aWriteThatThrowsCountsAsFailed() {
+    var throwing =
+        new SteadyWriter(
+            () -> {
+              throw new IllegalStateException("scripted");
+            });
+    throwing.run();
+    assertEquals(1, throwing.takeFailures());
+  }
 }
