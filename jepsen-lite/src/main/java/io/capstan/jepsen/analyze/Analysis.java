@@ -1,13 +1,12 @@
 package io.capstan.jepsen.analyze;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.linear.KeyFinding;
 import io.capstan.jepsen.checker.linear.Linearizability;
 import io.capstan.jepsen.history.Format;
 import io.capstan.jepsen.history.History;
 import io.capstan.jepsen.history.Operation;
-import java.io.IOException;
+import io.capstan.util.JsonWriter;
 import java.io.PrintStream;
 import java.util.List;
 
@@ -60,46 +59,33 @@ record Analysis(History history, Format format, String model, List<KeyFinding> k
   }
 
   @Override
-  public void write(JsonGenerator json) throws IOException {
+  public void write(JsonWriter json) {
     write(json, verdict());
   }
 
   /** Writes the fields with the given overall verdict. */
-  void write(JsonGenerator json, Verdict verdict) throws IOException {
-    json.writeStringField("verdict", verdict.kind().name());
-    json.writeStringField("reason", verdict.reason());
-    json.writeStringField("format", format.word());
-    json.writeStringField("model", model);
-    json.writeArrayFieldStart("keys");
-    for (KeyFinding key : keys) {
-      write(json, key);
-    }
-    json.writeEndArray();
+  void write(JsonWriter json, Verdict verdict) {
+    json.field("verdict", verdict.kind().name())
+        .field("reason", verdict.reason())
+        .field("format", format.word())
+        .field("model", model)
+        .objects("keys", keys, this::writeKey);
   }
 
-  private void write(JsonGenerator json, KeyFinding key) throws IOException {
-    json.writeStartObject();
-    json.writeStringField("key", key.key());
-    json.writeStringField("verdict", key.verdict().kind().name());
-    json.writeStringField("reason", key.verdict().reason());
-    json.writeStringField("method", key.method());
-    json.writeNumberField("operations", key.operations());
-    json.writeNumberField("steps", key.steps());
-    if (key.witness().isPresent()) {
-      write(json, key.witness().get());
-    }
-    json.writeEndObject();
+  private void writeKey(JsonWriter json, KeyFinding key) {
+    json.field("key", key.key())
+        .field("verdict", key.verdict().kind().name())
+        .field("reason", key.verdict().reason())
+        .field("method", key.method())
+        .field("operations", key.operations())
+        .field("steps", key.steps());
+    key.witness().ifPresent(witness -> writeWitness(json, witness));
   }
 
-  private void write(JsonGenerator json, KeyFinding.Witness witness) throws IOException {
-    json.writeNumberField("failing_events", witness.failingEvents());
-    json.writeNumberField(
-        "failing_line", history.positions().get(witness.failingEvents() - 1).line());
-    json.writeBooleanField("shortest", witness.shortest());
-    json.writeArrayFieldStart("conflict");
-    for (Operation operation : witness.conflict()) {
-      json.writeString(operation.toString());
-    }
-    json.writeEndArray();
+  private void writeWitness(JsonWriter json, KeyFinding.Witness witness) {
+    json.field("failing_events", witness.failingEvents())
+        .field("failing_line", history.positions().get(witness.failingEvents() - 1).line())
+        .field("shortest", witness.shortest())
+        .array("conflict", witness.conflict().stream().map(Operation::toString).toList());
   }
 }

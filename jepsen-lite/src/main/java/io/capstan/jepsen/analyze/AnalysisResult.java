@@ -1,9 +1,8 @@
 package io.capstan.jepsen.analyze;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.transaction.Anomaly;
-import java.io.IOException;
+import io.capstan.util.JsonWriter;
 import java.io.PrintStream;
 import java.util.List;
 
@@ -18,5 +17,5 @@ sealed interface AnalysisResult permits LaneResult, LaneAnalyses {
   void print(PrintStream out);
 
   /** Writes the result as the fields of a JSON object. */
-  void write(JsonGenerator json) throws IOException;
+  void write(JsonWriter json);
 }

@@ -3,7 +3,6 @@ package io.capstan.jepsen.analyze;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Durations;
-import io.capstan.client.shell.output.Json;
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.linear.Bounds;
 import io.capstan.jepsen.checker.linear.Linearizability;
@@ -18,6 +17,7 @@ import io.capstan.jepsen.report.TextReport;
 import io.capstan.jepsen.run.RunDirectory;
 import io.capstan.jepsen.run.RunResult;
 import io.capstan.runtime.Ticker;
+import io.capstan.util.JsonWriter;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
@@ -130,7 +130,7 @@ final class AnalyzeCommand implements Callable<Integer> {
         InputFile.read(file, "specify a complete, readable history", this::analyze);
     writeHtml(found.verdict(), found.anomalies());
     if (json) {
-      Json.print(terminal.out(), found::write);
+      JsonWriter.print(terminal.out(), found::write);
     } else {
       found.print(terminal.out());
     }
@@ -174,7 +174,7 @@ final class AnalyzeCommand implements Callable<Integer> {
         result.verdict(),
         result.lanes().stream().flatMap(lane -> lane.judgement().anomalies().stream()).toList());
     if (json) {
-      terminal.out().print(Report.json(result, StoreFlags.Carried.replay(directory)));
+      terminal.out().print(Report.json(result, StoreFlags.CompletedRun.replayCommand(directory)));
     } else {
       TextReport.print(result, terminal.out(), terminal.colours());
     }
@@ -186,7 +186,7 @@ final class AnalyzeCommand implements Callable<Integer> {
     History history = HistoryReader.read(in, inputFormat);
     Map<String, History> lanes =
         inputFormat == Format.CAPSTAN ? LaneAnalyses.lanes(history) : Map.of();
-    Bounds bounds = bounds().together();
+    Bounds bounds = bounds().withSharedDeadline();
     if (lanes.size() < 2) {
       return analyze(history, inputFormat, bounds);
     }
@@ -197,7 +197,7 @@ final class AnalyzeCommand implements Callable<Integer> {
   }
 
   private LaneResult analyze(History history, Format inputFormat, Bounds bounds) {
-    String name = model == null ? TransactionFlags.guess(history) : model;
+    String name = model == null ? TransactionFlags.inferModel(history) : model;
     if (transactions.applyTo(name, history)) {
       return transactions.analyze(history, inputFormat, name, initial, bounds, json);
     }

@@ -2,10 +2,9 @@ package io.capstan.jepsen.analyze;
 
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.output.Json;
 import io.capstan.jepsen.nemesis.Faults;
 import io.capstan.jepsen.workload.Workloads;
-import java.util.Map;
+import io.capstan.util.JsonWriter;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -28,31 +27,27 @@ final class FaultsCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     if (json) {
-      Json.print(
+      JsonWriter.print(
           terminal.out(),
-          fields -> {
-            fields.writeObjectFieldStart("faults");
-            for (Map.Entry<String, String> fault : Faults.DESCRIPTIONS.entrySet()) {
-              fields.writeStringField(fault.getKey(), fault.getValue());
-            }
-            fields.writeEndObject();
-            fields.writeObjectFieldStart("workloads");
-            for (String name : Workloads.NAMES) {
-              fields.writeStringField(name, Workloads.named(name).description());
-            }
-            fields.writeEndObject();
-          });
+          fields ->
+              fields
+                  .map("faults", Faults.DESCRIPTIONS)
+                  .object("workloads", FaultsCommand::writeWorkloads));
     } else {
       terminal.out().println("Faults:");
-      Faults.DESCRIPTIONS.forEach(this::line);
+      Faults.DESCRIPTIONS.forEach(this::printEntry);
       terminal.out().println();
       terminal.out().println("Workloads:");
-      Workloads.NAMES.forEach(name -> line(name, Workloads.named(name).description()));
+      Workloads.NAMES.forEach(name -> printEntry(name, Workloads.named(name).description()));
     }
     return Exit.OK.code();
   }
 
-  private void line(String name, String description) {
+  private static void writeWorkloads(JsonWriter json) {
+    Workloads.NAMES.forEach(name -> json.field(name, Workloads.named(name).description()));
+  }
+
+  private void printEntry(String name, String description) {
     terminal.out().println("  %-22s %s".formatted(name, description));
   }
 }

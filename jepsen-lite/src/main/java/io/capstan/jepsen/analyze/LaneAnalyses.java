@@ -1,12 +1,11 @@
 package io.capstan.jepsen.analyze;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.transaction.Anomaly;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.History;
 import io.capstan.jepsen.history.Position;
-import java.io.IOException;
+import io.capstan.util.JsonWriter;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -61,16 +60,12 @@ record LaneAnalyses(Map<String, LaneResult> lanes) implements AnalysisResult {
   }
 
   @Override
-  public void write(JsonGenerator json) throws IOException {
-    json.writeStringField("verdict", verdict().kind().name());
-    json.writeStringField("reason", verdict().reason());
-    json.writeArrayFieldStart("lanes");
-    for (Map.Entry<String, LaneResult> lane : lanes.entrySet()) {
-      json.writeStartObject();
-      json.writeStringField("lane", lane.getKey());
-      lane.getValue().write(json);
-      json.writeEndObject();
-    }
-    json.writeEndArray();
+  public void write(JsonWriter json) {
+    json.field("verdict", verdict().kind().name())
+        .field("reason", verdict().reason())
+        .objects(
+            "lanes",
+            lanes.entrySet(),
+            (item, lane) -> item.field("lane", lane.getKey()).include(lane.getValue()::write));
   }
 }

@@ -46,7 +46,7 @@ final class ReplayCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    return flags.run(terminal, RunFiles.plan(planFile()), /* needsVerdict= */ false);
+    return flags.run(terminal, RunFiles.readPlan(planFile()), /* needsVerdict= */ false);
   }
 
   private Path planFile() {

@@ -43,7 +43,7 @@ final class Rerun implements Predicate<List<Plan.Step>> {
   @Override
   public boolean test(List<Plan.Step> steps) {
     runCount++;
-    terminal.say("run %d of at most %d: %s".formatted(runCount, runs, words(steps)));
+    terminal.say("run %d of at most %d: %s".formatted(runCount, runs, describe(steps)));
     RunResult result =
         store
             .execute(
@@ -59,7 +59,7 @@ final class Rerun implements Predicate<List<Plan.Step>> {
   }
 
   /** Returns a human-readable description of a fault schedule. */
-  static String words(List<Plan.Step> steps) {
+  static String describe(List<Plan.Step> steps) {
     return steps.isEmpty()
         ? "no fault"
         : steps.stream()

@@ -8,12 +8,14 @@ import io.capstan.jepsen.run.Plan;
 import io.capstan.jepsen.run.Planner;
 import io.capstan.jepsen.run.Schedule;
 import io.capstan.jepsen.run.Sizing;
+import io.capstan.jepsen.run.Stores;
 import io.capstan.jepsen.store.capstan.CapstanTarget;
 import io.capstan.jepsen.store.etcd.EtcdTarget;
 import io.capstan.jepsen.workload.Workloads;
 import io.capstan.runtime.Randoms;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -52,7 +54,7 @@ final class RunCommand implements Callable<Integer> {
       paramLabel = "W",
       defaultValue = "register",
       description = "The workload: one of ${COMPLETION-CANDIDATES}.",
-      completionCandidates = Names.WorkloadNames.class)
+      completionCandidates = WorkloadNames.class)
   private String workload = "register";
 
   @Option(
@@ -74,14 +76,14 @@ final class RunCommand implements Callable<Integer> {
       names = "--target",
       defaultValue = "capstan",
       description = "The store: ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.",
-      completionCandidates = Names.Targets.class)
+      completionCandidates = Targets.class)
   private String target = "capstan";
 
   @Option(
       names = "--backend",
       description =
           "Network fault backend: ${COMPLETION-CANDIDATES}. Default: proxy; netns for etcd.",
-      completionCandidates = Names.Backends.class)
+      completionCandidates = Backends.class)
   private @Nullable String backend;
 
   @Option(
@@ -126,7 +128,7 @@ final class RunCommand implements Callable<Integer> {
   /** Extends a plan that is too short for a verdict, or rejects it if that is not possible. */
   private Plan extendIfTooShort(Plan plan) {
     Plan fitted =
-        new Planner(plan, laneCount(), flags.enough())
+        new Planner(plan, laneCount(), flags.sufficiency())
             .atPlannedRate()
             .orElseThrow(
                 () ->
@@ -205,7 +207,7 @@ final class RunCommand implements Callable<Integer> {
 
   /** Rejects a run that is too short for all requested faults, so that none is silently skipped. */
   private static void requireRoom(List<String> faults, Duration length) {
-    int room = Schedule.room(length);
+    int room = Schedule.faultCapacity(length);
     if (faults.size() > room) {
       throw CommandFailed.usage(
           "%d s is only long enough for %d of the %d faults"
@@ -224,6 +226,27 @@ final class RunCommand implements Callable<Integer> {
       throw CommandFailed.usage(
           "%s is %d".formatted(option, value),
           "specify a number from %d to %d".formatted(min, max));
+    }
+  }
+
+  static final class WorkloadNames implements Iterable<String> {
+    @Override
+    public Iterator<String> iterator() {
+      return Workloads.NAMES.iterator();
+    }
+  }
+
+  static final class Targets implements Iterable<String> {
+    @Override
+    public Iterator<String> iterator() {
+      return Stores.TARGETS.iterator();
+    }
+  }
+
+  static final class Backends implements Iterable<String> {
+    @Override
+    public Iterator<String> iterator() {
+      return Stores.BACKENDS.iterator();
     }
   }
 }

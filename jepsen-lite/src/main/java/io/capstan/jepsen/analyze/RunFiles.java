@@ -51,7 +51,7 @@ final class RunFiles {
 
   /** Reads a run, or throws {@link CommandFailed} if a file is missing or malformed. */
   static StoredRun read(RunDirectory directory) {
-    Plan plan = plan(directory.plan());
+    Plan plan = readPlan(directory.plan());
     if (!Files.exists(directory.facts())) {
       throw CommandFailed.usage(
           "%s does not exist: the run did not finish".formatted(directory.facts()),
@@ -60,19 +60,19 @@ final class RunFiles {
     Facts facts = InputFile.read(directory.facts(), "restore the file", FactsFile::read);
     History history =
         InputFile.read(
-            directory.history(), "specify a complete, readable history", RunFiles::history);
+            directory.history(), "specify a complete, readable history", RunFiles::readHistory);
     return new StoredRun(plan, facts, facts.recorded(history.events()));
   }
 
   /** Reads a history and pairs its events immediately, so that a pairing error names the file. */
-  private static History history(BufferedReader in) throws IOException {
+  private static History readHistory(BufferedReader in) throws IOException {
     History history = HistoryReader.read(in, Format.CAPSTAN);
     var unused = history.operations();
     return history;
   }
 
   /** Reads a plan. Throws {@link CommandFailed} if it is malformed or has an unknown name. */
-  static Plan plan(Path file) {
+  static Plan readPlan(Path file) {
     Plan plan = InputFile.read(file, PLAN_HINT, PlanFile::read);
     try {
       var unused = Workloads.named(plan.workload());
@@ -89,10 +89,10 @@ final class RunFiles {
    */
   static List<Plan.Step> stepsToRepeat(StoredRun run, RunDirectory directory) {
     List<Plan.Step> planned = run.plan().steps();
-    if (!Files.exists(directory.done())) {
+    if (!Files.exists(directory.executedPlan())) {
       return planned;
     }
-    List<Plan.Step> done = plan(directory.done()).steps();
+    List<Plan.Step> done = readPlan(directory.executedPlan()).steps();
     List<Plan.Step> steps = new ArrayList<>();
     for (int i = 0; i < planned.size(); i++) {
       boolean asPlanned = i >= done.size() || Faults.followsLeader(planned.get(i).fault());

@@ -52,25 +52,25 @@ final class RunFlags {
   }
 
   /** Returns the evidence that each lane needs for a verdict. */
-  Sufficiency enough() {
+  Sufficiency sufficiency() {
     return new Sufficiency(minOk, minOkUnderFault, 1);
   }
 
   /** Executes a plan, prints the result and returns the exit code. */
   int run(Terminal terminal, Plan plan, boolean needsVerdict) {
-    StoreFlags.Carried carried =
+    StoreFlags.CompletedRun completed =
         store.execute(
             terminal,
             plan,
             promised.isEmpty() ? Optional.empty() : Optional.of(guarantees()),
-            enough(),
+            sufficiency(),
             needsVerdict);
-    RunResult result = carried.result();
+    RunResult result = completed.result();
     if (json) {
-      terminal.out().print(Report.json(result, carried.replay()));
+      terminal.out().print(Report.json(result, completed.replayCommand()));
     } else {
       TextReport.print(result, terminal.out(), terminal.colours());
-      terminal.out().println("Report: " + carried.directory().root().resolve(Report.PAGE));
+      terminal.out().println("Report: " + completed.directory().root().resolve(Report.PAGE));
     }
     return liveness.exitCode(result, terminal);
   }

@@ -87,7 +87,7 @@ final class ShrinkCommand implements Callable<Integer> {
       throw CommandFailed.usage("--runs is " + runs, "specify 0 or more");
     }
     // Resolve symbolic links now, because a new run would redirect a link such as "latest".
-    RunDirectory files = new RunDirectory(real(RunFiles.directory(directory).root()));
+    RunDirectory files = new RunDirectory(realPath(RunFiles.directory(directory).root()));
     StoredRun run = RunFiles.read(files);
     Bounds bounds =
         Bounds.within(Runtime.getRuntime().maxMemory(), Harness.JUDGING_MAX, Ticker.system());
@@ -105,7 +105,7 @@ final class ShrinkCommand implements Callable<Integer> {
     return Exits.of(Verdict.Kind.INVALID);
   }
 
-  private static Path real(Path path) {
+  private static Path realPath(Path path) {
     try {
       return path.toRealPath();
     } catch (IOException e) {
@@ -185,7 +185,7 @@ final class ShrinkCommand implements Callable<Integer> {
         .out()
         .printf(
             "Reproduced with these faults: %s (%d of %d remain after %d runs; %s)%n",
-            Rerun.words(shrunk.steps()),
+            Rerun.describe(shrunk.steps()),
             shrunk.steps().size(),
             plan.steps().size(),
             shrunk.runs(),

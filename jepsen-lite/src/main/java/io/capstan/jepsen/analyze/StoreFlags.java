@@ -70,13 +70,13 @@ final class StoreFlags {
   }
 
   /** A completed run. */
-  record Carried(RunDirectory directory, RunResult result) {
+  record CompletedRun(RunDirectory directory, RunResult result) {
     /** Returns the command line that replays this run. */
-    String replay() {
-      return replay(directory);
+    String replayCommand() {
+      return replayCommand(directory);
     }
 
-    static String replay(RunDirectory directory) {
+    static String replayCommand(RunDirectory directory) {
       return "kv jepsen replay " + directory.plan();
     }
   }
@@ -89,7 +89,7 @@ final class StoreFlags {
    * @param needsVerdict see {@link Harness#needsVerdict}
    * @throws CommandFailed if the plan cannot be run on this machine or its files cannot be written
    */
-  Carried execute(
+  CompletedRun execute(
       Terminal terminal,
       Plan plan,
       Optional<Set<Guarantee>> promised,
@@ -115,8 +115,8 @@ final class StoreFlags {
               true);
       RunDirectory directory = RunDirectory.create(out, plan, Clocks.system().instant());
       RunResult result = harness.run(plan, directory, Clocks.system().instant());
-      Report.write(result, Carried.replay(directory), directory.root());
-      return new Carried(directory, result);
+      Report.write(result, CompletedRun.replayCommand(directory), directory.root());
+      return new CompletedRun(directory, result);
     } catch (RefusedPlanException | UnsupportedFaultException | DockerException e) {
       throw CommandFailed.usage(String.valueOf(e.getMessage()), "see: kv jepsen run --help");
     } catch (NotDirectoryException e) {

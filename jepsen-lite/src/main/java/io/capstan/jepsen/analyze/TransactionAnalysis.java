@@ -1,13 +1,12 @@
 package io.capstan.jepsen.analyze;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.client.html.Markup;
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.transaction.Anomaly;
 import io.capstan.jepsen.checker.transaction.TransactionFindings;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.report.AnomalyReport;
-import java.io.IOException;
+import io.capstan.util.JsonWriter;
 import java.io.PrintStream;
 import java.util.List;
 
@@ -63,11 +62,10 @@ record TransactionAnalysis(Analysis perKey, String consistency, TransactionFindi
   }
 
   @Override
-  public void write(JsonGenerator json) throws IOException {
+  public void write(JsonWriter json) {
     perKey.write(json, verdict());
-    json.writeStringField("consistency", consistency);
-    json.writeNumberField("transactions", transactions());
-    json.writeFieldName("anomalies");
-    json.writeRawValue(new AnomalyReport(anomalies()).json().toString());
+    json.field("consistency", consistency)
+        .field("transactions", transactions())
+        .raw("anomalies", new AnomalyReport(anomalies()).json().toString());
   }
 }

@@ -61,7 +61,7 @@ final class TransactionFlags {
   }
 
   /** Infers the model from the operations. */
-  static String guess(History history) {
+  static String inferModel(History history) {
     for (Event event : history.events()) {
       if (event.operation().equals("transfer")) {
         return BANK;

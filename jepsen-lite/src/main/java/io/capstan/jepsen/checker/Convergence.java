@@ -36,7 +36,7 @@ public final class Convergence {
         (key, byNode) -> {
           if (byNode.size() > 1) {
             boolean differ = byNode.values().stream().map(form).distinct().count() > 1;
-            keys.look(differ, "key " + key + " is " + byNode);
+            keys.record(differ, "key " + key + " is " + byNode);
           }
         });
     return keys.verdict();

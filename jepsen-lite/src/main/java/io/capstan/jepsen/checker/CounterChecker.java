@@ -49,12 +49,12 @@ public record CounterChecker(int operations, long acknowledged, long unknown) {
   }
 
   /** Returns true if the final value is below the lower bound, so increments were lost. */
-  public boolean misses(long value) {
+  public boolean isBelowMinimum(long value) {
     return value < acknowledged;
   }
 
   /** Returns true if the final value is above the upper bound. */
-  public boolean exceeds(long value) {
+  public boolean isAboveMaximum(long value) {
     return value - acknowledged > unknown;
   }
 
@@ -68,7 +68,7 @@ public record CounterChecker(int operations, long acknowledged, long unknown) {
     if (operations == 0) {
       return new Verdict(Verdict.Kind.UNKNOWN, "nothing was counted; " + reason(value));
     }
-    boolean inBounds = !misses(value) && !exceeds(value);
+    boolean inBounds = !isBelowMinimum(value) && !isAboveMaximum(value);
     return new Verdict(inBounds ? Verdict.Kind.VALID : Verdict.Kind.INVALID, reason(value));
   }
 

@@ -10,7 +10,7 @@ public final class Elements {
   private Elements() {}
 
   /** Returns true if the value parses as a sequence. */
-  public static boolean areIn(String value) {
+  public static boolean isParsable(String value) {
     try {
       var unused = of(value);
       return true;

@@ -41,7 +41,7 @@ public final class MonotonicReads {
         Set<String> found = Set.copyOf(elements);
         List<Map.Entry<String, Operation>> missing =
             seen.entrySet().stream().filter(each -> !found.contains(each.getKey())).toList();
-        reads.look(
+        reads.record(
             !missing.isEmpty(), missing.isEmpty() ? "" : explain(read, found.isEmpty(), missing));
       }
       elements.forEach(element -> seen.put(element, read));
@@ -77,7 +77,7 @@ public final class MonotonicReads {
       Operation highest = highestRead.get(SessionKey.of(read));
       boolean decreased = highest != null && count(read) < count(highest);
       if (highest != null) {
-        reads.look(decreased, decreased ? explain(read, highest) : "");
+        reads.record(decreased, decreased ? explain(read, highest) : "");
       }
       if (!decreased && count(read) > 0) {
         highestRead.put(SessionKey.of(read), read);

@@ -89,7 +89,7 @@ public record SetChecker(Set<String> acknowledged, Set<String> unknown) {
               .filter(add -> add.finish() < read.start() && add.end().nanos() <= since)
               .filter(add -> !found.contains(String.valueOf(add.invoke().value())))
               .findFirst();
-      reads.look(
+      reads.record(
           missed.isPresent(), read + " misses " + missed.map(Operation::toString).orElse(""));
     }
   }

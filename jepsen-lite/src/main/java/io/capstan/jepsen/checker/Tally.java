@@ -13,7 +13,7 @@ public final class Tally {
   }
 
   /** Records one checked item. {@code example} is reported if the item is the first violation. */
-  public void look(boolean isViolation, String example) {
+  public void record(boolean isViolation, String example) {
     checked++;
     if (isViolation && violations++ == 0) {
       firstViolation = example;

@@ -4,11 +4,11 @@ import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Amounts;
-import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
 import io.capstan.jepsen.cluster.ServerProcess;
 import io.capstan.jepsen.failover.ClusterUnderLoad.Outage;
 import io.capstan.jepsen.failover.ClusterUnderLoad.Write;
+import io.capstan.util.JsonWriter;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -129,13 +129,13 @@ public final class FailoverCommand implements Callable<Integer> {
 
   private int report(List<LatencySeries> measured, long failed) {
     if (json) {
-      Json.print(
+      JsonWriter.print(
           terminal.out(),
           fields -> {
             for (LatencySeries each : measured) {
               each.write(fields);
             }
-            fields.writeNumberField("failed_writes", failed);
+            fields.field("failed_writes", failed);
           });
     } else {
       Table table = LatencySeries.table();

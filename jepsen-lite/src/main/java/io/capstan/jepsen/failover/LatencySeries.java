@@ -1,9 +1,8 @@
 package io.capstan.jepsen.failover;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.client.bench.LatencyRecorder;
 import io.capstan.client.shell.output.Table;
-import java.io.IOException;
+import io.capstan.util.JsonWriter;
 import java.math.BigDecimal;
 import java.util.Locale;
 
@@ -39,13 +38,15 @@ record LatencySeries(String what, String name, LatencyRecorder recorder) {
     return String.format(Locale.ROOT, "%.1f", nanos / 1e6);
   }
 
-  void write(JsonGenerator json) throws IOException {
-    json.writeObjectFieldStart(name);
-    json.writeNumberField("times", recorder.count());
-    json.writeNumberField("p50", decimal(recorder.percentileNanos(50)));
-    json.writeNumberField("p99", decimal(recorder.percentileNanos(99)));
-    json.writeNumberField("max", decimal(recorder.maxNanos()));
-    json.writeEndObject();
+  void write(JsonWriter json) {
+    json.object(
+        name,
+        series ->
+            series
+                .field("times", recorder.count())
+                .scalar("p50", decimal(recorder.percentileNanos(50)))
+                .scalar("p99", decimal(recorder.percentileNanos(99)))
+                .scalar("max", decimal(recorder.maxNanos())));
   }
 
   private static BigDecimal decimal(long nanos) {

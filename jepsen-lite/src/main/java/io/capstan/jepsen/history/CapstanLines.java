@@ -1,9 +1,9 @@
 package io.capstan.jepsen.history;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
+import io.capstan.util.JsonWriter;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.Reader;
@@ -16,7 +16,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The parser for the JSON lines written by {@link HistoryWriter}. It skips blank lines. */
 final class CapstanLines {
-  private static final JsonFactory JSON = new JsonFactory();
   private static final Set<String> FIELDS =
       Set.of("type", "process", "nanos", "node", "level", "operation", "key", "value", "receipt");
 
@@ -38,7 +37,7 @@ final class CapstanLines {
   }
 
   private static Event event(long number, String line) throws IOException {
-    try (JsonParser json = JSON.createParser(line)) {
+    try (JsonParser json = JsonWriter.FACTORY.createParser(line)) {
       return new Line(number, fields(number, json)).event();
     } catch (JsonProcessingException e) {
       Position at = new Position(number, e.getLocation().getColumnNr());

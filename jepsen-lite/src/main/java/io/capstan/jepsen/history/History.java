@@ -47,7 +47,7 @@ public record History(List<Event> events, List<Position> positions, long clockSl
   }
 
   /** Returns an exception that reports a semantic error at the position of an event. */
-  public MalformedHistoryException refusal(int event, String problem) {
+  public MalformedHistoryException malformedAt(int event, String problem) {
     return new MalformedHistoryException(positions.get(event), problem);
   }
 
@@ -71,7 +71,7 @@ public record History(List<Event> events, List<Position> positions, long clockSl
 
     private void begin(int eventIndex, Event event) {
       if (!open.add(event.process())) {
-        throw refusal(
+        throw malformedAt(
             eventIndex, "process " + event.process() + " already has a request in flight");
       }
       latest.put(event.process(), operations.size());
@@ -82,7 +82,7 @@ public record History(List<Event> events, List<Position> positions, long clockSl
       Integer index = latest.get(event.process());
       open.remove(event.process());
       if (index == null || operations.get(index).finish() != Operation.NEVER) {
-        throw refusal(
+        throw malformedAt(
             eventIndex, "process " + event.process() + " has a completion without an invocation");
       }
       operations.set(index, operations.get(index).ended(event, eventIndex));
@@ -90,7 +90,7 @@ public record History(List<Event> events, List<Position> positions, long clockSl
 
     private void requireMonotonic(int eventIndex, long nanos) {
       if (newest != Long.MIN_VALUE && newest - nanos > clockSlackNanos) {
-        throw refusal(
+        throw malformedAt(
             eventIndex, "the clock goes back by %d ns, to %d".formatted(newest - nanos, nanos));
       }
       newest = Math.max(newest, nanos);

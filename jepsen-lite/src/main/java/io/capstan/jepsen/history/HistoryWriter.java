@@ -1,7 +1,6 @@
 package io.capstan.jepsen.history;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
+import io.capstan.util.JsonWriter;
 import java.io.IOException;
 import java.io.Writer;
 
@@ -11,7 +10,6 @@ import java.io.Writer;
  * omitted. Thread-safe.
  */
 public final class HistoryWriter implements AutoCloseable {
-  private static final JsonFactory JSON = new JsonFactory();
 
   private final Writer out;
 
@@ -21,29 +19,18 @@ public final class HistoryWriter implements AutoCloseable {
   }
 
   public synchronized void write(Event event) throws IOException {
-    // The generator buffers one line and neither closes nor flushes the underlying stream.
-    JsonGenerator json =
-        JSON.createGenerator(out)
-            .disable(JsonGenerator.Feature.AUTO_CLOSE_TARGET)
-            .disable(JsonGenerator.Feature.FLUSH_PASSED_TO_STREAM);
-    try (json) {
-      json.writeStartObject();
-      json.writeStringField("type", event.type().word());
-      json.writeNumberField("process", event.process());
-      json.writeNumberField("nanos", event.nanos());
-      json.writeStringField("node", event.node());
-      json.writeStringField("level", event.level());
-      json.writeStringField("operation", event.operation());
-      json.writeStringField("key", event.key());
-      String value = event.value();
-      if (value != null) {
-        json.writeStringField("value", value);
-      }
-      if (!event.receipt().isEmpty()) {
-        json.writeStringField("receipt", event.receipt());
-      }
-      json.writeEndObject();
-    }
+    out.write(
+        JsonWriter.text(
+            json ->
+                json.field("type", event.type().word())
+                    .field("process", event.process())
+                    .field("nanos", event.nanos())
+                    .field("node", event.node())
+                    .field("level", event.level())
+                    .field("operation", event.operation())
+                    .field("key", event.key())
+                    .optional("value", event.value())
+                    .fieldIf(!event.receipt().isEmpty(), "receipt", event.receipt())));
     out.write('\n');
   }
 

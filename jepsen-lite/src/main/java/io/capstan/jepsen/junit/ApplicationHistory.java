@@ -228,7 +228,8 @@ public final class ApplicationHistory {
     }
     History history = History.recorded(events);
     Bounds bounds =
-        Bounds.within(Runtime.getRuntime().maxMemory(), JUDGING_MAX, Ticker.system()).together();
+        Bounds.within(Runtime.getRuntime().maxMemory(), JUDGING_MAX, Ticker.system())
+            .withSharedDeadline();
     List<KeyFinding> findings = Linearizability.check(history, model, bounds);
     return findings.stream()
         .filter(finding -> finding.verdict().kind() == Verdict.Kind.INVALID)

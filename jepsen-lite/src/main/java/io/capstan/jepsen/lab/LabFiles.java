@@ -50,7 +50,7 @@ public record LabFiles(String lab, Path results, Path work) {
   }
 
   /** Returns the directory of the distribution that a background run uses. */
-  Path copy() {
+  Path distributionCopy() {
     return work.resolve(lab + ".dist");
   }
 

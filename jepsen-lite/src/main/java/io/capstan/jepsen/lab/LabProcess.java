@@ -51,7 +51,7 @@ public record LabProcess(LabFiles files, Await await, Map<String, String> enviro
           "see: kv lab status   (kv lab stop " + files.lab() + " stops it)");
     }
     List<String> command = new ArrayList<>(Detacher.find(environment));
-    command.add(installation.copyTo(files.copy()).launcher().toString());
+    command.add(installation.copyTo(files.distributionCopy()).launcher().toString());
     command.addAll(arguments(files, seeds, flags, commit));
     Process process = launch(command);
     await.until(
@@ -72,7 +72,7 @@ public record LabProcess(LabFiles files, Await await, Map<String, String> enviro
     try {
       Files.createDirectories(files.work());
       ProcessBuilder builder = new ProcessBuilder(command);
-      builder.environment().put(ServerJvm.ARCHIVES_VARIABLE, files.copy().toString());
+      builder.environment().put(ServerJvm.ARCHIVES_VARIABLE, files.distributionCopy().toString());
       return builder
           .redirectInput(Redirect.from(new File("/dev/null")))
           .redirectOutput(Redirect.appendTo(files.log().toFile()))

@@ -29,13 +29,13 @@ public record LabRun(SeedRunner attempt, LabFiles files, Terminal terminal, bool
           new RunState(
               ProcessHandle.current().pid(), seeds, attempt.commit(), resume ? 0 : before.size());
       state.write(files.state());
-      Map<Long, ResultLine> done = state.done(files.lab(), before);
+      Map<Long, ResultLine> done = state.latestResults(files.lab(), before);
       warnIfDirty(done);
       say(
           "%s, seeds %s at commit %s, %d already done"
               .formatted(lab(), seeds, commit(), done.size()));
-      seeds.each().filter(seed -> !done.containsKey(seed)).forEach(seed -> run(seed, results));
-      return finish(state.done(files.lab(), results.lines()));
+      seeds.stream().filter(seed -> !done.containsKey(seed)).forEach(seed -> run(seed, results));
+      return finish(state.latestResults(files.lab(), results.lines()));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -1,7 +1,6 @@
 package io.capstan.jepsen.lab;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.IOException;
+import io.capstan.util.JsonWriter;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +32,7 @@ public record LabStatus(
     // Check this first, so that all results are seen if the run ends concurrently.
     boolean running = ResultsFile.isOpen(files.results());
     List<ResultLine> lines = ResultsFile.read(files.results());
-    List<ResultLine> done = List.copyOf(run.done(lab.name(), lines).values());
+    List<ResultLine> done = List.copyOf(run.latestResults(lab.name(), lines).values());
     return new LabStatus(lab.name(), run, running, done, lab.objections(done));
   }
 
@@ -73,25 +72,15 @@ public record LabStatus(
                 line -> line.outcome().verdict(), TreeMap::new, Collectors.counting()));
   }
 
-  public void write(JsonGenerator json) throws IOException {
-    json.writeStringField("lab", lab);
-    json.writeBooleanField("running", running);
-    if (running) {
-      json.writeNumberField("pid", run.pid());
-    }
-    json.writeStringField("commit", run.commit());
-    json.writeStringField("seeds", run.seeds().toString());
-    json.writeNumberField("done", done.size());
-    json.writeNumberField("of", run.seeds().count());
-    json.writeArrayFieldStart("objections");
-    for (String objection : objections) {
-      json.writeString(objection);
-    }
-    json.writeEndArray();
-    json.writeObjectFieldStart("verdicts");
-    for (Map.Entry<String, Long> count : counts(done).entrySet()) {
-      json.writeNumberField(count.getKey(), count.getValue());
-    }
-    json.writeEndObject();
+  public void write(JsonWriter json) {
+    json.field("lab", lab)
+        .field("running", running)
+        .fieldIf(running, "pid", run.pid())
+        .field("commit", run.commit())
+        .field("seeds", run.seeds().toString())
+        .field("done", done.size())
+        .field("of", run.seeds().count())
+        .array("objections", objections)
+        .map("verdicts", counts(done));
   }
 }

@@ -48,7 +48,7 @@ public record RunState(long pid, Seeds seeds, String commit, int from) {
   }
 
   /** Returns the latest result of each seed of this run, keyed by seed. */
-  Map<Long, ResultLine> done(String lab, List<ResultLine> lines) {
+  Map<Long, ResultLine> latestResults(String lab, List<ResultLine> lines) {
     Map<Long, ResultLine> done = new TreeMap<>();
     lines.stream()
         .skip(from)

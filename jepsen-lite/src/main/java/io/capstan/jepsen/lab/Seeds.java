@@ -50,7 +50,7 @@ public record Seeds(long first, long last) {
     return CommandFailed.usage(problem, "use A..B, for example 1..20 for seeds 1 to 20");
   }
 
-  LongStream each() {
+  LongStream stream() {
     return LongStream.rangeClosed(first, last);
   }
 

@@ -3,6 +3,7 @@ package io.capstan.jepsen.lab;
 import io.capstan.client.shell.Terminal;
 import io.capstan.jepsen.cluster.Directories;
 import io.capstan.runtime.Threads;
+import io.capstan.runtime.Timers;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -10,7 +11,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
@@ -25,13 +25,13 @@ public record ShortRun(SeedRunner attempt, Terminal terminal, boolean json, Dura
   public boolean run(long seed) {
     String lab = attempt.lab().name();
     terminal.say("%s seed %d; rerun with: kv lab %1$s --short --seed %2$d".formatted(lab, seed));
-    Path directory = scratch(lab);
+    Path directory = createTempDirectory(lab);
     LabContext context = new LabContext(directory, text -> terminal.say("    " + text));
     CompletableFuture<ResultLine> result =
         CompletableFuture.supplyAsync(
             () -> attempt.run(seed, true, context), task -> Threads.start("lab-" + lab, task));
     try {
-      return finish(result.orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS).join(), directory);
+      return finish(Timers.system().failAfter(limit, result).join(), directory);
     } catch (CompletionException e) {
       if (!(e.getCause() instanceof TimeoutException)) {
         throw e;
@@ -52,7 +52,7 @@ public record ShortRun(SeedRunner attempt, Terminal terminal, boolean json, Dura
     return false;
   }
 
-  private static Path scratch(String lab) {
+  private static Path createTempDirectory(String lab) {
     try {
       return Files.createTempDirectory("kv-lab-" + lab + "-");
     } catch (IOException e) {

@@ -23,12 +23,12 @@ final class CardSection {
 
   void write() {
     html.open("section", "id", "card").element("h2", "CAP report card");
-    consistency();
-    availability();
+    writeConsistency();
+    writeAvailability();
     html.close().line();
   }
 
-  private void consistency() {
+  private void writeConsistency() {
     Set<Guarantee> shown = EnumSet.noneOf(Guarantee.class);
     for (LaneFacts lane : lanes) {
       shown.addAll(lane.result().judgement().verdicts().keySet());
@@ -37,7 +37,7 @@ final class CardSection {
     shown.forEach(guarantee -> headings.add(guarantee.label()));
     String caption = "Consistency: the client history checked against each guarantee";
     try (HtmlTable table = new HtmlTable(html, "table.card", caption, headings)) {
-      lanes.forEach(lane -> table.row(() -> guarantees(lane, shown)));
+      lanes.forEach(lane -> table.row(() -> writeGuarantees(lane, shown)));
     }
     html.element(
         "p.note",
@@ -63,8 +63,8 @@ final class CardSection {
         : guarantees.stream().map(Guarantee::label).collect(Collectors.joining(", ", what, "."));
   }
 
-  private void guarantees(LaneFacts lane, Set<Guarantee> shown) {
-    lane(lane);
+  private void writeGuarantees(LaneFacts lane, Set<Guarantee> shown) {
+    writeLane(lane);
     for (Guarantee guarantee : shown) {
       Verdict verdict = lane.result().judgement().verdicts().get(guarantee);
       String weight = lane.promises(guarantee) ? "promised" : "observed";
@@ -73,19 +73,19 @@ final class CardSection {
         html.element("small", lane.promises(guarantee) ? "promised" : "not promised").close();
       } else {
         html.open("td." + weight, "title", verdict.reason());
-        Marks.badge(html, verdict.kind());
+        Marks.writeBadge(html, verdict.kind());
         html.element("small", weight).close();
       }
     }
   }
 
-  private void lane(LaneFacts lane) {
+  private void writeLane(LaneFacts lane) {
     html.open("th", "scope", "row").element("a", lane.name(), "href", "#" + lane.anchor());
-    html.element("small", PlainText.brief(lane.result().lane().mode()));
-    html.element("small", "reads " + PlainText.brief(lane.result().lane().reads())).close();
+    html.element("small", PlainText.abbreviate(lane.result().lane().mode()));
+    html.element("small", "reads " + PlainText.abbreviate(lane.result().lane().reads())).close();
   }
 
-  private void availability() {
+  private void writeAvailability() {
     List<Period> periods = Period.of(lanes);
     boolean stale =
         lanes.stream().anyMatch(lane -> lane.result().judgement().staleness().isPresent());
@@ -98,7 +98,7 @@ final class CardSection {
     }
     String caption = "Availability, latency and staleness";
     try (HtmlTable table = new HtmlTable(html, "table.numbers", caption, headings)) {
-      lanes.forEach(lane -> table.row(() -> numbers(lane, periods, stale)));
+      lanes.forEach(lane -> table.row(() -> writeNumbers(lane, periods, stale)));
     }
     html.element(
         "p.note",
@@ -110,22 +110,25 @@ final class CardSection {
                 : ""));
   }
 
-  private void numbers(LaneFacts lane, List<Period> periods, boolean stale) {
-    lane(lane);
+  private void writeNumbers(LaneFacts lane, List<Period> periods, boolean stale) {
+    writeLane(lane);
     for (Period period : periods) {
       ServiceStats service = lane.result().service().get(period.key());
       if (service == null) {
-        none(3);
+        writeNone(3);
       } else {
-        service(service);
+        writeService(service);
       }
     }
     if (stale) {
-      lane.result().judgement().staleness().ifPresentOrElse(this::staleness, () -> none(6));
+      lane.result()
+          .judgement()
+          .staleness()
+          .ifPresentOrElse(this::writeStaleness, () -> writeNone(6));
     }
   }
 
-  private void service(ServiceStats service) {
+  private void writeService(ServiceStats service) {
     int all = service.ok() + service.fail() + service.info();
     html.open("td.number.first").element("b", Numbers.served(service));
     html.element("small", Numbers.count(service.ok()) + " of " + Numbers.count(all)).close();
@@ -134,17 +137,17 @@ final class CardSection {
     html.element("td.number", any ? Numbers.duration(service.latency(0.99)) : Numbers.NONE);
   }
 
-  private void staleness(Staleness staleness) {
-    int fresh = FreshCurve.fresh(staleness.reads());
+  private void writeStaleness(Staleness staleness) {
+    int fresh = FreshnessCurve.countFresh(staleness.reads());
     html.element("td.number.first", Numbers.count(staleness.reads().size()));
     html.element("td.number", Numbers.percent(fresh, staleness.reads().size()));
     for (double part : new double[] {0.5, 0.99, 1}) {
       html.element("td.number", Numbers.duration(staleness.quantile(part)));
     }
-    html.element("td.number", Numbers.count(staleness.versions()));
+    html.element("td.number", Numbers.count(staleness.kAtomicity()));
   }
 
-  private void none(int cells) {
+  private void writeNone(int cells) {
     for (int i = 0; i < cells; i++) {
       html.element("td.number" + (i == 0 ? ".first" : ""), Numbers.NONE);
     }

@@ -31,7 +31,7 @@ final class ConflictChart {
     int bottom = TOP + ROW * operations.size();
     html.svg(Plot.WIDTH, bottom + 20, "Conflicting operations");
     for (int i = 0; i < operations.size(); i++) {
-      row(operations.get(i), TOP + i * ROW);
+      drawRow(operations.get(i), TOP + i * ROW);
     }
     html.empty(
         "line.axis",
@@ -48,8 +48,8 @@ final class ConflictChart {
     html.close();
   }
 
-  private void row(Operation operation, double top) {
-    String request = shortened(Marks.asked(operation));
+  private void drawRow(Operation operation, double top) {
+    String request = shortened(Marks.requestAndResponse(operation));
     String who = "process " + operation.invoke().process();
     html.label("text.label", 10, top + 17, who + ": " + request);
     double start = x(operation.invoke().nanos());

@@ -26,7 +26,7 @@ final class ConflictSection {
   }
 
   void write() {
-    List<KeyFinding> violations = lane.broken();
+    List<KeyFinding> violations = lane.violatedKeys();
     if (violations.isEmpty()) {
       return;
     }
@@ -42,20 +42,20 @@ final class ConflictSection {
             + " that the clients received."
             + (promised ? "" : " Linearizability is not promised here."));
     for (int i = 0; i < violations.size(); i++) {
-      key(violations.get(i), i);
+      writeKey(violations.get(i), i);
     }
     html.close().line();
   }
 
-  private void key(KeyFinding finding, int index) {
+  private void writeKey(KeyFinding finding, int index) {
     KeyFinding.Witness witness = finding.witness().orElseThrow();
     List<Operation> conflict =
         witness.conflict().stream()
             .sorted(Comparator.comparingLong((Operation one) -> one.invoke().nanos()))
             .toList();
     html.open("details", index == 0 ? new String[] {"open", "open"} : new String[0]);
-    html.open("summary").element("b", "key " + PlainText.brief(finding.key()));
-    html.text(": " + PlainText.brief(finding.verdict().reason())).close();
+    html.open("summary").element("b", "key " + PlainText.abbreviate(finding.key()));
+    html.text(": " + PlainText.abbreviate(finding.verdict().reason())).close();
     html.element(
         "p.sub",
         "The history fails at event %s%s; %s operations conflict."
@@ -64,7 +64,7 @@ final class ConflictSection {
                 witness.shortest() ? "" : " or earlier",
                 Numbers.count(witness.conflict().size())));
     if (index < DETAILED_MAX) {
-      detail(conflict);
+      writeDetail(conflict);
     } else {
       html.open("ul");
       conflict.forEach(one -> html.element("li", Marks.line(one, clock)));
@@ -73,7 +73,7 @@ final class ConflictSection {
     html.close().line();
   }
 
-  private void detail(List<Operation> conflict) {
+  private void writeDetail(List<Operation> conflict) {
     if (!conflict.isEmpty() && conflict.size() <= DRAWN_MAX) {
       html.open("figure").open("div.scroll", "tabindex", "0");
       new ConflictChart(html, clock, conflict).draw();
@@ -83,22 +83,22 @@ final class ConflictSection {
         List.of("event", "process", "node", "operation", "outcome", "from", "to", "receipt");
     try (HtmlTable table =
         new HtmlTable(html, "table.conflict", "Conflicting operations", headings)) {
-      conflict.forEach(one -> operation(table, one));
+      conflict.forEach(one -> writeOperation(table, one));
     }
   }
 
-  private void operation(HtmlTable table, Operation operation) {
+  private void writeOperation(HtmlTable table, Operation operation) {
     Event invoke = operation.invoke();
     Event end = operation.end();
     table.row(
         Numbers.count(operation.start() + 1L),
         String.valueOf(invoke.process()),
-        PlainText.brief(node(invoke.node(), end.node())),
-        Marks.asked(operation),
+        PlainText.abbreviate(node(invoke.node(), end.node())),
+        Marks.requestAndResponse(operation),
         Marks.word(end.type()),
         Numbers.seconds(clock.seconds(invoke.nanos())),
         Numbers.seconds(clock.seconds(end.nanos())),
-        PlainText.brief(end.receipt()));
+        PlainText.abbreviate(end.receipt()));
   }
 
   private static String node(String clientNode, String servedBy) {

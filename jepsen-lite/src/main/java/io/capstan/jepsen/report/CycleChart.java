@@ -17,8 +17,8 @@ record CycleChart(Markup html, Anomaly anomaly) {
     int count = anomaly.cycle().size();
     html.svg(WIDTH, top(count), anomaly.headline());
     for (int i = 0; i < count; i++) {
-      box(anomaly.transactions().get(i), top(i));
-      arrow(anomaly.cycle().get(i), top(i) + BOX_HEIGHT, i == count - 1);
+      drawBox(anomaly.transactions().get(i), top(i));
+      drawArrow(anomaly.cycle().get(i), top(i) + BOX_HEIGHT, i == count - 1);
     }
     html.close();
   }
@@ -27,7 +27,7 @@ record CycleChart(Markup html, Anomaly anomaly) {
     return MARGIN + row * ROW_HEIGHT;
   }
 
-  private void box(Anomaly.Participant transaction, int y) {
+  private void drawBox(Anomaly.Participant transaction, int y) {
     html.empty(
         "rect.transaction",
         "x",
@@ -44,7 +44,7 @@ record CycleChart(Markup html, Anomaly anomaly) {
     html.label("text.label", LEFT + 14, y + 41, fitted(String.join(", ", transaction.steps())));
   }
 
-  private void arrow(Anomaly.Dependency edge, int y, boolean closing) {
+  private void drawArrow(Anomaly.Dependency edge, int y, boolean closing) {
     int tipY = closing ? MARGIN + BOX_HEIGHT / 2 : y + ROW_HEIGHT - BOX_HEIGHT;
     String route = closing ? "v36H" + MARGIN + "V" + tipY + "H" + (LEFT - 8) : "V" + (tipY - 8);
     String head =

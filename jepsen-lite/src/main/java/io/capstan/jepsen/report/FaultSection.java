@@ -24,14 +24,14 @@ final class FaultSection {
       return;
     }
     html.open("section", "id", "faults").element("h2", "Faults");
-    faults();
+    writeFaults();
     if (!result.links().isEmpty()) {
-      links();
+      writeLinks();
     }
     html.close().line();
   }
 
-  private void faults() {
+  private void writeFaults() {
     List<String> headings =
         List.of(
             "fault",
@@ -46,25 +46,25 @@ final class FaultSection {
         new HtmlTable(
             html, "table.faults", "Injected faults and their observed effects", headings)) {
       for (int i = 0; i < result.injections().size(); i++) {
-        fault(table, i + 1, result.injections().get(i));
+        writeFault(table, i + 1, result.injections().get(i));
       }
     }
   }
 
-  private void fault(HtmlTable table, int number, Injection fault) {
+  private void writeFault(HtmlTable table, int number, Injection fault) {
     table.row(
-        number + " " + PlainText.brief(fault.fault()),
+        number + " " + PlainText.abbreviate(fault.fault()),
         fault.what(),
         Numbers.seconds(clock.seconds(fault.injectedNanos())),
-        after(fault.injectedNanos(), fault.bitNanos(), "no effect observed"),
+        formatInterval(fault.injectedNanos(), fault.bitNanos(), "no effect observed"),
         Numbers.seconds(clock.seconds(fault.endedNanos())),
-        after(fault.endedNanos(), fault.healedNanos(), "recovery not observed"),
-        leader(fault),
+        formatInterval(fault.endedNanos(), fault.healedNanos(), "recovery not observed"),
+        describeLeaders(fault),
         fault.evidence());
   }
 
   /** Formats the possibly negative time between two instants, or returns {@code fallback}. */
-  static String after(long from, OptionalLong until, String fallback) {
+  static String formatInterval(long from, OptionalLong until, String fallback) {
     if (until.isEmpty()) {
       return fallback;
     }
@@ -73,16 +73,17 @@ final class FaultSection {
   }
 
   /** Describes the leader before and after a fault. */
-  static String leader(Injection fault) {
+  static String describeLeaders(Injection fault) {
     String before = fault.leaderBefore().orElse("?");
     String after = fault.leaderAfter().orElse("?");
     if (fault.leaderBefore().isEmpty() && fault.leaderAfter().isEmpty()) {
       return Numbers.NONE;
     }
-    return PlainText.brief(before.equals(after) ? before + " (unchanged)" : before + " → " + after);
+    return PlainText.abbreviate(
+        before.equals(after) ? before + " (unchanged)" : before + " → " + after);
   }
 
-  private void links() {
+  private void writeLinks() {
     boolean many = result.links().size() > 24;
     html.open("details", many ? new String[0] : new String[] {"open", "open"});
     html.element("summary", "Links: " + Numbers.count(result.links().size()) + " affected");
@@ -92,24 +93,28 @@ final class FaultSection {
         "Measured by canaries on each directed link; delays are relative to the start and end of"
             + " the fault";
     try (HtmlTable table = new HtmlTable(html, "table.links", caption, headings)) {
-      result.links().forEach(link -> link(table, link));
+      result.links().forEach(link -> writeLink(table, link));
     }
     html.close();
   }
 
-  private void link(HtmlTable table, LinkTimes link) {
+  private void writeLink(HtmlTable table, LinkTimes link) {
     boolean hasFault = link.injection() >= 0 && link.injection() < result.injections().size();
     Injection fault = hasFault ? result.injections().get(link.injection()) : null;
     table.row(
-        PlainText.brief(link.link().from() + " → " + link.link().to()),
-        (link.injection() + 1) + (fault == null ? "" : " " + PlainText.brief(fault.fault())),
-        at(link.bitNanos(), "no effect observed"),
-        fault == null ? Numbers.NONE : after(fault.injectedNanos(), link.bitNanos(), Numbers.NONE),
-        at(link.healedNanos(), "recovery not observed"),
-        fault == null ? Numbers.NONE : after(fault.endedNanos(), link.healedNanos(), Numbers.NONE));
+        PlainText.abbreviate(link.link().from() + " → " + link.link().to()),
+        (link.injection() + 1) + (fault == null ? "" : " " + PlainText.abbreviate(fault.fault())),
+        formatTime(link.bitNanos(), "no effect observed"),
+        fault == null
+            ? Numbers.NONE
+            : formatInterval(fault.injectedNanos(), link.bitNanos(), Numbers.NONE),
+        formatTime(link.healedNanos(), "recovery not observed"),
+        fault == null
+            ? Numbers.NONE
+            : formatInterval(fault.endedNanos(), link.healedNanos(), Numbers.NONE));
   }
 
-  private String at(OptionalLong nanos, String fallback) {
+  private String formatTime(OptionalLong nanos, String fallback) {
     return nanos.isPresent() ? Numbers.seconds(clock.seconds(nanos.getAsLong())) : fallback;
   }
 }

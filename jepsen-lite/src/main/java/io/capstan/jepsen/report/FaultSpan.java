@@ -26,7 +26,7 @@ record FaultSpan(String label, double injected, double activeFrom, double until,
   static List<FaultSpan> of(RunResult result, RunClock clock) {
     List<FaultSpan> spans = new ArrayList<>();
     for (Injection injection : result.injections()) {
-      String label = (spans.size() + 1) + " " + PlainText.brief(injection.fault());
+      String label = (spans.size() + 1) + " " + PlainText.abbreviate(injection.fault());
       spans.add(
           new FaultSpan(
               label,

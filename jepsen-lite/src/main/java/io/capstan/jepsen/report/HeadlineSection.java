@@ -22,38 +22,38 @@ final class HeadlineSection {
 
   /** Returns a short description of the run: target, workload and seed. */
   static String subject(Plan plan) {
-    return PlainText.brief(plan.target() + " · " + plan.workload() + " · seed " + plan.seed());
+    return PlainText.abbreviate(plan.target() + " · " + plan.workload() + " · seed " + plan.seed());
   }
 
   void write() {
     Verdict verdict = result.verdict();
     html.open("header." + Marks.word(verdict.kind()));
     html.element("p.eyebrow", "jepsen-lite · " + subject(result.plan()));
-    html.open("h1").element("span.shape", Marks.shape(verdict.kind()), "aria-hidden", "true");
+    html.open("h1").element("span.shape", Marks.symbol(verdict.kind()), "aria-hidden", "true");
     html.text(" " + verdict.kind().name()).close();
-    html.element("p.lead", lead(verdict.kind()));
+    html.element("p.lead", summarySentence(verdict.kind()));
     html.element("p.reason", verdict.reason());
     writeReasons(verdict.kind());
     writeLiveness(result.liveness().verdict());
     html.close().line();
     html.open("section", "aria-label", "Basis of the verdict").open("ul.tiles");
-    tiles();
+    writeTiles();
     html.close();
     if (result.injections().isEmpty()) {
       html.element(
           "p.note", "No faults were injected, so this run says nothing about fault tolerance.");
     }
     html.close().line();
-    verdicts();
+    writeVerdicts();
   }
 
   private void writeLiveness(Verdict verdict) {
     html.open("p.reason").text("Liveness: ");
-    Marks.badge(html, verdict.kind());
+    Marks.writeBadge(html, verdict.kind());
     html.text(" " + verdict.reason()).close();
   }
 
-  private static String lead(Verdict.Kind kind) {
+  private static String summarySentence(Verdict.Kind kind) {
     return switch (kind) {
       case VALID -> "Every promised guarantee that could be checked held.";
       case INVALID -> "A promised guarantee was violated.";
@@ -87,18 +87,18 @@ final class HeadlineSection {
     html.text(", " + why).close();
   }
 
-  private void tiles() {
+  private void writeTiles() {
     int ok = lanes.stream().mapToInt(LaneFacts::ok).sum();
     int fail = lanes.stream().mapToInt(LaneFacts::fail).sum();
     int info = lanes.stream().mapToInt(LaneFacts::info).sum();
-    tile(Numbers.count(ok + fail + info), "operations");
-    tile(Numbers.count(ok), "acknowledged");
-    tile(Numbers.count(fail), "failed");
-    tile(Numbers.count(info), "unknown");
+    writeTile(Numbers.count(ok + fail + info), "operations");
+    writeTile(Numbers.count(ok), "acknowledged");
+    writeTile(Numbers.count(fail), "failed");
+    writeTile(Numbers.count(info), "unknown");
     List<Injection> faults = result.injections();
     long effective = faults.stream().filter(one -> one.bitNanos().isPresent()).count();
-    tile(effective + " of " + faults.size(), "faults took effect");
-    tile(Numbers.count(leaderChanges(faults)), "leader changes under faults");
+    writeTile(effective + " of " + faults.size(), "faults took effect");
+    writeTile(Numbers.count(leaderChanges(faults)), "leader changes under faults");
   }
 
   static long leaderChanges(List<Injection> faults) {
@@ -108,24 +108,24 @@ final class HeadlineSection {
         .count();
   }
 
-  private void tile(String number, String what) {
+  private void writeTile(String number, String what) {
     html.open("li").element("b", number).text(" ").element("span", what).close();
   }
 
-  private void verdicts() {
+  private void writeVerdicts() {
     html.open("section", "id", "verdicts").element("h2", "Verdicts");
     List<String> headings =
         List.of("lane", "verdict", "promises", "because", "enough happened?", "ok", "fail", "info");
     try (HtmlTable table = new HtmlTable(html, "table.verdicts", "Verdict per lane", headings)) {
-      lanes.forEach(lane -> table.row(() -> verdict(lane)));
+      lanes.forEach(lane -> table.row(() -> writeVerdict(lane)));
     }
     html.close().line();
   }
 
-  private void verdict(LaneFacts lane) {
+  private void writeVerdict(LaneFacts lane) {
     html.open("th", "scope", "row").element("a", lane.name(), "href", "#" + lane.anchor()).close();
     html.open("td");
-    Marks.badge(html, lane.result().verdict().kind());
+    Marks.writeBadge(html, lane.result().verdict().kind());
     html.close().element("td", lane.promises());
     html.element("td.text", lane.result().verdict().reason());
     Verdict sufficiency = lane.result().sufficiency();

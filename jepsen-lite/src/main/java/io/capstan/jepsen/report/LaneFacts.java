@@ -70,7 +70,7 @@ record LaneFacts(
   }
 
   String name() {
-    return PlainText.brief(result.lane().name());
+    return PlainText.abbreviate(result.lane().name());
   }
 
   boolean promises(Guarantee guarantee) {
@@ -82,14 +82,14 @@ record LaneFacts(
   }
 
   /** Returns the findings for the keys that have a counterexample. */
-  List<KeyFinding> broken() {
+  List<KeyFinding> violatedKeys() {
     return result.judgement().findings().stream()
         .filter(finding -> finding.witness().isPresent())
         .toList();
   }
 
   /** Returns the number of promised guarantees with the given verdict, excluding unchecked ones. */
-  long promised(Verdict.Kind kind) {
+  long countPromised(Verdict.Kind kind) {
     return result.judgement().verdicts().entrySet().stream()
         .filter(entry -> promises(entry.getKey()) && entry.getValue().kind() == kind)
         .count();
@@ -98,9 +98,9 @@ record LaneFacts(
   /** Summarizes the promised guarantees, for example {@code 4 kept, 1 broken}. */
   String promises() {
     List<String> parts = new ArrayList<>();
-    add(parts, promised(Verdict.Kind.VALID), "kept");
-    add(parts, promised(Verdict.Kind.INVALID), "broken");
-    add(parts, promised(Verdict.Kind.UNKNOWN), "unknown");
+    add(parts, countPromised(Verdict.Kind.VALID), "kept");
+    add(parts, countPromised(Verdict.Kind.INVALID), "broken");
+    add(parts, countPromised(Verdict.Kind.UNKNOWN), "unknown");
     Set<Guarantee> rest = new HashSet<>(result.lane().promised());
     rest.removeAll(result.judgement().verdicts().keySet());
     add(parts, rest.size(), "not checked");

@@ -24,33 +24,33 @@ final class LaneJson {
   }
 
   void write(ObjectNode json) {
-    lane(json, facts.result().lane());
-    ResultJson.verdict(json, facts.result().verdict());
-    ResultJson.verdict(json.putObject("sufficiency"), facts.result().sufficiency());
-    counts(json.putObject("operations"), facts.ok(), facts.fail(), facts.info());
+    putLane(json, facts.result().lane());
+    ResultJson.putVerdict(json, facts.result().verdict());
+    ResultJson.putVerdict(json.putObject("sufficiency"), facts.result().sufficiency());
+    putCounts(json.putObject("operations"), facts.ok(), facts.fail(), facts.info());
     json.putPOJO("failures", facts.failures().counts());
-    retries(json, facts.retries());
+    putRetries(json, facts.retries());
     var judgement = facts.result().judgement();
     ObjectNode guarantees = json.putObject("guarantees");
     new TreeMap<>(judgement.verdicts())
         .forEach(
             (guarantee, verdict) -> {
               ObjectNode entry = guarantees.putObject(guarantee.word());
-              ResultJson.verdict(entry.put("promised", facts.promises(guarantee)), verdict);
+              ResultJson.putVerdict(entry.put("promised", facts.promises(guarantee)), verdict);
             });
     ObjectNode services = json.putObject("service");
     new TreeMap<>(facts.result().service())
-        .forEach((name, service) -> service(services.putObject(name), service));
-    judgement.staleness().ifPresent(stale -> staleness(json.putObject("staleness"), stale));
-    rates(json);
+        .forEach((name, service) -> putService(services.putObject(name), service));
+    judgement.staleness().ifPresent(stale -> putStaleness(json.putObject("staleness"), stale));
+    putRates(json);
     if (!judgement.anomalies().isEmpty()) {
       json.set("anomalies", new AnomalyReport(judgement.anomalies()).json());
     }
     ArrayNode keys = json.putArray("keys");
-    judgement.findings().forEach(finding -> finding(keys.addObject(), finding));
+    judgement.findings().forEach(finding -> putFinding(keys.addObject(), finding));
   }
 
-  private static void lane(ObjectNode json, Lane lane) {
+  private static void putLane(ObjectNode json, Lane lane) {
     json.put("name", lane.name())
         .put("mode", lane.mode())
         .put("reads", lane.reads())
@@ -61,7 +61,7 @@ final class LaneJson {
         .put("local_reads", lane.localReads());
   }
 
-  private static void retries(ObjectNode json, Retries retries) {
+  private static void putRetries(ObjectNode json, Retries retries) {
     if (retries.writes() > 0) {
       json.putObject("retries")
           .put("writes", retries.writes())
@@ -70,13 +70,13 @@ final class LaneJson {
     }
   }
 
-  private static void counts(ObjectNode json, int ok, int fail, int info) {
+  private static void putCounts(ObjectNode json, int ok, int fail, int info) {
     json.put("ok", ok).put("fail", fail).put("info", info);
   }
 
-  private static void service(ObjectNode json, ServiceStats service) {
-    counts(json, service.ok(), service.fail(), service.info());
-    if (service.all() > 0) {
+  private static void putService(ObjectNode json, ServiceStats service) {
+    putCounts(json, service.ok(), service.fail(), service.info());
+    if (service.requests() > 0) {
       json.put("availability", service.availability());
     }
     if (service.ok() > 0) {
@@ -86,15 +86,15 @@ final class LaneJson {
     }
   }
 
-  private static void staleness(ObjectNode json, Staleness staleness) {
+  private static void putStaleness(ObjectNode json, Staleness staleness) {
     json.put("reads", staleness.reads().size())
-        .put("fresh", FreshCurve.fresh(staleness.reads()))
+        .put("fresh", FreshnessCurve.countFresh(staleness.reads()))
         .put("p50_ms", Numbers.millis(staleness.quantile(0.5)))
         .put("p99_ms", Numbers.millis(staleness.quantile(0.99)))
         .put("max_ms", Numbers.millis(staleness.quantile(1)))
-        .put("versions", staleness.versions());
+        .put("versions", staleness.kAtomicity());
     ArrayNode steps = json.putArray("since_ack");
-    for (FreshCurve.Step step : FreshCurve.of(staleness).steps()) {
+    for (FreshnessCurve.Step step : FreshnessCurve.of(staleness).steps()) {
       ObjectNode entry = steps.addObject().put("from_ms", step.from().toMillis());
       if (!step.last()) {
         entry.put("until_ms", step.until().toMillis());
@@ -103,20 +103,20 @@ final class LaneJson {
     }
   }
 
-  private void rates(ObjectNode json) {
+  private void putRates(ObjectNode json) {
     Slots slots = Slots.of(facts.result().operations(), clock);
     ArrayNode entries = json.put("slot_ms", slots.seconds() * 1000).putArray("slots");
     for (ServiceStats slot : slots.slots()) {
       ObjectNode entry = entries.addObject();
-      counts(entry, slot.ok(), slot.fail(), slot.info());
+      putCounts(entry, slot.ok(), slot.fail(), slot.info());
       if (slot.ok() > 0) {
         entry.put("p50_ms", Numbers.millis(slot.latency(0.5)));
       }
     }
   }
 
-  private void finding(ObjectNode json, KeyFinding finding) {
-    ResultJson.verdict(json.put("key", finding.key()), finding.verdict())
+  private void putFinding(ObjectNode json, KeyFinding finding) {
+    ResultJson.putVerdict(json.put("key", finding.key()), finding.verdict())
         .put("operations", finding.operations())
         .put("method", finding.method())
         .put("steps", finding.steps());
@@ -124,11 +124,11 @@ final class LaneJson {
       KeyFinding.Witness witness = finding.witness().get();
       json.put("failing_events", witness.failingEvents()).put("shortest", witness.shortest());
       ArrayNode conflict = json.putArray("conflict");
-      witness.conflict().forEach(operation -> operation(conflict.addObject(), operation));
+      witness.conflict().forEach(operation -> putOperation(conflict.addObject(), operation));
     }
   }
 
-  private void operation(ObjectNode json, Operation operation) {
+  private void putOperation(ObjectNode json, Operation operation) {
     json.put("event", operation.start() + 1)
         .put("process", operation.invoke().process())
         .put("node", operation.invoke().node())

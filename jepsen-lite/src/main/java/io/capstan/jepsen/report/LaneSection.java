@@ -27,7 +27,7 @@ final class LaneSection {
   void write() {
     html.open("section.lane", "id", lane.anchor()).open("details", "open", "open");
     html.open("summary").open("h2").text("Lane " + lane.name() + " ");
-    Marks.badge(html, lane.result().verdict().kind());
+    Marks.writeBadge(html, lane.result().verdict().kind());
     html.close().close();
     html.element("p.sub", subject(lane.result().lane()));
     String failures = lane.failures().toString();
@@ -37,26 +37,26 @@ final class LaneSection {
     if (lane.retries().writes() > 0) {
       html.element("p.sub", "Writes retried after an unknown outcome: " + lane.retries());
     }
-    guarantees();
+    writeGuarantees();
     new ConflictSection(html, plot.clock(), lane).write();
     new AnomalyReport(lane.result().judgement().anomalies()).write(html);
     if (lane.result().operations().isEmpty()) {
       html.element("p.note", "No requests were made on this lane.");
     } else {
-      overTime();
+      writeTimeCharts();
     }
-    lane.result().judgement().staleness().ifPresent(this::fresh);
+    lane.result().judgement().staleness().ifPresent(this::writeFreshness);
     html.close().close().line();
   }
 
   private static String subject(Lane lane) {
-    return PlainText.brief(lane.mode())
+    return PlainText.abbreviate(lane.mode())
         + ", reads "
-        + PlainText.brief(lane.reads())
+        + PlainText.abbreviate(lane.reads())
         + lane.stalenessMax().map(max -> ", at most " + Numbers.duration(max) + " old").orElse("");
   }
 
-  private void guarantees() {
+  private void writeGuarantees() {
     var verdicts = new TreeMap<>(lane.result().judgement().verdicts());
     if (verdicts.isEmpty()) {
       html.element("p.note", "No guarantee was checked on this lane.");
@@ -66,30 +66,30 @@ final class LaneSection {
     try (HtmlTable table =
         new HtmlTable(html, "table.reasons", "Verdict and reason per guarantee", headings)) {
       verdicts.forEach(
-          (guarantee, verdict) -> table.row(() -> guarantee(table, guarantee, verdict)));
+          (guarantee, verdict) -> table.row(() -> writeGuarantee(table, guarantee, verdict)));
     }
   }
 
-  private void guarantee(HtmlTable table, Guarantee guarantee, Verdict verdict) {
+  private void writeGuarantee(HtmlTable table, Guarantee guarantee, Verdict verdict) {
     boolean promised = lane.promises(guarantee);
     table.head(guarantee.label());
     html.open(promised ? "td.promised" : "td.observed");
-    Marks.badge(html, verdict.kind());
+    Marks.writeBadge(html, verdict.kind());
     html.close().element("td", promised ? "promised" : "observed, not promised");
     html.element("td.text", verdict.reason());
   }
 
-  private void overTime() {
-    legend();
+  private void writeTimeCharts() {
+    writeLegend();
     TimelineChart timeline = new TimelineChart(plot, lane, nodes);
-    figure(() -> timeline.draw(slots), timelineCaption(timeline));
-    figure(
+    writeFigure(() -> timeline.draw(slots), timelineCaption(timeline));
+    writeFigure(
         () -> new LatencyChart(plot, lane).draw(slots),
         "Latency of each operation by start time, on a log scale; for an unknown outcome, the time"
             + " until the client gave up. The line is the median of intervals with at least five"
             + " operations. Marks with the same outcome within 2 of the chart's 900 units are"
             + " merged, except for conflicting operations.");
-    figure(
+    writeFigure(
         () -> new RateChart(plot, lane, slots).draw(),
         "Operations completed per second, in intervals of "
             + Numbers.plain(slots.seconds())
@@ -106,34 +106,34 @@ final class LaneSection {
         + " conflicting operations has its own.";
   }
 
-  private void legend() {
+  private void writeLegend() {
     html.open("p.legend", "aria-hidden", "true");
-    sample("bar-ok", "ok (bar, dot)");
-    sample("bar-fail", "fail: had no effect (cross)");
-    sample("bar-info", "info: outcome unknown (diamond)");
-    sample("conflict", "conflicting (framed)");
-    sample("wait", "fault injected (hatched)");
-    sample("active", "fault in effect (shaded)");
+    writeLegendEntry("bar-ok", "ok (bar, dot)");
+    writeLegendEntry("bar-fail", "fail: had no effect (cross)");
+    writeLegendEntry("bar-info", "info: outcome unknown (diamond)");
+    writeLegendEntry("conflict", "conflicting (framed)");
+    writeLegendEntry("wait", "fault injected (hatched)");
+    writeLegendEntry("active", "fault in effect (shaded)");
     html.close().line();
   }
 
-  private void sample(String kind, String text) {
+  private void writeLegendEntry(String kind, String text) {
     html.open("span").open("svg", "viewBox", "0 0 16 12");
     html.empty("rect." + kind, "x", "1", "y", "1", "width", "14", "height", "10");
     html.close().text(" " + text).close();
   }
 
-  private void figure(Runnable drawing, String caption) {
+  private void writeFigure(Runnable drawing, String caption) {
     html.open("figure").open("div.scroll", "tabindex", "0");
     drawing.run();
     html.close().element("figcaption", caption).close().line();
   }
 
-  private void fresh(Staleness staleness) {
-    FreshCurve curve = FreshCurve.of(staleness);
+  private void writeFreshness(Staleness staleness) {
+    FreshnessCurve curve = FreshnessCurve.of(staleness);
     if (curve.reads() > 0) {
-      figure(
-          () -> new FreshChart(plot, curve).draw(lane.name()),
+      writeFigure(
+          () -> new FreshnessChart(plot, curve).draw(lane.name()),
           "P(fresh | t since ack): the fraction of reads that missed no newer write, by the time"
               + " from the last acknowledged write of their key to their start; n is the number of"
               + " reads. "

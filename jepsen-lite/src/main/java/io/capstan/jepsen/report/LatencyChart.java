@@ -30,7 +30,7 @@ final class LatencyChart {
     this.lane = lane;
     double[] powers =
         lane.result().operations().stream()
-            .mapToDouble(one -> power(one.latency()))
+            .mapToDouble(one -> log10Millis(one.latency()))
             .sorted()
             .toArray();
     this.lowest = powers.length == 0 ? -1 : (int) Math.floor(powers[0]);
@@ -40,19 +40,19 @@ final class LatencyChart {
 
   void draw(Slots slots) {
     plot.html().svg(Plot.WIDTH, BOTTOM + 22, "Latency over time of lane " + lane.name());
-    plot.shades(TOP, BOTTOM);
-    plot.timeAxis(TOP, BOTTOM);
+    plot.shadeFaults(TOP, BOTTOM);
+    plot.drawTimeAxis(TOP, BOTTOM);
     for (int power = lowest; power <= highest; power++) {
-      plot.level(
+      plot.drawGridLine(
           y(power), Numbers.duration(Duration.ofNanos(Math.round(1e6 * Math.pow(10, power)))));
     }
     List<Operation> all = lane.result().operations();
-    plot.path("ok-dot", marks(all, ofType(Event.Type.OK), 1.5, "h0"));
-    plot.path("info-end", marks(all, ofType(Event.Type.INFO), 2, "m0-3l3 3-3 3-3-3z"));
-    plot.path("fail", marks(all, ofType(Event.Type.FAIL), 2, "m-2.5-2.5l5 5m0-5l-5 5"));
+    plot.drawPath("ok-dot", marks(all, ofType(Event.Type.OK), 1.5, "h0"));
+    plot.drawPath("info-end", marks(all, ofType(Event.Type.INFO), 2, "m0-3l3 3-3 3-3-3z"));
+    plot.drawPath("fail", marks(all, ofType(Event.Type.FAIL), 2, "m-2.5-2.5l5 5m0-5l-5 5"));
     String square = "m-4-4h8v8h-8z";
-    plot.path("conflict-mark", marks(all, lane::inConflict, 0, square));
-    plot.path("median", median(slots));
+    plot.drawPath("conflict-mark", marks(all, lane::inConflict, 0, square));
+    plot.drawPath("median", median(slots));
     plot.html().close();
   }
 
@@ -61,7 +61,7 @@ final class LatencyChart {
   }
 
   /** Returns the base-10 logarithm of a latency in milliseconds. */
-  private static double power(Duration latency) {
+  private static double log10Millis(Duration latency) {
     Duration drawn = latency.compareTo(LATENCY_MIN) < 0 ? LATENCY_MIN : latency;
     return Math.log10(Numbers.millis(drawn));
   }
@@ -82,7 +82,7 @@ final class LatencyChart {
     for (Operation operation : operations) {
       if (drawn.test(operation)) {
         double x = plot.x(operation.invoke().nanos());
-        double y = y(power(operation.latency()));
+        double y = y(log10Millis(operation.latency()));
         if (cell == 0 || taken.add(Math.round(x / cell) * 10_000 + Math.round(y / cell))) {
           data.append('M').append(Markup.at(x)).append(' ').append(Markup.at(y)).append(shape);
         }
@@ -100,7 +100,7 @@ final class LatencyChart {
       if (enough) {
         data.append(drawing ? 'L' : 'M');
         data.append(Markup.at(plot.x((i + 0.5) * slots.seconds()))).append(' ');
-        data.append(Markup.at(y(power(slot.latency(0.5)))));
+        data.append(Markup.at(y(log10Millis(slot.latency(0.5)))));
       }
       drawing = enough;
     }

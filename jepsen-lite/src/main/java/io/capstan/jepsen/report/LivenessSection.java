@@ -16,15 +16,17 @@ record LivenessSection(Markup html, LivenessResult liveness) {
             .formatted(Liveness.BOUND.toSeconds()));
     List<String> headings = List.of("lane", "verdict", "because");
     try (HtmlTable table = new HtmlTable(html, "table.verdicts", "Liveness per lane", headings)) {
-      liveness.lanes().forEach((lane, result) -> table.row(() -> cells(lane, result.verdict())));
+      liveness
+          .lanes()
+          .forEach((lane, result) -> table.row(() -> writeCells(lane, result.verdict())));
     }
     liveness.exits().forEach(exit -> html.element("p.note", exit));
     html.close().line();
   }
 
-  private void cells(String lane, Verdict verdict) {
-    html.element("th", PlainText.brief(lane), "scope", "row").open("td");
-    Marks.badge(html, verdict.kind());
+  private void writeCells(String lane, Verdict verdict) {
+    html.element("th", PlainText.abbreviate(lane), "scope", "row").open("td");
+    Marks.writeBadge(html, verdict.kind());
     html.close().element("td.text", verdict.reason());
   }
 }

@@ -21,7 +21,7 @@ final class Marks {
     return type.name().toLowerCase(Locale.ROOT);
   }
 
-  static String shape(Verdict.Kind kind) {
+  static String symbol(Verdict.Kind kind) {
     return switch (kind) {
       case VALID -> "✓";
       case UNKNOWN -> "?";
@@ -30,34 +30,34 @@ final class Marks {
   }
 
   /** Writes a verdict's name with its symbol. */
-  static void badge(Markup html, Verdict.Kind kind) {
-    html.open("span.badge." + word(kind)).element("b", shape(kind), "aria-hidden", "true");
+  static void writeBadge(Markup html, Verdict.Kind kind) {
+    html.open("span.badge." + word(kind)).element("b", symbol(kind), "aria-hidden", "true");
     html.text(" " + kind.name()).close();
   }
 
   /** Formats a request and its response, for example {@code read → 5}. */
-  static String asked(Operation operation) {
+  static String requestAndResponse(Operation operation) {
     Event invoke = operation.invoke();
     String value = invoke.value();
     String request = invoke.operation() + (value == null ? "" : " " + value);
     String result = operation.end().value();
     boolean showsResult =
         operation.acknowledged() && (value == null || !Objects.equals(result, value));
-    return PlainText.brief(
+    return PlainText.abbreviate(
         showsResult ? request + " → " + (result == null ? "nil" : result) : request);
   }
 
   /** Formats an operation as a single line. */
   static String line(Operation operation, RunClock clock) {
     Event invoke = operation.invoke();
-    String node = invoke.node().isEmpty() ? "" : " at " + PlainText.brief(invoke.node());
-    String key = invoke.key().isEmpty() ? "" : ", key " + PlainText.brief(invoke.key());
+    String node = invoke.node().isEmpty() ? "" : " at " + PlainText.abbreviate(invoke.node());
+    String key = invoke.key().isEmpty() ? "" : ", key " + PlainText.abbreviate(invoke.key());
     return "process "
         + invoke.process()
         + node
         + key
         + ": "
-        + asked(operation)
+        + requestAndResponse(operation)
         + " ("
         + word(operation.end().type())
         + "), "

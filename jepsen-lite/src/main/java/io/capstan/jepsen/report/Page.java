@@ -35,7 +35,7 @@ final class Page {
   }
 
   private void write() {
-    patterns();
+    writePatterns();
     new HeadlineSection(html, result, lanes).write();
     html.open("main");
     new LivenessSection(html, result.liveness()).write();
@@ -46,45 +46,45 @@ final class Page {
       new LaneSection(new Plot(html, clock, faults), lane, result.nodes()).write();
     }
     new PlanSection(html, result, replay).write();
-    glossary();
+    writeGlossary();
     html.close();
   }
 
   /** Defines fill patterns, so that areas can be distinguished without color. */
-  private void patterns() {
+  private void writePatterns() {
     html.open("svg.patterns", "width", "0", "height", "0", "aria-hidden", "true").open("defs");
-    pattern("hatched", "M-1 1l2-2M0 6l6-6M5 7l2-2");
-    pattern("crossed", "M0 0l6 6M0 6l6-6");
-    pattern("dotted", "M3 3h.1");
+    writePattern("hatched", "M-1 1l2-2M0 6l6-6M5 7l2-2");
+    writePattern("crossed", "M0 0l6 6M0 6l6-6");
+    writePattern("dotted", "M3 3h.1");
     html.close().close().line();
   }
 
-  private void pattern(String id, String data) {
+  private void writePattern(String id, String data) {
     html.open("pattern", "id", id, "width", "6", "height", "6", "patternUnits", "userSpaceOnUse");
     html.empty("rect", "width", "6", "height", "6").empty("path", "d", data).close();
   }
 
-  private void glossary() {
+  private void writeGlossary() {
     html.open("section", "id", "glossary").element("h2", "Glossary").open("dl.glossary");
     for (Guarantee guarantee : Guarantee.values()) {
-      entry(guarantee.label(), Glossary.meaning(guarantee));
+      writeEntry(guarantee.label(), Glossary.meaning(guarantee));
     }
-    entry(
+    writeEntry(
         "ok, fail, info",
         "The operation took effect; it definitely did not; its outcome is unknown.");
-    entry(
+    writeEntry(
         "VALID, INVALID, UNKNOWN",
         "The guarantee held in this run; it was violated; the run is inconclusive.");
-    entry(
+    writeEntry(
         "took effect, healed",
         "When canaries on a link stopped arriving normally, and when they resumed.");
-    entry(
+    writeEntry(
         "majority, minority",
         "The side of a partition with more than half of the nodes; any other side.");
     html.close().close().line();
   }
 
-  private void entry(String word, String meaning) {
+  private void writeEntry(String word, String meaning) {
     html.open("div").element("dt", word).element("dd", meaning).close();
   }
 

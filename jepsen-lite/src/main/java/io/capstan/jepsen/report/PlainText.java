@@ -9,7 +9,7 @@ final class PlainText {
   private PlainText() {}
 
   /** Escapes text like {@link Markup#visible} and elides the middle if it is long. */
-  static String brief(String text) {
+  static String abbreviate(String text) {
     if (text.length() <= SHOWN_MAX) {
       return Markup.visible(text);
     }

@@ -22,35 +22,35 @@ final class PlanSection {
     html.open("section", "id", "plan").element("h2", "Plan and seed");
     html.element("p", "To replay this run (process and network timing will differ):");
     html.open("pre").element("code", replay).close();
-    facts();
+    writeFacts();
     if (!result.plan().steps().isEmpty()) {
-      steps();
+      writeSteps();
     }
     html.close().line();
   }
 
-  private void facts() {
+  private void writeFacts() {
     Plan plan = result.plan();
     html.open("dl");
-    fact("seed", String.valueOf(plan.seed()));
-    fact("target", plan.target());
-    fact("network", plan.backend());
-    fact("workload", plan.workload());
-    fact("lanes", String.join(", ", plan.lanes()));
-    fact("nodes", plan.nodes() + ": " + String.join(", ", result.nodes()));
-    fact("processes per lane", Numbers.count(plan.processes()));
-    fact("requests per second per lane", "at most " + Numbers.count(plan.ratePerLane()));
-    fact("length", Numbers.duration(plan.length()));
-    fact("begun", result.begun().truncatedTo(ChronoUnit.SECONDS).toString());
-    fact("version", result.version());
+    writeFact("seed", String.valueOf(plan.seed()));
+    writeFact("target", plan.target());
+    writeFact("network", plan.backend());
+    writeFact("workload", plan.workload());
+    writeFact("lanes", String.join(", ", plan.lanes()));
+    writeFact("nodes", plan.nodes() + ": " + String.join(", ", result.nodes()));
+    writeFact("processes per lane", Numbers.count(plan.processes()));
+    writeFact("requests per second per lane", "at most " + Numbers.count(plan.ratePerLane()));
+    writeFact("length", Numbers.duration(plan.length()));
+    writeFact("begun", result.begun().truncatedTo(ChronoUnit.SECONDS).toString());
+    writeFact("version", result.version());
     html.close();
   }
 
-  private void fact(String name, String value) {
+  private void writeFact(String name, String value) {
     html.open("div").element("dt", name).element("dd", value).close();
   }
 
-  private void steps() {
+  private void writeSteps() {
     List<String> headings = List.of("fault", "from", "for", "on");
     String caption = "Fault schedule, relative to the first request";
     try (HtmlTable table = new HtmlTable(html, "table.steps", caption, headings)) {
@@ -60,7 +60,7 @@ final class PlanSection {
                 ? "chosen at random or by leadership"
                 : String.join(", ", step.on());
         table.row(
-            PlainText.brief(step.fault()),
+            PlainText.abbreviate(step.fault()),
             Numbers.duration(step.at()),
             Numbers.duration(step.length()),
             on);

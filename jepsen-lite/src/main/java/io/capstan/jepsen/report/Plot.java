@@ -49,28 +49,28 @@ final class Plot {
   }
 
   /** Shades each fault: hatched until it takes effect, then solid. */
-  void shades(double top, double bottom) {
+  void shadeFaults(double top, double bottom) {
     for (FaultSpan fault : faults) {
       html.open("g").element("title", fault.title());
-      box("wait", fault.injected(), fault.waitedUntil(), top, bottom);
+      drawBox("wait", fault.injected(), fault.waitedUntil(), top, bottom);
       if (fault.tookEffect()) {
-        box("active", fault.activeFrom(), fault.until(), top, bottom);
+        drawBox("active", fault.activeFrom(), fault.until(), top, bottom);
       }
       html.close();
     }
   }
 
   /** Shades a node's band darker for the periods in which a fault affected that node. */
-  void hit(String node, double top, double bottom) {
+  void shadeAffectedNode(String node, double top, double bottom) {
     for (FaultSpan fault : faults) {
       if (fault.tookEffect() && fault.hit().contains(node)) {
-        box("hit", fault.activeFrom(), fault.until(), top, bottom);
+        drawBox("hit", fault.activeFrom(), fault.until(), top, bottom);
       }
     }
   }
 
   /** Labels the faults above the chart, with only their numbers if there are many. */
-  void faultNames(double baseline) {
+  void drawFaultNames(double baseline) {
     for (FaultSpan fault : faults) {
       boolean late = x(fault.injected()) > WIDTH * 0.75;
       double at = late ? x(fault.until()) : x(fault.injected());
@@ -81,7 +81,7 @@ final class Plot {
   }
 
   /** Draws the time axis below the chart, with vertical grid lines. */
-  void timeAxis(double top, double bottom) {
+  void drawTimeAxis(double top, double bottom) {
     double step = STEPS[STEPS.length - 1];
     for (int i = STEPS.length - 1; i >= 0 && clock.seconds() / STEPS[i] <= TICKS_MAX; i--) {
       step = STEPS[i];
@@ -94,18 +94,18 @@ final class Plot {
   }
 
   /** Draws a labeled horizontal grid line. */
-  void level(double y, String label) {
+  void drawGridLine(double y, String label) {
     html.segment("grid", LEFT, y, RIGHT, y);
     html.label("text.tick.end", LEFT - 6, y + 4, label);
   }
 
-  void path(String kind, CharSequence data) {
+  void drawPath(String kind, CharSequence data) {
     if (data.length() > 0) {
       html.empty("path." + kind, "d", data.toString());
     }
   }
 
-  private void box(String kind, double from, double until, double top, double bottom) {
+  private void drawBox(String kind, double from, double until, double top, double bottom) {
     double width = Math.max(1, x(until) - x(from));
     html.empty(
         "rect." + kind,

@@ -17,7 +17,7 @@ final class RateChart {
     this.plot = plot;
     this.lane = lane;
     this.slots = slots;
-    int all = slots.slots().stream().mapToInt(ServiceStats::all).max().orElse(0);
+    int all = slots.slots().stream().mapToInt(ServiceStats::requests).max().orElse(0);
     this.rateMax = roundUp(Math.max(1, all) / slots.seconds());
   }
 
@@ -40,29 +40,29 @@ final class RateChart {
 
   void draw() {
     plot.html().svg(Plot.WIDTH, BOTTOM + 22, "Rate over time of lane " + lane.name());
-    plot.shades(TOP, BOTTOM);
-    plot.timeAxis(TOP, BOTTOM);
+    plot.shadeFaults(TOP, BOTTOM);
+    plot.drawTimeAxis(TOP, BOTTOM);
     for (int i = 0; i <= 2; i++) {
-      plot.level(y(rateMax * i / 2), Numbers.plain(rateMax * i / 2) + "/s");
+      plot.drawGridLine(y(rateMax * i / 2), Numbers.plain(rateMax * i / 2) + "/s");
     }
     for (int i = 0; i < slots.slots().size(); i++) {
-      if (slots.slots().get(i).all() > 0) {
-        bars(i);
+      if (slots.slots().get(i).requests() > 0) {
+        drawBars(i);
       }
     }
     plot.html().close();
   }
 
-  private void bars(int at) {
+  private void drawBars(int at) {
     ServiceStats slot = slots.slots().get(at);
     plot.html().open("g").element("title", title(slots, at));
-    bar("bar-ok", at, 0, slot.ok());
-    bar("bar-fail", at, slot.ok(), slot.fail());
-    bar("bar-info", at, slot.ok() + slot.fail(), slot.info());
+    drawBar("bar-ok", at, 0, slot.ok());
+    drawBar("bar-fail", at, slot.ok(), slot.fail());
+    drawBar("bar-info", at, slot.ok() + slot.fail(), slot.info());
     plot.html().close();
   }
 
-  private void bar(String kind, int at, int below, int count) {
+  private void drawBar(String kind, int at, int below, int count) {
     if (count > 0) {
       double from = plot.x(at * slots.seconds());
       double width = plot.x((at + 1) * slots.seconds()) - from;

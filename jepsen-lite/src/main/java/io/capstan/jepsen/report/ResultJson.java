@@ -31,29 +31,29 @@ final class ResultJson {
 
   ObjectNode build() {
     ObjectNode json = JsonNodeFactory.instance.objectNode().put("format", FORMAT);
-    verdict(json, result.verdict())
+    putVerdict(json, result.verdict())
         .put("version", result.version())
         .put("begun", result.begun().toString())
         .put("replay", replay)
         .put("duration_ms", clock.seconds() * 1000)
         .putPOJO("nodes", result.nodes());
-    liveness(json.putObject("liveness"), result.liveness());
-    plan(json.putObject("plan"), result.plan());
+    putLiveness(json.putObject("liveness"), result.liveness());
+    putPlan(json.putObject("plan"), result.plan());
     ArrayNode faults = json.putArray("faults");
-    result.injections().forEach(fault -> fault(faults.addObject(), fault));
+    result.injections().forEach(fault -> putFault(faults.addObject(), fault));
     ArrayNode links = json.putArray("links");
-    result.links().forEach(link -> link(links.addObject(), link));
+    result.links().forEach(link -> putLink(links.addObject(), link));
     ArrayNode lanes = json.putArray("lanes");
     LaneFacts.of(result).forEach(lane -> new LaneJson(lane, clock).write(lanes.addObject()));
     return json;
   }
 
-  static ObjectNode verdict(ObjectNode json, Verdict verdict) {
+  static ObjectNode putVerdict(ObjectNode json, Verdict verdict) {
     return json.put("verdict", Marks.word(verdict.kind())).put("reason", verdict.reason());
   }
 
-  private static void liveness(ObjectNode json, LivenessResult liveness) {
-    verdict(json, liveness.verdict())
+  private static void putLiveness(ObjectNode json, LivenessResult liveness) {
+    putVerdict(json, liveness.verdict())
         .put("bound_ms", Numbers.millis(Liveness.BOUND))
         .putPOJO("exits", liveness.exits());
     ArrayNode lanes = json.putArray("lanes");
@@ -61,11 +61,11 @@ final class ResultJson {
         .lanes()
         .forEach(
             (name, lane) ->
-                verdict(lanes.addObject().put("name", name), lane.verdict())
+                putVerdict(lanes.addObject().put("name", name), lane.verdict())
                     .put("longest_outage_ms", Numbers.millis(lane.longestOutage())));
   }
 
-  private static void plan(ObjectNode json, Plan plan) {
+  private static void putPlan(ObjectNode json, Plan plan) {
     json.put("target", plan.target())
         .put("backend", plan.backend())
         .put("workload", plan.workload())
@@ -86,7 +86,7 @@ final class ResultJson {
     }
   }
 
-  private void fault(ObjectNode json, Injection fault) {
+  private void putFault(ObjectNode json, Injection fault) {
     json.put("fault", fault.fault())
         .put("what", fault.what())
         .putPOJO("links", fault.links().stream().map(Link::toString).sorted().toList())
@@ -101,7 +101,7 @@ final class ResultJson {
         .put("evidence", fault.evidence());
   }
 
-  private void link(ObjectNode json, LinkTimes link) {
+  private void putLink(ObjectNode json, LinkTimes link) {
     json.put("fault", link.injection())
         .put("from", link.link().from())
         .put("to", link.link().to())

@@ -42,49 +42,52 @@ public final class TextReport {
     out.println(HeadlineSection.subject(result.plan()));
     if (!result.injections().isEmpty()) {
       out.println();
-      faults();
+      printFaults();
     }
     out.println();
-    card();
-    lanes.forEach(this::reasons);
+    printCard();
+    lanes.forEach(this::printReasons);
     out.println();
-    liveness();
+    printLiveness();
     Verdict verdict = result.verdict();
     out.println(paint.verdict(verdict.kind()) + "  " + Markup.visible(verdict.reason()));
   }
 
-  private void liveness() {
+  private void printLiveness() {
     LivenessResult liveness = result.liveness();
-    liveness("liveness", liveness.verdict());
+    printLiveness("liveness", liveness.verdict());
     liveness
         .lanes()
-        .forEach((lane, found) -> liveness("  " + PlainText.brief(lane), found.verdict()));
+        .forEach(
+            (lane, found) -> printLiveness("  " + PlainText.abbreviate(lane), found.verdict()));
     liveness.exits().forEach(exit -> out.println("  " + Markup.visible(exit)));
     out.println();
   }
 
-  private void liveness(String subject, Verdict verdict) {
+  private void printLiveness(String subject, Verdict verdict) {
     out.println(
         subject + ": " + paint.verdict(verdict.kind()) + ", " + Markup.visible(verdict.reason()));
   }
 
-  private void faults() {
+  private void printFaults() {
     Table table =
         new Table("FAULT", "WHAT", "INJECTED", "EFFECT AFTER", "ENDED", "HEALED AFTER", "LEADER");
     for (Injection fault : result.injections()) {
       table.row(
-          PlainText.brief(fault.fault()),
+          PlainText.abbreviate(fault.fault()),
           Markup.visible(fault.what()),
           Numbers.seconds(clock.seconds(fault.injectedNanos())),
-          FaultSection.after(fault.injectedNanos(), fault.bitNanos(), "no effect observed"),
+          FaultSection.formatInterval(
+              fault.injectedNanos(), fault.bitNanos(), "no effect observed"),
           Numbers.seconds(clock.seconds(fault.endedNanos())),
-          FaultSection.after(fault.endedNanos(), fault.healedNanos(), "recovery not observed"),
-          FaultSection.leader(fault));
+          FaultSection.formatInterval(
+              fault.endedNanos(), fault.healedNanos(), "recovery not observed"),
+          FaultSection.describeLeaders(fault));
     }
     table.print(out);
   }
 
-  private void card() {
+  private void printCard() {
     List<Period> periods = Period.of(lanes);
     List<String> headings = new ArrayList<>();
     headings.addAll(List.of(paint.heading("VERDICT"), "LANE", "READS", "PROMISES", "OK", "FAIL"));
@@ -108,7 +111,7 @@ public final class TextReport {
     List<Object> cells = new ArrayList<>();
     cells.add(paint.verdict(lane.result().verdict().kind()));
     cells.add(lane.name());
-    cells.add(PlainText.brief(lane.result().lane().reads()));
+    cells.add(PlainText.abbreviate(lane.result().lane().reads()));
     cells.add(lane.promises());
     cells.addAll(List.of(lane.ok(), lane.fail(), lane.info()));
     for (Period period : periods) {
@@ -130,7 +133,7 @@ public final class TextReport {
   }
 
   private static List<String> stale(Staleness staleness) {
-    int fresh = FreshCurve.fresh(staleness.reads());
+    int fresh = FreshnessCurve.countFresh(staleness.reads());
     return List.of(
         Numbers.percent(fresh, staleness.reads().size()),
         Numbers.duration(staleness.quantile(0.5)),
@@ -143,7 +146,7 @@ public final class TextReport {
   }
 
   /** Prints a lane's failed requests and the guarantees that are not VALID, with reasons. */
-  private void reasons(LaneFacts lane) {
+  private void printReasons(LaneFacts lane) {
     List<String> lines = new ArrayList<>();
     String failures = lane.failures().toString();
     if (!failures.isEmpty()) {
@@ -160,7 +163,7 @@ public final class TextReport {
             .filter(entry -> !entry.getValue().isValid())
             .forEach(entry -> lines.add(reason(lane, entry.getKey(), entry.getValue())));
     if (lane.promises(Guarantee.LINEARIZABLE)) {
-      lane.broken().forEach(finding -> conflict(lines, finding));
+      lane.violatedKeys().forEach(finding -> addConflict(lines, finding));
     }
     lines.addAll(new AnomalyReport(lane.result().judgement().anomalies()).lines());
     if (!lines.isEmpty()) {
@@ -170,8 +173,8 @@ public final class TextReport {
     }
   }
 
-  private void conflict(List<String> lines, KeyFinding finding) {
-    lines.add("key " + PlainText.brief(finding.key()) + ", conflicting operations:");
+  private void addConflict(List<String> lines, KeyFinding finding) {
+    lines.add("key " + PlainText.abbreviate(finding.key()) + ", conflicting operations:");
     finding.witness().stream()
         .flatMap(witness -> witness.conflict().stream())
         .forEach(one -> lines.add("  " + Marks.line(one, clock)));
@@ -185,5 +188,31 @@ public final class TextReport {
             guarantee.label(),
             promised ? "" : " (observed, not promised)",
             Markup.visible(verdict.reason()));
+  }
+
+  /**
+   * A formatter of verdicts for a terminal, with optional color. The escape codes add the same
+   * number of characters to every string, so columns stay aligned.
+   */
+  private record VerdictColors(boolean colors) {
+    private static final String PLAIN = "39";
+
+    String heading(String text) {
+      return painted(PLAIN, text);
+    }
+
+    String verdict(Verdict.Kind kind) {
+      String color =
+          switch (kind) {
+            case VALID -> "32";
+            case UNKNOWN -> "33";
+            case INVALID -> "31";
+          };
+      return painted(color, kind.name());
+    }
+
+    private String painted(String color, String text) {
+      return colors ? "\033[" + color + "m" + text + "\033[0m" : text;
+    }
   }
 }

@@ -16,32 +16,32 @@ final class TimelineChart {
 
   private final Plot plot;
   private final LaneFacts lane;
-  private final List<Rows> nodes;
+  private final List<TimelineRows> nodes;
   private int titled;
 
   TimelineChart(Plot plot, LaneFacts lane, List<String> nodes) {
     this.plot = plot;
     this.lane = lane;
-    this.nodes = Rows.of(nodes, lane.result().operations());
+    this.nodes = TimelineRows.of(nodes, lane.result().operations());
   }
 
   void draw(Slots slots) {
     int rows = nodes.stream().mapToInt(node -> node.rows().size()).sum();
     int bottom = TOP + rows * ROW + nodes.size() * GAP;
     plot.html().svg(Plot.WIDTH, bottom + 22, "Timeline of lane " + lane.name());
-    plot.shades(TOP, bottom);
-    plot.faultNames(TOP - 7);
+    plot.shadeFaults(TOP, bottom);
+    plot.drawFaultNames(TOP - 7);
     double top = TOP;
-    for (Rows node : nodes) {
+    for (TimelineRows node : nodes) {
       double next = top + node.rows().size() * ROW + GAP;
-      background(node, top, next);
+      drawBackground(node, top, next);
       top = next;
     }
-    plot.timeAxis(TOP, bottom);
-    slotTitles(slots, bottom);
+    plot.drawTimeAxis(TOP, bottom);
+    drawSlotTitles(slots, bottom);
     top = TOP;
-    for (Rows node : nodes) {
-      operations(node, top + GAP / 2.0);
+    for (TimelineRows node : nodes) {
+      drawOperations(node, top + GAP / 2.0);
       top += node.rows().size() * ROW + GAP;
     }
     plot.html().close();
@@ -52,14 +52,14 @@ final class TimelineChart {
     return plot.unitNanos();
   }
 
-  private void background(Rows node, double top, double bottom) {
-    plot.hit(node.node(), top, bottom);
+  private void drawBackground(TimelineRows node, double top, double bottom) {
+    plot.shadeAffectedNode(node.node(), top, bottom);
     plot.html().segment("grid", Plot.LEFT, bottom, Plot.RIGHT, bottom);
-    String name = node.node().isEmpty() ? "any node" : PlainText.brief(node.node());
+    String name = node.node().isEmpty() ? "any node" : PlainText.abbreviate(node.node());
     plot.html().label("text.tick.end", Plot.LEFT - 6, (top + bottom) / 2 + 4, name);
   }
 
-  private void slotTitles(Slots slots, double bottom) {
+  private void drawSlotTitles(Slots slots, double bottom) {
     for (int i = 0; i < slots.slots().size(); i++) {
       double from = plot.x(i * slots.seconds());
       double until = plot.x((i + 1) * slots.seconds());
@@ -79,14 +79,14 @@ final class TimelineChart {
     }
   }
 
-  private void operations(Rows node, double top) {
+  private void drawOperations(TimelineRows node, double top) {
     double y = top + ROW / 2.0;
     for (List<Operation> row : node.rows()) {
-      plot.path("ok", bars(row, Event.Type.OK, y));
-      plot.path("info", bars(row, Event.Type.INFO, y));
-      plot.path("info-end", ends(row, y));
-      plot.path("fail", crosses(row, y));
-      conflicts(row, y);
+      plot.drawPath("ok", bars(row, Event.Type.OK, y));
+      plot.drawPath("info", bars(row, Event.Type.INFO, y));
+      plot.drawPath("info-end", ends(row, y));
+      plot.drawPath("fail", crosses(row, y));
+      drawConflicts(row, y);
       y += ROW;
     }
   }
@@ -135,7 +135,7 @@ final class TimelineChart {
     return data;
   }
 
-  private void conflicts(List<Operation> row, double y) {
+  private void drawConflicts(List<Operation> row, double y) {
     for (Operation operation : row) {
       if (lane.inConflict(operation)) {
         double from = plot.x(operation.invoke().nanos());

@@ -26,10 +26,10 @@ public final class WitnessText {
               ? Numbers.NONE
               : Numbers.seconds(clock.seconds(operation.end().nanos())),
           invoke.process(),
-          invoke.node().isEmpty() ? Numbers.NONE : PlainText.brief(invoke.node()),
-          PlainText.brief(invoke.key()),
-          PlainText.brief(invoke.operation() + (value == null ? "" : " " + value)),
-          PlainText.brief(result(operation)),
+          invoke.node().isEmpty() ? Numbers.NONE : PlainText.abbreviate(invoke.node()),
+          PlainText.abbreviate(invoke.key()),
+          PlainText.abbreviate(invoke.operation() + (value == null ? "" : " " + value)),
+          PlainText.abbreviate(result(operation)),
           faults(operation, run.injections()));
     }
     table.print(out);
@@ -53,6 +53,6 @@ public final class WitnessText {
             .filter(one -> one.healedNanos().orElse(one.endedNanos()) >= operation.invoke().nanos())
             .map(Injection::fault)
             .collect(Collectors.joining(", "));
-    return names.isEmpty() ? Numbers.NONE : PlainText.brief(names);
+    return names.isEmpty() ? Numbers.NONE : PlainText.abbreviate(names);
   }
 }

@@ -50,7 +50,7 @@ record FaultPhases(Set<String> nodes, boolean failsOver, Duration timeout) {
       long injected = Math.max(from, fault.injectedNanos());
       phases.add(new Phase(calm, from, injected, nodes, Liveness.BOUND));
       String name = "%s (%s)".formatted(fault.fault(), fault.what());
-      Set<String> served = rebuilding ? Set.of() : served(fault);
+      Set<String> served = rebuilding ? Set.of() : nodesToServe(fault);
       long ended = Math.max(injected, fault.endedNanos());
       phases.add(new Phase("during " + name, injected, ended, served, bound(fault.fault())));
       if (fault.healedNanos().isEmpty()) {
@@ -67,7 +67,7 @@ record FaultPhases(Set<String> nodes, boolean failsOver, Duration timeout) {
   }
 
   /** Returns the nodes whose clients must be served during a fault. */
-  private Set<String> served(Injection fault) {
+  private Set<String> nodesToServe(Injection fault) {
     if (slowsAllDisks(fault.fault())) {
       return timeout.compareTo(StallFault.SLOW_REQUEST_MAX) >= 0 ? nodes : Set.of();
     }

@@ -22,10 +22,10 @@ public final class FaultsJar {
   public static Optional<Path> find(String classPath) {
     Path first = Path.of(classPath.split(File.pathSeparator, 2)[0]).toAbsolutePath();
     Path lib = first.resolveSibling("");
-    return in(lib).or(() -> in(lib.resolve(BUILT).normalize()));
+    return findIn(lib).or(() -> findIn(lib.resolve(BUILT).normalize()));
   }
 
-  private static Optional<Path> in(Path directory) {
+  private static Optional<Path> findIn(Path directory) {
     if (!Files.isDirectory(directory)) {
       return Optional.empty();
     }

@@ -124,7 +124,7 @@ public record Harness(
         new StoredRun(
             effectivePlan, Facts.of(version, begun, enough, lanes, recorded, liveness), recorded);
     directory.writeFacts(stored.facts());
-    directory.writePlan(directory.done(), withActualTargets(effectivePlan, recorded));
+    directory.writePlan(directory.executedPlan(), withActualTargets(effectivePlan, recorded));
     progress.accept("checking " + recorded.events().size() + " events");
     return stored.result(Bounds.within(heapBytes, JUDGING_MAX, Ticker.system()));
   }
@@ -172,7 +172,7 @@ public record Harness(
         Lane kept = losesData ? target.withReplicaDataLoss(lane) : lane;
         kept = skewsClocks ? kept.without(Guarantee.LEASE_TIME) : kept;
         kept = splits ? kept.withSessionsPerKey() : kept;
-        lanes.add(promised.map(lane::promising).orElse(kept));
+        lanes.add(promised.map(lane::withPromised).orElse(kept));
       } else if (chosen && !plan.lanes().isEmpty()) {
         throw new IllegalArgumentException(
             "the workload %s cannot be run on the lane %s".formatted(workload.name(), lane.name()));

@@ -33,7 +33,7 @@ public record Judge(
   }
 
   public List<LaneResult> judge(Run.Recorded recorded) {
-    Bounds sharedBounds = bounds.together();
+    Bounds sharedBounds = bounds.withSharedDeadline();
     return lanes.stream().map(lane -> judge(recorded, lane, sharedBounds)).toList();
   }
 

@@ -66,7 +66,7 @@ final class Load {
   }
 
   /** Returns all requests submitted so far. */
-  List<Request> asked() {
+  List<Request> sentRequests() {
     return List.copyOf(submitted);
   }
 
@@ -102,13 +102,13 @@ final class Load {
       while (alive && pace.await(() -> !driver.isRunning())) {
         Request request = requests.next();
         submitted.add(request);
-        alive = ask(client, process, request).type() != Event.Type.INFO;
+        alive = sendAndRecord(client, process, request).type() != Event.Type.INFO;
       }
     }
   }
 
   /** Sends one request and records its invocation and completion. */
-  Reply ask(StoreClient client, int process, Request request) {
+  Reply sendAndRecord(StoreClient client, int process, Request request) {
     Event invoke =
         recorder.invoke(
             process,
@@ -117,7 +117,7 @@ final class Load {
             request.operation(),
             request.key(),
             request.value());
-    Reply reply = client.call(request.within(lane));
+    Reply reply = client.call(request.prefixedWith(lane));
     if (reply.type() == Event.Type.OK) {
       served.increment();
     }

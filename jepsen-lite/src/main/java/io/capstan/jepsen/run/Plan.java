@@ -76,13 +76,13 @@ public record Plan(
                 step ->
                     new Step(
                         step.fault(),
-                        longer(step.at(), times),
-                        longer(step.length(), times),
+                        multiply(step.at(), times),
+                        multiply(step.length(), times),
                         step.on()))
             .toList());
   }
 
-  private static Duration longer(Duration time, double times) {
+  private static Duration multiply(Duration time, double times) {
     return Duration.ofMillis((long) (time.toMillis() * times));
   }
 

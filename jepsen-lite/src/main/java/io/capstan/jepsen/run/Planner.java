@@ -41,14 +41,14 @@ public record Planner(Plan plan, int lanes, Sufficiency enough) {
     boolean suffices =
         2 * seconds(plan.length()) * rate >= enough.acknowledgedMin()
             && faultStretch(rate) <= LAST_FAULT_SLACK;
-    return suffices ? Optional.of(plan) : at(rate);
+    return suffices ? Optional.of(plan) : atRate(rate);
   }
 
   /**
    * Returns the plan at the given rate per lane, stretched until it serves enough requests, or
    * empty if that would exceed {@link #limit}.
    */
-  Optional<Plan> at(int rate) {
+  Optional<Plan> atRate(int rate) {
     if (rate < 1) {
       return Optional.empty();
     }

@@ -123,13 +123,13 @@ public final class Run {
       try {
         start(loads);
         long end = recorder.nanos() + planner.limit(effectivePlan.ratePerLane()).toNanos();
-        outcomes = injectFaults(new UnderFault(loads, sufficiency.underFaultMin()), planner);
+        outcomes = injectFaults(new ServedUnderFaults(loads, sufficiency.underFaultMin()), planner);
         awaitEnough(loads, planner, end);
       } finally {
         loads.forEach(Load::stop);
       }
     }
-    boolean settled = settle();
+    boolean settled = awaitConvergence();
     long quietNanos = recorder.nanos();
     progress.accept("doing the final reads of every key on every node");
     loads.forEach(this::readLast);
@@ -154,12 +154,12 @@ public final class Run {
     return target.nodes().stream().map(Node::id).toList();
   }
 
-  private List<Nemesis.Outcome> injectFaults(UnderFault served, Planner planner) {
+  private List<Nemesis.Outcome> injectFaults(ServedUnderFaults served, Planner planner) {
     List<Nemesis.Outcome> outcomes = new ArrayList<>();
     long start = recorder.nanos();
     while (outcomes.size() < effectivePlan.steps().size()) {
       Plan.Step step = effectivePlan.steps().get(outcomes.size());
-      long before = served.least();
+      long before = served.fewestServed();
       long at = start + step.at().toNanos();
       awaitUntil(at);
       long until = Math.max(at, recorder.nanos()) + step.length().toNanos();
@@ -172,12 +172,13 @@ public final class Run {
               step.on(),
               until,
               () -> served.getAsBoolean() || !last));
-      served.ended();
+      served.faultEnded();
       exits.afterFault(outcomes.get(outcomes.size() - 1).injection());
       if (last) {
         Duration now = Duration.ofNanos(recorder.nanos() - start);
         effectivePlan =
-            planner.afterLastFault(effectivePlan, now, served.least(), served.least() - before);
+            planner.afterLastFault(
+                effectivePlan, now, served.fewestServed(), served.fewestServed() - before);
       }
     }
     awaitUntil(start + effectivePlan.length().toNanos());
@@ -231,7 +232,7 @@ public final class Run {
     Await.sleep(Duration.ofNanos(nanos - recorder.nanos()));
   }
 
-  private boolean settle() {
+  private boolean awaitConvergence() {
     progress.accept("waiting for the replicas to converge");
     try {
       target.awaitMoved();
@@ -247,7 +248,7 @@ public final class Run {
   }
 
   private void readLast(Load load) {
-    List<Request> reads = workload.lastReads(load.asked(), ids());
+    List<Request> reads = workload.lastReads(load.sentRequests(), ids());
     for (String node : ids()) {
       try (StoreClient client = target.client(load.lane())) {
         boolean responsive = true;
@@ -269,7 +270,7 @@ public final class Run {
    */
   private boolean readLast(Load load, StoreClient client, Request read, int tries) {
     for (int attempt = 0; attempt < tries; attempt++) {
-      Reply reply = load.ask(client, processes.getAndIncrement(), read);
+      Reply reply = load.sendAndRecord(client, processes.getAndIncrement(), read);
       if (reply.type() == Event.Type.OK
           && load.lane().reflectsNode(read.node(), read.value(), reply.servedBy())) {
         return true;

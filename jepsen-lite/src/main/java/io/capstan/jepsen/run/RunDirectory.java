@@ -91,7 +91,7 @@ public record RunDirectory(Path root) {
   }
 
   /** Returns the path of the executed plan, which names the nodes and links each fault hit. */
-  public Path done() {
+  public Path executedPlan() {
     return root.resolve("done.json");
   }
 

@@ -18,7 +18,7 @@ public final class Schedule {
   private Schedule() {}
 
   /** Returns the number of faults that always fit in the given duration, at least one. */
-  public static int room(Duration length) {
+  public static int faultCapacity(Duration length) {
     long each = FAULT_MAX.plus(GAP).toMillis();
     long first = LEAD_IN.plus(FAULT_MAX).plus(LEAD_OUT).toMillis();
     return (int) Math.max(1, 1 + Math.floorDiv(length.toMillis() - first, each));

@@ -64,7 +64,7 @@ public final class ScheduleShrink {
     List<Step> remaining = steps;
     int parts = 2;
     while (remaining.size() >= parts) {
-      List<Step> smaller = smaller(remaining, parts);
+      List<Step> smaller = failingSubset(remaining, parts);
       if (smaller.size() < remaining.size()) {
         remaining = smaller;
         parts = Math.max(2, Math.min(parts - 1, remaining.size()));
@@ -81,7 +81,7 @@ public final class ScheduleShrink {
    * Splits the schedule into {@code parts} subsets and returns the first subset or complement that
    * fails. Returns the input if none does.
    */
-  private List<Step> smaller(List<Step> remaining, int parts) {
+  private List<Step> failingSubset(List<Step> remaining, int parts) {
     List<List<Step>> candidates = new ArrayList<>();
     List<List<Step>> complements = new ArrayList<>();
     for (int part = 0; part < parts; part++) {

@@ -153,7 +153,7 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
     }
     if (plan.target().equals(EtcdTarget.NAME)) {
       EtcdTarget.requireNetwork(plan.backend());
-      EtcdTarget.unavailable()
+      EtcdTarget.unavailableReason()
           .ifPresent(
               reason -> {
                 throw new UnsupportedFaultException("etcd cannot be started: " + reason);

@@ -61,7 +61,7 @@ record Throughput(Planner planner, List<Long> samples) {
     if (isWarm() || seconds >= SECONDS_MAX) {
       return true;
     }
-    if (seconds < SECONDS_MIN || planner.at(sustainableRate()).isEmpty()) {
+    if (seconds < SECONDS_MIN || planner.atRate(sustainableRate()).isEmpty()) {
       return false;
     }
     double before = rateUntil(seconds - WINDOW);

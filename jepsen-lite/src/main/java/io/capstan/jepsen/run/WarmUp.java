@@ -59,7 +59,7 @@ final class WarmUp {
       return planner.plan();
     }
     int rate = measured.sustainableRate();
-    Optional<Plan> fitted = planner.at(rate);
+    Optional<Plan> fitted = planner.atRate(rate);
     if (fitted.isEmpty() && needsVerdict) {
       throw tooSlow(rate);
     }
@@ -107,7 +107,7 @@ final class WarmUp {
         Request next = requests.next();
         Request warmUpRequest =
             new Request(next.operation(), "warm-up:" + next.key(), next.value(), next.node());
-        if (store.call(warmUpRequest.within(lane)).type() == Event.Type.OK) {
+        if (store.call(warmUpRequest.prefixedWith(lane)).type() == Event.Type.OK) {
           served.increment();
         }
       }

@@ -50,7 +50,7 @@ public final class CoordinationRequests implements AutoCloseable {
    * Returns true if the request counts as failed when it gets no response. This applies to reads,
    * and to {@code lock}, because the client does not then consider itself the holder.
    */
-  public static boolean failsForCertain(Request request) {
+  public static boolean failsDefinitely(Request request) {
     return request.operation().startsWith("read") || request.operation().equals("lock");
   }
 

@@ -103,7 +103,7 @@ final class MixedVersionCluster implements AutoCloseable {
   }
 
   /** Sleeps for the given time while the clients keep running. */
-  void use(Duration time) {
+  void serveFor(Duration time) {
     Await.sleep(time);
   }
 
@@ -119,7 +119,7 @@ final class MixedVersionCluster implements AutoCloseable {
   }
 
   /** Runs the earlier release's {@code kv} against the given node. The command must succeed. */
-  void earlierKv(String id, String... words) {
+  void runEarlierKv(String id, String... words) {
     List<String> all = new ArrayList<>(List.of(words));
     all.addAll(List.of("--server", nodes.node(id).address(), "--session", "none"));
     all.addAll(List.of("--timeout", ANSWER_MAX.toSeconds() + "s"));

@@ -82,10 +82,10 @@ public final class UpgradeCommand implements Callable<Integer> {
     try (MixedVersionCluster cluster = new MixedVersionCluster(directory, earlier, current)) {
       terminal.say("three nodes of the other release are ready");
       cluster.startTraffic();
-      cluster.use(BETWEEN);
+      cluster.serveFor(BETWEEN);
       replaceAll(cluster, true, faults);
-      cluster.earlierKv("n1", "put", new String(KEY, UTF_8), "by the earlier client");
-      cluster.earlierKv("n2", "get", new String(KEY, UTF_8));
+      cluster.runEarlierKv("n1", "put", new String(KEY, UTF_8), "by the earlier client");
+      cluster.runEarlierKv("n2", "get", new String(KEY, UTF_8));
       replaceAll(cluster, false, faults);
       faults.addAll(cluster.judge());
       terminal.out().printf("rows written: %d%nfaults: %d%n", cluster.rows(), faults.size());
@@ -117,7 +117,7 @@ public final class UpgradeCommand implements Callable<Integer> {
   private void replaceAll(MixedVersionCluster cluster, boolean useCurrent, List<String> faults) {
     for (NodePlan plan : cluster.plans()) {
       cluster.replace(plan, useCurrent);
-      cluster.use(BETWEEN);
+      cluster.serveFor(BETWEEN);
       readClusterState(cluster.client(), faults);
       touch(cluster, faults);
       terminal.say(

@@ -30,7 +30,7 @@ final class Client {
     this.random = random;
   }
 
-  String key() {
+  String nextKey() {
     while (activeKeys.size() < shape.keysAtOnce()) {
       activeKeys.add("k" + number / Shape.CLIENTS_PER_KEY + "-" + keys++);
     }
@@ -43,23 +43,23 @@ final class Client {
   }
 
   /** Returns a value that is unique in the run. */
-  String value() {
+  String nextValue() {
     return Long.toString(number * VALUES + ++values);
   }
 
   /** Returns a unique value and records it as this client's last write to the key. */
   String valueFor(String key) {
-    String value = value();
+    String value = nextValue();
     written.put(key, value);
     return value;
   }
 
   /** Returns the value that this client last tried to write to the key, or null if none. */
-  @Nullable String written(String key) {
+  @Nullable String lastWritten(String key) {
     return written.get(key);
   }
 
-  boolean reads() {
+  boolean choosesRead() {
     return random.nextDouble() < shape.readShare();
   }
 

@@ -21,13 +21,13 @@ final class CollectionJudge {
 
   private CollectionJudge() {}
 
-  static Judgement sets(LaneHistory lane, Bounds bounds) {
+  static Judgement judgeSets(LaneHistory lane, Bounds bounds) {
     LaneFindings findings = new LaneFindings(lane, bounds);
-    History readable = findings.withoutUnparsable(lane.history(), Elements::areIn);
+    History readable = findings.withoutUnparsable(lane.history(), Elements::isParsable);
     History history = HistoryTransforms.emptyAs(EMPTY, readable);
     List<Operation> operations = history.operations();
     List<Operation> finalReads = lane.lastReads(operations);
-    findings.orders(history, Specs.named("set", null));
+    findings.checkOrdering(history, Specs.named("set", null));
     if (lane.lane().sessionsCoverSets()) {
       findings.put(Guarantee.MONOTONIC_READS, MonotonicReads.ofSets(operations));
     }
@@ -38,13 +38,13 @@ final class CollectionJudge {
     return findings.judgement();
   }
 
-  static Judgement lists(LaneHistory lane, Bounds bounds) {
+  static Judgement judgeLists(LaneHistory lane, Bounds bounds) {
     LaneFindings findings = new LaneFindings(lane, bounds);
-    History readable = findings.withoutUnparsable(lane.history(), Elements::areIn);
+    History readable = findings.withoutUnparsable(lane.history(), Elements::isParsable);
     History history = HistoryTransforms.emptyAs(EMPTY, readable);
     List<Operation> operations = history.operations();
     List<Operation> finalReads = lane.lastReads(operations);
-    findings.orders(history, Specs.named("list-append", null));
+    findings.checkOrdering(history, Specs.named("list-append", null));
     ListReads reads = ListReads.of(operations);
     findings.put(Guarantee.CONSISTENT_PREFIX, reads.consistentPrefix());
     findings.put(Guarantee.NO_DUPLICATES, reads.noDuplicates());
@@ -62,16 +62,16 @@ final class CollectionJudge {
       SetChecker checker = added.getOrDefault(read.invoke().key(), nothing);
       if (!checker.acknowledged().isEmpty()) {
         Set<String> missing = checker.lost(Set.copyOf(Elements.of(read.end().value())));
-        lost.look(!missing.isEmpty(), read + " lacks " + missing);
+        lost.record(!missing.isEmpty(), read + " lacks " + missing);
       }
     }
     Tally invented = new Tally("reads");
     for (Operation read : Convergence.reads(operations, 0)) {
       SetChecker checker = added.getOrDefault(read.invoke().key(), nothing);
       Set<String> unexpected = checker.unexpected(Set.copyOf(Elements.of(read.end().value())));
-      invented.look(!unexpected.isEmpty(), read + " shows " + unexpected);
+      invented.record(!unexpected.isEmpty(), read + " shows " + unexpected);
     }
-    findings.elementsInBound(operations);
+    findings.checkElementStaleness(operations);
     findings.put(Guarantee.NO_LOST_WRITES, lost.verdict());
     findings.put(Guarantee.NO_INVENTION, invented.verdict());
   }

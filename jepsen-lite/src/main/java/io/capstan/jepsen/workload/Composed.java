@@ -73,7 +73,7 @@ record Composed(Parts parts, Shape shape) implements Workload {
       if (parts.hops() && client.onceIn(REQUESTS_PER_HOP)) {
         node = client.anyOf(nodes);
       }
-      String key = client.key();
+      String key = client.nextKey();
       OperationGenerator.Words words = parts.ask().draw(client, key);
       return new Request(words.operation(), key, words.value(), node);
     }

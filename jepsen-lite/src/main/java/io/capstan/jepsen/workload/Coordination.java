@@ -142,8 +142,8 @@ public final class Coordination implements Workload {
     public Request next() {
       if (planned.isEmpty()) {
         switch (watcher.anyOf(kinds)) {
-          case WATCH -> planWatch(Kind.WATCH.prefix + watcher.key());
-          case LOCK -> planLock(Kind.LOCK.prefix + locker.key());
+          case WATCH -> planWatch(Kind.WATCH.prefix + watcher.nextKey());
+          case LOCK -> planLock(Kind.LOCK.prefix + locker.nextKey());
           case LEASE -> planLease();
         }
       }
@@ -152,13 +152,13 @@ public final class Coordination implements Workload {
 
     private void planWatch(String key) {
       planned.add(
-          watcher.reads()
+          watcher.choosesRead()
               ? new Request(Kind.WATCH.read, key, null, node)
-              : new Request("publish", key, watcher.value(), node));
+              : new Request("publish", key, watcher.nextValue(), node));
     }
 
     private void planLock(String key) {
-      if (locker.reads()) {
+      if (locker.choosesRead()) {
         plan(Kind.LOCK.read, key);
         return;
       }
@@ -172,14 +172,14 @@ public final class Coordination implements Workload {
     /** Plans a lease request. Each lease has its own key. Half are revoked, and the rest expire. */
     private void planLease() {
       if (leases.size() < LEASES_AT_ONCE) {
-        String value = locker.value();
+        String value = locker.nextValue();
         leases.put(Kind.LEASE.prefix + value, 0);
         planned.add(new Request("grant", Kind.LEASE.prefix + value, value, node));
         return;
       }
       String key = locker.anyOf(List.copyOf(leases.keySet()));
       if (leases.merge(key, 1, Integer::sum) < REQUESTS_PER_LEASE) {
-        plan(locker.reads() ? Kind.LEASE.read : "renew", key);
+        plan(locker.choosesRead() ? Kind.LEASE.read : "renew", key);
         return;
       }
       leases.remove(key);
@@ -203,7 +203,7 @@ public final class Coordination implements Workload {
   public Judgement judge(LaneHistory lane, Bounds bounds) {
     Judgement watches =
         kinds.contains(Kind.WATCH)
-            ? CollectionJudge.lists(lane.part(part(lane.history(), Kind.WATCH)), bounds)
+            ? CollectionJudge.judgeLists(lane.part(part(lane.history(), Kind.WATCH)), bounds)
             : new Judgement(Map.of(), List.of(), Optional.empty());
     Map<Guarantee, Verdict> verdicts = new HashMap<>(watches.verdicts());
     BiConsumer<Guarantee, Verdict> add =
@@ -225,7 +225,7 @@ public final class Coordination implements Workload {
 
   /** Returns the events of one kind, with watch operations renamed to their list equivalents. */
   private static History part(History history, Kind kind) {
-    History part = HistoryTransforms.ofKeys(key -> Kind.of(key) == kind, history);
+    History part = HistoryTransforms.filterKeys(key -> Kind.of(key) == kind, history);
     if (kind != Kind.WATCH) {
       return part;
     }

@@ -19,7 +19,7 @@ final class CounterJudge {
     LaneFindings findings = new LaneFindings(lane, bounds);
     History readable = findings.withoutUnparsable(lane.history(), CounterJudge::isNumber);
     History history = HistoryTransforms.emptyAs("0", readable);
-    findings.orders(history, Specs.named("counter", null));
+    findings.checkOrdering(history, Specs.named("counter", null));
     List<Operation> operations = history.operations();
     List<Operation> finalReads = lane.lastReads(operations);
     findings.put(Guarantee.CONVERGENCE, Convergence.of(finalReads, value -> value));
@@ -47,8 +47,8 @@ final class CounterJudge {
       if (counter != null) {
         long value = Long.parseLong(String.valueOf(read.end().value()));
         String example = read + ": " + counter.reason(value);
-        lost.look(counter.misses(value), example);
-        duplicates.look(counter.exceeds(value), example);
+        lost.record(counter.isBelowMinimum(value), example);
+        duplicates.record(counter.isAboveMaximum(value), example);
       }
     }
     findings.put(Guarantee.NO_LOST_WRITES, lost.verdict());

@@ -15,7 +15,7 @@ final class HistoryTransforms {
   private HistoryTransforms() {}
 
   /** Keeps only the events of the keys that match the predicate. */
-  static History ofKeys(Predicate<String> keys, History history) {
+  static History filterKeys(Predicate<String> keys, History history) {
     List<Event> events = new ArrayList<>();
     List<Position> positions = new ArrayList<>();
     for (int i = 0; i < history.events().size(); i++) {
@@ -36,14 +36,14 @@ final class HistoryTransforms {
   }
 
   /** Marks the reads that do not match the predicate as indeterminate, dropping their results. */
-  static History ofOnly(Predicate<Event> reads, History history) {
+  static History filterReads(Predicate<Event> reads, History history) {
     return mapReads(
         history,
         (invoke, end) -> reads.test(invoke) ? end : end.end(Event.Type.INFO, end.nanos(), null));
   }
 
   /** Drops unparsable results. A read becomes indeterminate; any other operation stays OK. */
-  static History ofReadable(Predicate<String> readable, History history) {
+  static History keepParsable(Predicate<String> readable, History history) {
     return mapResponses(
         history,
         (invoke, end) -> {

@@ -150,7 +150,7 @@ public record Lane(
     return !merges;
   }
 
-  boolean counts() {
+  boolean supportsCounters() {
     return conditional || merges;
   }
 
@@ -170,7 +170,7 @@ public record Lane(
         coordinates);
   }
 
-  public Lane promising(Set<Guarantee> others) {
+  public Lane withPromised(Set<Guarantee> others) {
     return new Lane(
         name,
         mode,
@@ -186,6 +186,7 @@ public record Lane(
   }
 
   public Lane without(Guarantee guarantee) {
-    return promising(promised.stream().filter(one -> one != guarantee).collect(Collectors.toSet()));
+    return withPromised(
+        promised.stream().filter(one -> one != guarantee).collect(Collectors.toSet()));
   }
 }

@@ -8,7 +8,7 @@ import io.capstan.jepsen.checker.linear.KeyFinding;
 import io.capstan.jepsen.checker.linear.Linearizability;
 import io.capstan.jepsen.checker.linear.SequentialConsistency;
 import io.capstan.jepsen.checker.model.Spec;
-import io.capstan.jepsen.checker.version.QuietState;
+import io.capstan.jepsen.checker.version.FinalState;
 import io.capstan.jepsen.checker.version.SessionGuarantees;
 import io.capstan.jepsen.checker.version.Staleness;
 import io.capstan.jepsen.history.History;
@@ -65,22 +65,22 @@ final class LaneFindings {
     for (Operation operation : history.operations()) {
       String value = operation.acknowledged() ? operation.end().value() : null;
       if (value != null) {
-        responses.look(!readable.test(value), operation + " cannot be parsed");
+        responses.record(!readable.test(value), operation + " cannot be parsed");
       }
     }
     if (responses.verdict().kind() == Verdict.Kind.INVALID) {
       put(Guarantee.NO_INVENTION, responses.verdict());
     }
-    return HistoryTransforms.ofReadable(readable, history);
+    return HistoryTransforms.keepParsable(readable, history);
   }
 
   /** Checks linearizability and sequential consistency. */
-  void orders(History history, Spec<?> spec) {
-    linearizable(history, spec);
-    put(Guarantee.SEQUENTIAL, sequential(history, spec));
+  void checkOrdering(History history, Spec<?> spec) {
+    checkLinearizability(history, spec);
+    put(Guarantee.SEQUENTIAL, sequentialVerdict(history, spec));
   }
 
-  private Verdict sequential(History history, Spec<?> spec) {
+  private Verdict sequentialVerdict(History history, Spec<?> spec) {
     if (keys.isEmpty()) {
       return NO_KEYS;
     } else if (Linearizability.overall(keys).isValid()) {
@@ -88,15 +88,16 @@ final class LaneFindings {
     }
     boolean sequentialOnly = promises(Guarantee.SEQUENTIAL) && !promises(Guarantee.LINEARIZABLE);
     long steps = sequentialOnly ? SEQUENTIAL_STEPS : UNPROMISED_SEQUENTIAL_STEPS;
-    return SequentialConsistency.check(history, spec, keys, bounds.atMost(steps));
+    return SequentialConsistency.check(history, spec, keys, bounds.withStepLimit(steps));
   }
 
   private boolean promises(Guarantee guarantee) {
     return lane.lane().promised().contains(guarantee);
   }
 
-  void linearizable(History history, Spec<?> spec) {
-    Bounds allowed = promises(Guarantee.LINEARIZABLE) ? bounds : bounds.atMost(UNPROMISED_STEPS);
+  void checkLinearizability(History history, Spec<?> spec) {
+    Bounds allowed =
+        promises(Guarantee.LINEARIZABLE) ? bounds : bounds.withStepLimit(UNPROMISED_STEPS);
     keys = Linearizability.check(history, spec, allowed);
     put(Guarantee.LINEARIZABLE, overall(keys));
   }
@@ -119,7 +120,7 @@ final class LaneFindings {
             .formatted(bad.size(), keys.size(), bad.get(0).key(), worst.reason()));
   }
 
-  void sessions(List<Operation> operations) {
+  void checkSessionGuarantees(List<Operation> operations) {
     SessionGuarantees found = SessionGuarantees.of(operations, lane.lane().sessionsPerKey());
     put(Guarantee.READ_YOUR_WRITES, found.readYourWrites());
     put(Guarantee.MONOTONIC_READS, found.monotonicReads());
@@ -128,22 +129,22 @@ final class LaneFindings {
   }
 
   /** Measures and records the staleness of reads. */
-  Staleness ages(History history) {
+  Staleness measureStaleness(History history) {
     Staleness found = Staleness.of(history);
     staleness = Optional.of(found);
     return found;
   }
 
   /** Checks any staleness bound. Without a replicated log, only acknowledged writes count. */
-  void bound(History history, Staleness ages) {
-    Staleness judged = lane.lane().conditional() ? ages : Staleness.ofAcknowledged(history);
+  void checkStalenessBound(History history, Staleness measured) {
+    Staleness judged = lane.lane().conditional() ? measured : Staleness.ofAcknowledged(history);
     lane.lane()
         .stalenessMax()
-        .ifPresent(max -> put(Guarantee.BOUNDED_STALENESS, within(judged, max)));
+        .ifPresent(max -> put(Guarantee.BOUNDED_STALENESS, stalenessVerdict(judged, max)));
   }
 
   /** Checks the lane's staleness bound, if it has one, for grow-only collections. */
-  void elementsInBound(List<Operation> operations) {
+  void checkElementStaleness(List<Operation> operations) {
     lane.lane()
         .stalenessMax()
         .ifPresent(
@@ -151,7 +152,7 @@ final class LaneFindings {
   }
 
   /** Checks a staleness bound. The measurement is a lower bound, so a violation is certain. */
-  private static Verdict within(Staleness staleness, Duration max) {
+  private static Verdict stalenessVerdict(Staleness staleness, Duration max) {
     Optional<Staleness.Read> oldest =
         staleness.reads().stream().max(Comparator.comparing(Staleness.Read::stale));
     if (oldest.isEmpty()) {
@@ -165,8 +166,8 @@ final class LaneFindings {
   }
 
   /** Checks the final reads. */
-  void quiet(List<Operation> operations, boolean deletes) {
-    QuietState found = QuietState.of(operations, lane.quietFrom(), lane::reflectsTargetNode);
+  void checkFinalReads(List<Operation> operations, boolean deletes) {
+    FinalState found = FinalState.of(operations, lane.quietFrom(), lane::reflectsTargetNode);
     put(Guarantee.CONVERGENCE, found.convergence());
     put(Guarantee.NO_INVENTION, found.noInvention());
     put(Guarantee.NO_LOST_WRITES, found.noLostWrites());

@@ -17,7 +17,8 @@ interface OperationGenerator {
 
   /** Returns a mix of reads and of the given mutation, each with a unique value. */
   private static OperationGenerator readsAnd(String read, String change) {
-    return (client, key) -> client.reads() ? read(read) : new Words(change, client.value());
+    return (client, key) ->
+        client.choosesRead() ? read(read) : new Words(change, client.nextValue());
   }
 
   static OperationGenerator register() {
@@ -42,8 +43,8 @@ interface OperationGenerator {
    */
   static OperationGenerator compareAndSet() {
     return (client, key) -> {
-      String own = client.written(key);
-      if (client.reads()) {
+      String own = client.lastWritten(key);
+      if (client.choosesRead()) {
         return read("read");
       } else if (own == null || client.onceIn(2)) {
         return new Words("write", client.valueFor(key));
@@ -59,22 +60,22 @@ interface OperationGenerator {
   static OperationGenerator counter() {
     List<String> steps = List.of("1", "2", "3", "4");
     return (client, key) ->
-        client.reads() ? read("read") : new Words("increment", client.anyOf(steps));
+        client.choosesRead() ? read("read") : new Words("increment", client.anyOf(steps));
   }
 
   static OperationGenerator delete() {
     return (client, key) -> {
-      if (client.reads()) {
+      if (client.choosesRead()) {
         return read("read");
       }
-      return client.onceIn(3) ? new Words("delete", null) : new Words("write", client.value());
+      return client.onceIn(3) ? new Words("delete", null) : new Words("write", client.nextValue());
     };
   }
 
   static OperationGenerator mixed() {
     return (client, key) ->
-        client.reads()
+        client.choosesRead()
             ? new Words("read", client.anyOf(Lane.LEVELS))
-            : new Words("write", client.value());
+            : new Words("write", client.nextValue());
   }
 }

@@ -10,25 +10,25 @@ final class RegisterJudge {
   private RegisterJudge() {}
 
   /** Checks reads and writes of single rows, or of all rows that belong to a key. */
-  static Judgement registers(LaneHistory lane, Bounds bounds) {
+  static Judgement judgeRegisters(LaneHistory lane, Bounds bounds) {
     return judge(lane, bounds, TextSpec.register(null), false);
   }
 
-  static Judgement casRegisters(LaneHistory lane, Bounds bounds) {
+  static Judgement judgeCasRegisters(LaneHistory lane, Bounds bounds) {
     return judge(lane, bounds, TextSpec.casRegister(null), false);
   }
 
-  static Judgement deletes(LaneHistory lane, Bounds bounds) {
+  static Judgement judgeDeletes(LaneHistory lane, Bounds bounds) {
     return judge(lane, bounds, TextSpec.casRegister(null), true);
   }
 
   private static Judgement judge(LaneHistory lane, Bounds bounds, TextSpec spec, boolean deletes) {
     LaneFindings findings = new LaneFindings(lane, bounds);
     History history = lane.history();
-    findings.orders(history, spec);
-    findings.sessions(history.operations());
-    findings.bound(history, findings.ages(history));
-    findings.quiet(history.operations(), deletes);
+    findings.checkOrdering(history, spec);
+    findings.checkSessionGuarantees(history.operations());
+    findings.checkStalenessBound(history, findings.measureStaleness(history));
+    findings.checkFinalReads(history.operations(), deletes);
     return findings.judgement();
   }
 
@@ -37,15 +37,15 @@ final class RegisterJudge {
    * reads are exempt from session guarantees. The staleness bound is not checked, because no read
    * uses the lane's default level.
    */
-  static Judgement mixed(LaneHistory lane, Bounds bounds) {
+  static Judgement judgeMixedLevels(LaneHistory lane, Bounds bounds) {
     LaneFindings findings = new LaneFindings(lane, bounds);
     History history = lane.history();
-    History strong = HistoryTransforms.ofOnly(read -> isAt(read, Lane.STRONG), history);
-    findings.linearizable(strong, TextSpec.register(null));
-    History session = HistoryTransforms.ofOnly(read -> !isAt(read, Lane.EVENTUAL), history);
-    findings.sessions(session.operations());
-    var unused = findings.ages(history);
-    findings.quiet(history.operations(), false);
+    History strong = HistoryTransforms.filterReads(read -> isAt(read, Lane.STRONG), history);
+    findings.checkLinearizability(strong, TextSpec.register(null));
+    History session = HistoryTransforms.filterReads(read -> !isAt(read, Lane.EVENTUAL), history);
+    findings.checkSessionGuarantees(session.operations());
+    var unused = findings.measureStaleness(history);
+    findings.checkFinalReads(history.operations(), false);
     return findings.judgement();
   }
 

@@ -17,9 +17,10 @@ final class RegistersAndCounters {
   }
 
   static Judgement judge(LaneHistory lane, Bounds bounds) {
-    History registers = HistoryTransforms.ofKeys(key -> !isCounter(key), lane.history());
-    History counters = HistoryTransforms.ofKeys(RegistersAndCounters::isCounter, lane.history());
-    return RegisterJudge.casRegisters(lane.part(registers), bounds)
+    History registers = HistoryTransforms.filterKeys(key -> !isCounter(key), lane.history());
+    History counters =
+        HistoryTransforms.filterKeys(RegistersAndCounters::isCounter, lane.history());
+    return RegisterJudge.judgeCasRegisters(lane.part(registers), bounds)
         .and(CounterJudge.judge(lane.part(counters), bounds));
   }
 

@@ -28,7 +28,7 @@ final class TransactionJudge {
 
   private TransactionJudge() {}
 
-  static Judgement banks(History history) {
+  static Judgement judgeBanks(History history) {
     long total = (long) TransactionRequests.OPENING_BALANCE * TransactionRequests.ROWS.size();
     TransactionFindings found =
         new BankChecker(Optional.of(BigInteger.valueOf(total)), false).check(history);
@@ -39,7 +39,7 @@ final class TransactionJudge {
         found.anomalies());
   }
 
-  static Judgement lists(History history, Bounds bounds) {
+  static Judgement judgeLists(History history, Bounds bounds) {
     TransactionFindings strong = STRICT.check(withoutWeakReads(history), bounds);
     TransactionFindings all = STRICT.check(history, bounds);
     return new Judgement(
@@ -86,7 +86,7 @@ final class TransactionJudge {
         if (!step.isRead()) {
           appended.put(row, step.value());
         } else if (own != null && end.operation().equals("read-session")) {
-          reads.look(
+          reads.record(
               !step.values().contains(own),
               "process %d read key %s/%s without its own append of %s"
                   .formatted(row.process, row.group, row.row, own));

@@ -75,11 +75,11 @@ public final class TransactionRequests implements Workload.Requests {
     if (pending != null) {
       return pending;
     }
-    return bank ? onBank(BANK + client.key()) : onLists(client.key());
+    return bank ? onBank(BANK + client.nextKey()) : onLists(client.nextKey());
   }
 
   private Request onBank(String group) {
-    if (client.reads()) {
+    if (client.choosesRead()) {
       return readAll(group, client.anyOf(nodes));
     }
     List<String> others = new ArrayList<>(accounts(group));
@@ -99,7 +99,7 @@ public final class TransactionRequests implements Workload.Requests {
           request(
               "txn-cas",
               group,
-              List.of(MicroOp.read(row, List.of()), MicroOp.append(row, client.value())));
+              List.of(MicroOp.read(row, List.of()), MicroOp.append(row, client.nextValue())));
       case 3 -> request("read-bounded", group, reads(keyspace));
       case 4, 5 -> request("read-eventual", group, reads(ROWS));
       default -> transaction(group);
@@ -112,9 +112,9 @@ public final class TransactionRequests implements Workload.Requests {
             .limit(random.nextInt(2, 6))
             .map(
                 row ->
-                    client.reads()
+                    client.choosesRead()
                         ? MicroOp.read(row, List.of())
-                        : MicroOp.append(row, client.value()))
+                        : MicroOp.append(row, client.nextValue()))
             .toList();
     List<String> written =
         steps.stream().filter(step -> !step.isRead()).map(MicroOp::key).distinct().toList();

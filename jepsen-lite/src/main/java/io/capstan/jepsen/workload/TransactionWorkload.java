@@ -55,15 +55,16 @@ record TransactionWorkload(String name, String description, boolean banks, boole
     if (lists) {
       all =
           all.and(
-              TransactionJudge.lists(
-                  HistoryTransforms.ofKeys(key -> !TransactionRequests.isBank(key), lane.history()),
+              TransactionJudge.judgeLists(
+                  HistoryTransforms.filterKeys(
+                      key -> !TransactionRequests.isBank(key), lane.history()),
                   bounds));
     }
     if (banks) {
       all =
           all.and(
-              TransactionJudge.banks(
-                  HistoryTransforms.ofKeys(TransactionRequests::isBank, lane.history())));
+              TransactionJudge.judgeBanks(
+                  HistoryTransforms.filterKeys(TransactionRequests::isBank, lane.history())));
     }
     return all;
   }

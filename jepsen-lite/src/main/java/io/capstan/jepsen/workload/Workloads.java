@@ -17,7 +17,7 @@ public final class Workloads {
               false,
               OperationGenerator.register(),
               READ,
-              RegisterJudge::registers),
+              RegisterJudge::judgeRegisters),
           new Parts(
               "cas",
               "reads, writes and compare-and-set",
@@ -25,7 +25,7 @@ public final class Workloads {
               false,
               OperationGenerator.compareAndSet(),
               READ,
-              RegisterJudge::casRegisters),
+              RegisterJudge::judgeCasRegisters),
           new Parts(
               "set",
               "adds elements to sets, and reads the sets",
@@ -33,11 +33,11 @@ public final class Workloads {
               false,
               OperationGenerator.set(),
               READ,
-              CollectionJudge::sets),
+              CollectionJudge::judgeSets),
           new Parts(
               "counter",
               "increments counters by 1 to 4, and reads them",
-              Lane::counts,
+              Lane::supportsCounters,
               false,
               OperationGenerator.counter(),
               READ,
@@ -49,7 +49,7 @@ public final class Workloads {
               false,
               OperationGenerator.list(),
               READ,
-              CollectionJudge::lists),
+              CollectionJudge::judgeLists),
           new Parts(
               "session",
               "reads and writes of clients that hop between nodes",
@@ -57,7 +57,7 @@ public final class Workloads {
               true,
               OperationGenerator.register(),
               READ,
-              RegisterJudge::registers),
+              RegisterJudge::judgeRegisters),
           new Parts(
               "session-keys",
               "like session, with more keys at a time than a session token tracks",
@@ -65,7 +65,7 @@ public final class Workloads {
               true,
               OperationGenerator.register(),
               READ,
-              RegisterJudge::registers),
+              RegisterJudge::judgeRegisters),
           new Parts(
               "delete",
               "deletes, rewrites and reads keys",
@@ -73,7 +73,7 @@ public final class Workloads {
               false,
               OperationGenerator.delete(),
               READ,
-              RegisterJudge::deletes),
+              RegisterJudge::judgeDeletes),
           new Parts(
               "batch",
               "writes all rows of a key in one batch, and reads them in one",
@@ -81,7 +81,7 @@ public final class Workloads {
               false,
               OperationGenerator.batch(),
               OperationGenerator.read("read-all"),
-              RegisterJudge::registers),
+              RegisterJudge::judgeRegisters),
           new Parts(
               "mixed",
               "writes, and reads of the same keys at several levels",
@@ -89,7 +89,7 @@ public final class Workloads {
               true,
               OperationGenerator.mixed(),
               new OperationGenerator.Words("read", Lane.EVENTUAL),
-              RegisterJudge::mixed),
+              RegisterJudge::judgeMixedLevels),
           new Parts(
               "session-set",
               "like set, on siblings and CRDTs, with clients that hop between nodes",
@@ -97,7 +97,7 @@ public final class Workloads {
               true,
               OperationGenerator.set(),
               READ,
-              CollectionJudge::sets),
+              CollectionJudge::judgeSets),
           new Parts(
               "session-counter",
               "like counter, on CRDTs, with clients that hop between nodes",

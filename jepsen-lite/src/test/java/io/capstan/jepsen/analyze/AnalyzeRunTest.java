@@ -33,7 +33,7 @@ class AnalyzeRunTest {
   }
 
   private static Bounds bounds() {
-    return Bounds.usual(Ticker.system());
+    return Bounds.defaults(Ticker.system());
   }
 
   @Test

@@ -74,7 +74,7 @@ class EtcdIT {
 
   @BeforeAll
   static void needsEtcd() {
-    Optional<String> reason = EtcdTarget.unavailable();
+    Optional<String> reason = EtcdTarget.unavailableReason();
     if (reason.isPresent()) {
       assertNotEquals("true", System.getenv("KV_REQUIRE_NETNS"), reason.get());
       System.out.println("[WARNING] EtcdIT SKIPPED: " + reason.get());
@@ -168,7 +168,7 @@ class EtcdIT {
 
   private Verdict judged(Lane lane, History history) {
     List<KeyFinding> findings =
-        Linearizability.check(history, Specs.named("register", null), Bounds.usual(ticker));
+        Linearizability.check(history, Specs.named("register", null), Bounds.defaults(ticker));
     Verdict verdict = Linearizability.overall(findings);
     long ok = count(history, Event.Type.OK);
     long fail = count(history, Event.Type.FAIL);

@@ -14,7 +14,7 @@ class SeedsTest {
   @Test
   void bothEndsAreIncluded() {
     Seeds seeds = Seeds.parse("3..5");
-    assertEquals(List.of(3L, 4L, 5L), seeds.each().boxed().toList());
+    assertEquals(List.of(3L, 4L, 5L), seeds.stream().boxed().toList());
     assertEquals(3, seeds.count());
     assertEquals(1, Seeds.parse("0..0").count());
     assertEquals("3..5", seeds.toString());

@@ -43,7 +43,7 @@ class NumbersTest {
 
   @Test
   void theMiddleOfALongTextIsLeftOutAndItsLengthSaid() {
-    String brief = PlainText.brief("a".repeat(60) + "-".repeat(9880) + "z".repeat(60));
+    String brief = PlainText.abbreviate("a".repeat(60) + "-".repeat(9880) + "z".repeat(60));
     assertEquals("a".repeat(60) + " … " + "z".repeat(60) + " (10,000 characters)", brief);
   }
 }

@@ -153,7 +153,7 @@ final class SampleLane {
     List<Operation> operations = history.operations();
     List<KeyFinding> findings =
         Linearizability.check(
-            history, Specs.named("register", null), Bounds.usual(Ticker.system()));
+            history, Specs.named("register", null), Bounds.defaults(Ticker.system()));
     SessionGuarantees sessions = SessionGuarantees.of(operations, false);
     Map<Guarantee, Verdict> verdicts = new EnumMap<>(Guarantee.class);
     verdicts.put(Guarantee.LINEARIZABLE, Linearizability.overall(findings));

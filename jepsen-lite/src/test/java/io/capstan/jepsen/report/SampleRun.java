@@ -60,7 +60,7 @@ final class SampleRun {
 
   /** A store that promises what it does not keep: INVALID. */
   static RunResult broken() {
-    Lane lying = eventual().promising(STRONG);
+    Lane lying = eventual().withPromised(STRONG);
     return of(
         List.of(new SampleLane(3, lying, false, CUT, HEAL).run(1500, LENGTH, ENOUGH)),
         List.of(cut()));
@@ -101,7 +101,7 @@ final class SampleRun {
   static RunResult large() {
     List<RunResult.LaneResult> lanes = new ArrayList<>();
     for (int i = 0; i < 10; i++) {
-      Lane lane = i % 2 == 0 ? strong().promising(EnumSet.allOf(Guarantee.class)) : eventual();
+      Lane lane = i % 2 == 0 ? strong().withPromised(EnumSet.allOf(Guarantee.class)) : eventual();
       lanes.add(new SampleLane(i, lane, i % 2 == 0, CUT, HEAL).run(3000, LENGTH, ENOUGH));
     }
     return of(lanes, List.of(cut()));

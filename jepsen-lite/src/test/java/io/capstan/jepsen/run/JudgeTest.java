@@ -62,7 +62,7 @@ class JudgeTest {
             Workloads.named("register"),
             List.of(FakeStore.LANE),
             new Sufficiency(1, 1, 1),
-            Bounds.usual(Ticker.system()));
+            Bounds.defaults(Ticker.system()));
     Map<String, Integer> served = new TreeMap<>();
     for (Map.Entry<String, ServiceStats> period :
         judge.judge(recorded).get(0).service().entrySet()) {

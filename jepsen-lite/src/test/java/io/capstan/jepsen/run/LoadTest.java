@@ -64,7 +64,7 @@ class LoadTest {
             });
     runUntil(asked);
 
-    assertEquals(received.size(), load.asked().size());
+    assertEquals(received.size(), load.sentRequests().size());
     assertEquals(received.size(), operations().size());
     assertEquals(received.size(), recorder.count(Event.Type.INVOKE));
     assertEquals(received.size(), recorder.count(Event.Type.OK));

@@ -45,7 +45,7 @@ class PlannerTest {
   @Test
   void aLowRateGetsTheTimeItNeedsButFaultsGrowAtMostFivefold() {
     Planner planner = planner(150, 30);
-    Plan plan = planner.at(8).orElseThrow();
+    Plan plan = planner.atRate(8).orElseThrow();
     assertEquals(ofMinutes(5), plan.length());
     assertEquals(
         planner.plan().steps().get(0).length().multipliedBy(5), plan.steps().get(0).length());
@@ -55,7 +55,7 @@ class PlannerTest {
   void everyFittedPlanHoldsEnoughRequestsAndCanBeJudged() {
     Planner planner = planner(150, 30);
     for (int rate = 4; rate <= 150; rate++) {
-      Plan plan = planner.at(rate).orElseThrow();
+      Plan plan = planner.atRate(rate).orElseThrow();
       assertTrue(plan.length().toMillis() * rate >= 2_000_000, plan::toString);
       assertTrue(plan.length().compareTo(planner.plan().length()) >= 0, plan::toString);
       Plan.Step last = plan.steps().get(plan.steps().size() - 1);
@@ -66,8 +66,8 @@ class PlannerTest {
 
   @Test
   void aRateThatCannotReachAVerdictHasNoPlan() {
-    assertEquals(Optional.empty(), planner(150, 30).at(0));
-    assertEquals(Optional.empty(), planner(150, 30).at(3));
+    assertEquals(Optional.empty(), planner(150, 30).atRate(0));
+    assertEquals(Optional.empty(), planner(150, 30).atRate(3));
     assertEquals(Optional.empty(), planner(1, 30).atPlannedRate());
   }
 

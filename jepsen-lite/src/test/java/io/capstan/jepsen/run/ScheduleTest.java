@@ -57,9 +57,9 @@ class ScheduleTest {
       for (long seed = 0; seed < 20; seed++) {
         fewest = Math.min(fewest, Schedule.of(List.of("a"), length, Randoms.seeded(seed)).size());
       }
-      assertTrue(Schedule.room(length) <= fewest, seconds + " s");
+      assertTrue(Schedule.faultCapacity(length) <= fewest, seconds + " s");
     }
-    assertEquals(2, Schedule.room(Duration.ofSeconds(30)));
+    assertEquals(2, Schedule.faultCapacity(Duration.ofSeconds(30)));
   }
 
   @Test

@@ -154,7 +154,7 @@ class JudgementTest {
   @Test
   void theBoundOfALaneIsNotThatOfReadsThatNameTheirLevel() {
     Judgement judgement = judged("mixed", Flaw.STALE_AT_EVENTUAL, 1);
-    assertTrue(judgement.staleness().orElseThrow().versions() > 1);
+    assertTrue(judgement.staleness().orElseThrow().kAtomicity() > 1);
     assertTrue(judgement.verdict(Guarantee.BOUNDED_STALENESS).isEmpty());
   }
 

@@ -145,7 +145,7 @@ class RequestsTest {
         new Lane(
             "l", "", "", Set.of(), Optional.empty(), true, false, false, Set.copyOf(Lane.LEVELS));
     assertEquals(List.of("register", "set", "session", "session-keys", "delete"), suiting(plain));
-    Lane ofSingleRows = plain.promising(Set.of(Guarantee.LINEARIZABLE));
+    Lane ofSingleRows = plain.withPromised(Set.of(Guarantee.LINEARIZABLE));
     assertEquals(List.of("register", "session", "session-keys", "delete"), suiting(ofSingleRows));
     assertEquals(withCasCounter(Workloads.OF_ROWS.subList(0, 9)), suiting(conditional));
     assertEquals(withCasCounter(Workloads.OF_ROWS.subList(0, 10)), suiting(levels));

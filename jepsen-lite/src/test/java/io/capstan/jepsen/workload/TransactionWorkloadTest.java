@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class TransactionWorkloadTest {
-  private static final Bounds BOUNDS = Bounds.usual(() -> 0);
+  private static final Bounds BOUNDS = Bounds.defaults(() -> 0);
   private final List<Event> events = new ArrayList<>();
 
   @ParameterizedTest
@@ -79,14 +79,14 @@ class TransactionWorkloadTest {
   }
 
   private Verdict.Kind bank() {
-    return TransactionJudge.banks(History.recorded(events))
+    return TransactionJudge.judgeBanks(History.recorded(events))
         .verdict(Guarantee.CONSTANT_TOTAL)
         .orElseThrow()
         .kind();
   }
 
   private static Verdict.Kind lists(History history, Guarantee guarantee) {
-    return TransactionJudge.lists(history, BOUNDS).verdict(guarantee).orElseThrow().kind();
+    return TransactionJudge.judgeLists(history, BOUNDS).verdict(guarantee).orElseThrow().kind();
   }
 
   private void add(Event.Type outcome, int process, String operation, String value) {

@@ -57,7 +57,7 @@ public record LeaseChecker(Verdict checkDurations, Verdict stayEnded) {
   }
 
   /** Returns the time until which an acknowledged grant or renewal guarantees the lease. */
-  static long sureUntil(Operation request, Duration time) {
+  static long guaranteedUntil(Operation request, Duration time) {
     return request.invoke().nanos() + time.minus(SLACK).toNanos();
   }
 
@@ -73,7 +73,7 @@ public record LeaseChecker(Verdict checkDurations, Verdict stayEnded) {
         touched = Math.max(touched, operation.end().nanos());
         guaranteedUntil =
             showsLease(operation)
-                ? Math.max(guaranteedUntil, sureUntil(operation, time))
+                ? Math.max(guaranteedUntil, guaranteedUntil(operation, time))
                 : guaranteedUntil;
       }
     }
@@ -87,7 +87,7 @@ public record LeaseChecker(Verdict checkDurations, Verdict stayEnded) {
                 && invokedSecond > second(touched)
                 && served.subSet(second(touched), false, invokedSecond, false).size()
                     >= UNRENEWED_SECONDS_MAX;
-        tally.look(
+        tally.record(
             early || late,
             response + (early ? ": the lease ended too early" : ": the lease did not expire"));
       }
@@ -102,7 +102,7 @@ public record LeaseChecker(Verdict checkDurations, Verdict stayEnded) {
             gone ->
                 lease.stream()
                     .filter(later -> later.acknowledged() && later.start() > gone.finish())
-                    .forEach(later -> tally.look(showsLease(later), later + " after " + gone)));
+                    .forEach(later -> tally.record(showsLease(later), later + " after " + gone)));
   }
 
   /** Returns true if the response shows that the lease or its row exists. */

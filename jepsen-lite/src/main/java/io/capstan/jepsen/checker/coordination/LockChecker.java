@@ -87,7 +87,7 @@ public final class LockChecker {
       boolean locks = response.invoke().operation().equals("lock");
       Operation same = locks ? holders.put(token(response), response) : null;
       boolean low = highest != null && token(response) < token(highest) + (locks ? 1 : 0);
-      tokens.look(same != null || low, response + " after " + (same == null ? highest : same));
+      tokens.record(same != null || low, response + " after " + (same == null ? highest : same));
     }
   }
 
@@ -103,7 +103,7 @@ public final class LockChecker {
   /** Checks that no process acquires a lock while the holder's lease is guaranteed to be live. */
   public Verdict neverOverlapWithin(Duration lease) {
     return overlaps(
-        hold -> Math.min(hold.untilNanos(), LeaseChecker.sureUntil(hold.lock(), lease)));
+        hold -> Math.min(hold.untilNanos(), LeaseChecker.guaranteedUntil(hold.lock(), lease)));
   }
 
   /**
@@ -116,8 +116,8 @@ public final class LockChecker {
       Operation highest = holds.get(0).lock();
       for (Hold hold : holds) {
         Operation lock = hold.lock();
-        boolean live = lock.end().nanos() < LeaseChecker.sureUntil(lock, lease);
-        all.look(live && token(lock) < token(highest), lock + " after " + highest);
+        boolean live = lock.end().nanos() < LeaseChecker.guaranteedUntil(lock, lease);
+        all.record(live && token(lock) < token(highest), lock + " after " + highest);
         highest = token(lock) > token(highest) ? lock : highest;
       }
     }
@@ -132,7 +132,7 @@ public final class LockChecker {
         long from = hold.lock().end().nanos();
         boolean overlaps =
             longest != null && from < until.applyAsLong(longest) && from <= until.applyAsLong(hold);
-        all.look(
+        all.record(
             overlaps,
             hold.lock() + " during the hold of " + (longest == null ? "" : longest.lock()));
         longest =

@@ -36,12 +36,12 @@ public record Bounds(
   }
 
   /** Returns the default limits: one billion steps, 512 MiB per table and one minute. */
-  public static Bounds usual(Ticker ticker) {
+  public static Bounds defaults(Ticker ticker) {
     return new Bounds(STEPS, WORDS, ticker, Duration.ofMinutes(1));
   }
 
   /** Returns a copy with at most the given number of steps per key. */
-  public Bounds atMost(long steps) {
+  public Bounds withStepLimit(long steps) {
     return new Bounds(Math.min(stepsMax, steps), memoryWordsMax, ticker, time, endNanos);
   }
 
@@ -51,7 +51,7 @@ public record Bounds(
   }
 
   /** Returns a copy whose time limit starts now and is shared by all analyses that use it. */
-  public Bounds together() {
+  public Bounds withSharedDeadline() {
     return new Bounds(stepsMax, memoryWordsMax, ticker, time, OptionalLong.of(analysisEndNanos()));
   }
 

@@ -34,7 +34,7 @@ public final class Budget {
   }
 
   /** Returns true if a table of this size fits the memory limit; otherwise exhausts the budget. */
-  public boolean words(long words) {
+  public boolean allowsWords(long words) {
     return words <= bounds.memoryWordsMax()
         || exhaust("more than " + bounds.memoryWordsMax() + " words of memory");
   }
@@ -44,7 +44,7 @@ public final class Budget {
   }
 
   /** Returns a description of the exceeded limit, or an empty string if there is none. */
-  public String exhausted() {
+  public String exceededLimit() {
     return exhausted;
   }
 

@@ -97,7 +97,7 @@ final class Configurations {
   }
 
   private boolean reserve(int length) {
-    if (!budget.words(size + (long) length + buckets.length / 2)) {
+    if (!budget.allowsWords(size + (long) length + buckets.length / 2)) {
       return false;
     }
     if (size + length > words.length) {

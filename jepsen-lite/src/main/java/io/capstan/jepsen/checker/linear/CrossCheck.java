@@ -42,7 +42,8 @@ public record CrossCheck(String key, Map<String, Verdict.Kind> verdicts) {
     verdicts.put("search", Search.run(calls, spec, budget(bounds)).kind());
     verdicts.put("naive", Search.run(calls, spec.naive(), budget(bounds)).kind());
     if (spec instanceof TextSpec text) {
-      Zones.judge(calls, text.initial()).ifPresent(found -> verdicts.put("zones", found.kind()));
+      ZoneChecker.judge(calls, text.initial())
+          .ifPresent(found -> verdicts.put("zones", found.kind()));
     }
     if (orders) {
       boolean possible = BruteForce.isLinearizable(calls, spec);

@@ -31,7 +31,8 @@ public final class Linearizability {
     List<KeyFinding> findings = new ArrayList<>();
     callsByKey(history, spec)
         .forEach(
-            (key, calls) -> findings.add(new OneKey<>(key, calls, spec, bounds, endNanos).judge()));
+            (key, calls) ->
+                findings.add(new KeyChecker<>(key, calls, spec, bounds, endNanos).judge()));
     return findings;
   }
 
@@ -59,7 +60,7 @@ public final class Linearizability {
     try {
       return spec.steps(operation);
     } catch (IllegalArgumentException e) {
-      throw history.refusal(operation.start(), String.valueOf(e.getMessage()));
+      throw history.malformedAt(operation.start(), String.valueOf(e.getMessage()));
     }
   }
 }

@@ -57,7 +57,8 @@ final class Search<S, T> {
         calls.stream().filter(call -> call.required() || !model.observes(call.step())).toList();
     this.budget = budget;
     this.timeline = new Timeline(this.calls);
-    this.stepOf = this.calls.stream().mapToInt(call -> transitions.number(call.step())).toArray();
+    this.stepOf =
+        this.calls.stream().mapToInt(call -> transitions.internStep(call.step())).toArray();
     this.placed = new Placed(this.calls, budget);
     this.choices = new Choices(this.calls, transitions.stepCount());
     this.requiredLeft = (int) this.calls.stream().filter(Call::required).count();
@@ -77,9 +78,9 @@ final class Search<S, T> {
     enter(Transitions.INITIAL, 0);
     while (requiredLeft > 0) {
       int call = choices.next();
-      if (!budget.exhausted().isEmpty()) {
-        return Finding.unknown("gave up: " + budget.exhausted());
-      } else if (call >= 0 && budget.step() && budget.words(transitions.words())) {
+      if (!budget.exceededLimit().isEmpty()) {
+        return Finding.unknown("gave up: " + budget.exceededLimit());
+      } else if (call >= 0 && budget.step() && budget.allowsWords(transitions.sizeInWords())) {
         int before = takenCount;
         int state = transitions.next(choices.state(), stepOf[call]);
         take(call);
@@ -107,11 +108,11 @@ final class Search<S, T> {
   /** Linearizes all eligible read-only calls. Returns the node of the earliest completion left. */
   private int takeObservers(int state) {
     int node = timeline.first();
-    while (requiredLeft > 0 && timeline.begins(node)) {
+    while (requiredLeft > 0 && timeline.isInvocation(node)) {
       int call = timeline.call(node);
       node = timeline.after(node);
       if (transitions.observes(stepOf[call]) && transitions.peek(state, stepOf[call]) == state) {
-        boolean own = !timeline.begins(node) && timeline.call(node) == call;
+        boolean own = !timeline.isInvocation(node) && timeline.call(node) == call;
         node = own ? timeline.after(node) : node;
         take(call);
       }
@@ -120,7 +121,7 @@ final class Search<S, T> {
   }
 
   private void collect(int state) {
-    for (int node = timeline.first(); timeline.begins(node); node = timeline.after(node)) {
+    for (int node = timeline.first(); timeline.isInvocation(node); node = timeline.after(node)) {
       int call = timeline.call(node);
       int step = stepOf[call];
       if (!transitions.observes(step)) {

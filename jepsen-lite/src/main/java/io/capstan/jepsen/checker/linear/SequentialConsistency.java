@@ -53,16 +53,16 @@ public final class SequentialConsistency {
     }
     long endNanos = bounds.analysisEndNanos();
     for (String key : calls.keySet()) {
-      Verdict alone = walk(history, spec, Map.of(key, calls.get(key)), bounds, endNanos);
+      Verdict alone = searchOrder(history, spec, Map.of(key, calls.get(key)), bounds, endNanos);
       if (alone.kind() == Verdict.Kind.INVALID) {
         return new Verdict(Verdict.Kind.INVALID, "key " + key + ": " + alone.reason());
       }
     }
-    return walk(history, spec, calls, bounds, endNanos);
+    return searchOrder(history, spec, calls, bounds, endNanos);
   }
 
   /** Searches for an order of the operations on the given keys. */
-  private static <T> Verdict walk(
+  private static <T> Verdict searchOrder(
       History history,
       Spec<T> spec,
       Map<String, List<Call<T>>> calls,
@@ -119,7 +119,7 @@ public final class SequentialConsistency {
       boolean observes = true;
       for (Map.Entry<String, T> step : steps.entrySet()) {
         int key = numbers.getOrDefault(step.getKey(), -1);
-        int number = transitions.get(key).number(step.getValue());
+        int number = transitions.get(key).internStep(step.getValue());
         observes &= transitions.get(key).observes(number);
         keys.add(key);
         numbered.add(number);
@@ -172,8 +172,8 @@ public final class SequentialConsistency {
         if (isEnd(node)) {
           return new Verdict(Verdict.Kind.VALID, "all operations have a valid sequential order");
         }
-        if (!budget.step() || !budget.words(words * (visited.size() + toVisit.size()))) {
-          return new Verdict(Verdict.Kind.UNKNOWN, "gave up: " + budget.exhausted());
+        if (!budget.step() || !budget.allowsWords(words * (visited.size() + toVisit.size()))) {
+          return new Verdict(Verdict.Kind.UNKNOWN, "gave up: " + budget.exceededLimit());
         }
         if (visited.add(node)) {
           pushSuccessors(node);

@@ -66,7 +66,7 @@ final class Timeline {
   }
 
   /** Returns true if the node is an invocation rather than a completion. */
-  boolean begins(int node) {
+  boolean isInvocation(int node) {
     return callOf[node] >= 0;
   }
 

@@ -37,7 +37,7 @@ final class Transitions<S, T> {
   }
 
   /** Interns a step. All steps must be interned before the first call to {@link #next}. */
-  int number(T step) {
+  int internStep(T step) {
     return numberOfStep.computeIfAbsent(
         step,
         added -> {
@@ -80,7 +80,7 @@ final class Transitions<S, T> {
   }
 
   /** Returns the estimated size of the states and cached transitions, in 8-byte words. */
-  long words() {
+  long sizeInWords() {
     long stepCount = steps.size();
     long row = stepCount / 2 + WORDS_PER_OBJECT;
     long state = stepCount / Long.SIZE + 4L * WORDS_PER_OBJECT;

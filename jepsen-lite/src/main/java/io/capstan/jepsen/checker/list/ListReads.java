@@ -62,7 +62,7 @@ public record ListReads(Verdict consistentPrefix, Verdict noDuplicates) {
       Read shorter = byLength.get(i);
       Read longer = byLength.get(Math.min(i + 1, byLength.size() - 1));
       List<String> prefix = longer.elements().subList(0, shorter.elements().size());
-      prefixes.look(
+      prefixes.record(
           !prefix.equals(shorter.elements()),
           shorter.operation() + " is not a prefix of " + longer.operation());
     }
@@ -79,7 +79,7 @@ public record ListReads(Verdict consistentPrefix, Verdict noDuplicates) {
           duplicated.add(element);
         }
       }
-      duplicates.look(
+      duplicates.record(
           !duplicated.isEmpty(),
           read.operation() + " shows " + duplicated + " more often than it was appended");
     }

@@ -58,7 +58,7 @@ final class TextModel implements Model<TextModel.State, TextStep> {
 
   @Override
   public boolean observes(TextStep step) {
-    return step.single().allMatch(TextModel::reads);
+    return step.flatten().allMatch(TextModel::reads);
   }
 
   private static boolean reads(TextStep step) {

@@ -32,7 +32,7 @@ public sealed interface TextStep {
   }
 
   /** Returns the component steps of an {@link All}, or otherwise this step alone. */
-  default Stream<TextStep> single() {
+  default Stream<TextStep> flatten() {
     return this instanceof All all ? all.steps().stream() : Stream.of(this);
   }
 }

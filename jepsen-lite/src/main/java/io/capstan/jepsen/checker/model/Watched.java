@@ -31,7 +31,7 @@ record Watched(
     boolean appended = false;
     boolean onlyGrows = true;
     int longest = 0;
-    for (TextStep step : steps.stream().flatMap(TextStep::single).toList()) {
+    for (TextStep step : steps.stream().flatMap(TextStep::flatten).toList()) {
       if (step instanceof Read read) {
         values.add(read.value());
         longest = Math.max(longest, read.value() == null ? 0 : read.value().length());

@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 
 /**
  * The writes that a client sent again after an unknown outcome. Each is one operation in the
- * history, whose receipt or error ends with a {@link #note}.
+ * history, whose receipt or error ends with a {@link #receiptSuffix}.
  *
  * @param acknowledged the number of retried writes that finally succeeded
  * @param causes the error codes of the first attempts
@@ -17,7 +17,7 @@ public record Retries(int acknowledged, FailureCodes causes) {
   private static final Pattern CAUSE = Pattern.compile(NOTE + "(\\w+)$");
 
   /** Returns the suffix for the receipt of a write whose first attempt ended with this error. */
-  public static String note(String firstError) {
+  public static String receiptSuffix(String firstError) {
     return NOTE + FailureCodes.code(firstError);
   }
 

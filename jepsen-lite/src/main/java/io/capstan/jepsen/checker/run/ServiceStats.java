@@ -57,13 +57,13 @@ public record ServiceStats(int ok, int fail, int info, List<Duration> latencies)
   }
 
   /** Returns the number of requests, whatever their outcome. */
-  public int all() {
+  public int requests() {
     return ok + fail + info;
   }
 
   /** Returns the fraction of requests that were acknowledged, or NaN if there were no requests. */
   public double availability() {
-    return (double) ok / all();
+    return (double) ok / requests();
   }
 
   /** Returns a latency quantile (0 to 1) of the acknowledged requests, or zero if none. */

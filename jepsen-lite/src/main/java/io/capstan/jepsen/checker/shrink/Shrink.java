@@ -57,16 +57,16 @@ public final class Shrink {
     if (!shrink.fails(all)) {
       throw new IllegalArgumentException("the whole history does not fail, so no part of it does");
     }
-    BitSet remaining = shrink.oneByOne(shrink.byParts(all));
+    BitSet remaining = shrink.removeSingleOperations(shrink.removeChunks(all));
     return new Witness(
         shrink.parts.of(remaining), remaining.cardinality(), shrink.tries, shrink.tries < triesMax);
   }
 
-  private BitSet byParts(BitSet all) {
+  private BitSet removeChunks(BitSet all) {
     BitSet remaining = all;
     int number = 2;
     while (remaining.cardinality() >= number && tries < triesMax) {
-      BitSet smaller = smaller(remaining, number);
+      BitSet smaller = failingSubset(remaining, number);
       if (smaller.cardinality() < remaining.cardinality()) {
         remaining = smaller;
         number = Math.max(2, Math.min(number - 1, remaining.cardinality()));
@@ -83,7 +83,7 @@ public final class Shrink {
    * Splits the operations into {@code number} chunks and returns a chunk or complement that still
    * fails, or {@code remaining} if there is none.
    */
-  private BitSet smaller(BitSet remaining, int number) {
+  private BitSet failingSubset(BitSet remaining, int number) {
     int[] numbers = remaining.stream().toArray();
     List<BitSet> candidates = new ArrayList<>();
     for (int part = 0; part < number; part++) {
@@ -112,7 +112,7 @@ public final class Shrink {
     return range;
   }
 
-  private BitSet oneByOne(BitSet subset) {
+  private BitSet removeSingleOperations(BitSet subset) {
     BitSet remaining = subset;
     for (boolean removedAny = true; removedAny; ) {
       removedAny = false;

@@ -119,7 +119,7 @@ public record BankChecker(Optional<BigInteger> total, boolean allowNegative) {
     for (Operation operation : history.operations()) {
       String verb = operation.invoke().operation();
       if (!verb.startsWith("read") && !verb.equals("transfer")) {
-        throw history.refusal(
+        throw history.malformedAt(
             operation.start(),
             "operation \""
                 + verb
@@ -131,7 +131,7 @@ public record BankChecker(Optional<BigInteger> total, boolean allowNegative) {
               .computeIfAbsent(operation.invoke().key(), added -> new ArrayList<>())
               .add(read(operation, accountSets));
         } catch (IllegalArgumentException e) {
-          throw history.refusal(
+          throw history.malformedAt(
               operation.finish(),
               "a read must return a map of accounts to integers, not " + operation.end().value());
         }

@@ -45,7 +45,7 @@ public record Serializability(DataModel model, boolean strict) {
       inferable = txns.stream().map(txn -> txn.without(ambiguous)).toList();
       writes = new Writes(inferable, model, anomalies);
     }
-    Bounds shared = bounds.together();
+    Bounds shared = bounds.withSharedDeadline();
     String gaveUp =
         checkGraph(new DependencyGraph(inferable), writes, anomalies, new Budget(shared));
     if (!ambiguous.isEmpty() && anomalies.all().isEmpty()) {
@@ -94,9 +94,10 @@ public record Serializability(DataModel model, boolean strict) {
         anomalies.addNoOrder(conflict);
       }
     }
-    return budget.exhausted().isEmpty()
+    return budget.exceededLimit().isEmpty()
         ? ""
-        : "no cycle was found, but the search for a serial order gave up: " + budget.exhausted();
+        : "no cycle was found, but the search for a serial order gave up: "
+            + budget.exceededLimit();
   }
 
   /**

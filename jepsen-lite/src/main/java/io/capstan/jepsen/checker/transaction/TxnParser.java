@@ -40,7 +40,7 @@ final class TxnParser {
         }
       } catch (IllegalArgumentException e) {
         int event = operation.acknowledged() ? operation.finish() : operation.start();
-        throw history.refusal(event, String.valueOf(e.getMessage()));
+        throw history.malformedAt(event, String.valueOf(e.getMessage()));
       }
     }
     return all;

@@ -110,7 +110,9 @@ final class VersionOrderSearch {
    */
   List<Txn> conflict() {
     sortTopologically();
-    while (nextRank < guess.size() && budget.exhausted().isEmpty() && budget.words(learnedWords)) {
+    while (nextRank < guess.size()
+        && budget.exceededLimit().isEmpty()
+        && budget.allowsWords(learnedWords)) {
       if (nodes[guess.get(nextRank)].placed) {
         nextRank++;
         continue;

@@ -66,7 +66,7 @@ public record SessionGuarantees(
       Integer start = starts.get(read.key());
       if (start != null && start > Versions.BEFORE_ALL) {
         String example = read.operation() + " is older than the write of event " + (start + 1);
-        tally.look(seen.olderThan(start), example);
+        tally.record(seen.olderThan(start), example);
       }
     }
   }

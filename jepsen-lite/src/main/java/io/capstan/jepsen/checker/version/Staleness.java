@@ -110,7 +110,7 @@ public record Staleness(List<Read> reads) {
   }
 
   /** Returns the k of k-atomicity: every read returned one of the k newest versions. */
-  public int versions() {
+  public int kAtomicity() {
     return 1 + reads.stream().mapToInt(Read::newerVersions).max().orElse(0);
   }
 }

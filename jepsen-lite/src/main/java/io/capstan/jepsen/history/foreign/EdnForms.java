@@ -34,13 +34,13 @@ public final class EdnForms implements Forms {
       close = 0;
       c = reader.skipDiscarded();
       if (c != EdnText.END) {
-        throw text.refusal(text.position(), "unexpected content after the end of the history");
+        throw text.malformedAt(text.position(), "unexpected content after the end of the history");
       }
     }
     if (c == EdnText.END && close == 0) {
       return null;
     } else if (c == EdnText.END) {
-      throw text.refusal(
+      throw text.malformedAt(
           text.position(), "unexpected end of input in the sequence that opens at " + opened);
     }
     Position start = text.position();

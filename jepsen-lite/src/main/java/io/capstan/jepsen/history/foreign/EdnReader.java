@@ -42,7 +42,7 @@ public final class EdnReader {
       EdnReader reader = new EdnReader(new StringReader(edn));
       Datum datum = reader.read();
       if (reader.text.skipBlank() != EdnText.END) {
-        throw reader.text.refusal(reader.text.position(), "more than one value: " + edn);
+        throw reader.text.malformedAt(reader.text.position(), "more than one value: " + edn);
       }
       return datum;
     } catch (IOException e) {
@@ -59,19 +59,20 @@ public final class EdnReader {
     int c = text.skipBlank();
     Position start = text.position();
     if (++depth > DEPTH_MAX) {
-      throw text.refusal(start, "nested more than " + DEPTH_MAX + " deep");
+      throw text.malformedAt(start, "nested more than " + DEPTH_MAX + " deep");
     }
     Datum datum =
         switch (c) {
           case EdnText.END ->
-              throw text.refusal(start, "unexpected end of input; expected a value");
+              throw text.malformedAt(start, "unexpected end of input; expected a value");
           case '(', '[' -> new Datum.Items(items(start));
           case '{' -> table(start);
           case '"' -> new Datum.Text(string(start));
           case '#' -> dispatch();
           case '\\' -> new Datum.Atom("\\" + character(start));
           case ')', ']', '}' ->
-              throw text.refusal(start, "\"" + (char) c + "\" has no matching opening delimiter");
+              throw text.malformedAt(
+                  start, "\"" + (char) c + "\" has no matching opening delimiter");
           default -> atom(token());
         };
     depth--;
@@ -84,7 +85,7 @@ public final class EdnReader {
     List<Datum> items = new ArrayList<>();
     for (int c = nextItem(start); c != close; c = nextItem(start)) {
       if (CLOSING.indexOf(c) >= 0) {
-        throw text.refusal(
+        throw text.malformedAt(
             text.position(), "\"" + (char) c + "\" where \"" + close + "\" is expected");
       }
       items.add(read());
@@ -97,7 +98,7 @@ public final class EdnReader {
   private int nextItem(Position start) throws IOException {
     int c = skipDiscarded();
     if (c == EdnText.END) {
-      throw text.refusal(
+      throw text.malformedAt(
           text.position(), "unexpected end of input in the collection that opens at " + start);
     }
     return c;
@@ -122,13 +123,13 @@ public final class EdnReader {
   private Datum table(Position start) throws IOException {
     List<Datum> items = items(start);
     if (items.size() % 2 != 0) {
-      throw text.refusal(start, "a map with a key that has no value");
+      throw text.malformedAt(start, "a map with a key that has no value");
     }
     Map<String, Datum> fields = new HashMap<>();
     for (int i = 0; i < items.size(); i += 2) {
       String key = String.valueOf(items.get(i).plain());
       if (fields.put(key, items.get(i + 1)) != null) {
-        throw text.refusal(start, "\"" + key + "\" appears twice in a map");
+        throw text.malformedAt(start, "\"" + key + "\" appears twice in a map");
       }
     }
     return new Datum.Table(fields);
@@ -152,7 +153,7 @@ public final class EdnReader {
     text.read();
     for (int c = text.read(); c != '"'; c = text.read()) {
       if (c == EdnText.END) {
-        throw text.refusal(
+        throw text.malformedAt(
             text.position(), "unexpected end of input in the string that opens at " + start);
       }
       string.append(c == '\\' ? escaped(start) : (char) c);
@@ -170,7 +171,7 @@ public final class EdnReader {
       case 'f' -> '\f';
       case '"', '\\', '/' -> (char) c;
       case 'u' -> unicode(start);
-      default -> throw text.refusal(start, "a string with an unknown escape");
+      default -> throw text.malformedAt(start, "a string with an unknown escape");
     };
   }
 
@@ -179,7 +180,8 @@ public final class EdnReader {
     for (int i = 0; i < 4; i++) {
       int digit = Character.digit(text.read(), 16);
       if (digit < 0) {
-        throw text.refusal(start, "\\u in a string must be followed by four hexadecimal digits");
+        throw text.malformedAt(
+            start, "\\u in a string must be followed by four hexadecimal digits");
       }
       value = value * 16 + digit;
     }
@@ -191,7 +193,7 @@ public final class EdnReader {
     text.read();
     int first = text.read();
     if (first == EdnText.END) {
-      throw text.refusal(start, "unexpected end of input in a character literal");
+      throw text.malformedAt(start, "unexpected end of input in a character literal");
     }
     return (char) first + (Character.isLetterOrDigit(text.peek()) ? token() : "");
   }

@@ -77,7 +77,7 @@ final class EdnText {
     return c;
   }
 
-  MalformedHistoryException refusal(Position at, String problem) {
+  MalformedHistoryException malformedAt(Position at, String problem) {
     return new MalformedHistoryException(at, problem);
   }
 

@@ -1,12 +1,12 @@
 package io.capstan.jepsen.history.foreign;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import io.capstan.jepsen.history.MalformedHistoryException;
 import io.capstan.jepsen.history.Position;
+import io.capstan.util.JsonWriter;
 import java.io.IOException;
 import java.io.Reader;
 import java.util.ArrayList;
@@ -17,13 +17,12 @@ import org.jspecify.annotations.Nullable;
 
 /** A reader of JSON objects that are concatenated or enclosed in one array. Not thread-safe. */
 public final class JsonForms implements Forms {
-  private static final JsonFactory JSON = new JsonFactory();
 
   private final JsonParser json;
   private boolean started;
 
   public JsonForms(Reader in) throws IOException {
-    json = JSON.createParser(in);
+    json = JsonWriter.FACTORY.createParser(in);
   }
 
   @Override

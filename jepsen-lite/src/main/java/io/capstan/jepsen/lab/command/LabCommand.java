@@ -3,7 +3,6 @@ package io.capstan.jepsen.lab.command;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
 import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.failover.FailoverCommand;
@@ -20,6 +19,7 @@ import io.capstan.jepsen.lab.ShortRun;
 import io.capstan.jepsen.upgrade.UpgradeCommand;
 import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Ticker;
+import io.capstan.util.JsonWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -208,15 +208,15 @@ final class LabCommand implements Callable<Integer> {
         new LabProcess(files, Await.system(), terminal.environment())
             .start(installation, chosen, flags(), commit());
     if (json) {
-      Json.print(
+      JsonWriter.print(
           terminal.out(),
-          fields -> {
-            fields.writeStringField("lab", lab.name());
-            fields.writeNumberField("pid", pid);
-            fields.writeStringField("seeds", chosen.toString());
-            fields.writeStringField("results", files.results().toString());
-            fields.writeStringField("log", files.log().toString());
-          });
+          fields ->
+              fields
+                  .field("lab", lab.name())
+                  .field("pid", pid)
+                  .field("seeds", chosen.toString())
+                  .field("results", files.results().toString())
+                  .field("log", files.log().toString()));
       return;
     }
     terminal.out().printf("%s is running as process %d, seeds %s%n", lab.name(), pid, chosen);
@@ -243,13 +243,13 @@ final class LabCommand implements Callable<Integer> {
   }
 
   private void print(Lab lab) {
-    Json.print(
+    JsonWriter.print(
         terminal.out(),
-        fields -> {
-          fields.writeStringField("lab", lab.name());
-          fields.writeStringField("description", lab.description());
-          fields.writeStringField("seeds", lab.defaultSeeds().toString());
-          fields.writeNumberField("seconds_per_seed", lab.typicalDuration().toSeconds());
-        });
+        fields ->
+            fields
+                .field("lab", lab.name())
+                .field("description", lab.description())
+                .field("seeds", lab.defaultSeeds().toString())
+                .field("seconds_per_seed", lab.typicalDuration().toSeconds()));
   }
 }

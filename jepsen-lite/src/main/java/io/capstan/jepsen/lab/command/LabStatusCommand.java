@@ -2,11 +2,11 @@ package io.capstan.jepsen.lab.command;
 
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
 import io.capstan.jepsen.lab.Installation;
 import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.LabStatus;
+import io.capstan.util.JsonWriter;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -57,7 +57,7 @@ final class LabStatusCommand implements Callable<Integer> {
             .flatMap(Optional::stream)
             .toList();
     if (json) {
-      statuses.forEach(status -> Json.print(terminal.out(), status::write));
+      statuses.forEach(status -> JsonWriter.print(terminal.out(), status::write));
     } else if (statuses.isEmpty()) {
       terminal.out().println("no runs found");
     } else {

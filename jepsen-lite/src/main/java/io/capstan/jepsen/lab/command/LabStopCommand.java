@@ -2,11 +2,11 @@ package io.capstan.jepsen.lab.command;
 
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.output.Json;
 import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.lab.Installation;
 import io.capstan.jepsen.lab.LabFiles;
 import io.capstan.jepsen.lab.LabProcess;
+import io.capstan.util.JsonWriter;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -45,12 +45,9 @@ final class LabStopCommand implements Callable<Integer> {
     LabFiles files = results.choose(labs.named(name).name(), installation);
     Optional<Long> stopped = new LabProcess(files, Await.system(), terminal.environment()).stop();
     if (json) {
-      Json.print(
+      JsonWriter.print(
           terminal.out(),
-          fields -> {
-            fields.writeStringField("lab", name);
-            fields.writeBooleanField("stopped", stopped.isPresent());
-          });
+          fields -> fields.field("lab", name).field("stopped", stopped.isPresent()));
     } else {
       terminal
           .out()

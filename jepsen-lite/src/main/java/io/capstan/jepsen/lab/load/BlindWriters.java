@@ -34,7 +34,7 @@ public final class BlindWriters implements AutoCloseable {
    */
   public BlindWriters(String name, SideClients clients, Set<LosingWrites.Write> acknowledged) {
     this.clients = clients;
-    load = new SteadyLoad(writes(name, clients.each(), acknowledged), PER_SECOND, Ticker.system());
+    load = new SteadyLoad(writes(name, clients.all(), acknowledged), PER_SECOND, Ticker.system());
   }
 
   private static LongFunction<CompletionStage<?>> writes(
@@ -43,7 +43,7 @@ public final class BlindWriters implements AutoCloseable {
       CapstanClient client = clients.get((int) (number % clients.size()));
       var write =
           new LosingWrites.Write(KEYS.get((int) (number % KEYS.size())), name + "-" + number);
-      return SideClients.atOne(client)
+      return SideClients.atQuorumOne(client)
           .in(client.newSession())
           .put(write.key().getBytes(UTF_8), write.value().getBytes(UTF_8))
           .thenRun(() -> acknowledged.add(write));
@@ -51,13 +51,13 @@ public final class BlindWriters implements AutoCloseable {
   }
 
   /** Starts a new measurement window. */
-  public void begin() {
-    var unused = load.begin();
+  public void startWindow() {
+    var unused = load.startWindow();
   }
 
   /** Returns the number of acknowledged writes in the current measurement window. */
   public long served() {
-    return load.current().served();
+    return load.currentWindow().served();
   }
 
   /** Stops sending and waits for the outstanding responses. */
@@ -65,7 +65,7 @@ public final class BlindWriters implements AutoCloseable {
   public void close() {
     try (clients) {
       load.close();
-      load.current().awaitAnswers(RESPONSE_TIMEOUT);
+      load.currentWindow().awaitResponses(RESPONSE_TIMEOUT);
     }
   }
 }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record BulkLoader(int inFlight, Duration limit) {
   /** Attempts each write once. {@code writes} starts the next, or returns null if none is left. */
-  public void attempt(Supplier<@Nullable CompletionStage<?>> writes) throws InterruptedException {
+  public void writeOnce(Supplier<@Nullable CompletionStage<?>> writes) throws InterruptedException {
     ClosedLoop loop = new ClosedLoop(writes, inFlight, Ticker.system());
     Tally tally = loop.newTally();
     loop.start();
@@ -34,10 +34,10 @@ public record BulkLoader(int inFlight, Duration limit) {
   }
 
   /** Performs writes 0 to {@code count - 1}, retrying each until it is acknowledged. */
-  public void complete(int count, IntFunction<CompletionStage<?>> write)
+  public void writeUntilAcknowledged(int count, IntFunction<CompletionStage<?>> write)
       throws InterruptedException {
     Queue<Integer> left = new ConcurrentLinkedQueue<>(IntStream.range(0, count).boxed().toList());
-    attempt(() -> next(left, write));
+    writeOnce(() -> next(left, write));
   }
 
   private static @Nullable CompletionStage<?> next(

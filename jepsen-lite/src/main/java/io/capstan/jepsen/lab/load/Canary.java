@@ -53,7 +53,7 @@ public record Canary(Sides sides, LabCluster cluster, ProxyNetwork network) {
 
   private static Keyspace rows(SideClients clients, Quorum quorum) {
     return clients
-        .each()
+        .all()
         .get(0)
         .keyspace("eventual")
         .with(RequestOptions.DEFAULT.withLevel(Level.EVENTUAL).withQuorum(quorum));

@@ -122,7 +122,7 @@ public final class CheckedLoad implements AutoCloseable {
   /** Reads every row, and describes failed requests and lost writes. Call {@link #close} first. */
   public List<String> problems() {
     List<String> problems = new ArrayList<>();
-    SteadyLoad.Stretch sent = load.current();
+    SteadyLoad.Counts sent = load.currentWindow();
     if (sent.served() < sent.due()) {
       problems.add(
           "%s: %d requests failed, first with %s"
@@ -139,6 +139,6 @@ public final class CheckedLoad implements AutoCloseable {
   @Override
   public void close() {
     load.close();
-    load.current().awaitAnswers(Duration.ofMinutes(1));
+    load.currentWindow().awaitResponses(Duration.ofMinutes(1));
   }
 }

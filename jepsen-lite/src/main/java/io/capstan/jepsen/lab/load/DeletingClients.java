@@ -64,9 +64,9 @@ public final class DeletingClients {
     List<KnownKey> keys = keys().toList();
     AsyncKeyspace all = rows.with(MAJORITY.withQuorum(Quorum.ALL)).async();
     new BulkLoader(CLIENTS, FILLED_WITHIN)
-        .complete(
+        .writeUntilAcknowledged(
             keys.size(), i -> all.put(keys.get(i).name().getBytes(UTF_8), FIRST.getBytes(UTF_8)));
-    keys.forEach(key -> key.acknowledged(FIRST));
+    keys.forEach(key -> key.recordAcknowledged(FIRST));
   }
 
   public void start() {
@@ -101,13 +101,13 @@ public final class DeletingClients {
 
   private void write(KnownKey key, String value) {
     byte[] name = key.name().getBytes(UTF_8);
-    double at = seconds();
+    double at = elapsedSeconds();
     try {
       boolean superseded =
           value.equals(KnownKey.NONE)
               ? rows.delete(name).value().superseded()
               : rows.put(name, value.getBytes(UTF_8)).value().superseded();
-      key.acknowledged(value);
+      key.recordAcknowledged(value);
       acknowledged.incrementAndGet();
       logEvent(key, at, value, "acknowledged");
       if (superseded) {
@@ -117,14 +117,14 @@ public final class DeletingClients {
       }
     } catch (CapstanException e) {
       if (!e.failure().definite()) {
-        key.unknown(value);
+        key.recordUnknown(value);
       }
       logEvent(key, at, value, e.failure().name());
     }
   }
 
   private void read(KnownKey key) {
-    double at = seconds();
+    double at = elapsedSeconds();
     try {
       check(key, at, readValue(key));
     } catch (CapstanException e) {
@@ -134,7 +134,7 @@ public final class DeletingClients {
 
   private void check(KnownKey key, double at, String read) {
     logEvent(key, at, read, "read");
-    key.fault(read).ifPresent(this::recordAnomaly);
+    key.anomaly(read).ifPresent(this::recordAnomaly);
   }
 
   private String readValue(KnownKey key) {
@@ -146,17 +146,17 @@ public final class DeletingClients {
 
   private void recordAnomaly(String fault) {
     if (faults.size() < FAULTS_MAX) {
-      faults.add(String.format(Locale.ROOT, "%.3f s: %s", seconds(), fault));
+      faults.add(String.format(Locale.ROOT, "%.3f s: %s", elapsedSeconds(), fault));
     }
   }
 
   private void logEvent(KnownKey key, double at, String value, String outcome) {
     key.logEvent(
-        String.format(Locale.ROOT, "%.3f to %.3f s: %s %s", at, seconds(), value, outcome));
+        String.format(Locale.ROOT, "%.3f to %.3f s: %s %s", at, elapsedSeconds(), value, outcome));
   }
 
   /** Returns the seconds elapsed since this object was created. */
-  public double seconds() {
+  public double elapsedSeconds() {
     return (Ticker.system().nanos() - begun) / 1e9;
   }
 
@@ -177,7 +177,10 @@ public final class DeletingClients {
     keys()
         .forEach(
             key ->
-                check(key, seconds(), Retried.get(key.name() + " is read", () -> readValue(key))));
+                check(
+                    key,
+                    elapsedSeconds(),
+                    Retried.get(key.name() + " is read", () -> readValue(key))));
   }
 
   /** Returns the number of keys that are definitely deleted. Call after {@link #stop}. */
@@ -186,7 +189,7 @@ public final class DeletingClients {
   }
 
   /** Returns a timestamped description of each anomaly. */
-  public Collection<String> faults() {
+  public Collection<String> anomalies() {
     return List.copyOf(faults);
   }
 

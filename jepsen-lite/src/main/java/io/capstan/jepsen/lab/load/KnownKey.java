@@ -30,14 +30,14 @@ final class KnownKey {
   }
 
   /** Records an acknowledged write, which supersedes all earlier writes, whatever their outcome. */
-  void acknowledged(String value) {
+  void recordAcknowledged(String value) {
     deleted.addAll(possible);
     possible.clear();
     possible.add(value);
   }
 
   /** Records a write with an unknown outcome, which may have taken effect or may still do so. */
-  void unknown(String value) {
+  void recordUnknown(String value) {
     possible.add(value);
   }
 
@@ -55,7 +55,7 @@ final class KnownKey {
   }
 
   /** Describes the anomaly if the value read is impossible. */
-  Optional<String> fault(String read) {
+  Optional<String> anomaly(String read) {
     if (possible.contains(read)) {
       return Optional.empty();
     }

@@ -35,12 +35,12 @@ public final class SideClients implements AutoCloseable {
     }
   }
 
-  List<CapstanClient> each() {
+  List<CapstanClient> all() {
     return List.copyOf(clients);
   }
 
   /** Returns the client's EVENTUAL keyspace at quorum ONE. */
-  static AsyncKeyspace atOne(CapstanClient client) {
+  static AsyncKeyspace atQuorumOne(CapstanClient client) {
     return client.keyspaceAsync("eventual").with(ONE);
   }
 

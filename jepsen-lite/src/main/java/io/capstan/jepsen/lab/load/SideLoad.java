@@ -38,47 +38,47 @@ public final class SideLoad implements AutoCloseable {
   }
 
   private List<Workload> workloads(int rows, int putPercent) {
-    return clients.each().stream()
-        .map(client -> new Workload(SideClients.atOne(client), rows, putPercent, VALUE_BYTES))
+    return clients.all().stream()
+        .map(client -> new Workload(SideClients.atQuorumOne(client), rows, putPercent, VALUE_BYTES))
         .toList();
   }
 
   /** Starts a new measurement window. */
-  public void begin() {
-    var unused = reads.begin();
-    unused = writes.begin();
+  public void startWindow() {
+    var unused = reads.startWindow();
+    unused = writes.startWindow();
   }
 
   /** Returns the number of requests in the current measurement window. */
   public long requests() {
-    return reads.current().due() + writes.current().due();
+    return reads.currentWindow().due() + writes.currentWindow().due();
   }
 
   /** Returns the lower of the success ratios of reads and writes. */
-  public double leastServed() {
-    return Math.min(served(reads.current()), served(writes.current()));
+  public double lowestSuccessRatio() {
+    return Math.min(successRatio(reads.currentWindow()), successRatio(writes.currentWindow()));
   }
 
-  private static double served(SteadyLoad.Stretch stretch) {
-    return stretch.due() == 0 ? 0 : (double) stretch.served() / stretch.due();
+  private static double successRatio(SteadyLoad.Counts window) {
+    return window.due() == 0 ? 0 : (double) window.served() / window.due();
   }
 
   /** Adds the success ratios to the results and reports them as progress. */
-  public void note(Map<String, String> results, LabContext context) {
-    note("reads", reads.current(), results, context);
-    note("writes", writes.current(), results, context);
+  public void report(Map<String, String> results, LabContext context) {
+    report("reads", reads.currentWindow(), results, context);
+    report("writes", writes.currentWindow(), results, context);
   }
 
-  private void note(
-      String what, SteadyLoad.Stretch stretch, Map<String, String> results, LabContext context) {
-    String percent = String.format(Locale.ROOT, "%.2f", 100 * served(stretch));
+  private void report(
+      String what, SteadyLoad.Counts window, Map<String, String> results, LabContext context) {
+    String percent = String.format(Locale.ROOT, "%.2f", 100 * successRatio(window));
     results.put("side_of_%s_%s_percent".formatted(name, what), percent);
-    String why = stretch.firstFailure();
+    String why = window.firstFailure();
     context
         .progress()
         .accept(
             "side of %s: %s %% of %,d %s were served%s"
-                .formatted(name, percent, stretch.due(), what, why.isEmpty() ? "" : "; " + why));
+                .formatted(name, percent, window.due(), what, why.isEmpty() ? "" : "; " + why));
   }
 
   /** Stops sending and waits for the outstanding responses. */
@@ -88,8 +88,8 @@ public final class SideLoad implements AutoCloseable {
       try (writes) {
         reads.close();
       }
-      reads.current().awaitAnswers(RESPONSE_TIMEOUT);
-      writes.current().awaitAnswers(RESPONSE_TIMEOUT);
+      reads.currentWindow().awaitResponses(RESPONSE_TIMEOUT);
+      writes.currentWindow().awaitResponses(RESPONSE_TIMEOUT);
     }
   }
 }

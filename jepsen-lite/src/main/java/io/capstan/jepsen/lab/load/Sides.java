@@ -15,7 +15,7 @@ public record Sides(List<String> two, List<String> three) {
 
   private static final int SMALLER_SIDE = 2;
 
-  public static Sides chosen(RandomGenerator random) {
+  public static Sides random(RandomGenerator random) {
     List<String> left = new ArrayList<>(NODES);
     List<String> nodes = new ArrayList<>();
     while (!left.isEmpty()) {

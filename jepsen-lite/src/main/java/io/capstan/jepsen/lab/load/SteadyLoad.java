@@ -31,16 +31,16 @@ public final class SteadyLoad implements AutoCloseable {
   private final LoadDriver driver = new LoadDriver("lab-steady-load");
   private final AtomicLong failures = new AtomicLong();
   private Tally tally;
-  private volatile Stretch stretch = new Stretch();
+  private volatile Counts window = new Counts();
 
   /** The counters for the requests sent during one measurement window. */
-  public static final class Stretch {
+  public static final class Counts {
     private final AtomicLong due = new AtomicLong();
     private final AtomicLong served = new AtomicLong();
     private final AtomicLong failed = new AtomicLong();
     private volatile String firstFailure = ""; // any one of concurrent failures
 
-    private void ended(@Nullable Throwable failure) {
+    private void recordOutcome(@Nullable Throwable failure) {
       if (failure == null) {
         served.incrementAndGet();
       } else {
@@ -65,14 +65,14 @@ public final class SteadyLoad implements AutoCloseable {
     }
 
     /** Waits for all requests to complete. Any still in flight at the limit count as not served. */
-    public void awaitAnswers(Duration limit) {
+    public void awaitResponses(Duration limit) {
       boolean unused = Poll.system().until(limit, () -> served.get() + failed.get() == due.get());
     }
   }
 
   /** Starts a load that uses the workloads round-robin. */
   public SteadyLoad(List<Workload> workloads, double perSecond, Ticker ticker) {
-    this(inTurn(workloads), perSecond, ticker);
+    this(roundRobin(workloads), perSecond, ticker);
   }
 
   /** Starts a load in which {@code requests} sends the request with a given zero-based number. */
@@ -84,13 +84,13 @@ public final class SteadyLoad implements AutoCloseable {
   }
 
   /** Returns requests that use the workloads round-robin. */
-  public static LongFunction<CompletionStage<?>> inTurn(List<Workload> workloads) {
+  public static LongFunction<CompletionStage<?>> roundRobin(List<Workload> workloads) {
     return number -> workloads.get((int) (number % workloads.size())).next();
   }
 
   /** Sends the next request. The returned stage succeeds even if the request fails. */
   private CompletionStage<?> send() {
-    Stretch sentIn = stretch;
+    Counts sentIn = window;
     sentIn.due.incrementAndGet();
     var ended = new CompletableFuture<Boolean>();
     Futures.onCompletion(
@@ -100,24 +100,24 @@ public final class SteadyLoad implements AutoCloseable {
           if (failure != null) {
             failures.incrementAndGet();
           }
-          sentIn.ended(failure);
+          sentIn.recordOutcome(failure);
         });
     return ended;
   }
 
   /** Starts a new measurement window and returns its counters. */
-  public Stretch begin() {
-    Stretch begun = new Stretch();
-    stretch = begun;
+  public Counts startWindow() {
+    Counts begun = new Counts();
+    window = begun;
     return begun;
   }
 
-  public Stretch current() {
-    return stretch;
+  public Counts currentWindow() {
+    return window;
   }
 
   /** Returns the latencies recorded since the previous call. */
-  public LatencyRecorder take() {
+  public LatencyRecorder takeLatencies() {
     LatencyRecorder taken = tally.latencies();
     tally = loop.newTally();
     return taken;

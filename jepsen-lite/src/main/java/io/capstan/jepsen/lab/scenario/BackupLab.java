@@ -68,7 +68,7 @@ public final class BackupLab implements LivenessLab {
               keyspaces
                   .get((int) (number % 2))
                   .put(("k" + number / 2 % keys).getBytes(UTF_8), value);
-      new BulkLoader(256, Duration.ofMinutes(5)).complete(2 * keys, write::apply);
+      new BulkLoader(256, Duration.ofMinutes(5)).writeUntilAcknowledged(2 * keys, write::apply);
       List<Stalls> stalls = List.of(new Stalls(), new Stalls());
       LongFunction<CompletionStage<?>> timed =
           number -> write.apply(number).thenRun(stalls.get((int) (number % 2))::answered);
@@ -116,7 +116,7 @@ public final class BackupLab implements LivenessLab {
       List<Stalls> stalls,
       Map<String, String> results,
       LabContext context) {
-    LatencyRecorder latencies = load.take();
+    LatencyRecorder latencies = load.takeLatencies();
     long stall = stalls.stream().mapToLong(Stalls::takeMillis).max().orElseThrow();
     long slowest = TimeUnit.NANOSECONDS.toMillis(latencies.maxNanos());
     results.put(when + "_stall_ms", Long.toString(stall));

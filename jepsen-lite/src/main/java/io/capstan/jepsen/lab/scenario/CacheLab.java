@@ -124,7 +124,7 @@ public final class CacheLab implements LivenessLab {
         cluster.nodes().node(STOPPED).kill();
         watchOutage(brief);
       }
-      load.current().awaitAnswers(ANSWERS_WITHIN);
+      load.currentWindow().awaitResponses(ANSWERS_WITHIN);
       cluster.nodes().node(STOPPED).start();
       watchRecovery(brief);
       cluster.nodes().awaitReady(STOPPED);
@@ -149,7 +149,7 @@ public final class CacheLab implements LivenessLab {
       // A brief outage spans too few compactions to measure growth.
       require(brief || growth <= TOMBSTONE_BYTES_MAX, "grew");
       // The rows of the first third have long expired, and GC cannot remove their tombstones.
-      long tombstones = new Tombstones(cluster).left() / RUNNING.size();
+      long tombstones = new Tombstones(cluster).remaining() / RUNNING.size();
       results.put("tombstones_per_node", Long.toString(tombstones));
       require(tombstones >= afterFirst - atStart, "kept");
     }

@@ -117,7 +117,7 @@ record CapacityRun(int nodes, CapacityLab.Settings settings, LabReport report) {
       AsyncKeyspace rows =
           client.keyspaceAsync(keyspace).with(RequestOptions.DEFAULT.withLevel(level));
       Workload puts = new Workload(rows, KEYS, 100, VALUE_BYTES);
-      new BulkLoader(settings.inFlightPerNode(), Duration.ofMinutes(5)).attempt(puts::fillNext);
+      new BulkLoader(settings.inFlightPerNode(), Duration.ofMinutes(5)).writeOnce(puts::fillNext);
       workloads.put(keyspace + "_put", puts);
       workloads.put(keyspace + "_get", new Workload(rows, KEYS, 0, VALUE_BYTES));
     }

@@ -76,7 +76,8 @@ public final class DeletesLab implements Lab {
           MissedDeleteFault fault = left.remove(random.nextInt(left.size()));
           String node = "n" + (1 + random.nextInt(3));
           Duration length = Duration.ofMillis(1_000 + random.nextInt(brief ? 3_000 : 15_000));
-          disturb(new MissedDeleteFault.Place(cluster, network, node, length), fault, clients, log);
+          injectFault(
+              new MissedDeleteFault.Place(cluster, network, node, length), fault, clients, log);
           // The pause is sometimes long enough for tombstone GC.
           Await.sleep(Duration.ofMillis(random.nextInt(brief ? 3_000 : 20_000)));
         }
@@ -87,7 +88,7 @@ public final class DeletesLab implements Lab {
     }
   }
 
-  private static void disturb(
+  private static void injectFault(
       MissedDeleteFault.Place place, MissedDeleteFault fault, DeletingClients clients, EventLog log)
       throws IOException {
     log.add(clients, "%s: %s, %d ms".formatted(place.node(), fault, place.length().toMillis()));
@@ -112,7 +113,7 @@ public final class DeletesLab implements Lab {
     boolean purged = tombstones.awaitGone(PURGED_WITHIN);
     double seconds = (Ticker.system().nanos() - begun) / 1e9;
     long rows = tombstones.purged();
-    log.add(clients, "%d tombstones remain".formatted(tombstones.left()));
+    log.add(clients, "%d tombstones remain".formatted(tombstones.remaining()));
 
     cluster.nodes().node(restoredNode).kill();
     restored.putCopyBack(FIRST_COPY);
@@ -134,7 +135,7 @@ public final class DeletesLab implements Lab {
   private static Outcome outcome(
       DeletingClients clients, boolean purged, EventLog log, Map<String, String> results)
       throws IOException {
-    Collection<String> faults = clients.faults();
+    Collection<String> faults = clients.anomalies();
     if (!faults.isEmpty()) {
       log.write(faults, clients.keyHistories());
     }
@@ -147,7 +148,7 @@ public final class DeletesLab implements Lab {
   /** The event log of a run, for diagnosing failures. */
   private record EventLog(List<String> events, LabContext context) {
     void add(DeletingClients clients, String event) {
-      String line = String.format(Locale.ROOT, "%.3f s: %s", clients.seconds(), event);
+      String line = String.format(Locale.ROOT, "%.3f s: %s", clients.elapsedSeconds(), event);
       events.add(line);
       context.progress().accept(line);
     }

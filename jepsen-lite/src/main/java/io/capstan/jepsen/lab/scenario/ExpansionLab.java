@@ -85,7 +85,7 @@ public final class ExpansionLab implements LivenessLab {
       List<Workload> workloads =
           List.of(workload(cluster, "strong", keys), workload(cluster, "eventual", keys));
       for (Workload workload : workloads) {
-        new BulkLoader(IN_FLIGHT, Duration.ofMinutes(10)).attempt(workload::fillNext);
+        new BulkLoader(IN_FLIGHT, Duration.ofMinutes(10)).writeOnce(workload::fillNext);
       }
       for (String spare : List.of("n4", "n5")) { // started up front, because startup occupies a CPU
         cluster.nodes().add(cluster.nodes().joining(spare)).start();
@@ -93,7 +93,7 @@ public final class ExpansionLab implements LivenessLab {
       }
       double highest = Double.MAX_VALUE;
       if (!brief) {
-        highest = rehearse(new Members(cluster.client()), workloads, measured);
+        highest = warmUpWithMoves(new Members(cluster.client()), workloads, measured);
         recordRate("five", highest, results, context);
       }
       double ofThree = highestRate(workloads, measured, measured);
@@ -104,11 +104,11 @@ public final class ExpansionLab implements LivenessLab {
       long requests = 0;
       try (SteadyLoad load =
           new SteadyLoad(
-              context.liveness().tracking(SteadyLoad.inTurn(workloads)), highest / 2, ticker)) {
+              context.liveness().tracking(SteadyLoad.roundRobin(workloads)), highest / 2, ticker)) {
         Await.sleep(measured);
-        var unused = load.take();
+        var unused = load.takeLatencies();
         Await.sleep(measured);
-        LatencyRecorder before = load.take();
+        LatencyRecorder before = load.takeLatencies();
         recordLatencies("before", before, results, context);
         for (Step step : steps(cluster).subList(0, brief ? 1 : 5)) {
           Map<String, Long> copied = copiedBytes(cluster);
@@ -117,7 +117,7 @@ public final class ExpansionLab implements LivenessLab {
           step.run().run();
           context.liveness().phase("after " + step.name());
           results.put(step.name() + "_seconds", rounded((ticker.nanos() - begun) / 1e9));
-          LatencyRecorder during = load.take();
+          LatencyRecorder during = load.takeLatencies();
           recordLatencies(step.name(), during, results, context);
           double ideal = (double) keys * VALUE_BYTES * workloads.size() * REPLICAS / step.holders();
           String moved = String.format(Locale.ROOT, "%.2f", copiedSince(copied, cluster) / ideal);
@@ -126,7 +126,7 @@ public final class ExpansionLab implements LivenessLab {
           longest = Math.max(longest, during.maxNanos());
           requests += during.count();
           Await.sleep(measured);
-          LatencyRecorder after = load.take();
+          LatencyRecorder after = load.takeLatencies();
           recordLatencies("after-" + step.name(), after, results, context);
           before.add(after);
           String factor = String.format(Locale.ROOT, "%.2f", p99(during) / p99(before));
@@ -212,7 +212,7 @@ public final class ExpansionLab implements LivenessLab {
    *
    * @return the maximum throughput of five nodes, in requests per second
    */
-  private double rehearse(Members members, List<Workload> workloads, Duration measured)
+  private double warmUpWithMoves(Members members, List<Workload> workloads, Duration measured)
       throws InterruptedException {
     add(members, "n4");
     add(members, "n5");

@@ -71,7 +71,7 @@ public final class HotKeyLab implements Lab {
 
     void readUntil(CompletableFuture<?> end) {
       do {
-        empty.addAndGet(done(siblings.get(HOT)).values().isEmpty() ? 1 : 0);
+        empty.addAndGet(await(siblings.get(HOT)).values().isEmpty() ? 1 : 0);
         reads.incrementAndGet();
         Await.sleep(READER_PAUSE);
       } while (!end.isDone());
@@ -184,7 +184,7 @@ public final class HotKeyLab implements Lab {
 
   private double readMillis(AsyncSiblings siblings, byte[] key) {
     long begun = ticker.nanos();
-    int values = done(siblings.get(key)).values().size();
+    int values = await(siblings.get(key)).values().size();
     if (values != 1) {
       throw new IllegalStateException("a key without concurrent updates has " + values + " values");
     }
@@ -204,8 +204,8 @@ public final class HotKeyLab implements Lab {
   }
 
   private static void update(AsyncSiblings siblings, byte[] key) {
-    Seen seen = done(siblings.get(key)).seen();
-    var unused = done(siblings.put(key, new byte[100], Duration.ZERO, seen));
+    Seen seen = await(siblings.get(key)).seen();
+    var unused = await(siblings.put(key, new byte[100], Duration.ZERO, seen));
   }
 
   private static CompletableFuture<Void> startAll(Stream<Runnable> tasks) {
@@ -219,7 +219,7 @@ public final class HotKeyLab implements Lab {
     return client.keyspaceAsync(KEYSPACE).in(client.newSession());
   }
 
-  private static <T> T done(CompletionStage<T> stage) {
+  private static <T> T await(CompletionStage<T> stage) {
     return stage.toCompletableFuture().join();
   }
 

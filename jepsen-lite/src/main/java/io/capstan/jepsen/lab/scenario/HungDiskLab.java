@@ -96,12 +96,12 @@ public final class HungDiskLab implements LivenessLab {
                 .getShards(0)
                 .getLeader());
       }
-      load.current().awaitAnswers(Liveness.BOUND);
+      load.currentWindow().awaitResponses(Liveness.BOUND);
       if (load.failures() > 0) {
         problems.add(load.failures() + " writes failed");
       }
       report.time("equal_digests", cluster::awaitEqual);
-      return report.outcome(load.current().served(), problems);
+      return report.outcome(load.currentWindow().served(), problems);
     }
 
     /** Sends a write whose deadline is the liveness bound, so that a longer outage fails it. */

@@ -64,7 +64,7 @@ public final class JournalLab implements Lab {
       RandomGenerator random = Randoms.seeded(seed);
       List<Fault> faults = brief ? List.of(Fault.NONE, Fault.PAUSED) : List.of(Fault.values());
       return new Plan(
-          Sides.chosen(random),
+          Sides.random(random),
           seed % 4 == 0 ? Journal.SMALL : Journal.AMPLE,
           Math.floorMod(seed, 5) >= 2,
           faults.get(Math.floorMod(seed, 3) % faults.size()),
@@ -121,7 +121,7 @@ public final class JournalLab implements Lab {
             new LabCluster(
                 context.directory(), name(), Sides.NODES.size(), plan.settings(), network)) {
       Journals journals = new Journals(cluster);
-      journals.begin(plan.journal() == Journal.SMALL ? SMALL_JOURNAL : Limits.CONFLICTS_MAX);
+      journals.enable(plan.journal() == Journal.SMALL ? SMALL_JOURNAL : Limits.CONFLICTS_MAX);
       context.progress().accept("starting clients: " + new TreeMap<>(plan.described()));
       long leastServed = write(plan, cluster, network, journals, acknowledged);
       context.progress().accept("%,d writes acknowledged".formatted(acknowledged.size()));
@@ -153,16 +153,16 @@ public final class JournalLab implements Lab {
       Await.sleep(PHASE);
       sides.cut(network);
       new Canary(sides, cluster, network).write();
-      few.begin();
-      many.begin();
+      few.startWindow();
+      many.startWindow();
       Await.sleep(PHASE);
-      disturb(plan, cluster, network, journals);
+      injectFault(plan, cluster, network, journals);
       Await.sleep(PHASE);
       return Math.min(few.served(), many.served());
     }
   }
 
-  private static void disturb(
+  private static void injectFault(
       Plan plan, LabCluster cluster, ProxyNetwork network, Journals journals) throws IOException {
     switch (plan.fault()) {
       case NONE -> Await.sleep(plan.length());

@@ -31,14 +31,14 @@ final class Journals {
   }
 
   /** Enables a journal of the given capacity on each node and waits until all nodes have it. */
-  void begin(int writes) {
+  void enable(int writes) {
     var request = AlterKeyspaceRequest.newBuilder().setName(KEYSPACE).setConflictJournal(writes);
     Admin admin = cluster.client().admin();
     var unused =
         Retried.get(
             "the conflict journal is enabled",
             () -> admin.alterKeyspace(request.build()).toCompletableFuture().join());
-    var unusedToo = journalled(); // a node refuses to list until it knows of the journal
+    var unusedToo = readAllJournals(); // a node refuses to list until it knows of the journal
   }
 
   /**
@@ -56,13 +56,13 @@ final class Journals {
    * a late hint cannot hide a write.
    */
   LosingWrites losers(Set<Write> acknowledged, List<String> keys) {
-    Set<Write> holding = holding(keys);
-    Set<Write> journalled = journalled();
+    Set<Write> holding = currentValues(keys);
+    Set<Write> journalled = readAllJournals();
     return LosingWrites.of(
         acknowledged, holding, journalled, evictedByKilled + cluster.total(EVICTED));
   }
 
-  private Set<Write> holding(List<String> keys) {
+  private Set<Write> currentValues(List<String> keys) {
     Keyspace rows =
         cluster.client().keyspace(KEYSPACE).with(RequestOptions.DEFAULT.withQuorum(Quorum.ALL));
     Set<Write> holding = new HashSet<>();
@@ -75,7 +75,7 @@ final class Journals {
   }
 
   /** Returns the union of all journals, retrying until every node responds. */
-  private Set<Write> journalled() {
+  private Set<Write> readAllJournals() {
     return Retried.get("all nodes list their journals", this::list);
   }
 

@@ -67,18 +67,18 @@ public final class LargeMoveLab implements LivenessLab {
       Members members = new Members(client);
       Ticker ticker = Ticker.system();
       long start = ticker.nanos();
-      SteadyLoad.Stretch writes;
+      SteadyLoad.Counts writes;
       try (SteadyLoad load =
           new SteadyLoad(
               number -> context.liveness().track(Ballast.put(rows, number)),
               (double) WRITTEN_BYTES_PER_SECOND / Ballast.ROW_BYTES,
               ticker)) {
-        writes = load.begin();
+        writes = load.startWindow();
         members.swap(source, receiver.id());
         members.awaitMoved();
       }
       long seconds = Duration.ofNanos(ticker.nanos() - start).toSeconds();
-      writes.awaitAnswers(Duration.ofMinutes(1));
+      writes.awaitResponses(Duration.ofMinutes(1));
 
       long transfers =
           receiver

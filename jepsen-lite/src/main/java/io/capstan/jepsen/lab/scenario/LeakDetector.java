@@ -24,21 +24,24 @@ final class LeakDetector {
 
   /** Returns true if any quantity has grown by more than 25%. */
   boolean isTooMuch() {
-    return samples.values().stream().anyMatch(series -> late(series) > FACTOR_MAX * early(series));
+    return samples.values().stream()
+        .anyMatch(series -> lastQuarterMax(series) > FACTOR_MAX * secondQuarterMax(series));
   }
 
   /** Returns the maxima of the second and last quarters for each quantity. */
   Map<String, String> summary() {
     Map<String, String> summary = new TreeMap<>();
-    samples.forEach((name, series) -> summary.put(name, early(series) + " to " + late(series)));
+    samples.forEach(
+        (name, series) ->
+            summary.put(name, secondQuarterMax(series) + " to " + lastQuarterMax(series)));
     return summary;
   }
 
-  private static long early(List<Long> series) {
+  private static long secondQuarterMax(List<Long> series) {
     return highest(series, 1);
   }
 
-  private static long late(List<Long> series) {
+  private static long lastQuarterMax(List<Long> series) {
     return highest(series, 3);
   }
 

@@ -90,7 +90,7 @@ public final class PartitionLab implements Lab {
       throws IOException, InterruptedException {
     List<Repair> repairs = brief ? WITHOUT_RESTART : List.of(Repair.values());
     Repair repair = repairs.get((int) (seed % repairs.size()));
-    Sides nodes = Sides.chosen(Randoms.seeded(seed));
+    Sides nodes = Sides.random(Randoms.seeded(seed));
     int rows = brief ? 1_000 : 5_000;
     Map<String, String> results = new TreeMap<>(Map.of("repair", word(repair)));
     try (ProxyNetwork network = new ProxyNetwork(Randoms.system(), Ticker.system(), false);
@@ -98,7 +98,7 @@ public final class PartitionLab implements Lab {
       fill(cluster, rows);
       context.progress().accept("%,d rows written".formatted(rows));
       List<SideLoad> sides = cut(cluster, network, nodes, rows, brief);
-      sides.forEach(side -> side.note(results, context));
+      sides.forEach(side -> side.report(results, context));
       Canary canary = new Canary(nodes, cluster, network);
       canary.requireCutOff();
       Duration limit = brief ? BRIEF_CONVERGENCE_MAX : LONGEST;
@@ -112,7 +112,7 @@ public final class PartitionLab implements Lab {
               "all replicas converged %s s after the partition healed (repair: %s)"
                   .formatted(seconds, word(repair)));
       long requests = sides.stream().mapToLong(SideLoad::requests).sum();
-      boolean served = sides.stream().allMatch(side -> side.leastServed() >= SERVED_MIN);
+      boolean served = sides.stream().allMatch(side -> side.lowestSuccessRatio() >= SERVED_MIN);
       return new Outcome(requests, served ? "served" : "interrupted", served, results);
     }
   }
@@ -145,8 +145,8 @@ public final class PartitionLab implements Lab {
       Await.sleep(length.dividedBy(3)); // JIT warm-up
       nodes.cut(network);
       Await.sleep(SERVED_AFTER);
-      few.begin();
-      many.begin();
+      few.startWindow();
+      many.startWindow();
       new Canary(nodes, cluster, network).write();
       Await.sleep(length);
       return List.of(few, many);
@@ -174,7 +174,7 @@ public final class PartitionLab implements Lab {
   private static void fill(LabCluster cluster, int rows) throws InterruptedException {
     Workload workload =
         new Workload(cluster.client().keyspaceAsync("eventual"), rows, 100, VALUE_BYTES);
-    new BulkLoader(IN_FLIGHT, LONGEST).attempt(workload::fillNext);
+    new BulkLoader(IN_FLIGHT, LONGEST).writeOnce(workload::fillNext);
   }
 
   private static String word(Repair repair) {

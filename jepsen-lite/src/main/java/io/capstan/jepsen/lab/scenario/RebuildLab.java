@@ -75,7 +75,7 @@ public final class RebuildLab implements LivenessLab {
       ServerJvm jvm = ServerJvm.ofThisProcess();
       Duration interval = Duration.ofSeconds(5);
       // applied up front to avoid a restart
-      Map<String, String> briefSettings = new TreeMap<>(comparing(interval));
+      Map<String, String> briefSettings = new TreeMap<>(antiEntropySettings(interval));
       briefSettings.put("timeout-request-max", "3s");
       return brief
           ? new Size(20_000, 2_000, 50, Duration.ofSeconds(3), interval, jvm, briefSettings)
@@ -90,11 +90,11 @@ public final class RebuildLab implements LivenessLab {
     }
 
     /** Returns the node settings for the anti-entropy measurement. */
-    Map<String, String> comparing() {
-      return comparing(interval);
+    Map<String, String> antiEntropySettings() {
+      return antiEntropySettings(interval);
     }
 
-    private static Map<String, String> comparing(Duration interval) {
+    private static Map<String, String> antiEntropySettings(Duration interval) {
       return Map.of(
           "eventual-hint-rows-max", "0", "eventual-compare-interval", interval.toSeconds() + "s");
     }
@@ -144,7 +144,7 @@ public final class RebuildLab implements LivenessLab {
         cluster.awaitEqual();
       }
       if (!brief || seed % 2 == 0) {
-        boolean cheap = compare(cluster, victim, keyspace, size, results, context);
+        boolean cheap = measureAntiEntropy(cluster, victim, keyspace, size, results, context);
         verdict = verdict == Verdict.REBUILT && !cheap ? Verdict.EXPENSIVE : verdict;
       }
       String word = verdict.name().toLowerCase(Locale.ROOT);
@@ -156,7 +156,7 @@ public final class RebuildLab implements LivenessLab {
   private static void write(Workload rows, int count) throws InterruptedException {
     AtomicInteger begun = new AtomicInteger();
     new BulkLoader(IN_FLIGHT, LONGEST)
-        .attempt(() -> begun.getAndIncrement() < count ? rows.fillNext() : null);
+        .writeOnce(() -> begun.getAndIncrement() < count ? rows.fillNext() : null);
   }
 
   /** Deletes a node's rows and measures its rebuild under client load. */
@@ -168,24 +168,24 @@ public final class RebuildLab implements LivenessLab {
       Map<String, String> results,
       LabContext context)
       throws IOException, InterruptedException {
-    SteadyLoad.Stretch during;
+    SteadyLoad.Counts during;
     boolean cheap;
     try (SteadyLoad load =
         new SteadyLoad(
             context.liveness().tracking(number -> rows.next()), size.perSecond(), ticker)) {
       Await.sleep(size.measured()); // JIT warm-up
-      var unused = load.take();
+      var unused = load.takeLatencies();
       Await.sleep(size.measured());
-      recordLatencies("before", load.take(), results, context);
+      recordLatencies("before", load.takeLatencies(), results, context);
       context.liveness().phase("rebuild");
-      during = load.begin();
+      during = load.startWindow();
       cluster.nodes().node(lost).kill();
       cluster.loseRows(lost);
       long begun = ticker.nanos();
       cluster.nodes().node(lost).start();
       double copying = copySeconds(cluster, lost);
       double seconds = (ticker.nanos() - begun) / 1e9;
-      recordLatencies("during", load.take(), results, context);
+      recordLatencies("during", load.takeLatencies(), results, context);
       long bytes = cluster.metric(cluster.nodes().node(lost), COMPARED);
       results.put("rebuild_seconds", rounded(seconds));
       results.put("copy_seconds", rounded(copying));
@@ -205,8 +205,8 @@ public final class RebuildLab implements LivenessLab {
 
   /** Returns true if no request failed, including those in flight when the rebuild ended. */
   private static boolean allServed(
-      SteadyLoad.Stretch during, Map<String, String> results, LabContext context) {
-    during.awaitAnswers(RESPONSE_TIMEOUT);
+      SteadyLoad.Counts during, Map<String, String> results, LabContext context) {
+    during.awaitResponses(RESPONSE_TIMEOUT);
     long failed = during.due() - during.served();
     results.put("rebuild_failures", Long.toString(failed));
     String why = during.firstFailure();
@@ -227,7 +227,7 @@ public final class RebuildLab implements LivenessLab {
   }
 
   /** Measures anti-entropy traffic and returns true if it is within the limits. */
-  private boolean compare(
+  private boolean measureAntiEntropy(
       LabCluster cluster,
       String victim,
       AsyncKeyspace keyspace,
@@ -235,8 +235,8 @@ public final class RebuildLab implements LivenessLab {
       Map<String, String> results,
       LabContext context)
       throws InterruptedException {
-    if (!size.settings().keySet().containsAll(size.comparing().keySet())) {
-      cluster.restart(size.comparing());
+    if (!size.settings().keySet().containsAll(size.antiEntropySettings().keySet())) {
+      cluster.restart(size.antiEntropySettings());
       cluster.awaitEqual();
     }
     Await.sleep(size.interval()); // the first anti-entropy round after startup reads the rows

@@ -113,7 +113,7 @@ public final class SoakLab implements LivenessLab {
           keyspaces.stream().map(rows -> new Ledger(rows.async()::put, 0)).toList();
       context.liveness().phase("kill " + (rounds + 1));
       failed +=
-          round(
+          runRound(
               cluster,
               "n" + (2 + rounds % 2),
               context.liveness().tracking(requests(ledgers, mixed, rounds + 1)),
@@ -165,7 +165,7 @@ public final class SoakLab implements LivenessLab {
   }
 
   /** Kills and restarts one node under load, and returns the number of failed requests. */
-  private long round(
+  private long runRound(
       LabCluster cluster, String victim, LongFunction<CompletionStage<?>> requests, Duration each) {
     long begun = ticker.nanos();
     SteadyLoad load = new SteadyLoad(requests, REQUESTS_PER_SECOND, ticker);
@@ -176,7 +176,7 @@ public final class SoakLab implements LivenessLab {
       var unusedToo = cluster.start(victim);
       unused = new Poll(ticker, each.minusNanos(ticker.nanos() - begun)).pause();
     }
-    load.current().awaitAnswers(Duration.ofMinutes(1));
+    load.currentWindow().awaitResponses(Duration.ofMinutes(1));
     return load.failures();
   }
 

@@ -26,7 +26,7 @@ record Tombstones(LabCluster cluster) {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
   /** Returns the total number of tombstones on the running nodes. */
-  long left() {
+  long remaining() {
     return cluster.total(DELETED);
   }
 
@@ -60,7 +60,7 @@ record Tombstones(LabCluster cluster) {
 
   /** Waits until no tombstones remain. Returns false on timeout. */
   boolean awaitGone(Duration limit) {
-    return await(limit, () -> left() == 0);
+    return await(limit, () -> remaining() == 0);
   }
 
   private static boolean await(Duration limit, BooleanSupplier condition) {

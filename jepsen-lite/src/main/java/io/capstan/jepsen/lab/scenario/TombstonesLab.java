@@ -63,9 +63,9 @@ public final class TombstonesLab implements Lab {
       long started = ticker.nanos();
       AsyncKeyspace rows = cluster.client().keyspaceAsync("eventual");
       byte[] value = "v".repeat(VALUE_BYTES).getBytes(UTF_8);
-      BULK.complete(size.rows(), row -> rows.put(key(seed, row), value));
+      BULK.writeUntilAcknowledged(size.rows(), row -> rows.put(key(seed, row), value));
       var unused = cluster.awaitSameRows(LONGEST);
-      Duration delay = left(size.startDelay(), started);
+      Duration delay = timeLeft(size.startDelay(), started);
       context
           .progress()
           .accept(
@@ -74,7 +74,7 @@ public final class TombstonesLab implements Lab {
       Await.sleep(delay);
 
       long begun = ticker.nanos();
-      BULK.complete(size.rows(), row -> rows.delete(key(seed, row)));
+      BULK.writeUntilAcknowledged(size.rows(), row -> rows.delete(key(seed, row)));
       Map<String, String> results = new TreeMap<>(Map.of("delete_seconds", seconds(since(begun))));
       String verdict = watch(new Tombstones(cluster), size, results, context);
       return new Outcome(size.rows(), verdict, verdict.equals("purged"), results);
@@ -86,15 +86,15 @@ public final class TombstonesLab implements Lab {
       Tombstones tombstones, Size size, Map<String, String> results, LabContext context) {
     long deleted = ticker.nanos();
     boolean shown = tombstones.awaitShown(size.rows(), size.limit());
-    long most = tombstones.left();
+    long most = tombstones.remaining();
     results.put("shown_rows", Long.toString(most));
     context.progress().accept("all rows deleted; the nodes report %,d tombstones".formatted(most));
     if (!shown) {
       return "unseen";
     }
-    boolean gone = tombstones.awaitGone(left(size.limit(), deleted));
+    boolean gone = tombstones.awaitGone(timeLeft(size.limit(), deleted));
     Duration took = since(deleted);
-    long left = tombstones.left();
+    long left = tombstones.remaining();
     results.put("left_rows", Long.toString(left));
     results.put("purged_rows", Long.toString(tombstones.purged()));
     results.put(gone ? "zero_after_seconds" : "waited_seconds", seconds(took));
@@ -114,7 +114,7 @@ public final class TombstonesLab implements Lab {
   }
 
   /** Returns what remains of a duration that started at {@code begunNanos}, at least zero. */
-  private Duration left(Duration total, long begunNanos) {
+  private Duration timeLeft(Duration total, long begunNanos) {
     Duration left = total.minus(since(begunNanos));
     return left.isNegative() ? Duration.ZERO : left;
   }

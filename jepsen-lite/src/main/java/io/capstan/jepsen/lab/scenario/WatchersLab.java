@@ -153,7 +153,7 @@ public final class WatchersLab implements LivenessLab {
       liveness.phase("watching");
       watchers = watch.apply(first);
       unused = pause.pause();
-      var unusedToo = load.take();
+      var unusedToo = load.takeLatencies();
       long nodesBefore = cpuNanos(nodes);
       long ownBefore = cpuNanos(own);
       unused = pause.pause();
@@ -163,7 +163,7 @@ public final class WatchersLab implements LivenessLab {
       results.put(
           "clients_cpu_percent",
           Long.toString(100 * (cpuNanos(own) - ownBefore) / measured.toNanos()));
-      var latencies = load.take();
+      var latencies = load.takeLatencies();
       results.put("writes_per_second", Long.toString(latencies.count() / measured.toSeconds()));
       results.put(
           "write_p99_ms",

@@ -8,6 +8,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.jepsen.store.Coordinator;
 import io.capstan.ring.KeyRanges;
+import io.capstan.runtime.Timers;
 import io.capstan.v1.Change;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.HistoryResult;
@@ -23,7 +24,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -81,10 +81,7 @@ record CapstanCoordinator(ShardHistory shard, Duration limit) implements Coordin
   public long lock(String name, long lease) {
     CompletableFuture<WaitQueue.Members> turn =
         new WaitQueue(shard, bytes(name)).awaitTurn(lease, ByteString.EMPTY);
-    return await(turn.orTimeout(limit.toNanos(), TimeUnit.NANOSECONDS))
-        .first()
-        .orElseThrow()
-        .getCreated();
+    return await(Timers.system().failAfter(limit, turn)).first().orElseThrow().getCreated();
   }
 
   @Override

@@ -128,7 +128,7 @@ final class CapstanLanes {
     }
     Set<Guarantee> left = EnumSet.copyOf(lane.promised());
     left.removeAll(Set.of(NO_LOST_WRITES, NO_RESURRECTION));
-    return lane.promising(left);
+    return lane.withPromised(left);
   }
 
   private static Set<Guarantee> with(Set<Guarantee> some, Guarantee... more) {
@@ -145,14 +145,15 @@ final class CapstanLanes {
         level.kind() == Level.Kind.STRONG ? Optional.of(Duration.ZERO) : level.maxStaleness();
     boolean local = level.kind() != Level.Kind.STRONG;
     Set<String> levels = local ? Set.of() : Set.copyOf(Lane.LEVELS);
-    Lane lane = new Lane(name, STRONG_MODE, words(level), all, bound, true, false, local, levels);
+    Lane lane =
+        new Lane(name, STRONG_MODE, describe(level), all, bound, true, false, local, levels);
     return new Row(lane, "strong", level, Quorum.KEYSPACE_DEFAULT);
   }
 
   private static Row eventual(String name, Level level, Quorum quorum, Set<Guarantee> promised) {
     Set<Guarantee> all = EnumSet.copyOf(ALWAYS);
     all.addAll(promised);
-    String reads = words(level) + ", W = R = " + quorum;
+    String reads = describe(level) + ", W = R = " + quorum;
     // Clients assign the stamps, so server clock skew does not affect the guarantees.
     boolean local = quorum.equals(Quorum.ONE);
     // Any two majorities intersect.
@@ -204,7 +205,7 @@ final class CapstanLanes {
 
   /** Returns a lane whose writes merge losslessly with concurrent ones. */
   private static Row merging(String name, String what, Level level, Quorum quorum) {
-    String reads = words(level) + ", W = R = " + quorum + ", " + what;
+    String reads = describe(level) + ", W = R = " + quorum + ", " + what;
     Set<Guarantee> promised = level.equals(Level.SESSION) ? with(ALWAYS, MONOTONIC_READS) : ALWAYS;
     Lane lane =
         new Lane(
@@ -222,7 +223,7 @@ final class CapstanLanes {
     return new Row(lane, SIBLINGS, level, quorum);
   }
 
-  private static String words(Level level) {
+  private static String describe(Level level) {
     return level
         .maxStaleness()
         .map(bound -> level.kind() + "(" + bound.toMillis() + " ms)")

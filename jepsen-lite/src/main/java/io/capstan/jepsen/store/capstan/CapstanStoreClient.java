@@ -88,7 +88,7 @@ final class CapstanStoreClient implements StoreClient {
           : perform(client.keyspace(row.keyspace()).with(options()), request);
     } catch (CapstanException e) {
       String error = e.failure() + ": " + e.getMessage();
-      return CoordinationRequests.failsForCertain(request) || e.failure().definite()
+      return CoordinationRequests.failsDefinitely(request) || e.failure().definite()
           ? Reply.fail(error)
           : Reply.info(error);
     }
@@ -115,24 +115,24 @@ final class CapstanStoreClient implements StoreClient {
     byte[] key = bytes(request.key());
     return switch (request.operation()) {
       case "read" -> read(keyspace, request);
-      case "write" -> done(keyspace.put(key, bytes(value(request))), null);
-      case "delete" -> done(keyspace.delete(key), null);
+      case "write" -> replyToWrite(keyspace.put(key, bytes(value(request))), null);
+      case "delete" -> replyToWrite(keyspace.delete(key), null);
       case "increment" -> {
         Answer<WriteResult.Increment> answer =
             keyspace.increment(key, Long.parseLong(value(request)));
-        yield done(answer, Long.toString(answer.value().value()));
+        yield replyToWrite(answer, Long.toString(answer.value().value()));
       }
-      case "add" -> done(keyspace.put(bytes(elementKey(request)), new byte[0]), null);
+      case "add" -> replyToWrite(keyspace.put(bytes(elementKey(request)), new byte[0]), null);
       case "append" -> append(keyspace, key, value(request));
-      case "write-all" -> done(keyspace.batchWrite(writes(request)), null);
+      case "write-all" -> replyToWrite(keyspace.batchWrite(writes(request)), null);
       case "read-all" -> readAll(keyspace, request.key());
-      case "cas" -> compareAndSet(keyspace, key, listOf(value(request)));
+      case "cas" -> compareAndSet(keyspace, key, parseList(value(request)));
       default -> throw new IllegalArgumentException("no operation " + request.operation());
     };
   }
 
   /** Returns the options for a read, which may override the lane's consistency level. */
-  private RequestOptions reading(Request request) {
+  private RequestOptions readOptions(Request request) {
     return request.value() == null
         ? options()
         : options().withLevel(Objects.requireNonNull(LEVELS.get(request.value())));
@@ -151,7 +151,7 @@ final class CapstanStoreClient implements StoreClient {
             .toList();
     boolean same = values.stream().distinct().count() == 1;
     String one = answer.value().get(0).isPresent() ? values.get(0) : null;
-    return shown(answer.receipts(), same ? one : listed(values));
+    return replyToRead(answer.receipts(), same ? one : formatList(values));
   }
 
   private static List<byte[]> rowsOf(String key) {
@@ -163,18 +163,18 @@ final class CapstanStoreClient implements StoreClient {
   }
 
   private Reply read(Keyspace keyspace, Request request) {
-    Answer<Optional<Value>> answer = keyspace.with(reading(request)).get(bytes(request.key()));
+    Answer<Optional<Value>> answer = keyspace.with(readOptions(request)).get(bytes(request.key()));
     Optional<Value> row = answer.value();
     if (row.isEmpty() && this.row.keyspace().equals(CapstanLanes.REGISTERS)) {
-      return shown(answer.receipts(), null); // Sets would require a scan.
+      return replyToRead(answer.receipts(), null); // Sets would require a scan.
     }
     return row.isPresent()
-        ? shown(answer.receipts(), text(row.get().bytes()))
-        : elements(keyspace.with(reading(request)), request.key(), answer.receipts());
+        ? replyToRead(answer.receipts(), text(row.get().bytes()))
+        : readSet(keyspace.with(readOptions(request)), request.key(), answer.receipts());
   }
 
   /** Reads a set by scanning its prefix. The reply's value is null if the set is empty. */
-  private static Reply elements(Keyspace keyspace, String key, List<Receipt> before) {
+  private static Reply readSet(Keyspace keyspace, String key, List<Receipt> before) {
     byte[] prefix = bytes(RelatedRows.setPrefix(key));
     List<Receipt> receipts = new ArrayList<>(before);
     List<String> elements = new ArrayList<>();
@@ -188,23 +188,23 @@ final class CapstanStoreClient implements StoreClient {
       page.rows().forEach(row -> elements.add(RelatedRows.element(key, text(row.key()))));
       receipts.addAll(page.receipts());
     } while (!page.last());
-    return shown(receipts, elements.isEmpty() ? null : listed(elements));
+    return replyToRead(receipts, elements.isEmpty() ? null : formatList(elements));
   }
 
   /** Appends with compare-and-set, retrying on conflict until the timeout. */
   private Reply append(Keyspace keyspace, byte[] key, String element) {
     while (ticker.nanos() - endNanos < 0) {
-      Optional<Value> row = keyspace.with(strong()).get(key).value();
+      Optional<Value> row = keyspace.with(strongReadOptions()).get(key).value();
       String held = row.map(value -> text(value.bytes())).orElse("[]");
       if (!held.startsWith("[") || !held.endsWith("]")) {
         return Reply.fail("the row is not a list: " + held);
       }
-      List<String> list = new ArrayList<>(listOf(held));
+      List<String> list = new ArrayList<>(parseList(held));
       list.add(element);
       Answer<CasOutcome> answer =
-          keyspace.with(options()).compareAndSet(key, expected(row), bytes(listed(list)));
+          keyspace.with(options()).compareAndSet(key, expected(row), bytes(formatList(list)));
       if (answer.value().applied()) {
-        return done(answer, null);
+        return replyToWrite(answer, null);
       }
     }
     return Reply.fail("lost to concurrent writes for " + timeout.toMillis() + " ms");
@@ -213,14 +213,14 @@ final class CapstanStoreClient implements StoreClient {
   private static Reply compareAndSet(Keyspace keyspace, byte[] key, List<String> fromTo) {
     Answer<CasOutcome> answer =
         keyspace.compareAndSet(key, Expected.value(bytes(fromTo.get(0))), bytes(fromTo.get(1)));
-    return done(answer, answer.value().applied() ? null : "false");
+    return replyToWrite(answer, answer.value().applied() ? null : "false");
   }
 
   /**
    * Returns the options for the STRONG read that precedes a compare-and-set. If that read fails,
    * the row is unchanged.
    */
-  private RequestOptions strong() {
+  private RequestOptions strongReadOptions() {
     return options().withLevel(Level.STRONG);
   }
 
@@ -249,32 +249,32 @@ final class CapstanStoreClient implements StoreClient {
         .withDeadline(left);
   }
 
-  static Reply done(Answer<?> answer, @Nullable String value) {
+  static Reply replyToWrite(Answer<?> answer, @Nullable String value) {
     String by = answer.receipt().map(receipt -> receipt.served().getServedBy()).orElse("");
-    return Reply.ok(value, by, words(answer.receipts()));
+    return Reply.ok(value, by, describe(answer.receipts()));
   }
 
   /**
    * Builds the reply to a read. A read from a single replica is attributed to that replica rather
    * than to the coordinator.
    */
-  static Reply shown(List<Receipt> receipts, @Nullable String value) {
+  static Reply replyToRead(List<Receipt> receipts, @Nullable String value) {
     List<String> by =
         receipts.stream()
             .map(Receipt::served)
             .map(one -> one.getReplicasCount() == 1 ? one.getReplicas(0) : one.getServedBy())
             .distinct()
             .toList();
-    return Reply.ok(value, by.size() == 1 ? by.get(0) : "", words(receipts));
+    return Reply.ok(value, by.size() == 1 ? by.get(0) : "", describe(receipts));
   }
 
-  private static String words(List<Receipt> receipts) {
+  private static String describe(List<Receipt> receipts) {
     return receipts.stream()
-        .map(receipt -> words(receipt.served()))
+        .map(receipt -> describe(receipt.served()))
         .collect(Collectors.joining("; "));
   }
 
-  private static String words(io.capstan.v1.Receipt receipt) {
+  private static String describe(io.capstan.v1.Receipt receipt) {
     StringBuilder words = new StringBuilder(receipt.getServedBy());
     words.append(receipt.getByLeader() ? " (leader)" : "");
     words.append(", ").append(receipt.getPath().name().substring("PATH_".length()));
@@ -293,12 +293,12 @@ final class CapstanStoreClient implements StoreClient {
   }
 
   /** Parses a list of the form {@code [a b c]}. */
-  static List<String> listOf(String list) {
+  static List<String> parseList(String list) {
     String inner = list.substring(1, list.length() - 1);
     return inner.isEmpty() ? List.of() : List.of(inner.split(" ", -1));
   }
 
-  static String listed(List<String> elements) {
+  static String formatList(List<String> elements) {
     return "[" + String.join(" ", elements) + "]";
   }
 

@@ -243,7 +243,8 @@ public final class CapstanTarget implements Target {
       return new HttpStoreClient(
           session, row, nodes().stream().map(Node::id).toList(), Randoms.system());
     }
-    return new CapstanStoreClient(row, timeout, Ticker.system(), this::beside, transactions);
+    return new CapstanStoreClient(
+        row, timeout, Ticker.system(), this::colocatedClient, transactions);
   }
 
   /** Creates a keyspace on first use, unless servers have it by default. */
@@ -265,7 +266,7 @@ public final class CapstanTarget implements Target {
   }
 
   /** Creates a client that prefers the node and reaches the others through that node's links. */
-  private CapstanClient beside(String node, CapstanClient.Builder builder) {
+  private CapstanClient colocatedClient(String node, CapstanClient.Builder builder) {
     ChannelFactory channels =
         channelsBeside.computeIfAbsent(
             node,

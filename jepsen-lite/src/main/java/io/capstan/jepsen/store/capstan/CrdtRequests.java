@@ -64,14 +64,14 @@ final class CrdtRequests {
     Siblings found = await(siblings.get(key));
     Set<String> elements = union(found);
     elements.add(element);
-    byte[] set = CapstanStoreClient.listed(List.copyOf(elements)).getBytes(UTF_8);
+    byte[] set = CapstanStoreClient.formatList(List.copyOf(elements)).getBytes(UTF_8);
     var unused = await(siblings.put(key, set, Duration.ZERO, found.seen()));
   }
 
   private static Set<String> union(Siblings found) {
     Set<String> elements = new TreeSet<>();
     for (Value value : found.values()) {
-      elements.addAll(CapstanStoreClient.listOf(new String(value.bytes(), UTF_8)));
+      elements.addAll(CapstanStoreClient.parseList(new String(value.bytes(), UTF_8)));
     }
     return elements;
   }
@@ -90,11 +90,13 @@ final class CrdtRequests {
       found.value().forEach(element -> elements.add(element.toStringUtf8()));
     }
     if (!elements.isEmpty()) {
-      return CapstanStoreClient.shown(receipts, CapstanStoreClient.listed(List.copyOf(elements)));
+      return CapstanStoreClient.replyToRead(
+          receipts, CapstanStoreClient.formatList(List.copyOf(elements)));
     }
     Answer<Long> sum = await(new AsyncCounters(rows).get(key));
     receipts.addAll(sum.receipts());
-    return CapstanStoreClient.shown(receipts, sum.value() == 0 ? null : sum.value().toString());
+    return CapstanStoreClient.replyToRead(
+        receipts, sum.value() == 0 ? null : sum.value().toString());
   }
 
   private static <T> T await(CompletionStage<T> stage) {

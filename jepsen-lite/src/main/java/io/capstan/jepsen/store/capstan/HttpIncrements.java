@@ -44,7 +44,7 @@ record HttpIncrements(
 
   private Reply retry(
       String firstNode, Function<String, HttpRequest.Builder> requestTo, String firstError) {
-    String note = Retries.note(firstError);
+    String note = Retries.receiptSuffix(firstError);
     for (int i = 1; i <= nodes.size(); i++) {
       String node = nodes.get((nodes.indexOf(firstNode) + i) % nodes.size());
       Reply reply = attempt(requestTo.apply(node));

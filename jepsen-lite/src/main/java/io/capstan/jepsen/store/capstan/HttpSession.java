@@ -2,6 +2,7 @@ package io.capstan.jepsen.store.capstan;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.capstan.client.Quorum;
+import io.capstan.runtime.Futures;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;
@@ -75,7 +76,9 @@ final class HttpSession {
 
   /** Sends a write in the background and discards the response. */
   void abandon(HttpRequest.Builder request) {
-    var unused = http.sendAsync(request.build(), BodyHandlers.discarding());
+    // A failure is expected under faults, and as irrelevant as the response.
+    Futures.onCompletion(
+        http.sendAsync(request.build(), BodyHandlers.discarding()), (response, failure) -> {});
   }
 
   private HttpAnswer send(HttpRequest.Builder request, boolean readOnly) throws HttpFailure {

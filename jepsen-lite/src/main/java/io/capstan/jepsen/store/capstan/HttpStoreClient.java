@@ -1,7 +1,7 @@
 package io.capstan.jepsen.store.capstan;
 
-import static io.capstan.jepsen.store.capstan.CapstanStoreClient.listOf;
-import static io.capstan.jepsen.store.capstan.CapstanStoreClient.listed;
+import static io.capstan.jepsen.store.capstan.CapstanStoreClient.formatList;
+import static io.capstan.jepsen.store.capstan.CapstanStoreClient.parseList;
 import static io.capstan.jepsen.store.capstan.CapstanStoreClient.value;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -51,7 +51,7 @@ final class HttpStoreClient implements StoreClient {
         case "read" -> read(node, key, Objects.requireNonNullElse(request.value(), defaultLevel));
         case "write" -> session.write(put(node, key, value(request))).reply(null);
         case "delete" -> session.write(row(node, key).DELETE()).reply(null);
-        case "cas" -> compareAndSet(node, key, listOf(value(request)));
+        case "cas" -> compareAndSet(node, key, parseList(value(request)));
         case "increment" -> increments.increment(node, encode(key), value(request));
         case "add" ->
             session
@@ -84,7 +84,7 @@ final class HttpStoreClient implements StoreClient {
     }
     List<String> elements =
         json.findValuesAsText("key").stream().map(row -> RelatedRows.element(key, row)).toList();
-    return page.reply(elements.isEmpty() ? null : listed(elements));
+    return page.reply(elements.isEmpty() ? null : formatList(elements));
   }
 
   /** Compares values by ETag. No value is written twice, so another version has another value. */
@@ -103,9 +103,9 @@ final class HttpStoreClient implements StoreClient {
     if (!held.startsWith("[") || !held.endsWith("]")) {
       return Reply.fail("the row is not a list: " + held);
     }
-    List<String> list = new ArrayList<>(listOf(held));
+    List<String> list = new ArrayList<>(parseList(held));
     list.add(element);
-    HttpAnswer answer = writeIfUnchanged(row, put(node, key, listed(list)));
+    HttpAnswer answer = writeIfUnchanged(row, put(node, key, formatList(list)));
     return answer.succeeded()
         ? answer.reply(null)
         : Reply.fail("CONDITION_FAILED: lost to a concurrent write");
@@ -136,7 +136,7 @@ final class HttpStoreClient implements StoreClient {
     List<String> values = new ArrayList<>();
     rows.forEach(row -> values.add(row.path("value").asText("nil")));
     boolean same = values.stream().distinct().count() == 1;
-    return answer.reply(same ? rows.path(0).path("value").textValue() : listed(values));
+    return answer.reply(same ? rows.path(0).path("value").textValue() : formatList(values));
   }
 
   private HttpAnswer get(String node, String key, String level) throws HttpFailure {

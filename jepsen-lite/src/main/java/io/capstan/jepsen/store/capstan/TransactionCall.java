@@ -61,8 +61,8 @@ record TransactionCall(
       case "txn", "read-txn" -> attempt(MicroOp.parse(value));
       case "txn-cas" -> compareAndSet(MicroOp.parse(value).get(1));
       case "read-batch" -> readBatch(MicroOp.parse(value).stream().map(MicroOp::key).toList());
-      case "transfer" -> transfer(CapstanStoreClient.listOf(value));
-      case "read-accounts" -> readAccounts(CapstanStoreClient.listOf(value));
+      case "transfer" -> transfer(CapstanStoreClient.parseList(value));
+      case "read-accounts" -> readAccounts(CapstanStoreClient.parseList(value));
       default -> ok(MicroOp.parse(value).stream().map(this::get).toList());
     };
   }
@@ -203,11 +203,11 @@ record TransactionCall(
   }
 
   private static List<String> list(Optional<byte[]> row) {
-    return CapstanStoreClient.listOf(row.map(bytes -> new String(bytes, UTF_8)).orElse("[]"));
+    return CapstanStoreClient.parseList(row.map(bytes -> new String(bytes, UTF_8)).orElse("[]"));
   }
 
   private static byte[] appended(List<String> list, MicroOp append) {
-    return CapstanStoreClient.listed(
+    return CapstanStoreClient.formatList(
             Stream.concat(list.stream(), append.values().stream()).toList())
         .getBytes(UTF_8);
   }

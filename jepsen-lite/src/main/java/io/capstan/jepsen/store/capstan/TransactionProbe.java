@@ -5,6 +5,7 @@ import io.capstan.client.CapstanClient;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.jepsen.cluster.Keyspaces;
 import io.capstan.jepsen.cluster.Resharder;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Mode;
@@ -51,7 +52,14 @@ final class TransactionProbe {
       refreshedNanos = ticker.nanos();
     } else if (ticker.nanos() - refreshedNanos > REFRESH_NANOS) {
       refreshedNanos = ticker.nanos();
-      var unused = admin.cluster().thenAccept(latest -> view = latest);
+      // A refresh may fail under faults; the previous layout then stays in use.
+      Futures.onCompletion(
+          admin.cluster(),
+          (latest, failure) -> {
+            if (failure == null) {
+              view = latest;
+            }
+          });
     }
   }
 

@@ -69,7 +69,7 @@ final class EtcdClient implements StoreClient {
           : new Call(request).reply();
     } catch (EtcdException e) {
       String error = String.valueOf(e.getMessage());
-      return e.definite() || CoordinationRequests.failsForCertain(request)
+      return e.definite() || CoordinationRequests.failsDefinitely(request)
           ? Reply.fail(error)
           : Reply.info(error);
     }

@@ -99,7 +99,7 @@ public final class EtcdTarget implements Target {
   }
 
   /** Returns why etcd cannot run on this machine and how to fix that, or empty if it can. */
-  public static Optional<String> unavailable() {
+  public static Optional<String> unavailableReason() {
     try {
       Process version =
           new ProcessBuilder(PROGRAM, "--version").redirectOutput(Redirect.DISCARD).start();
@@ -220,10 +220,10 @@ public final class EtcdTarget implements Target {
 
   /** Returns the address at which a colocated client reaches the node. */
   private String address(String node) {
-    return place(node, members.get(node).plan().ports().client());
+    return hostAndPort(node, members.get(node).plan().ports().client());
   }
 
-  private String place(String node, int port) {
+  private String hostAndPort(String node, int port) {
     return network.hostBeside(node, node) + ":" + port;
   }
 
@@ -259,7 +259,7 @@ public final class EtcdTarget implements Target {
 
   /** Returns true if the node has started far enough to search for a leader. */
   private boolean isListening(ServerProcess node) {
-    String place = place(node.id(), node.plan().ports().admin());
+    String place = hostAndPort(node.id(), node.plan().ports().admin());
     return !health(place).isEmpty();
   }
 

@@ -189,10 +189,10 @@ class BruteForceTest {
   }
 
   private static <T> List<KeyFinding> check(History history, Spec<T> spec) {
-    return Linearizability.check(history, spec, Bounds.usual(Ticker.system()));
+    return Linearizability.check(history, spec, Bounds.defaults(Ticker.system()));
   }
 
   private static Budget budget() {
-    return new Budget(Bounds.usual(() -> 0), 1);
+    return new Budget(Bounds.defaults(() -> 0), 1);
   }
 }

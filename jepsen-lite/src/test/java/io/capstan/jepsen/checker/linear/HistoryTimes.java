@@ -60,7 +60,7 @@ public final class HistoryTimes {
   }
 
   private static List<KeyFinding> check(Row row) {
-    return Linearizability.check(row.read(), row.spec(), Bounds.usual(Ticker.system()));
+    return Linearizability.check(row.read(), row.spec(), Bounds.defaults(Ticker.system()));
   }
 
   private static void print(List<Row> rows, double[] best, double bestSum) {

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class LinearizabilityTest {
-  private static final Bounds USUAL = Bounds.usual(Ticker.system());
+  private static final Bounds USUAL = Bounds.defaults(Ticker.system());
 
   /**
    * Events are process, type, operation and value; those of a history are divided by semicolons.
@@ -130,7 +130,7 @@ class LinearizabilityTest {
   void analysesThatShareTheirTimeHaveWhatIsLeftOfIt() throws IOException {
     AtomicLong clock = new AtomicLong();
     Bounds each = new Bounds(1 << 20, 1 << 20, clock::get, Duration.ofSeconds(1));
-    Bounds together = each.together();
+    Bounds together = each.withSharedDeadline();
     String easy = unorderedAppends(3);
     assertEquals(
         Verdict.Kind.INVALID, Linearizability.overall(check(easy, "counter", together)).kind());
@@ -138,7 +138,7 @@ class LinearizabilityTest {
     assertEquals(
         Verdict.Kind.INVALID, Linearizability.overall(check(easy, "counter", each)).kind());
     assertUnknown("more than 1000 ms for all checks", easy, together);
-    assertUnknown("more than 1000 ms for all checks", easy, together.atMost(1_000));
+    assertUnknown("more than 1000 ms for all checks", easy, together.withStepLimit(1_000));
   }
 
   @Test
@@ -146,7 +146,7 @@ class LinearizabilityTest {
     Bounds small = Bounds.within(1 << 20, Duration.ofSeconds(1), () -> 0);
     assertEquals((1 << 20) / 40, small.memoryWordsMax());
     assertEquals(
-        Bounds.usual(() -> 0).memoryWordsMax(),
+        Bounds.defaults(() -> 0).memoryWordsMax(),
         Bounds.within(Long.MAX_VALUE, Duration.ofSeconds(1), () -> 0).memoryWordsMax());
   }
 

@@ -42,7 +42,7 @@ class RandomHistoriesTest {
     Linearizability.callsByKey(history, Specs.named("register", "0"))
         .forEach(
             (key, calls) -> {
-              Verdict.Kind zones = Zones.judge(calls, "0").orElseThrow().kind();
+              Verdict.Kind zones = ZoneChecker.judge(calls, "0").orElseThrow().kind();
               Spec<?> spec = Specs.named("register", "0");
               assertEquals(searched(history, spec, false), zones, "seed " + seed);
               counts.merge(zones, 1, Integer::sum);
@@ -107,7 +107,7 @@ class RandomHistoriesTest {
         tried++;
         var findings =
             Linearizability.check(
-                spoilt, Specs.named("register", "0"), Bounds.usual(Ticker.system()));
+                spoilt, Specs.named("register", "0"), Bounds.defaults(Ticker.system()));
         caught += Linearizability.overall(findings).kind() == Verdict.Kind.INVALID ? 1 : 0;
       }
     }
@@ -122,7 +122,7 @@ class RandomHistoriesTest {
   private static <T> Verdict.Kind searched(History history, Spec<T> spec, boolean naive) {
     Verdict.Kind worst = Verdict.Kind.VALID;
     for (List<Call<T>> calls : Linearizability.callsByKey(history, spec).values()) {
-      Budget budget = new Budget(Bounds.usual(() -> 0), 1);
+      Budget budget = new Budget(Bounds.defaults(() -> 0), 1);
       Finding finding =
           naive ? Search.run(calls, spec.naive(), budget) : Search.run(calls, spec, budget);
       worst = finding.kind().compareTo(worst) > 0 ? finding.kind() : worst;

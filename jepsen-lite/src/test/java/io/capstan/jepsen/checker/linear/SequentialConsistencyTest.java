@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class SequentialConsistencyTest {
-  private static final Bounds USUAL = Bounds.usual(() -> 0);
+  private static final Bounds USUAL = Bounds.defaults(() -> 0);
 
   /** One operation after another; what is read stands with the read. */
   @ParameterizedTest

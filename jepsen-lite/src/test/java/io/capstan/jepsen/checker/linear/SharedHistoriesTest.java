@@ -24,7 +24,7 @@ class SharedHistoriesTest {
     for (SharedHistory history : SharedHistory.all(folder.orElseThrow())) {
       if (history.judged()) {
         List<KeyFinding> findings =
-            Linearizability.check(history.read(), history.spec(), Bounds.usual(Ticker.system()));
+            Linearizability.check(history.read(), history.spec(), Bounds.defaults(Ticker.system()));
         assertEquals(
             history.expectedKind(),
             Linearizability.overall(findings).kind(),

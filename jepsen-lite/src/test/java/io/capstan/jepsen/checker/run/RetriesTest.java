@@ -19,9 +19,11 @@ class RetriesTest {
         List.of(
             increment(Event.Type.OK, "n1"),
             increment(Event.Type.INFO, "NO_RESPONSE: reset"),
-            increment(Event.Type.OK, "n1" + Retries.note("ABANDONED")),
-            increment(Event.Type.OK, "n2" + Retries.note("NO_RESPONSE: reset")),
-            increment(Event.Type.INFO, "NO_RESPONSE: reset" + Retries.note("NO_RESPONSE: reset")));
+            increment(Event.Type.OK, "n1" + Retries.receiptSuffix("ABANDONED")),
+            increment(Event.Type.OK, "n2" + Retries.receiptSuffix("NO_RESPONSE: reset")),
+            increment(
+                Event.Type.INFO,
+                "NO_RESPONSE: reset" + Retries.receiptSuffix("NO_RESPONSE: reset")));
     assertEquals(
         "3 (2 NO_RESPONSE, 1 ABANDONED), of which 2 succeeded", Retries.of(operations).toString());
   }

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class SerializabilityTest {
   private static final int UNIQUE = Integer.MAX_VALUE;
-  private static final Bounds BOUNDS = Bounds.usual(() -> 0);
+  private static final Bounds BOUNDS = Bounds.defaults(() -> 0);
 
   /** Transactions run one after another. A prefix gives an outcome other than OK. */
   @ParameterizedTest
@@ -90,7 +90,10 @@ class SerializabilityTest {
         new SimulatedDatabase(new SimulatedDatabase.Shape(false, 50, 5, 3, UNIQUE, 0), 1).run();
     assertEquals(
         Verdict.Kind.UNKNOWN,
-        new Serializability(model(false), true).check(history, BOUNDS.atMost(5)).verdict().kind());
+        new Serializability(model(false), true)
+            .check(history, BOUNDS.withStepLimit(5))
+            .verdict()
+            .kind());
   }
 
   @Test
@@ -103,7 +106,7 @@ class SerializabilityTest {
     steps.add("[r y %d] [r x 1]".formatted(length));
     Verdict verdict =
         new Serializability(model(false), false)
-            .check(serial(steps), BOUNDS.atMost(10L * length))
+            .check(serial(steps), BOUNDS.withStepLimit(10L * length))
             .verdict();
     assertTrue(verdict.isValid(), verdict.reason());
   }
@@ -126,7 +129,7 @@ class SerializabilityTest {
     assertEquals(
         kind,
         new Serializability(DataModel.LISTS, true)
-            .check(serial(steps), BOUNDS.atMost(10))
+            .check(serial(steps), BOUNDS.withStepLimit(10))
             .verdict()
             .kind());
   }
@@ -161,7 +164,7 @@ class SerializabilityTest {
                 new SimulatedDatabase.Shape(lists, 100_000, clients, 10, UNIQUE, bugRate), 1)
             .run();
     TransactionFindings found =
-        new Serializability(model(lists), true).check(history, BOUNDS.atMost(20_000_000));
+        new Serializability(model(lists), true).check(history, BOUNDS.withStepLimit(20_000_000));
     assertEquals(bugRate == 0 ? Verdict.Kind.VALID : Verdict.Kind.INVALID, found.verdict().kind());
     found
         .anomalies()

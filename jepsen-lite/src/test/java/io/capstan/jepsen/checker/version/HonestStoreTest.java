@@ -36,14 +36,14 @@ class HonestStoreTest {
               found.monotonicReads(),
               found.monotonicWrites(),
               found.writesFollowReads(),
-              QuietState.of(history.operations(), history.events().size(), read -> true).worst());
+              FinalState.of(history.operations(), history.events().size(), read -> true).worst());
       for (Verdict verdict : verdicts) {
         assertNotEquals(Verdict.Kind.INVALID, verdict.kind(), "seed " + seed + verdict);
         judged += verdict.kind() == Verdict.Kind.VALID ? 1 : 0;
       }
       Staleness staleness = Staleness.of(history);
       assertEquals(Duration.ZERO, staleness.quantile(1), "seed " + seed);
-      assertEquals(1, staleness.versions(), "seed " + seed);
+      assertEquals(1, staleness.kAtomicity(), "seed " + seed);
     }
     assertTrue(judged > HISTORIES * 2, judged + " verdicts are VALID");
   }

@@ -26,7 +26,7 @@ class StalenessTest {
   private static void assertStale(int millis, int versions, String read) {
     Staleness staleness = Staleness.of(HistoryText.of(THREE_VERSIONS.formatted(read)));
     assertEquals(Duration.ofMillis(millis), staleness.quantile(1), read);
-    assertEquals(versions, staleness.versions(), read);
+    assertEquals(versions, staleness.kAtomicity(), read);
     assertEquals(millis == 0, staleness.reads().get(0).fresh());
     assertEquals(Duration.ofMillis(15), staleness.reads().get(0).sinceAck());
   }

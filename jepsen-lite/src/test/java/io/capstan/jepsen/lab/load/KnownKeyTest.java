@@ -10,28 +10,28 @@ class KnownKeyTest {
 
   @Test
   void theLatestAcknowledgedWriteIsThere() {
-    assertEquals(Optional.empty(), key.fault(KnownKey.NONE));
-    key.acknowledged("1");
-    assertEquals(Optional.empty(), key.fault("1"));
-    assertEquals(Optional.of("k: 'no row' was read instead of [1]"), key.fault(KnownKey.NONE));
+    assertEquals(Optional.empty(), key.anomaly(KnownKey.NONE));
+    key.recordAcknowledged("1");
+    assertEquals(Optional.empty(), key.anomaly("1"));
+    assertEquals(Optional.of("k: 'no row' was read instead of [1]"), key.anomaly(KnownKey.NONE));
   }
 
   @Test
   void aDeletedValueThatIsReadIsBack() {
-    key.acknowledged("1");
-    key.acknowledged(KnownKey.NONE);
-    assertEquals(Optional.of("k: '1' reappeared instead of [no row]"), key.fault("1"));
+    key.recordAcknowledged("1");
+    key.recordAcknowledged(KnownKey.NONE);
+    assertEquals(Optional.of("k: '1' reappeared instead of [no row]"), key.anomaly("1"));
   }
 
   @Test
   void whatMayHaveHappenedMayBeThereUntilALaterWriteIsAcknowledged() {
-    key.acknowledged("1");
-    key.unknown("2");
-    key.unknown(KnownKey.NONE);
-    assertEquals(Optional.empty(), key.fault("1"));
-    assertEquals(Optional.empty(), key.fault("2"));
-    assertEquals(Optional.empty(), key.fault(KnownKey.NONE));
-    key.acknowledged("3");
-    assertEquals(Optional.of("k: '2' reappeared instead of [3]"), key.fault("2"));
+    key.recordAcknowledged("1");
+    key.recordUnknown("2");
+    key.recordUnknown(KnownKey.NONE);
+    assertEquals(Optional.empty(), key.anomaly("1"));
+    assertEquals(Optional.empty(), key.anomaly("2"));
+    assertEquals(Optional.empty(), key.anomaly(KnownKey.NONE));
+    key.recordAcknowledged("3");
+    assertEquals(Optional.of("k: '2' reappeared instead of [3]"), key.anomaly("2"));
   }
 }

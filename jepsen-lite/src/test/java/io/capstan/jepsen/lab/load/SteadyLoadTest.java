@@ -42,7 +42,7 @@ final class SteadyLoadTest {
     response.complete(true);
 
     assertTrue(sent.isEmpty());
-    var latencies = load.take();
+    var latencies = load.takeLatencies();
     assertEquals(600 * MILLI, latencies.maxNanos());
     assertEquals(350, latencies.percentileNanos(50) / 1e6, 10);
     assertEquals(100, latencies.percentileNanos(1) / 1e6, 3);
@@ -58,7 +58,7 @@ final class SteadyLoadTest {
     }
 
     assertEquals(2, load.failures());
-    assertEquals(2, load.take().count());
-    assertEquals(0, load.current().served());
+    assertEquals(2, load.takeLatencies().count());
+    assertEquals(0, load.currentWindow().served());
   }
 }

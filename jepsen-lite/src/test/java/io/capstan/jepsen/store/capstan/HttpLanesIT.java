@@ -46,7 +46,7 @@ class HttpLanesIT {
     }
 
     @Nullable String ok(String operation, String key, @Nullable String value) {
-      Reply reply = store.call(new Request(operation, key, value, "n1").within(lane));
+      Reply reply = store.call(new Request(operation, key, value, "n1").prefixedWith(lane));
       assertEquals(Event.Type.OK, reply.type(), reply::toString);
       assertEquals("n1", reply.servedBy(), reply::toString);
       return reply.value();

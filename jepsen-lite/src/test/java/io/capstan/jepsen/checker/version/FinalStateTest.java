@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class QuietStateTest {
+class FinalStateTest {
   private static final String WRITES =
       "0 i put x 1; 0 ok put x 1; 0 i put x 2; 0 ok put x 2; 1 i put x 3; 1 info put x 3;"
           + "0 i put y 1; 0 ok put y 1; 0 i delete y nil; 0 ok delete y nil;";
@@ -40,8 +40,8 @@ class QuietStateTest {
       events.append(read.formatted("i", "nil")).append(read.formatted("ok", words[i + 2]));
     }
     events.setLength(events.length() - 1);
-    QuietState state =
-        QuietState.of(HistoryText.of(events.toString()).operations(), QUIET_FROM, read -> true);
+    FinalState state =
+        FinalState.of(HistoryText.of(events.toString()).operations(), QUIET_FROM, read -> true);
     String found =
         Stream.of(
                 state.convergence(),
@@ -56,7 +56,7 @@ class QuietStateTest {
   @Test
   void withoutALastReadNothingIsKnown() {
     History history = HistoryText.of(WRITES.substring(0, WRITES.length() - 1));
-    QuietState state = QuietState.of(history.operations(), QUIET_FROM, read -> true);
+    FinalState state = FinalState.of(history.operations(), QUIET_FROM, read -> true);
     assertEquals(Verdict.Kind.UNKNOWN, state.worst().kind());
     assertEquals(Verdict.Kind.UNKNOWN, state.noLostWrites().kind());
   }
@@ -66,6 +66,6 @@ class QuietStateTest {
     History history = HistoryText.of(WRITES.substring(0, WRITES.length() - 1));
     assertThrows(
         IllegalArgumentException.class,
-        () -> QuietState.of(history.operations(), QUIET_FROM - 2, read -> true));
+        () -> FinalState.of(history.operations(), QUIET_FROM - 2, read -> true));
   }
 }

@@ -9,7 +9,7 @@ import java.util.function.BooleanSupplier;
  * the last fault must be extended until the check passes, or the run would be inconclusive. Not
  * thread-safe.
  */
-final class UnderFault implements BooleanSupplier {
+final class ServedUnderFaults implements BooleanSupplier {
   private final List<Load> loads;
   private final int servedMin;
 
@@ -21,7 +21,7 @@ final class UnderFault implements BooleanSupplier {
 
   private boolean faultActive;
 
-  UnderFault(List<Load> loads, int servedMin) {
+  ServedUnderFaults(List<Load> loads, int servedMin) {
     this.loads = List.copyOf(loads);
     this.servedMin = servedMin;
     this.earlier = new long[loads.size()];
@@ -42,12 +42,12 @@ final class UnderFault implements BooleanSupplier {
   }
 
   /** Returns the fewest requests that any lane served during the faults that have ended. */
-  long least() {
+  long fewestServed() {
     return Arrays.stream(earlier).min().orElse(servedMin);
   }
 
   /** Records the end of the current fault. */
-  void ended() {
+  void faultEnded() {
     for (int i = 0; faultActive && i < earlier.length; i++) {
       earlier[i] += loads.get(i).served() - before[i];
     }

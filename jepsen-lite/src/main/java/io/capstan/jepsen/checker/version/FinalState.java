@@ -18,7 +18,7 @@ import java.util.function.Predicate;
  * @param noResurrection no key has a value that an acknowledged delete removed
  * @param noInvention no read in the entire history returns a value that was never written
  */
-public record QuietState(
+public record FinalState(
     Verdict convergence, Verdict noLostWrites, Verdict noResurrection, Verdict noInvention) {
 
   /**
@@ -32,14 +32,14 @@ public record QuietState(
    * @throws IllegalArgumentException if a write starts during the final reads, or an operation is
    *     neither a read nor a write
    */
-  public static QuietState of(
+  public static FinalState of(
       List<Operation> operations, int quietFrom, Predicate<Operation> counts) {
     List<Access> accesses = Access.of(operations);
     Versions versions = new Versions(accesses);
     Tally invention = new Tally("reads");
     for (Access access : accesses) {
       if (!access.write()) {
-        invention.look(versions.seen(access) == null, access.operation().toString());
+        invention.record(versions.seen(access) == null, access.operation().toString());
       } else if (access.start() >= quietFrom) {
         throw new IllegalArgumentException("a write started during the final reads: " + access);
       }
@@ -49,7 +49,7 @@ public record QuietState(
             .filter(access -> !access.write() && access.start() >= quietFrom)
             .filter(access -> counts.test(access.operation()))
             .toList();
-    return new QuietState(
+    return new FinalState(
         Convergence.of(finalReads.stream().map(Access::operation).toList(), value -> value),
         checkNotOlder(
             versions, finalReads, newest(accesses, false), "keys with a last read and writes"),
@@ -86,7 +86,7 @@ public record QuietState(
       Seen seen = versions.seen(read);
       if (start != null && seen != null) {
         String example = read.operation() + " is older than event " + (start + 1);
-        tally.look(seen.olderThan(start), example);
+        tally.record(seen.olderThan(start), example);
       }
     }
     return tally.verdict();

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The initial value counts as written before all events. The zone of an indeterminate write that
  * was never read is unbounded, so no other zone contains it.
  */
-final class Zones {
+final class ZoneChecker {
   private static final int BEFORE_ALL = -1;
 
   private static final class Cluster {
@@ -60,7 +60,7 @@ final class Zones {
 
   private final Map<@Nullable String, Cluster> clusters = new HashMap<>();
 
-  private Zones() {}
+  private ZoneChecker() {}
 
   /**
    * Checks the calls on one key.
@@ -68,7 +68,7 @@ final class Zones {
    * @return empty if a call is neither a read nor a write, or if a value was written twice
    */
   static Optional<Finding> judge(List<? extends Call<?>> calls, @Nullable String initial) {
-    Zones zones = new Zones();
+    ZoneChecker zones = new ZoneChecker();
     zones.clusters.put(initial, new Cluster(BEFORE_ALL, BEFORE_ALL));
     return zones.gather(calls) ? Optional.of(zones.find(calls)) : Optional.empty();
   }

@@ -4,15 +4,15 @@ import io.capstan.client.html.Markup;
 import java.time.Duration;
 
 /** A chart of the fraction of fresh reads by time since their key's last acknowledged write. */
-final class FreshChart {
+final class FreshnessChart {
   private static final int TOP = 14;
   private static final int BOTTOM = 160;
 
   private final Markup html;
   private final Plot plot;
-  private final FreshCurve curve;
+  private final FreshnessCurve curve;
 
-  FreshChart(Plot plot, FreshCurve curve) {
+  FreshnessChart(Plot plot, FreshnessCurve curve) {
     this.html = plot.html();
     this.plot = plot;
     this.curve = curve;
@@ -22,12 +22,12 @@ final class FreshChart {
     html.svg(
         Plot.WIDTH, BOTTOM + 46, "Fraction of fresh reads by time since acknowledgment, " + lane);
     for (int percent = 0; percent <= 100; percent += 25) {
-      plot.level(y(percent, 100), percent + " %");
+      plot.drawGridLine(y(percent, 100), percent + " %");
     }
     plot.html().segment("axis", Plot.LEFT, BOTTOM, Plot.RIGHT, BOTTOM);
     StringBuilder data = new StringBuilder();
     for (int i = 0; i < curve.steps().size(); i++) {
-      FreshCurve.Step step = curve.steps().get(i);
+      FreshnessCurve.Step step = curve.steps().get(i);
       if (step.reads() > 0) {
         data.append(data.isEmpty() ? 'M' : 'L').append(Markup.at(x(i))).append(' ');
         data.append(Markup.at(y(step.fresh(), step.reads())));
@@ -38,15 +38,15 @@ final class FreshChart {
       plot.html()
           .label("text.tick.mid.faint", x(i), BOTTOM + 34, "n=" + Numbers.count(step.reads()));
     }
-    plot.path("median", data);
+    plot.drawPath("median", data);
     for (int i = 0; i < curve.steps().size(); i++) {
-      dot(i);
+      drawDot(i);
     }
     html.close();
   }
 
-  private void dot(int at) {
-    FreshCurve.Step step = curve.steps().get(at);
+  private void drawDot(int at) {
+    FreshnessCurve.Step step = curve.steps().get(at);
     if (step.reads() > 0) {
       double y = y(step.fresh(), step.reads());
       html.open("circle.dot", "cx", Markup.at(x(at)), "cy", Markup.at(y), "r", "4");
@@ -54,14 +54,14 @@ final class FreshChart {
     }
   }
 
-  static String title(FreshCurve.Step step) {
+  static String title(FreshnessCurve.Step step) {
     String counts = step.fresh() + " of " + step.reads() + " reads fresh (";
     String part = Numbers.percent(step.fresh(), step.reads());
     return label(step) + " since the acknowledgement: " + counts + part + ")";
   }
 
   /** Returns the label of a bucket's time range. */
-  static String label(FreshCurve.Step step) {
+  static String label(FreshnessCurve.Step step) {
     if (step.last()) {
       return "≥ " + unit(step.from());
     }

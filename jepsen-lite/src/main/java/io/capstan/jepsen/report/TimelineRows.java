@@ -12,10 +12,10 @@ import java.util.Map;
  *
  * @param node the node id, or an empty string if unknown
  */
-record Rows(String node, List<List<Operation>> rows) {
+record TimelineRows(String node, List<List<Operation>> rows) {
   private static final int ROWS_MAX = 10;
 
-  Rows {
+  TimelineRows {
     rows = List.copyOf(rows);
   }
 
@@ -25,14 +25,14 @@ record Rows(String node, List<List<Operation>> rows) {
    * @param nodes the nodes to list first; those without operations are omitted
    * @param operations the operations, sorted by start time
    */
-  static List<Rows> of(List<String> nodes, List<Operation> operations) {
+  static List<TimelineRows> of(List<String> nodes, List<Operation> operations) {
     Map<String, List<Operation>> byNode = new LinkedHashMap<>();
     nodes.forEach(node -> byNode.put(node, new ArrayList<>()));
     for (Operation operation : operations) {
       byNode.computeIfAbsent(operation.invoke().node(), added -> new ArrayList<>()).add(operation);
     }
-    List<Rows> rows = new ArrayList<>();
-    byNode.forEach((node, atNode) -> rows.add(new Rows(node, packed(atNode))));
+    List<TimelineRows> rows = new ArrayList<>();
+    byNode.forEach((node, atNode) -> rows.add(new TimelineRows(node, packed(atNode))));
     return rows.stream().filter(one -> !one.rows().isEmpty()).toList();
   }
 

@@ -13,7 +13,7 @@ import java.util.Optional;
  *
  * @param calls the calls in invocation order
  */
-record OneKey<T>(String key, List<Call<T>> calls, Spec<T> spec, Bounds bounds, long endNanos) {
+record KeyChecker<T>(String key, List<Call<T>> calls, Spec<T> spec, Bounds bounds, long endNanos) {
   private record Judged(Finding finding, String method, long steps) {}
 
   KeyFinding judge() {
@@ -26,7 +26,7 @@ record OneKey<T>(String key, List<Call<T>> calls, Spec<T> spec, Bounds bounds, l
               : calls.size() + " operations are linearizable";
       return toKeyFinding(judged, new Verdict(finding.kind(), reason), Optional.empty());
     }
-    return shortest(judged);
+    return shortestFailingPrefix(judged);
   }
 
   private KeyFinding toKeyFinding(
@@ -36,7 +36,9 @@ record OneKey<T>(String key, List<Call<T>> calls, Spec<T> spec, Bounds bounds, l
 
   private Judged judge(List<Call<T>> subset) {
     Optional<Finding> zones =
-        spec instanceof TextSpec text ? Zones.judge(subset, text.initial()) : Optional.empty();
+        spec instanceof TextSpec text
+            ? ZoneChecker.judge(subset, text.initial())
+            : Optional.empty();
     if (zones.isPresent()) {
       return new Judged(zones.get(), "zones", 0);
     }
@@ -49,7 +51,7 @@ record OneKey<T>(String key, List<Call<T>> calls, Spec<T> spec, Bounds bounds, l
    * Finds the shortest failing prefix by binary search, which works because linearizability is
    * prefix-closed. The first probe is where the search got stuck.
    */
-  private KeyFinding shortest(Judged full) {
+  private KeyFinding shortestFailingPrefix(Judged full) {
     List<Integer> ends = calls.stream().filter(Call::required).map(Call::finish).sorted().toList();
     int high = ends.size() - 1;
     int low = (int) ends.stream().filter(end -> end < full.finding().reached()).count();

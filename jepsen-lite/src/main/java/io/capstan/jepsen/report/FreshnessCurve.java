@@ -11,7 +11,7 @@ import java.util.stream.Stream;
  *
  * @param steps the buckets in ascending order of time
  */
-record FreshCurve(List<Step> steps) {
+record FreshnessCurve(List<Step> steps) {
   private static final Duration END = Duration.ofDays(36_500);
   private static final List<Duration> EDGES =
       Stream.concat(
@@ -32,11 +32,11 @@ record FreshCurve(List<Step> steps) {
     }
   }
 
-  FreshCurve {
+  FreshnessCurve {
     steps = List.copyOf(steps);
   }
 
-  static FreshCurve of(Staleness staleness) {
+  static FreshnessCurve of(Staleness staleness) {
     List<Step> steps = new ArrayList<>();
     for (int i = 0; i + 1 < EDGES.size(); i++) {
       Duration from = EDGES.get(i);
@@ -46,12 +46,12 @@ record FreshCurve(List<Step> steps) {
               .filter(read -> read.sinceAck().compareTo(from) >= 0)
               .filter(read -> read.sinceAck().compareTo(until) < 0)
               .toList();
-      steps.add(new Step(from, until, within.size(), fresh(within)));
+      steps.add(new Step(from, until, within.size(), countFresh(within)));
     }
-    return new FreshCurve(steps);
+    return new FreshnessCurve(steps);
   }
 
-  static int fresh(List<Staleness.Read> reads) {
+  static int countFresh(List<Staleness.Read> reads) {
     return (int) reads.stream().filter(Staleness.Read::fresh).count();
   }
 
