@@ -1,11 +1,7 @@
 package io.capstan.server;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.server.node.config.LoadedConfig.Effective;
-import java.io.IOException;
-import java.io.StringWriter;
-import java.io.UncheckedIOException;
+import io.capstan.util.JsonWriter;
 import java.util.List;
 import java.util.Optional;
 
@@ -30,31 +26,19 @@ record CheckReport(
 
   /** Returns the whole report as one line of JSON. */
   String json() {
-    StringWriter text = new StringWriter();
-    try (JsonGenerator json = new JsonFactory().createGenerator(text)) {
-      json.writeStartObject();
-      json.writeBooleanField("valid", failure.isEmpty());
-      if (failure.isPresent()) {
-        json.writeStringField("error", failure.get().message());
-      }
-      json.writeFieldName("warnings");
-      json.writeArray(warnings.toArray(String[]::new), 0, warnings.size());
-      writeSettings(json);
-      json.writeEndObject();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    return text.toString();
+    return JsonWriter.text(
+        json ->
+            json.field("valid", failure.isEmpty())
+                .optional("error", failure.map(StartupFailure::message).orElse(null))
+                .array("warnings", warnings)
+                .object("settings", this::writeSettings));
   }
 
-  private void writeSettings(JsonGenerator json) throws IOException {
-    json.writeObjectFieldStart("settings");
+  private void writeSettings(JsonWriter json) {
     for (Effective setting : settings) {
-      json.writeObjectFieldStart(setting.key());
-      json.writeStringField("value", setting.value());
-      json.writeStringField("source", setting.source());
-      json.writeEndObject();
+      json.object(
+          setting.key(),
+          entry -> entry.field("value", setting.value()).field("source", setting.source()));
     }
-    json.writeEndObject();
   }
 }

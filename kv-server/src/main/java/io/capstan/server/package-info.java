@@ -1,13 +1,25 @@
 /**
- * The startup and wiring of a server node. {@link io.capstan.server.Main} is the entry point,
- * {@link io.capstan.server.node.Node} starts and stops the node, and {@code NodeComponents} wires
- * its components. Tests, simulations and extensions replace or add components through {@link
- * io.capstan.server.node.Seams}, {@link io.capstan.server.node.EventualNode} and the provider
- * interfaces.
+ * The Capstan server. {@code Main} is its command line, and each subpackage is one of its parts:
  *
- * <p>A put goes through {@code api.KeyValueService} or {@code api.PipelineStream}, {@code
- * coordinator.Coordinator}, {@code replication.log.StrongShard} and its {@code WriteBatcher}, the
- * Raft log, {@code replication.rows.ShardApplier} and {@code storage.RocksRowStore}.
+ * <ul>
+ *   <li>{@code frontend} serves clients: gRPC, HTTP, the etcd port and the console.
+ *   <li>{@code coordinator} admits, routes and executes their requests, including transactions.
+ *   <li>{@code strong} replicates the shards of STRONG keyspaces with Raft.
+ *   <li>{@code eventual} replicates the slices of EVENTUAL keyspaces with quorums, and repairs
+ *       them.
+ *   <li>{@code core} holds the deterministic state machines of both, without I/O, clocks or
+ *       threads.
+ *   <li>{@code cluster} manages membership, placement, resharding, upgrades and recovery.
+ *   <li>{@code storage} keeps rows on disk.
+ *   <li>{@code transport} provides the gRPC server and the connections between nodes.
+ *   <li>{@code security} authenticates and authorizes callers.
+ *   <li>{@code observability} provides logs, metrics and traces.
+ *   <li>{@code node} configures, wires, starts and stops all of these.
+ * </ul>
+ *
+ * <p>To follow a STRONG put, read {@code PipelineStream}, {@code Coordinator}, {@code StrongShard}
+ * and its {@code WriteBatcher}, and then, after the Raft log, {@code ShardApplier} and {@code
+ * RocksRowStore}.
  */
 @NullMarked
 package io.capstan.server;

@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Bootstrap;
 import io.capstan.log.v1.MetadataCommand;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Sweeper;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.ExistingClusterCheck;
@@ -97,7 +98,7 @@ final class ClusterEntry {
    */
   CompletionStage<?> start() {
     metadata.open(new Replica());
-    metadata.setListener(follower::tell);
+    metadata.setListener(follower::adopt);
     follower.restore();
     follow();
     ClusterState state = view.get();
@@ -236,26 +237,24 @@ final class ClusterEntry {
     if (view.get().formed()) {
       return;
     }
-    var unused =
-        metadata
-            .proposeHere(command)
-            .whenComplete(
-                (done, failure) -> {
-                  if (failure != null) {
-                    LOG.debug(
-                        "Bootstrap proposal failed; retrying until the cluster has formed",
-                        failure);
-                  }
-                  bootstrapLater(command);
-                });
+    Futures.onCompletion(
+        metadata.proposeHere(command),
+        (done, failure) -> {
+          if (failure != null) {
+            LOG.debug("Bootstrap proposal failed; retrying until the cluster has formed", failure);
+          }
+          bootstrapLater(command);
+        });
   }
 
   private void bootstrapLater(MetadataCommand command) {
-    var unused =
-        scheduler.schedule(
-            () -> background.execute(() -> bootstrap(command)),
-            BOOTSTRAP_MILLIS,
-            TimeUnit.MILLISECONDS);
+    if (!scheduler.isShutdown()) {
+      var unused =
+          scheduler.schedule(
+              () -> background.execute(() -> bootstrap(command)),
+              BOOTSTRAP_MILLIS,
+              TimeUnit.MILLISECONDS);
+    }
   }
 
   /** Joins as a spare once a seed responds. A removed node also comes back this way. */

@@ -22,7 +22,7 @@ import io.capstan.server.eventual.slice.Decisions;
 import io.capstan.server.eventual.slice.EventualStatus;
 import io.capstan.server.eventual.slice.KnownEpochs;
 import io.capstan.server.node.config.ServerConfig;
-import io.capstan.server.observability.metrics.WorkerLagProbe;
+import io.capstan.server.node.scheduling.WorkerLagProbe;
 import io.capstan.server.observability.tracing.Tracing;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.strong.log.ReplicaRuntime;

@@ -1,6 +1,7 @@
 package io.capstan.server.node;
 
 import io.capstan.error.CapstanException;
+import io.capstan.runtime.Futures;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MetadataApplier;
 import io.capstan.server.cluster.metadata.MetadataFollower;
@@ -101,7 +102,7 @@ public final class Node implements AutoCloseable {
     List.<Runnable>of(
             this::runHousekeeping,
             parts.liveness::beat,
-            parts.requests::keep,
+            parts.requests::sampleIfDue,
             parts.connections::refresh)
         .forEach(parts.threads.membership()::execute);
     parts.threads.purging().execute(parts.strong.purges()::run);
@@ -146,14 +147,13 @@ public final class Node implements AutoCloseable {
             parts.threads.timer(),
             parts.threads.membership());
     BooleanSupplier stillRecovering = entry.recovering();
-    var unused =
-        entry
-            .start()
-            .exceptionally(
-                failure -> {
-                  stopped.completeExceptionally(failure);
-                  return null;
-                });
+    Futures.onCompletion(
+        entry.start(),
+        (entered, failure) -> {
+          if (failure != null) {
+            stopped.completeExceptionally(failure);
+          }
+        });
     recovering = stillRecovering;
   }
 

@@ -3,7 +3,7 @@ package io.capstan.server.node;
 import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.observability.metrics.WorkerLagProbe;
+import io.capstan.server.node.scheduling.WorkerLagProbe;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;

@@ -12,7 +12,7 @@ import io.capstan.server.cluster.placement.SliceMoves;
 import io.capstan.server.eventual.slice.Decisions;
 import io.capstan.server.eventual.slice.KnownEpochs;
 import io.capstan.server.node.config.ServerConfig;
-import io.capstan.server.observability.metrics.WorkerLagProbe;
+import io.capstan.server.node.scheduling.WorkerLagProbe;
 import io.capstan.server.strong.migration.Migrations;
 import io.capstan.server.strong.shard.LocalShards;
 import io.capstan.server.transport.PeerClient;

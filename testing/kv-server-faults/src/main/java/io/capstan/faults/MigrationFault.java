@@ -4,7 +4,9 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.MigrationStep;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.node.FaultProvider;
 import io.capstan.server.node.Seams;
@@ -20,6 +22,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -55,19 +58,22 @@ public final class MigrationFault implements FaultProvider {
       throw new ConfigException("The fault migration requires a file: migration=FILE.");
     }
     return Optional.of(
-        machine.with(new Interruptions(machine.ticker(), Path.of(fault.argument()))));
+        machine.with(
+            new Interruptions(machine.ticker(), machine.timers(), Path.of(fault.argument()))));
   }
 
   private record Loss(int shard, long untilNanos) {}
 
   private static final class Interruptions implements Substitutes {
     private final Ticker ticker;
+    private final Timers timers;
     private final WatchedFile<String> instruction;
     private final Path hits;
     private volatile Loss loss = new Loss(-1, 0);
 
-    Interruptions(Ticker ticker, Path file) {
+    Interruptions(Ticker ticker, Timers timers, Path file) {
       this.ticker = ticker;
+      this.timers = timers;
       this.instruction = new WatchedFile<>(ticker, file, text -> text);
       this.hits = Path.of(file + ".hits");
     }
@@ -103,7 +109,13 @@ public final class MigrationFault implements FaultProvider {
 
     private void releaseUnless(String hold, CompletableFuture<Void> released) {
       if (instruction.value().equals(hold)) {
-        var unused = delay(WatchedFile.LOOK_MILLIS).thenRun(() -> releaseUnless(hold, released));
+        Futures.onCompletion(
+            delay(WatchedFile.LOOK_MILLIS).thenRun(() -> releaseUnless(hold, released)),
+            (done, failure) -> {
+              if (failure != null) {
+                released.completeExceptionally(failure);
+              }
+            });
       } else {
         released.complete(null);
       }
@@ -147,9 +159,9 @@ public final class MigrationFault implements FaultProvider {
       }
     }
 
-    private static CompletionStage<Void> delay(long millis) {
-      return CompletableFuture.runAsync(
-          () -> {}, CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS));
+    /** Completes off the timer's thread, because the next step may read a file. */
+    private CompletionStage<Void> delay(long millis) {
+      return timers.delay(Duration.ofMillis(millis)).thenRunAsync(() -> {});
     }
   }
 }

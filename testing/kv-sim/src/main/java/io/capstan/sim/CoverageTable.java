@@ -1,9 +1,8 @@
 package io.capstan.sim;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.client.shell.output.Table;
 import io.capstan.sim.Coverage.Cell;
-import java.io.IOException;
+import io.capstan.util.JsonWriter;
 import java.io.PrintStream;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -28,17 +27,17 @@ final class CoverageTable {
     return PERCENT * runsByCell.getOrDefault(cell, 0) / Math.max(1, runs);
   }
 
-  /** Writes the table as a JSON object field with one entry per fault. */
-  void write(JsonGenerator json) throws IOException {
-    json.writeObjectFieldStart("percent_of_seeds");
+  /** Writes one JSON field per fault, with the percentage of each mechanism. */
+  void write(JsonWriter json) {
     for (Fault fault : Fault.values()) {
-      json.writeObjectFieldStart(name(fault));
-      for (Mechanism mechanism : Mechanism.values()) {
-        json.writeNumberField(name(mechanism), percent(new Cell(fault, mechanism)));
-      }
-      json.writeEndObject();
+      json.object(
+          name(fault),
+          row -> {
+            for (Mechanism mechanism : Mechanism.values()) {
+              row.field(name(mechanism), percent(new Cell(fault, mechanism)));
+            }
+          });
     }
-    json.writeEndObject();
   }
 
   private static String name(Enum<?> each) {

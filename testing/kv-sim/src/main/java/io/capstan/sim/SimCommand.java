@@ -4,11 +4,11 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.ProgressLine;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.node.Substitutes;
+import io.capstan.util.JsonWriter;
 import java.util.ArrayDeque;
 import java.util.Locale;
 import java.util.Queue;
@@ -138,17 +138,13 @@ final class SimCommand implements Callable<Integer> {
     Plan least = Shrinker.of(Plan.of(outcome.seed()), plan -> run(plan).violation().isPresent());
     String violation = run(least).violation().orElseThrow();
     if (json) {
-      Json.print(
+      JsonWriter.print(
           terminal.out(),
-          fields -> {
-            fields.writeNumberField("seed", outcome.seed());
-            fields.writeStringField("violation", violation);
-            fields.writeArrayFieldStart("steps");
-            for (Step step : least.steps()) {
-              fields.writeString(step.toString());
-            }
-            fields.writeEndArray();
-          });
+          fields ->
+              fields
+                  .field("seed", outcome.seed())
+                  .field("violation", violation)
+                  .array("steps", least.steps().stream().map(Step::toString).toList()));
       return;
     }
     terminal.out().println("seed " + outcome.seed() + " violated a guarantee: " + violation);
@@ -159,14 +155,15 @@ final class SimCommand implements Callable<Integer> {
 
   private void print(Totals totals, double seconds) {
     if (json) {
-      Json.print(
+      JsonWriter.print(
           terminal.out(),
           fields -> {
-            fields.writeNumberField("seeds", totals.runs);
-            fields.writeNumberField("broken", totals.broken);
-            fields.writeNumberField("simulated_millis", totals.simulatedMillis);
+            fields
+                .field("seeds", totals.runs)
+                .field("broken", totals.broken)
+                .field("simulated_millis", totals.simulatedMillis);
             if (table) {
-              totals.coverage.write(fields);
+              fields.object("percent_of_seeds", totals.coverage::write);
             }
           });
       return;

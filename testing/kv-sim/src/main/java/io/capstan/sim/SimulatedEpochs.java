@@ -1,5 +1,6 @@
 package io.capstan.sim;
 
+import io.capstan.runtime.Futures;
 import io.capstan.server.eventual.slice.KnownEpochs;
 import io.capstan.v1.Node;
 import java.util.Collection;
@@ -24,7 +25,7 @@ record SimulatedEpochs(SimulatedProcess asking, Function<String, CompletionStage
     Map<String, Long> epochs = new TreeMap<>();
     CompletableFuture<Map<String, Long>> answers = new CompletableFuture<>();
     for (Node member : members) {
-      var unused =
+      Futures.reportFailure(
           epochOf
               .apply(member.getId())
               .thenAccept(
@@ -33,7 +34,7 @@ record SimulatedEpochs(SimulatedProcess asking, Function<String, CompletionStage
                     if (epochs.size() == members.size()) {
                       answers.complete(epochs);
                     }
-                  });
+                  }));
     }
     var unused =
         asking.schedule(

@@ -6,6 +6,7 @@ import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.log.v1.PurgeDeleted;
+import io.capstan.runtime.Futures;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MetadataTransition;
 import io.capstan.server.cluster.metadata.MovePlan;
@@ -118,9 +119,7 @@ final class SimulatedMetadata {
     if (plan.purges() || plan.moves()) {
       repeat(
           process,
-          () -> {
-            var unused = tell(node, process);
-          },
+          () -> Futures.reportFailure(tell(node, process)),
           random.nextInt(POLL_MILLIS_MIN, POLL_MILLIS_MAX));
     }
     if (plan.moves()) {

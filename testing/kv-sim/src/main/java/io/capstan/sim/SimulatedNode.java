@@ -5,6 +5,7 @@ import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.ring.Token;
+import io.capstan.runtime.Futures;
 import io.capstan.server.cluster.metadata.SliceHolders;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
@@ -219,7 +220,7 @@ final class SimulatedNode {
         (on, target) -> {
           boolean packs = PackedRequests.isPossible(request) && packable++ % 2 == 0;
           var done = packs ? PackedRequests.execute(target, request, on) : target.execute(request);
-          var unused = done.thenAccept(response -> on.run(() -> answer.accept(response)));
+          Futures.reportFailure(done.thenAccept(response -> on.run(() -> answer.accept(response))));
         });
   }
 
@@ -228,7 +229,7 @@ final class SimulatedNode {
     inProcess(
         (on, target) -> {
           boolean isStale = hasStalePlacement(request);
-          var unused =
+          Futures.reportFailure(
               target
                   .answer(request)
                   .thenAccept(
@@ -239,7 +240,7 @@ final class SimulatedNode {
                               .violated(id + " served a request with a stale placement epoch");
                         }
                         on.run(() -> answer.accept(done));
-                      });
+                      }));
         });
   }
 

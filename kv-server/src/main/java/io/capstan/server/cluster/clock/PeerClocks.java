@@ -1,5 +1,6 @@
 package io.capstan.server.cluster.clock;
 
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -152,19 +153,23 @@ public final class PeerClocks implements AutoCloseable {
 
   private void poll(String node) {
     long askedNanos = ticker.nanos();
-    var unused =
-        readClock
-            .apply(node)
-            .thenAccept(
-                millis -> {
-                  boolean first = !readings.containsKey(node);
-                  readings.merge(
-                      node, new Reading(millis, askedNanos, ticker.nanos()), Reading::newer);
-                  updateMajority();
-                  if (first) {
-                    firstReading.run();
-                  }
-                });
+    // A node that does not respond is polled again in a later round.
+    Futures.onCompletion(
+        readClock.apply(node),
+        (millis, unreachable) -> {
+          if (unreachable == null) {
+            addReading(node, new Reading(millis, askedNanos, ticker.nanos()));
+          }
+        });
+  }
+
+  private void addReading(String node, Reading reading) {
+    boolean first = !readings.containsKey(node);
+    readings.merge(node, reading, Reading::newer);
+    updateMajority();
+    if (first) {
+      firstReading.run();
+    }
   }
 
   /**

@@ -5,6 +5,7 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.peer.v1.HelloResponse;
 import io.capstan.protocol.Feature;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.Node;
@@ -91,10 +92,10 @@ public final class AddressChanges {
       throw cloneError(member.get(), caller);
     }
     if (probesInFlight.add(caller.getId())) {
-      var unused =
+      Futures.reportFailure(
           respondsAtOldAddress(member.get(), caller)
               .thenAccept(runs -> decide(caller, runs))
-              .whenComplete((done, failure) -> probesInFlight.remove(caller.getId()));
+              .whenComplete((done, failure) -> probesInFlight.remove(caller.getId())));
     }
     if (memberAtOtherAddress(caller).isPresent()) {
       throw CapstanException.of(
@@ -160,7 +161,14 @@ public final class AddressChanges {
     List<String> addresses = view.members().stream().map(Node::getAddress).toList();
     for (String address : configured) {
       if (!addresses.contains(address) && !address.equals(self.getAddress())) {
-        var unused = peers.hello(address).thenAccept(this::onHello).exceptionally(failure -> null);
+        // Nothing may be listening at a configured address.
+        Futures.onCompletion(
+            peers.hello(address),
+            (hello, unreachable) -> {
+              if (unreachable == null) {
+                onHello(hello);
+              }
+            });
       }
     }
   }
@@ -182,7 +190,7 @@ public final class AddressChanges {
       return;
     }
     MetadataCommand command = MetadataCommand.newBuilder().setMoveNode(self).build();
-    var unused =
+    Futures.onCompletion(
         respondsAtOldAddress(member, self)
             .thenCompose(
                 runs -> {
@@ -196,16 +204,15 @@ public final class AddressChanges {
                             requireAddresses(state, hellos);
                             return metadata.propose(command);
                           });
-                })
-            .whenComplete(
-                (done, failure) -> {
-                  claiming.set(false);
-                  if (failure != null) {
-                    LOG.info(
-                        "Cannot record this node's new address in the metadata yet: {}",
-                        failure.getMessage());
-                  }
-                });
+                }),
+        (done, failure) -> {
+          claiming.set(false);
+          if (failure != null) {
+            LOG.info(
+                "Cannot record this node's new address in the metadata yet: {}",
+                failure.getMessage());
+          }
+        });
   }
 
   private void requireAddresses(ClusterState state, Map<String, HelloResponse> hellos) {

@@ -1,6 +1,7 @@
 package io.capstan.server.cluster.metadata;
 
 import io.capstan.error.CapstanException;
+import io.capstan.runtime.Futures;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.Node;
 import java.util.List;
@@ -58,17 +59,15 @@ public final class ExistingClusterCheck {
   }
 
   private void attempt(int attempts) {
-    var unused =
-        CompletableFuture.supplyAsync(addresses, blocking)
-            .thenCompose(this::askAll)
-            .whenComplete(
-                (done, failure) -> {
-                  if (failure == null) {
-                    passed.complete(null);
-                  } else {
-                    retryOrFail(CapstanException.from(failure), attempts);
-                  }
-                });
+    Futures.onCompletion(
+        CompletableFuture.supplyAsync(addresses, blocking).thenCompose(this::askAll),
+        (done, failure) -> {
+          if (failure == null) {
+            passed.complete(null);
+          } else {
+            retryOrFail(CapstanException.from(failure), attempts);
+          }
+        });
   }
 
   private CompletionStage<Void> askAll(List<String> nodes) {
@@ -90,7 +89,9 @@ public final class ExistingClusterCheck {
           "Waiting for all discovered nodes to respond before forming a cluster: {}",
           failure.error().getMessage());
     }
-    var unused =
-        scheduler.schedule(() -> attempt(attempts + 1), PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+    if (!scheduler.isShutdown()) {
+      var unused =
+          scheduler.schedule(() -> attempt(attempts + 1), PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+    }
   }
 }

@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.peer.v1.HelloResponse;
 import io.capstan.protocol.Feature;
+import io.capstan.runtime.Futures;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.Node;
 import java.time.Duration;
@@ -85,14 +86,16 @@ public final class Formation {
     }
     List<CompletableFuture<?>> calls = new ArrayList<>();
     missing.forEach(node -> calls.add(call(node).toCompletableFuture()));
-    var unused =
+    Futures.reportFailure(
         CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
-            .whenComplete((done, failure) -> attemptLater());
+            .whenComplete((done, failure) -> attemptLater()));
   }
 
   private void attemptLater() {
     long pause = answered.size() == initialNodes.size() ? 0 : PAUSE.toMillis();
-    var unused = scheduler.schedule(this::attempt, pause, TimeUnit.MILLISECONDS);
+    if (!scheduler.isShutdown()) {
+      var unused = scheduler.schedule(this::attempt, pause, TimeUnit.MILLISECONDS);
+    }
   }
 
   private CompletionStage<?> call(Node node) {

@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.peer.v1.JoinRequest;
 import io.capstan.peer.v1.JoinResponse;
+import io.capstan.runtime.Futures;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.Node;
 import java.util.List;
@@ -73,8 +74,10 @@ public final class Joining {
     CompletableFuture<List<Node>> joined = new CompletableFuture<>();
     Executor later =
         task -> {
-          var unused =
-              scheduler.schedule(() -> blocking.execute(task), PAUSE_SECONDS, TimeUnit.SECONDS);
+          if (!scheduler.isShutdown()) {
+            var unused =
+                scheduler.schedule(() -> blocking.execute(task), PAUSE_SECONDS, TimeUnit.SECONDS);
+          }
         };
     blocking.execute(() -> attempt(seeds, later, joined, 0));
     return joined;
@@ -86,24 +89,23 @@ public final class Joining {
       CompletableFuture<List<Node>> joined,
       int attempts) {
     List<String> seeds = source.get();
-    var unused =
-        run(seeds)
-            .whenComplete(
-                (members, failure) -> {
-                  if (failure == null) {
-                    joined.complete(members);
-                  } else if (isTransient(CapstanException.from(failure).failure())) {
-                    if (attempts % ATTEMPTS_BETWEEN_REPORTS == 0) {
-                      LOG.warn(
-                          "Waiting to join the cluster through {}: {}",
-                          seeds,
-                          CapstanException.from(failure).error().getMessage());
-                    }
-                    later.execute(() -> attempt(source, later, joined, attempts + 1));
-                  } else {
-                    joined.completeExceptionally(failure);
-                  }
-                });
+    Futures.onCompletion(
+        run(seeds),
+        (members, failure) -> {
+          if (failure == null) {
+            joined.complete(members);
+          } else if (isTransient(CapstanException.from(failure).failure())) {
+            if (attempts % ATTEMPTS_BETWEEN_REPORTS == 0) {
+              LOG.warn(
+                  "Waiting to join the cluster through {}: {}",
+                  seeds,
+                  CapstanException.from(failure).error().getMessage());
+            }
+            later.execute(() -> attempt(source, later, joined, attempts + 1));
+          } else {
+            joined.completeExceptionally(failure);
+          }
+        });
   }
 
   private CompletionStage<List<Node>> trySeed(List<String> seeds, int at) {

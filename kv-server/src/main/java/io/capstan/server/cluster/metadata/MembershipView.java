@@ -1,6 +1,7 @@
 package io.capstan.server.cluster.metadata;
 
 import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.runtime.Futures;
 import io.capstan.v1.Node;
 import java.util.List;
 import java.util.Map;
@@ -105,17 +106,20 @@ public final class MembershipView implements Supplier<ClusterState> {
 
   /**
    * Calls the listener with the current state, if the cluster has formed, and then with every later
-   * state in order, on the thread that advances the view.
+   * state in order, on the thread that advances the view. A listener that throws stays registered.
    */
   public void listen(Consumer<ClusterState> listener) {
     follow(current, listener);
   }
 
   private static void follow(Known known, Consumer<ClusterState> listener) {
-    if (known.state().formed()) {
-      listener.accept(known.state());
+    try {
+      if (known.state().formed()) {
+        listener.accept(known.state());
+      }
+    } finally {
+      Futures.reportFailure(known.next().thenAccept(next -> follow(next, listener)));
     }
-    var unused = known.next().thenAccept(next -> follow(next, listener));
   }
 
   /** Returns a stage that completes once this node knows {@code epoch} or a later one. */

@@ -3,6 +3,7 @@ package io.capstan.server.cluster.metadata;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.peer.v1.ProposeRequest;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Timers;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.StoreClosedException;
@@ -87,7 +88,7 @@ public final class MetadataFollower {
   }
 
   /** Adopts a state received from a member. The disk write happens on the background executor. */
-  public void tell(ClusterMetadata metadata) {
+  public void adopt(ClusterMetadata metadata) {
     if (metadata.getEpoch() > view.get().epoch()) {
       receive(metadata);
       background.execute(this::adoptLatest);
@@ -110,9 +111,9 @@ public final class MetadataFollower {
         answers.add(fetchFrom(holder).thenRun(() -> end(next, false)).toCompletableFuture());
       }
     }
-    var unused =
+    Futures.reportFailure(
         CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
-            .thenRun(() -> end(next, true));
+            .thenRun(() -> end(next, true)));
     timers.schedule(REFETCH_INTERVAL, () -> lastFetch.compareAndSet(next, null));
     return next.answered();
   }
@@ -150,7 +151,7 @@ public final class MetadataFollower {
     if (others.isEmpty()) {
       return;
     }
-    var unused = fetchFrom(others.get(random.nextInt(others.size())).getId());
+    Futures.reportFailure(fetchFrom(others.get(random.nextInt(others.size())).getId()));
   }
 
   /** Fetches and adopts a member's state. The stage never fails. */

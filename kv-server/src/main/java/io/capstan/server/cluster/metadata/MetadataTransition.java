@@ -175,11 +175,11 @@ public final class MetadataTransition {
     }
     boolean registers = request.getLinearizableRegister();
     Optional<String> problem =
-        RegisterOptions.contradiction(
+        RegisterOptions.validationError(
             registers,
             request.getMode(),
             request.getOptions(),
-            options -> contradiction(state, request.getMode(), options));
+            options -> validationError(state, request.getMode(), options));
     if (problem.isPresent()) {
       return refused(state, Failure.INVALID_ARGUMENT, problem.get());
     }
@@ -242,8 +242,8 @@ public final class MetadataTransition {
     Mode mode = state.getKeyspaces(index).getMode();
     boolean registers = state.getKeyspaces(index).getLinearizableRegister();
     Optional<String> problem =
-        RegisterOptions.contradiction(
-            registers, mode, options.build(), others -> contradiction(state, mode, others));
+        RegisterOptions.validationError(
+            registers, mode, options.build(), others -> validationError(state, mode, others));
     if (problem.isEmpty() && request.getPin()) {
       problem = ShardTransition.pinProblem(state, state.getKeyspaces(index));
     }
@@ -275,7 +275,7 @@ public final class MetadataTransition {
   }
 
   /** Returns why the options are invalid for a keyspace of this mode, or empty if valid. */
-  private static Optional<String> contradiction(
+  private static Optional<String> validationError(
       ClusterMetadata state, Mode mode, KeyspaceOptions options) {
     if (mode == Mode.MODE_STRONG) {
       boolean quorums =

@@ -17,7 +17,7 @@ final class RegisterOptions {
    * @param registers whether the keyspace has linearizable registers
    * @param others validates the options of a keyspace without registers
    */
-  static Optional<String> contradiction(
+  static Optional<String> validationError(
       boolean registers,
       Mode mode,
       KeyspaceOptions options,

@@ -56,16 +56,16 @@ public final class SingleNodeRecovery {
             .clearReports()
             .clearShards()
             .clearSlices()
-            .setMetadataGroup(alone(before.metadataGroup(), self))
+            .setMetadataGroup(withOnlyReplica(before.metadataGroup(), self))
             .addRecoveries(recovery);
-    before.shards().forEach(shard -> after.addShards(alone(shard, self)));
+    before.shards().forEach(shard -> after.addShards(withOnlyReplica(shard, self)));
     Slice slice =
         Slice.newBuilder().addReplicas(self.getId()).setChangedEpoch(after.getEpoch()).build();
     before.metadata().getSlicesList().forEach(each -> after.addSlices(slice));
     return after.build();
   }
 
-  private static Shard alone(Shard group, Node self) {
+  private static Shard withOnlyReplica(Shard group, Node self) {
     return group.toBuilder()
         .clearReplicas()
         .addReplicas(self.getId())

@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.ReportVoters;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Poll;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
@@ -173,22 +174,22 @@ public final class GroupMoves {
     } catch (RuntimeException e) {
       moved = CompletableFuture.failedFuture(e);
     }
-    var unused =
-        moved.whenComplete(
-            (done, failure) -> {
-              busy.remove(group.getLineage());
-              if (stepped.remove(group.getLineage())) {
-                blocking.execute(this::run);
-              }
-              if (failure == null || view.get().findGroup(group.getLineage()).isEmpty()) {
-                obstacles.remove(group.getLineage());
-                return;
-              }
-              String obstacle = CapstanException.from(failure).toString();
-              if (!obstacle.equals(obstacles.put(group.getLineage(), obstacle))) {
-                LOG.info("Retrying the move of {}: {}", view.get().nameOf(group), obstacle);
-              }
-            });
+    Futures.onCompletion(
+        moved,
+        (done, failure) -> {
+          busy.remove(group.getLineage());
+          if (stepped.remove(group.getLineage())) {
+            blocking.execute(this::run);
+          }
+          if (failure == null || view.get().findGroup(group.getLineage()).isEmpty()) {
+            obstacles.remove(group.getLineage());
+            return;
+          }
+          String obstacle = CapstanException.from(failure).toString();
+          if (!obstacle.equals(obstacles.put(group.getLineage(), obstacle))) {
+            LOG.info("Retrying the move of {}: {}", view.get().nameOf(group), obstacle);
+          }
+        });
   }
 
   private CompletionStage<Void> step(Shard group) {

@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toList;
 
 import io.capstan.peer.v1.HelloResponse;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.Hellos;
@@ -99,10 +100,10 @@ public final class LeaderBalance {
         || !busy.compareAndSet(false, true)) {
       return;
     }
-    var unused =
+    Futures.reportFailure(
         Hellos.of(peers, LeaderLoads.candidates(state))
             .thenAcceptAsync(this::balance, blocking)
-            .whenComplete((done, failure) -> busy.set(false));
+            .whenComplete((done, failure) -> busy.set(false)));
   }
 
   /**

@@ -52,18 +52,18 @@ final class LeaderLoads {
 
   private void note(String node, List<Long> lineages) {
     List<Shard> shards =
-        weighed(state).filter(shard -> lineages.contains(shard.getLineage())).toList();
+        countedShards(state).filter(shard -> lineages.contains(shard.getLineage())).toList();
     led.put(node, shards);
     counts.put(node, shards.size());
   }
 
-  private static Stream<Shard> weighed(ClusterState state) {
+  private static Stream<Shard> countedShards(ClusterState state) {
     return state.shards().stream().filter(shard -> shard.getSlices() > 0);
   }
 
   /** Returns the nodes that have a replica of a shard with slices. */
   static List<Node> candidates(ClusterState state) {
-    return weighed(state)
+    return countedShards(state)
         .flatMap(shard -> shard.getReplicasList().stream())
         .distinct()
         .flatMap(id -> state.node(id).stream())

@@ -1,5 +1,6 @@
 package io.capstan.server.cluster.placement;
 
+import io.capstan.runtime.Futures;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MetadataGroup;
 import io.capstan.server.strong.raft.RaftGroup;
@@ -71,18 +72,17 @@ public final class PlacedGroups {
     for (RaftGroup group : List.copyOf(host.groups())) {
       long lineage = group.lineage();
       if (isRemovable(state, lineage) && removalsInFlight.add(lineage)) {
-        var unused =
-            removeIfStillMoved(lineage)
-                .whenComplete(
-                    (done, failure) -> {
-                      removalsInFlight.remove(lineage);
-                      if (failure != null) {
-                        LOG.info(
-                            "Cannot remove the local replica of group {} yet; will retry",
-                            lineage,
-                            failure);
-                      }
-                    });
+        Futures.onCompletion(
+            removeIfStillMoved(lineage),
+            (done, failure) -> {
+              removalsInFlight.remove(lineage);
+              if (failure != null) {
+                LOG.info(
+                    "Cannot remove the local replica of group {} yet; will retry",
+                    lineage,
+                    failure);
+              }
+            });
       }
     }
   }

@@ -1,5 +1,6 @@
 package io.capstan.server.cluster.placement;
 
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.Hellos;
@@ -80,16 +81,15 @@ public final class Replacements {
     }
     lastProbeNanos = ticker.nanos();
     UnresponsiveNodes detector = unresponsive;
-    var unused =
+    Futures.onCompletion(
         Hellos.of(peers, state.nodes())
-            .thenCompose(hellos -> replace(state, hellos.keySet(), detector))
-            .whenComplete(
-                (done, failure) -> {
-                  busy.set(false);
-                  if (failure != null) {
-                    LOG.info("No node can be replaced now: {}", failure.getMessage());
-                  }
-                });
+            .thenCompose(hellos -> replace(state, hellos.keySet(), detector)),
+        (done, failure) -> {
+          busy.set(false);
+          if (failure != null) {
+            LOG.info("No node can be replaced now: {}", failure.getMessage());
+          }
+        });
   }
 
   private boolean leads(ClusterState state) {

@@ -13,7 +13,7 @@ import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.quorum.ReplicaLostException;
 import io.capstan.server.eventual.replica.ReplicaWriter;
-import io.capstan.server.observability.metrics.WorkerLagProbe;
+import io.capstan.server.node.scheduling.WorkerLagProbe;
 import io.capstan.v1.Keyspace;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,13 +2,14 @@ package io.capstan.server.cluster.placement;
 
 import io.capstan.log.v1.AdvanceSlices;
 import io.capstan.log.v1.MetadataCommand;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.metadata.SliceHolders;
 import io.capstan.server.eventual.slice.Decisions;
 import io.capstan.server.eventual.slice.KnownEpochs;
-import io.capstan.server.observability.metrics.WorkerLagProbe;
+import io.capstan.server.node.scheduling.WorkerLagProbe;
 import io.capstan.v1.Slice;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -80,19 +81,16 @@ public final class SliceMoves {
     if (!decisions.isInitiator() || !busy.compareAndSet(false, true)) {
       return;
     }
-    var unused =
-        epochs
-            .of(state.nodes())
-            .thenCompose(nodeEpochs -> advance(state, due(state, nodeEpochs)))
-            .whenComplete(
-                (advanced, failure) -> {
-                  busy.set(false);
-                  if (failure != null) {
-                    LOG.info("Cannot advance slice moves; will retry: {}", failure.getMessage());
-                  } else if (advanced) {
-                    run(); // More steps may be due.
-                  }
-                });
+    Futures.onCompletion(
+        epochs.of(state.nodes()).thenCompose(nodeEpochs -> advance(state, due(state, nodeEpochs))),
+        (advanced, failure) -> {
+          busy.set(false);
+          if (failure != null) {
+            LOG.info("Cannot advance slice moves; will retry: {}", failure.getMessage());
+          } else if (advanced) {
+            run(); // More steps may be due.
+          }
+        });
   }
 
   private static boolean isPlannedOrMoving(Slice slice) {

@@ -3,6 +3,7 @@ package io.capstan.server.cluster.recovery;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.peer.v1.ShareCheckpointRequest;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Timers;
 import io.capstan.server.frontend.grpc.BackupService;
 import io.capstan.v1.BeginCheckpointResponse;
@@ -21,12 +22,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.random.RandomGenerator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The creation of checkpoints on several nodes during one pause of transactions, so that any of
  * them can be combined in a backup (protocols.md R24). Never blocks; each instance runs once.
  */
 final class CheckpointRound {
+  private static final Logger LOG = LoggerFactory.getLogger(CheckpointRound.class);
+
   /** The delivery of a step to a member, which may be this node. */
   interface Members {
     CompletionStage<BeginCheckpointResponse> send(String node, ShareCheckpointRequest.Builder step);
@@ -102,10 +107,21 @@ final class CheckpointRound {
         .whenComplete(
             (taken, failure) -> {
               if (failure != null) {
-                var unused = pauses.apply(end);
+                allowToFail(pauses.apply(end));
               }
               batch.discardExcept(failure == null ? taken.keySet() : Set.of());
             });
+  }
+
+  /** Lets the release of a pause or checkpoint fail, because both also expire. */
+  private static void allowToFail(CompletionStage<?> release) {
+    Futures.onCompletion(
+        release,
+        (done, failure) -> {
+          if (failure != null) {
+            LOG.debug("Cannot release a pause or checkpoint; it will expire", failure);
+          }
+        });
   }
 
   /** Ends a pause, and fails unless the marks prove that it was never interrupted. */
@@ -153,8 +169,8 @@ final class CheckpointRound {
                   .map(source -> ask(source.getKey(), source.getValue()))
                   .toArray(CompletableFuture<?>[]::new));
       var late = timers.delay(Duration.ofMillis(millis));
-      var unused =
-          all.runAfterEither(CompletableFuture.allOf(late, covered), () -> done.complete(true));
+      Futures.reportFailure(
+          all.runAfterEither(CompletableFuture.allOf(late, covered), () -> done.complete(true)));
       return done.thenApply(ended -> result());
     }
 
@@ -205,13 +221,13 @@ final class CheckpointRound {
       calls.forEach(
           (node, call) -> {
             if (!kept.contains(node)) {
-              var unused =
+              allowToFail(
                   call.thenCompose(
                       checkpoint ->
                           members.send(
                               node,
                               ShareCheckpointRequest.newBuilder()
-                                  .setDiscard(checkpoint.getCheckpoint())));
+                                  .setDiscard(checkpoint.getCheckpoint()))));
             }
           });
     }

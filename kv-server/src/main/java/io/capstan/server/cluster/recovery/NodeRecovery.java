@@ -204,7 +204,7 @@ public final class NodeRecovery implements AutoCloseable {
     migrations.execute(plan.getMetadata());
     rows.flush();
     // The operator has accepted all losses.
-    Completeness.of(files, directory.root()).regained();
+    Completeness.of(files, directory.root()).clearLoss();
     Identity next =
         new Identity(
             identity.clusterId(), identity.nodeId(), plan.getIncarnation(), Identity.FORMAT_MAX);

@@ -5,6 +5,7 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.peer.v1.ShareCheckpointRequest;
 import io.capstan.protocol.Feature;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.ClusterState;
@@ -29,6 +30,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The adapter that gives consistent checkpoints to release 2's backup tool, which does not pause
@@ -40,6 +43,8 @@ import java.util.stream.Collectors;
  * checkpoints.
  */
 public final class Release2Backups implements BackupService.Checkpoints, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Release2Backups.class);
+
   private final String self;
   private final StoreCheckpoints store;
   private final SharedCheckpoints shared;
@@ -276,7 +281,13 @@ public final class Release2Backups implements BackupService.Checkpoints, AutoClo
     for (long epoch : List.copyOf(inUse)) {
       inUse.remove(epoch);
       for (Node node : cluster.get().nodes()) {
-        var unused = send(node.getId(), epoch, ShareCheckpointRequest.newBuilder().setRenew(true));
+        Futures.onCompletion(
+            send(node.getId(), epoch, ShareCheckpointRequest.newBuilder().setRenew(true)),
+            (done, failure) -> {
+              if (failure != null) {
+                LOG.debug("Cannot renew the checkpoints of {}", node.getId(), failure);
+              }
+            });
       }
     }
     shared.expire();

@@ -2,6 +2,7 @@ package io.capstan.server.cluster.resharding;
 
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.ShardChange;
+import io.capstan.runtime.Futures;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.v1.GetClusterRequest;
 import io.capstan.v1.ShardPolicyState.EarlierClients;
@@ -75,10 +76,14 @@ public final class EarlierClientDetector {
     if (seen == null || !proposing.compareAndSet(false, true)) {
       return;
     }
-    var unused =
-        CompletableFuture.completedFuture(seen)
-            .thenCompose(this::store)
-            .whenComplete((done, failure) -> proposing.set(false));
+    Futures.onCompletion(
+        CompletableFuture.completedFuture(seen).thenCompose(this::store),
+        (done, failure) -> {
+          proposing.set(false);
+          if (failure != null) {
+            LOG.debug("Cannot record the earlier client yet; will retry", failure);
+          }
+        });
   }
 
   private CompletionStage<Void> store(Instant seen) {

@@ -104,7 +104,7 @@ record ShardPolicy(
     // A split gains nothing unless other nodes are less busy.
     double total =
         state.shards().stream()
-            .mapToDouble(shard -> over(shard, ShardUsage::getRequestRate).getAverage())
+            .mapToDouble(shard -> summarize(shard, ShardUsage::getRequestRate).getAverage())
             .sum();
     long threshold = Math.max(config.splitRate(), Math.round(IMBALANCE * total / holders().size()));
     return highestAbove(threshold, shards, ShardPolicy::divisibleRate)
@@ -121,8 +121,8 @@ record ShardPolicy(
   private Optional<Shard> highestAbove(
       long threshold, List<Shard> shards, ToDoubleFunction<ShardUsage> measure) {
     return shards.stream()
-        .filter(shard -> over(shard, measure).getMin() > (double) threshold)
-        .max(Comparator.comparingDouble(shard -> over(shard, measure).getMin()));
+        .filter(shard -> summarize(shard, measure).getMin() > (double) threshold)
+        .max(Comparator.comparingDouble(shard -> summarize(shard, measure).getMin()));
   }
 
   /** Returns the slice at which a split divides the shard's load most evenly. */
@@ -131,7 +131,7 @@ record ShardPolicy(
     for (int i = 0; i < shard.getSlices(); i++) {
       int slice = shard.getFirstSlice() + i;
       below[i + 1] =
-          below[i] + over(shard, usage -> usage.getSliceRatesOrDefault(slice, 0)).getSum();
+          below[i] + summarize(shard, usage -> usage.getSliceRatesOrDefault(slice, 0)).getSum();
     }
     double half = below[shard.getSlices()] / 2;
     return shard.getFirstSlice()
@@ -154,12 +154,12 @@ record ShardPolicy(
 
   private boolean isFarBelow(
       long threshold, List<Shard> pair, ToDoubleFunction<ShardUsage> measure) {
-    return pair.stream().mapToDouble(shard -> over(shard, measure).getMax()).sum()
+    return pair.stream().mapToDouble(shard -> summarize(shard, measure).getMax()).sum()
         < (double) threshold / HYSTERESIS;
   }
 
   /** Summarizes a measure over the samples. A missing report yields NaN, which passes no test. */
-  private DoubleSummaryStatistics over(Shard shard, ToDoubleFunction<ShardUsage> measure) {
+  private DoubleSummaryStatistics summarize(Shard shard, ToDoubleFunction<ShardUsage> measure) {
     return samples.stream()
         .map(sample -> sample.get(shard.getId()))
         .mapToDouble(usage -> usage == null ? Double.NaN : measure.applyAsDouble(usage))

@@ -2,6 +2,7 @@ package io.capstan.server.cluster.resharding;
 
 import io.capstan.error.CapstanException;
 import io.capstan.ring.ShardUsages;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.node.config.ShardPolicyConfig;
@@ -88,18 +89,15 @@ public final class ShardPolicyTask {
     if (!busy.compareAndSet(false, true)) {
       return;
     }
-    var unused =
-        CompletableFuture.completedFuture(cluster.get())
-            .thenCompose(this::round)
-            .whenComplete(
-                (done, failure) -> {
-                  if (failure != null) {
-                    restartWindow(
-                        "the last change failed: " + CapstanException.from(failure).getMessage());
-                    LOG.info("Shard policy: {}", lastRound);
-                  }
-                  busy.set(false);
-                });
+    Futures.onCompletion(
+        CompletableFuture.completedFuture(cluster.get()).thenCompose(this::round),
+        (done, failure) -> {
+          if (failure != null) {
+            restartWindow("the last change failed: " + CapstanException.from(failure).getMessage());
+            LOG.info("Shard policy: {}", lastRound);
+          }
+          busy.set(false);
+        });
   }
 
   private void restartWindow(String reason) {

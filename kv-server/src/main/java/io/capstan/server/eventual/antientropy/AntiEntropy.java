@@ -148,7 +148,7 @@ public final class AntiEntropy implements AutoCloseable {
         schedules.computeIfAbsent(node, unused -> new AntiEntropySchedule(interval));
     Optional<Replica> replica = replicas.apply(node).filter(Replica::isReachable);
     if (replica.isEmpty()) {
-      schedule.away();
+      schedule.markUnreachable();
     } else if (schedule.isDue(ticker.nanos())) {
       long before = repaired.get();
       compare(node, replica.get(), schedule);

@@ -45,7 +45,7 @@ final class AntiEntropySchedule {
   }
 
   /** Records that the peer is unreachable, so that all slices are compared when it returns. */
-  synchronized void away() {
+  synchronized void markUnreachable() {
     peerWasUnreachable = true;
   }
 

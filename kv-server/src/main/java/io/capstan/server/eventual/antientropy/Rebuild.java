@@ -165,7 +165,7 @@ public final class Rebuild implements AutoCloseable {
     for (CompletableFuture<Boolean> slice : merges) {
       complete &= result(slice);
     }
-    if (complete && completeness.regained(loss.orElseThrow())) {
+    if (complete && completeness.clearLoss(loss.orElseThrow())) {
       obstacles.clear();
       LOG.info(
           "Rebuild complete after merging {} rows; this node counts toward quorums again", rows);

@@ -27,8 +27,8 @@ public final class LargeStates extends ForwardingReplica {
   }
 
   @Override
-  public Replica under(Span question) {
-    return new LargeStates(remote.under(question), workers);
+  public Replica under(Span parent) {
+    return new LargeStates(remote.under(parent), workers);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.capstan.server.eventual.hints;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Sweeper;
 import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.replica.CountedReplica;
@@ -99,9 +100,8 @@ public final class HintDelivery implements AutoCloseable {
           page.hints().stream()
               .map(hint -> deliver(node, replica, hint))
               .toArray(CompletableFuture[]::new);
-      var unused =
-          CompletableFuture.allOf(all)
-              .whenComplete((done, failure) -> next(node, replica, page, failure));
+      Futures.onCompletion(
+          CompletableFuture.allOf(all), (done, failure) -> next(node, replica, page, failure));
     } catch (CorruptRowException | StoreUnreadableException e) {
       discardUnreadable(node, e);
     } catch (RuntimeException e) {
@@ -114,20 +114,17 @@ public final class HintDelivery implements AutoCloseable {
 
   /** Discards a node's hints, because a retry could not get past the corruption. */
   private void discardUnreadable(String node, RuntimeException corruption) {
-    var unused =
-        hints
-            .discard(node)
-            .whenComplete(
-                (done, failure) -> {
-                  if (failure == null && warned.add(node)) {
-                    LOG.warn(
-                        "Discarded the unreadable hints for {}; anti-entropy will deliver those"
-                            + " rows",
-                        node,
-                        corruption);
-                  }
-                  busy.remove(node);
-                });
+    Futures.onCompletion(
+        hints.discard(node),
+        (done, failure) -> {
+          if (failure == null && warned.add(node)) {
+            LOG.warn(
+                "Discarded the unreadable hints for {}; anti-entropy will deliver those" + " rows",
+                node,
+                corruption);
+          }
+          busy.remove(node);
+        });
   }
 
   private CompletableFuture<?> deliver(String node, Replica replica, HintStore.Hint hint) {

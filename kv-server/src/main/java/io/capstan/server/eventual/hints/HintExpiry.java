@@ -1,5 +1,6 @@
 package io.capstan.server.eventual.hints;
 
+import io.capstan.runtime.Futures;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -55,16 +56,15 @@ final class HintExpiry {
       HintStore.Page page = hints.page(node, from, PAGE_ROWS);
       CompletableFuture<?>[] removals =
           page.hints().stream().map(hint -> visit(node, hint)).toArray(CompletableFuture[]::new);
-      var unused =
-          CompletableFuture.allOf(removals)
-              .whenComplete(
-                  (done, failure) -> {
-                    if (failure == null && !page.isLast()) {
-                      background.execute(() -> sweep(node, page.next()));
-                    } else {
-                      end(node, failure == null);
-                    }
-                  });
+      Futures.onCompletion(
+          CompletableFuture.allOf(removals),
+          (done, failure) -> {
+            if (failure == null && !page.isLast()) {
+              background.execute(() -> sweep(node, page.next()));
+            } else {
+              end(node, failure == null);
+            }
+          });
     } catch (RuntimeException e) {
       LOG.debug("Cannot check the hints for {} for expiry; will retry", node, e);
       end(node, false);

@@ -3,6 +3,7 @@ package io.capstan.server.eventual.hints;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
+import io.capstan.runtime.Futures;
 import io.capstan.server.core.Row;
 import io.capstan.server.eventual.quorum.HintKeeper;
 import io.capstan.server.eventual.quorum.ReplicaKey;
@@ -100,7 +101,7 @@ public final class HintStore implements HintKeeper {
       dropped.incrementAndGet();
       return;
     }
-    var unused =
+    Futures.reportFailure(
         writer
             .store(diskKey(node, key, row), row, SYNC_WITHIN)
             .thenRun(() -> noteExpiry(node, expiryMillis(row)))
@@ -110,7 +111,7 @@ public final class HintStore implements HintKeeper {
                   dropped.incrementAndGet();
                   LOG.debug("Cannot store a hint for {}", node, failure);
                   return null;
-                });
+                }));
   }
 
   /** Sets the listener that is called after a hint is stored. It must not block. */
@@ -139,14 +140,20 @@ public final class HintStore implements HintKeeper {
   public void keepFor(Set<String> members) {
     for (String node : pending().keySet()) {
       if (!members.contains(node)) {
-        // retried on the next cluster state
-        var unused = discard(node).exceptionally(failure -> null);
+        Futures.onCompletion(
+            discard(node),
+            (done, failure) -> {
+              if (failure != null) {
+                LOG.debug(
+                    "Cannot discard the hints for {}; will retry in the next epoch", node, failure);
+              }
+            });
       }
     }
   }
 
   /** Returns the first page of a node's hints, in key order. */
-  public List<Hint> some(String node, int rowLimit) {
+  public List<Hint> firstPage(String node, int rowLimit) {
     return page(node, START, rowLimit).hints();
   }
 

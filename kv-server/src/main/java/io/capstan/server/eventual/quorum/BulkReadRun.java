@@ -2,6 +2,7 @@ package io.capstan.server.eventual.quorum;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Futures;
 import io.capstan.server.core.quorum.PageEffect;
 import io.capstan.server.core.quorum.PageQuorum;
 import java.util.List;
@@ -96,20 +97,18 @@ final class BulkReadRun<T> extends QuorumRun<PageEffect> {
   }
 
   private void ask(String node) {
-    var unused =
-        owner
-            .ask(node, request)
-            .whenComplete(
-                (page, failure) -> {
-                  if (failure != null) {
-                    step(() -> lost(node, CapstanException.from(failure)));
-                  } else if (result.isDone() || owner.charge(footprint.applyAsLong(page))) {
-                    step(() -> answered(node, page));
-                  } else {
-                    result.completeExceptionally(QuorumOperations.outOfMemory());
-                    step(this::expired);
-                  }
-                });
+    Futures.onCompletion(
+        owner.ask(node, request),
+        (page, failure) -> {
+          if (failure != null) {
+            step(() -> lost(node, CapstanException.from(failure)));
+          } else if (result.isDone() || owner.charge(footprint.applyAsLong(page))) {
+            step(() -> answered(node, page));
+          } else {
+            result.completeExceptionally(QuorumOperations.outOfMemory());
+            step(this::expired);
+          }
+        });
   }
 
   private List<PageEffect> answered(String node, T page) {

@@ -89,7 +89,8 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
   @Override
   public SliceQuorums under(Span request) {
     return request.isTraced()
-        ? new QuorumOperations(this, (node, replica) -> TracedReplica.asked(replica, node, request))
+        ? new QuorumOperations(
+            this, (node, replica) -> TracedReplica.forCoordinator(replica, node, request))
         : this;
   }
 

@@ -2,6 +2,7 @@ package io.capstan.server.eventual.quorum;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Futures;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.Footprints;
 import io.capstan.server.core.quorum.QuorumRead;
@@ -89,20 +90,18 @@ final class ReadRun extends QuorumRun<ReadEffect> {
   }
 
   private void ask(String node) {
-    var unused =
-        owner
-            .ask(node, replica -> replica.read(key))
-            .whenComplete(
-                (row, failure) -> {
-                  if (failure != null) {
-                    step(() -> read.lost(node));
-                  } else if (charge(row.orElse(null))) {
-                    step(() -> read.answered(node, row.orElse(null)));
-                  } else {
-                    result.completeExceptionally(QuorumOperations.outOfMemory());
-                    step(this::expired);
-                  }
-                });
+    Futures.onCompletion(
+        owner.ask(node, replica -> replica.read(key)),
+        (row, failure) -> {
+          if (failure != null) {
+            step(() -> read.lost(node));
+          } else if (charge(row.orElse(null))) {
+            step(() -> read.answered(node, row.orElse(null)));
+          } else {
+            result.completeExceptionally(QuorumOperations.outOfMemory());
+            step(this::expired);
+          }
+        });
   }
 
   /** Charges for the largest response only, because equal rows share one copy. */
@@ -117,12 +116,9 @@ final class ReadRun extends QuorumRun<ReadEffect> {
 
   /** Performs read repair on one replica. A failure is left to the next read or to anti-entropy. */
   private void repair(String node, Row row) {
-    var unused =
-        owner
-            .ask(node, replica -> replica.store(key, row))
-            .whenComplete(
-                (stored, failure) ->
-                    step(
-                        () -> failure == null ? read.repaired(node, row) : read.notRepaired(node)));
+    Futures.onCompletion(
+        owner.ask(node, replica -> replica.store(key, row)),
+        (stored, failure) ->
+            step(() -> failure == null ? read.repaired(node, row) : read.notRepaired(node)));
   }
 }

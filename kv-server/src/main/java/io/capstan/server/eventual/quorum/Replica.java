@@ -67,7 +67,7 @@ public interface Replica {
   CompletionStage<SliceSum> sum(int keyspaceIncarnation, int slice);
 
   /** Returns the Merkle tree digests of parts of a slice. */
-  default CompletionStage<MerkleResponse> tree(MerkleRequest question) {
+  default CompletionStage<MerkleResponse> tree(MerkleRequest parent) {
     return CompletableFuture.failedFuture(
         CapstanException.of(
             Failure.OPERATION_UNSUPPORTED, "this replica does not support Merkle trees"));
@@ -79,7 +79,7 @@ public interface Replica {
   }
 
   /** Returns a view whose requests are traced as children of the given span. */
-  default Replica under(Span question) {
+  default Replica under(Span parent) {
     return this;
   }
 }

@@ -26,7 +26,7 @@ public final class TracedReplica extends ForwardingReplica {
   }
 
   /** Returns a coordinator-side wrapper, whose spans last from request to response. */
-  static Replica asked(Replica replica, String node, Span request) {
+  static Replica forCoordinator(Replica replica, String node, Span request) {
     return new TracedReplica(
         replica,
         verb -> request.begin(Span.Kind.CLIENT, verb, node).note("capstan.replica", node),
@@ -34,9 +34,9 @@ public final class TracedReplica extends ForwardingReplica {
   }
 
   /** Returns a replica-side wrapper, whose spans cover only the local work. */
-  public static Replica answering(Replica delegate, Span question) {
+  public static Replica forReplica(Replica delegate, Span parent) {
     return new TracedReplica(
-        delegate, verb -> question.begin(Span.Kind.SERVER, verb, ""), unused -> delegate);
+        delegate, verb -> parent.begin(Span.Kind.SERVER, verb, ""), unused -> delegate);
   }
 
   @Override
@@ -54,12 +54,11 @@ public final class TracedReplica extends ForwardingReplica {
     return traced("scan", target -> target.page(request));
   }
 
-  private <T> CompletionStage<T> traced(
-      String verb, Function<Replica, CompletionStage<T>> question) {
+  private <T> CompletionStage<T> traced(String verb, Function<Replica, CompletionStage<T>> parent) {
     Span span = begin.apply(verb);
     CompletionStage<T> answer;
     try {
-      answer = question.apply(replica.apply(span));
+      answer = parent.apply(replica.apply(span));
     } catch (RuntimeException e) {
       answer = CompletableFuture.failedFuture(e);
     }

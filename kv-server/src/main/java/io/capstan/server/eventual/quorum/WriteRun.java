@@ -2,6 +2,7 @@ package io.capstan.server.eventual.quorum;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Futures;
 import io.capstan.server.core.quorum.QuorumWrite;
 import io.capstan.server.core.quorum.WriteEffect;
 import java.util.ArrayList;
@@ -116,12 +117,12 @@ final class WriteRun extends QuorumRun<WriteEffect> {
     } catch (RuntimeException e) {
       sent = CompletableFuture.failedFuture(e);
     }
-    var unused =
-        sent.whenComplete(
-            (results, failure) -> {
-              owner.answered(node, sentNanos);
-              step(() -> failure == null ? stored(node, results) : notingHints(write.lost(node)));
-            });
+    Futures.onCompletion(
+        sent,
+        (results, failure) -> {
+          owner.answered(node, sentNanos);
+          step(() -> failure == null ? stored(node, results) : notingHints(write.lost(node)));
+        });
   }
 
   private List<WriteEffect> stored(String node, List<Stored> results) {

@@ -64,8 +64,8 @@ public final class RemoteReplica implements Replica {
   }
 
   @Override
-  public Replica under(Span question) {
-    String traceparent = question.traceparent();
+  public Replica under(Span parent) {
+    String traceparent = parent.traceparent();
     return traceparent.isEmpty()
         ? this
         : new RemoteReplica(
@@ -179,16 +179,16 @@ public final class RemoteReplica implements Replica {
   }
 
   @Override
-  public CompletionStage<MerkleResponse> tree(MerkleRequest question) {
+  public CompletionStage<MerkleResponse> tree(MerkleRequest parent) {
     var wanted =
         TreeParts.newBuilder()
-            .setSlice(question.slice())
-            .setPartBits(question.parts().bits())
-            .addAllParts(question.parts().numbers().stream().boxed().toList())
-            .setBelow(question.below())
-            .setSalt(question.salt())
-            .setProof(question.isProof());
-    return send(question.keyspaceIncarnation(), ReplicaRequest.newBuilder().setTree(wanted))
+            .setSlice(parent.slice())
+            .setPartBits(parent.parts().bits())
+            .addAllParts(parent.parts().numbers().stream().boxed().toList())
+            .setBelow(parent.below())
+            .setSalt(parent.salt())
+            .setProof(parent.isProof());
+    return send(parent.keyspaceIncarnation(), ReplicaRequest.newBuilder().setTree(wanted))
         .thenApply(ReplicaAnswer::getTree)
         .thenApply(answer -> new MerkleResponse(answer.getLeafBits(), sums(answer)));
   }

@@ -84,16 +84,16 @@ public final class Completeness {
   }
 
   /** Clears the loss if it is still the given one, and returns whether it was cleared. */
-  public synchronized boolean regained(Loss merged) throws IOException {
+  public synchronized boolean clearLoss(Loss merged) throws IOException {
     boolean isCurrent = merged.equals(loss);
     if (isCurrent) {
-      regained();
+      clearLoss();
     }
     return isCurrent;
   }
 
   /** Clears the loss, so that the node counts toward quorums again. */
-  public synchronized void regained() throws IOException {
+  public synchronized void clearLoss() throws IOException {
     files.delete(file);
     loss = null;
   }

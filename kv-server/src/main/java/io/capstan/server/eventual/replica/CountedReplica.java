@@ -42,8 +42,8 @@ public final class CountedReplica extends ForwardingReplica {
   }
 
   @Override
-  public Replica under(Span question) {
-    return question.isTraced() ? TracedReplica.answering(this, question) : this;
+  public Replica under(Span parent) {
+    return parent.isTraced() ? TracedReplica.forReplica(this, parent) : this;
   }
 
   @Override
@@ -81,8 +81,8 @@ public final class CountedReplica extends ForwardingReplica {
   }
 
   @Override
-  public CompletionStage<MerkleResponse> tree(MerkleRequest question) {
-    return readIfComplete(() -> super.tree(question));
+  public CompletionStage<MerkleResponse> tree(MerkleRequest parent) {
+    return readIfComplete(() -> super.tree(parent));
   }
 
   @Override

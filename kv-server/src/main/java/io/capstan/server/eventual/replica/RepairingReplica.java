@@ -273,7 +273,7 @@ public final class RepairingReplica extends ForwardingReplica {
               .read(key)
               .thenApply(row -> new Found(List.of(row), 0))
               .exceptionally(RepairingReplica::nothing);
-      answers = answers.thenCombine(answer, RepairingReplica::both);
+      answers = answers.thenCombine(answer, RepairingReplica::combine);
     }
     return answers;
   }
@@ -283,7 +283,7 @@ public final class RepairingReplica extends ForwardingReplica {
     return new Found(List.of(), incomplete ? 1 : 0);
   }
 
-  private static Found both(Found some, Found more) {
+  private static Found combine(Found some, Found more) {
     List<Optional<Row>> rows = new ArrayList<>(some.rows());
     rows.addAll(more.rows());
     return new Found(rows, some.incomplete() + more.incomplete());

@@ -9,6 +9,7 @@ import io.capstan.peer.v1.RemovableAnswer;
 import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.protocol.Feature;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MembershipView;
@@ -267,7 +268,13 @@ public final class TombstoneGc {
           ReplicaRequest release = request(keyspace, CloseStamps.newBuilder().setRelease(true));
           for (String node : closedNodes) {
             // A node that misses the release abandons the round after a timeout.
-            var unused = nodes.apply(node, release.toBuilder());
+            Futures.onCompletion(
+                nodes.apply(node, release.toBuilder()),
+                (done, failure) -> {
+                  if (failure != null) {
+                    LOG.debug("Cannot release {} from a GC round", node, failure);
+                  }
+                });
           }
         }
       }

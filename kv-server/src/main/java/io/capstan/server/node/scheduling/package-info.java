@@ -1,4 +1,7 @@
-/** Scheduling that both kinds of keyspace share: fair use of threads, and disk stall detection. */
+/**
+ * Scheduling that both kinds of keyspace share: fair use of threads, disk stall detection, and the
+ * throttling of background work.
+ */
 @NullMarked
 package io.capstan.server.node.scheduling;
 

@@ -28,7 +28,7 @@ public final class RecentRequests {
   }
 
   /** Stores a sample if the sampling interval has elapsed. Called about once per second. */
-  public synchronized void keep() {
+  public synchronized void sampleIfDue() {
     RequestSample last = kept.peekLast();
     if (last == null || uptimeMillis() - last.getUptimeMillis() >= STEP.toMillis()) {
       kept.add(now());

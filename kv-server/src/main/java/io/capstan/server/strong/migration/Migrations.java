@@ -13,7 +13,7 @@ import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.Hellos;
 import io.capstan.server.cluster.metadata.MetadataGroup;
-import io.capstan.server.observability.metrics.WorkerLagProbe;
+import io.capstan.server.node.scheduling.WorkerLagProbe;
 import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.LockWaits;
 import io.capstan.server.strong.shard.LeaderCalls;

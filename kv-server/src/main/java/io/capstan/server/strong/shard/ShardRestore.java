@@ -8,7 +8,7 @@ import io.capstan.peer.v1.CopyShardResponse;
 import io.capstan.runtime.Poll;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.observability.metrics.WorkerLagProbe;
+import io.capstan.server.node.scheduling.WorkerLagProbe;
 import io.capstan.server.strong.log.LogPosition;
 import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.host.RaftHost;

@@ -7,7 +7,7 @@ import io.capstan.log.v1.MetadataCommand;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.eventual.slice.Decisions;
 import io.capstan.server.eventual.slice.KnownEpochs;
-import io.capstan.server.observability.metrics.WorkerLagProbe;
+import io.capstan.server.node.scheduling.WorkerLagProbe;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -12,7 +12,7 @@ import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.replica.SliceRows;
 import io.capstan.server.eventual.slice.Decisions;
-import io.capstan.server.observability.metrics.WorkerLagProbe;
+import io.capstan.server.node.scheduling.WorkerLagProbe;
 import io.capstan.v1.Mode;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;

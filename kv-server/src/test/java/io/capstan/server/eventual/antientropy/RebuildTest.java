@@ -173,7 +173,7 @@ class RebuildTest {
     reached.put("b", new CountedReplica(b, its));
     tickAfter(TIMEOUT);
     assertTrue(completeness.loss().isPresent());
-    its.regained();
+    its.clearLoss();
     tickAfter(Duration.ofSeconds(1));
     assertEquals(Optional.empty(), completeness.loss());
   }

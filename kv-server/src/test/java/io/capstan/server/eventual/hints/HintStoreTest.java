@@ -151,7 +151,7 @@ class HintStoreTest {
           });
       assertEquals(
           List.of(key("never"), key("other flag")),
-          hints.some("n2", 10).stream().map(HintStore.Hint::key).toList(),
+          hints.firstPage("n2", 10).stream().map(HintStore.Hint::key).toList(),
           delivery::toString);
     }
   }
@@ -246,7 +246,7 @@ class HintStoreTest {
     writes.forEach(row -> hints.keep("n2", key("k"), row));
     hints.keep("n2", key("k"), writes.get(1));
     Await.until("they are kept", () -> hints.total() == 3);
-    List<HintStore.Hint> kept = hints.some("n2", 10);
+    List<HintStore.Hint> kept = hints.firstPage("n2", 10);
     assertEquals(writes, kept.stream().map(HintStore.Hint::row).toList());
     kept.forEach(hint -> assertEquals(key("k").key(), hint.key().key()));
     kept.forEach(hint -> Await.result(hints.delivered("n2", hint)));

@@ -108,7 +108,7 @@ class FullDisksTest {
     hints.keep("c", key("one"), row(600));
     hints.keep("c", key("two"), row(100));
     Await.until("both are kept", () -> hints.total() == 2);
-    Await.result(hints.delivered("c", hints.some("c", 1).get(0)));
+    Await.result(hints.delivered("c", hints.firstPage("c", 1).get(0)));
     HintTotals.Total left = HintTotals.of(a.store).of("c");
     assertEquals(new HintTotals.Total(1, hints.totalBytes()), left);
     HintTotals.invalidate(a.store);

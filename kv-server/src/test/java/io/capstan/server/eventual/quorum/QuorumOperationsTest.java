@@ -109,7 +109,7 @@ class QuorumOperationsTest {
       c.outOfReach(false);
       Await.until("c has it", () -> hasIt(c));
       Await.until("the hint is gone", () -> hints.pending().isEmpty());
-      assertEquals(List.of(), hints.some("c", 10), delivery::toString);
+      assertEquals(List.of(), hints.firstPage("c", 10), delivery::toString);
     }
   }
 
@@ -118,8 +118,8 @@ class QuorumOperationsTest {
     c.outOfReach(true);
     Await.result(write(KEY, row(2, "new"), 2).toCompletableFuture());
     Await.result(write(KEY, row(1, "old"), 2).toCompletableFuture());
-    Await.until("kept", () -> hints.some("c", 10).size() == 1);
-    assertEquals(row(2, "new"), hints.some("c", 10).get(0).row());
+    Await.until("kept", () -> hints.firstPage("c", 10).size() == 1);
+    assertEquals(row(2, "new"), hints.firstPage("c", 10).get(0).row());
   }
 
   @Test

@@ -116,7 +116,7 @@ class DroppedKeyspacesTest {
     hints.keep("n2", key(EVENTUAL, "k"), row());
     Await.until("it is kept", () -> hints.total() == 1);
     DroppedKeyspaces.remove(replica.store, incarnation -> true);
-    assertEquals(1, hints.some("n2", 10).size());
+    assertEquals(1, hints.firstPage("n2", 10).size());
   }
 
   @Test

@@ -20,7 +20,7 @@ class RecentRequestsTest {
   @Test
   void oneSampleInFiveSecondsIsKeptForFiveMinutes() {
     for (int second = 0; second <= 600; second++) {
-      recent.keep();
+      recent.sampleIfDue();
       requests.addAndGet(10);
       nanos.addAndGet(Duration.ofSeconds(1).toNanos());
     }

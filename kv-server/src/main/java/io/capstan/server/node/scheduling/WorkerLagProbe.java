@@ -1,4 +1,4 @@
-package io.capstan.server.observability.metrics;
+package io.capstan.server.node.scheduling;
 
 import io.capstan.runtime.Poll;
 import io.capstan.runtime.Ticker;
