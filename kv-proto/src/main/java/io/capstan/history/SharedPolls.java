@@ -1,6 +1,7 @@
 package io.capstan.history;
 
 import io.capstan.limits.Limits;
+import io.capstan.runtime.Futures;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.Position;
 import io.capstan.v1.ReadChanges;
@@ -119,17 +120,16 @@ public final class SharedPolls {
       earlier.joined().set(true);
       return earlier.page().minimalCompletionStage();
     }
-    var unused =
-        waitFor(request, send)
-            .whenComplete(
-                (found, failure) -> {
-                  end(watch, request.getFrom(), own, found);
-                  if (failure == null) {
-                    own.page().complete(found);
-                  } else {
-                    own.page().completeExceptionally(failure);
-                  }
-                });
+    Futures.onCompletion(
+        waitFor(request, send),
+        (found, failure) -> {
+          end(watch, request.getFrom(), own, found);
+          if (failure == null) {
+            own.page().complete(found);
+          } else {
+            own.page().completeExceptionally(failure);
+          }
+        });
     return own.page().minimalCompletionStage();
   }
 

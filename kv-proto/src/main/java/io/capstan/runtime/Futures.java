@@ -45,6 +45,12 @@ public final class Futures {
             });
   }
 
+  /**
+   * Marks a best-effort request, whose failure is expected and needs no handling. The stage must
+   * not include callbacks whose exceptions matter.
+   */
+  public static void ignoreFailure(CompletionStage<?> stage) {}
+
   /** Returns the cause of {@code failure}, without the wrappers that futures add. */
   public static Throwable unwrap(Throwable failure) {
     Throwable cause = failure.getCause();

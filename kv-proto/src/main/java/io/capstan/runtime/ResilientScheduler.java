@@ -16,18 +16,19 @@ import org.jspecify.annotations.Nullable;
 final class ResilientScheduler extends ScheduledThreadPoolExecutor {
   ResilientScheduler(ThreadFactory threads) {
     super(1, threads);
+    setRemoveOnCancelPolicy(true);
   }
 
   @Override
   public ScheduledFuture<?> scheduleWithFixedDelay(
       Runnable task, long initialDelay, long delay, TimeUnit unit) {
-    return super.scheduleWithFixedDelay(new Lasting(task), initialDelay, delay, unit);
+    return super.scheduleWithFixedDelay(new ReportingTask(task), initialDelay, delay, unit);
   }
 
   @Override
   public ScheduledFuture<?> scheduleAtFixedRate(
       Runnable task, long initialDelay, long period, TimeUnit unit) {
-    return super.scheduleAtFixedRate(new Lasting(task), initialDelay, period, unit);
+    return super.scheduleAtFixedRate(new ReportingTask(task), initialDelay, period, unit);
   }
 
   @Override
@@ -48,11 +49,11 @@ final class ResilientScheduler extends ScheduledThreadPoolExecutor {
   }
 
   /** A wrapper that never throws. Each run must happen-before the next. */
-  static final class Lasting implements Runnable {
+  static final class ReportingTask implements Runnable {
     private final Runnable task;
     private boolean failing;
 
-    Lasting(Runnable task) {
+    ReportingTask(Runnable task) {
       this.task = task;
     }
 

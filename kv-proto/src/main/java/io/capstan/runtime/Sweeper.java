@@ -1,8 +1,8 @@
 package io.capstan.runtime;
 
+import java.time.Duration;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 
@@ -11,8 +11,8 @@ import java.util.function.BooleanSupplier;
  * up. Thread-safe; each run happens-before the next.
  */
 public final class Sweeper {
-  private final ScheduledExecutorService timers;
-  private final long pauseMillis;
+  private final Timers timers;
+  private final Duration pause;
   private final BooleanSupplier hasWork;
   private final Runnable sweep;
 
@@ -22,17 +22,21 @@ public final class Sweeper {
   /** Creates a sweeper that is idle until {@link #soon}, and stops with {@code timers}. */
   public Sweeper(
       ScheduledExecutorService timers, long pauseMillis, BooleanSupplier hasWork, Runnable sweep) {
+    this(Timers.on(timers), pauseMillis, hasWork, sweep);
+  }
+
+  public Sweeper(Timers timers, long pauseMillis, BooleanSupplier hasWork, Runnable sweep) {
     this.timers = timers;
-    this.pauseMillis = pauseMillis;
+    this.pause = Duration.ofMillis(pauseMillis);
     this.hasWork = hasWork;
-    this.sweep = new ResilientScheduler.Lasting(sweep);
+    this.sweep = new ResilientScheduler.ReportingTask(sweep);
   }
 
   /** Ensures that a sweep starts within one pause. Call this after adding work. */
   public void soon() {
     if (!sweeping.get() && sweeping.compareAndSet(false, true)) {
       try {
-        var unused = timers.schedule(this::run, pauseMillis, TimeUnit.MILLISECONDS);
+        timers.schedule(pause, this::run);
       } catch (RejectedExecutionException shutDown) {
         // The process is shutting down, so the sweep is no longer needed.
       }

@@ -1,38 +1,34 @@
 package io.capstan.runtime;
 
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 
-import java.time.Duration;
-import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
+/** Timers in real time. Idle threads end, so that they do not outlive a closed client. */
+final class SystemTimers {
+  private static final long IDLE_SECONDS = 5;
+  private static final int POOL_THREADS = 8;
 
-/** Timers in real time. The thread ends when idle, so that it does not outlive a closed client. */
-final class SystemTimers implements Timers {
-  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(5);
+  private static final Executor POOL =
+      endingWhenIdle(
+          new ThreadPoolExecutor(
+              POOL_THREADS,
+              POOL_THREADS,
+              0,
+              TimeUnit.SECONDS,
+              new LinkedBlockingQueue<>(),
+              Threads.daemon("capstan-timeout-callbacks")));
 
-  static final Timers INSTANCE = new SystemTimers();
+  static final Timers INSTANCE =
+      Timers.on(endingWhenIdle(new ResilientScheduler(Threads.unblocked("capstan-timeouts"))));
+  static final Timers POOLED = (delay, task) -> INSTANCE.schedule(delay, () -> POOL.execute(task));
 
-  private final ScheduledThreadPoolExecutor scheduler =
-      new ScheduledThreadPoolExecutor(1, Threads.unblocked("capstan-timeouts"));
+  private SystemTimers() {}
 
-  private SystemTimers() {
-    scheduler.setRemoveOnCancelPolicy(true);
-    scheduler.setKeepAliveTime(IDLE_TIMEOUT.toNanos(), NANOSECONDS);
-    scheduler.allowCoreThreadTimeOut(true);
-  }
-
-  @Override
-  public Timer schedule(Duration delay, Runnable task) {
-    Future<?> scheduled =
-        scheduler.schedule(() -> run(task), NANOSECONDS.convert(delay), NANOSECONDS);
-    return () -> scheduled.cancel(false);
-  }
-
-  private static void run(Runnable task) {
-    try {
-      task.run();
-    } catch (RuntimeException | Error e) {
-      Futures.report(e);
-    }
+  private static <E extends ThreadPoolExecutor> E endingWhenIdle(E executor) {
+    executor.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
+    executor.allowCoreThreadTimeOut(true);
+    return executor;
   }
 }

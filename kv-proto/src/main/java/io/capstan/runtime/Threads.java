@@ -3,7 +3,6 @@ package io.capstan.runtime;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -56,9 +55,7 @@ public final class Threads {
    * only the first of consecutive failures is reported.
    */
   public static ScheduledExecutorService scheduler(String name) {
-    ScheduledThreadPoolExecutor scheduler = new ResilientScheduler(unblocked(name));
-    scheduler.setRemoveOnCancelPolicy(true);
-    return scheduler;
+    return new ResilientScheduler(unblocked(name));
   }
 
   /** Creates a fixed thread pool. Its queue is unbounded, so the caller must limit submissions. */

@@ -1,7 +1,11 @@
 package io.capstan.runtime;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
@@ -10,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * use a global scheduler that no test or simulation can drive. Thread-safe.
  *
  * <p>Tasks, and the callbacks of futures that a timer completes, run on the timer's thread and must
- * not block.
+ * not block, unless the timers are {@link #pooled}.
  */
 @FunctionalInterface
 public interface Timers {
@@ -24,6 +28,22 @@ public interface Timers {
   /** Returns the timers that follow {@link Ticker#system}, on one thread per process. */
   static Timers system() {
     return SystemTimers.INSTANCE;
+  }
+
+  /**
+   * Like {@link #system}, but runs the tasks on a small pool whose threads may block. Use it where
+   * a task can reach an application's callback, which must not delay the system's timers.
+   */
+  static Timers pooled() {
+    return SystemTimers.POOLED;
+  }
+
+  /** Returns timers on a {@link Threads#scheduler}, which reject tasks once it is shut down. */
+  static Timers on(ScheduledExecutorService scheduler) {
+    return (delay, task) -> {
+      Future<?> scheduled = scheduler.schedule(task, NANOSECONDS.convert(delay), NANOSECONDS);
+      return () -> scheduled.cancel(false);
+    };
   }
 
   /**
