@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.backup.storage.BackupStorage;
 import io.capstan.backup.v1.StoredFile;
 import io.capstan.client.NodeCheckpoint;
+import io.capstan.runtime.Futures;
 import io.capstan.server.storage.StoreException;
 import io.capstan.server.storage.files.PrivateFiles;
 import io.capstan.server.storage.rocksdb.CheckpointFiles;
@@ -95,6 +96,6 @@ final class Copy implements AutoCloseable {
   /** Releases the checkpoint. */
   @Override
   public void close() {
-    var unused = from.end();
+    Futures.ignoreFailure(from.end());
   }
 }

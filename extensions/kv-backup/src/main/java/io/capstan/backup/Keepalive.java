@@ -1,6 +1,7 @@
 package io.capstan.backup;
 
 import io.capstan.client.NodeCheckpoint;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Threads;
 import io.capstan.v1.CheckpointFile;
 import java.util.concurrent.ScheduledExecutorService;
@@ -21,7 +22,7 @@ final class Keepalive implements AutoCloseable {
 
   private static void read(NodeCheckpoint checkpoint) {
     CheckpointFile any = checkpoint.files().get(0);
-    var unused = checkpoint.read(any.getName(), any.getSize());
+    Futures.ignoreFailure(checkpoint.read(any.getName(), any.getSize()));
   }
 
   @Override

@@ -8,14 +8,11 @@ import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.StopSignal;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.bulk.RowLoad;
-import io.capstan.client.shell.bulk.RowLoad.Loaded;
 import io.capstan.client.shell.data.ConnectionFlags;
 import io.capstan.client.shell.output.Durations;
 import io.capstan.protocol.Feature;
 import io.capstan.runtime.Clocks;
 import io.capstan.server.storage.StoreException;
-import io.capstan.util.JsonWriter;
 import io.capstan.v1.ExportedUser;
 import io.capstan.v1.Keyspace;
 import java.io.IOException;
@@ -24,9 +21,7 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -163,7 +158,8 @@ final class RestoreCommand implements Callable<Integer> {
           boolean mayRecreate = !sameCluster && !overwrite;
           names.forEach((keyspace, name) -> settings.applyToExisting(keyspace, name, mayRecreate));
         }
-        if (!(replace ? replace(client, open, names) : merge(client, open, names, sameCluster))) {
+        var rows = new RowRestore(client, open, terminal, timeout, json);
+        if (!(replace ? rows.replace(names) : rows.merge(names, sameCluster))) {
           return Exit.UNAVAILABLE.code();
         }
       }
@@ -291,111 +287,6 @@ final class RestoreCommand implements Callable<Integer> {
     }
   }
 
-  /** The number of rows written to a keyspace, and the number skipped because they had expired. */
-  private record Restored(long rows, long expired) {}
-
-  /** Writes the rows directly into the target keyspaces. Returns false if interrupted. */
-  private boolean merge(
-      CapstanClient client, OpenBackup open, Map<Keyspace, String> names, boolean sameCluster)
-      throws IOException, InterruptedException {
-    names.forEach((keyspace, name) -> TargetKeyspaces.make(client, keyspace, name));
-    String retry = "run the same command again with --overwrite";
-    for (Map.Entry<Keyspace, String> each : names.entrySet()) {
-      String name = each.getValue();
-      int incarnation =
-          client
-              .cluster()
-              .toCompletableFuture()
-              .join()
-              .keyspace(name)
-              .map(Keyspace::getIncarnation)
-              .orElse(0);
-      // In the same keyspace that was backed up, versions and watches continue without being
-      // raised.
-      if (!sameCluster || incarnation != each.getKey().getIncarnation()) {
-        new VersionRestore(client, open, terminal).raise(each.getKey(), name);
-      }
-      terminal.say("restoring " + name);
-      Optional<Restored> restored = load(client, open, each.getKey(), name, retry);
-      if (restored.isEmpty()) {
-        terminal.say("kv: interrupted: keyspace \"%s\" is partially restored".formatted(name));
-        terminal.say("    " + retry);
-        return false;
-      }
-      print(name, restored.get().rows(), restored.get().expired());
-    }
-    return true;
-  }
-
-  /**
-   * Loads all keyspaces under temporary names, then swaps them in. Returns false if interrupted.
-   */
-  private boolean replace(CapstanClient client, OpenBackup open, Map<Keyspace, String> names)
-      throws IOException, InterruptedException {
-    List<String> temporary = names.values().stream().map(TargetKeyspaces::temporaryName).toList();
-    TargetKeyspaces.dropTemporary(client, temporary, terminal); // left by a restore that was killed
-    VersionRestore versions = new VersionRestore(client, open, terminal);
-    try {
-      Map<String, Restored> loaded = new LinkedHashMap<>();
-      Map<String, Keyspace> replacements = new LinkedHashMap<>();
-      for (Map.Entry<Keyspace, String> each : names.entrySet()) {
-        String staging = TargetKeyspaces.temporaryName(each.getValue());
-        terminal.say("restoring %s as %s".formatted(each.getValue(), staging));
-        TargetKeyspaces.makeReplacement(client, each.getKey(), staging, each.getValue());
-        versions.raiseReplacement(each.getKey(), staging, each.getValue());
-        replacements.put(
-            each.getValue(),
-            client
-                .admin()
-                .latestCluster()
-                .toCompletableFuture()
-                .join()
-                .keyspace(staging)
-                .orElseThrow());
-        Optional<Restored> restored =
-            load(client, open, each.getKey(), staging, "run the same command again");
-        if (restored.isEmpty()) {
-          terminal.say("kv: interrupted: no keyspace was replaced");
-          return false;
-        }
-        loaded.put(each.getValue(), restored.get());
-      }
-      names.forEach(
-          (keyspace, name) -> {
-            // Raise the versions again, above any that the live keyspace issued during the load.
-            versions.raiseReplacement(keyspace, TargetKeyspaces.temporaryName(name), name);
-            var unused =
-                client
-                    .admin()
-                    .replaceKeyspace(name, Objects.requireNonNull(replacements.get(name)))
-                    .toCompletableFuture()
-                    .join();
-            Restored restored = Objects.requireNonNull(loaded.get(name));
-            print(name, restored.rows(), restored.expired());
-          });
-      return true;
-    } finally {
-      TargetKeyspaces.dropTemporary(client, temporary, terminal);
-    }
-  }
-
-  private Optional<Restored> load(
-      CapstanClient client, OpenBackup open, Keyspace keyspace, String name, String retry)
-      throws IOException, InterruptedException {
-    int format = client.cluster().toCompletableFuture().join().toProto().getFormat();
-    KeyspaceRows rows =
-        open.rows(
-            keyspace,
-            client.keyspaceAsync(name).clusterClock().toCompletableFuture().join(),
-            Feature.CRDT_STATES.isIn(format));
-    Loaded loaded = new RowLoad(terminal, timeout, retry).run(client.keyspaceAsync(name), rows);
-    if (!loaded.complete()) {
-      return Optional.empty();
-    }
-    TargetKeyspaces.alter(client, name, keyspace.getOptions());
-    return Optional.of(new Restored(loaded.rows(), rows.expired()));
-  }
-
   /**
    * Creates the missing users. By default this happens only in a new cluster, because elsewhere a
    * user may have been removed on purpose.
@@ -437,16 +328,5 @@ final class RestoreCommand implements Callable<Integer> {
     } else if (users) {
       grants.add(client, terminal);
     }
-  }
-
-  private void print(String name, long rows, long expired) {
-    if (json) {
-      JsonWriter.print(
-          terminal.out(),
-          fields -> fields.field("keyspace", name).field("rows", rows).field("expired", expired));
-      return;
-    }
-    String also = expired == 0 ? "" : String.format(Locale.ROOT, "; %,d have expired", expired);
-    terminal.out().println(String.format(Locale.ROOT, "keyspace %s: %,d rows%s", name, rows, also));
   }
 }

@@ -9,7 +9,9 @@ import io.capstan.client.routing.ClusterView;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Randoms;
+import io.capstan.runtime.Timers;
 import io.capstan.v1.Node;
 import io.capstan.v1.Shard;
 import io.capstan.v1.ShardMark;
@@ -25,7 +27,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
@@ -128,13 +129,13 @@ final class StrongCheckpoints implements AutoCloseable {
   private void abandonPause(long id) {
     CompletableFuture<Object> ended = new CompletableFuture<>();
     for (Node node : cluster.nodes()) {
-      var unused =
+      Futures.ignoreFailure(
           admin
               .pauseTransactions(cluster, node.getId(), id, Duration.ZERO)
-              .thenAccept(ended::complete);
+              .thenAccept(ended::complete));
     }
     // Closing the client would cancel the calls.
-    ended.completeOnTimeout(false, 1, TimeUnit.SECONDS).join();
+    Timers.system().completeAfter(Duration.ofSeconds(1), ended, false).join();
   }
 
   private Map<String, NodeCheckpoint> beginAll(Map<String, List<Integer>> sources) {
@@ -166,7 +167,7 @@ final class StrongCheckpoints implements AutoCloseable {
   @Override
   public void close() {
     for (CompletionStage<NodeCheckpoint> checkpoint : begun.values()) {
-      var unused = checkpoint.thenCompose(NodeCheckpoint::end);
+      Futures.ignoreFailure(checkpoint.thenCompose(NodeCheckpoint::end));
     }
   }
 }
