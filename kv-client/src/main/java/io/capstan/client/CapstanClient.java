@@ -7,6 +7,7 @@ import io.capstan.client.session.HeldToken;
 import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import io.capstan.session.SessionToken;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.transport.PlaintextChannels;
@@ -55,13 +56,13 @@ public final class CapstanClient implements AutoCloseable {
     this.wiring = wiring;
     this.deadline = deadline;
     this.session = new Session(wiring.token());
-    this.fresh = new FreshViews(wiring.views(), wiring.later(), wiring.ticker());
+    this.fresh = new FreshViews(wiring.views(), wiring.later(), wiring.ticker(), wiring.timeouts());
     this.watchCalls = new WatchCalls(wiring.adminCalls(), fresh);
     this.expiries =
         new ExpiryCalls(
             fresh,
             wiring.time(),
-            new ExpiryCorrection(wiring.clock(), wiring.ticker()),
+            new ExpiryCorrection(wiring.clock(), wiring.ticker(), wiring.timeouts()),
             wiring.clock(),
             wiring.ticker());
     this.admin =
@@ -219,6 +220,7 @@ public final class CapstanClient implements AutoCloseable {
     private Optional<String> token = Optional.empty();
     private BiConsumer<String, Boolean> nodes = (address, answers) -> {};
     private Ticker ticker = Ticker.system();
+    private Optional<Timers> timers = Optional.empty();
     private InstantSource clock = Clocks.system();
     private RandomGenerator random = Randoms.system();
 
@@ -347,6 +349,12 @@ public final class CapstanClient implements AutoCloseable {
       return this;
     }
 
+    /** Replaces the timer threads, for tests that drive time together with the {@link #ticker}. */
+    Builder timers(Timers timers) {
+      this.timers = Optional.of(timers);
+      return this;
+    }
+
     /** Sets the clock used to stamp writes in EVENTUAL keyspaces. */
     public Builder clock(InstantSource clock) {
       this.clock = clock;
@@ -402,6 +410,7 @@ public final class CapstanClient implements AutoCloseable {
                   nodes),
               factory,
               ticker,
+              timers,
               clock,
               random);
       return new CapstanClient(wiring, deadline);

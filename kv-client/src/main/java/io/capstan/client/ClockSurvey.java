@@ -2,6 +2,7 @@ package io.capstan.client;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Futures;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -45,10 +46,9 @@ final class ClockSurvey {
   static CompletableFuture<OptionalLong> offset(List<NodeClock> clocks, LongSupplier localMillis) {
     ClockSurvey survey = new ClockSurvey(localMillis, clocks.size());
     for (NodeClock clock : clocks) {
-      var unused =
-          survey
-              .sample(clock, SAMPLES, Long.MIN_VALUE, Long.MAX_VALUE)
-              .whenComplete((offset, failure) -> survey.finish(offset));
+      Futures.onCompletion(
+          survey.sample(clock, SAMPLES, Long.MIN_VALUE, Long.MAX_VALUE),
+          (offset, failure) -> survey.finish(offset));
     }
     return survey.result;
   }

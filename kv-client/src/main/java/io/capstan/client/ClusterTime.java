@@ -2,7 +2,9 @@ package io.capstan.client;
 
 import io.capstan.client.ClockSurvey.NodeClock;
 import io.capstan.client.retry.StampLag;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -28,6 +30,7 @@ final class ClusterTime implements StampLag {
   private final Supplier<List<NodeClock>> nodes;
   private final InstantSource wall;
   private final Ticker ticker;
+  private final Timers timeouts;
   private final Executor delayed;
   private final AtomicReference<@Nullable CompletableFuture<Estimate>> inFlight =
       new AtomicReference<>();
@@ -58,10 +61,15 @@ final class ClusterTime implements StampLag {
   }
 
   ClusterTime(
-      Supplier<List<NodeClock>> nodes, InstantSource wall, Ticker ticker, Executor delayed) {
+      Supplier<List<NodeClock>> nodes,
+      InstantSource wall,
+      Ticker ticker,
+      Timers timeouts,
+      Executor delayed) {
     this.nodes = nodes;
     this.wall = wall;
     this.ticker = ticker;
+    this.timeouts = timeouts;
     this.delayed = delayed;
   }
 
@@ -71,8 +79,9 @@ final class ClusterTime implements StampLag {
   CompletableFuture<Estimate> clock(long endNanos) {
     Estimate known = usable();
     if (known == null) {
-      return measureUntil(endNanos)
-          .orTimeout(endNanos - ticker.nanos(), TimeUnit.NANOSECONDS)
+      CompletableFuture<Estimate> measured = measureUntil(endNanos);
+      return timeouts
+          .failAfter(Duration.ofNanos(endNanos - ticker.nanos()), measured)
           .exceptionallyCompose(
               failure -> CompletableFuture.failedFuture(ClockSurvey.unanswered()));
     }
@@ -98,7 +107,7 @@ final class ClusterTime implements StampLag {
       return null;
     }
     if (known.ageNanos() > REFRESH_NANOS) {
-      var unused = measure(); // after a failure, the next use tries again
+      Futures.ignoreFailure(measure()); // after a failure, the next use tries again
     }
     return known;
   }
@@ -126,21 +135,19 @@ final class ClusterTime implements StampLag {
       return running;
     }
     Estimate local = new Estimate(ticker, ticker.nanos(), wall.instant(), 0, false);
-    var unused =
-        ClockSurvey.offset(nodes.get(), local::millis)
-            .whenComplete(
-                (offset, failure) -> {
-                  inFlight.set(null);
-                  if (failure != null) {
-                    started.completeExceptionally(failure);
-                    return;
-                  }
-                  Estimate measured =
-                      new Estimate(
-                          ticker, local.nanos, local.wall, offset.orElse(0), offset.isPresent());
-                  latest = measured;
-                  started.complete(measured);
-                });
+    Futures.onCompletion(
+        ClockSurvey.offset(nodes.get(), local::millis),
+        (offset, failure) -> {
+          inFlight.set(null);
+          if (failure != null) {
+            started.completeExceptionally(failure);
+            return;
+          }
+          Estimate measured =
+              new Estimate(ticker, local.nanos, local.wall, offset.orElse(0), offset.isPresent());
+          latest = measured;
+          started.complete(measured);
+        });
     return started;
   }
 }

@@ -2,8 +2,8 @@ package io.capstan.client;
 
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import java.time.InstantSource;
-import java.util.concurrent.ScheduledExecutorService;
 
 /**
  * The state that one client keeps about its own updates to CRDTs (protocols.md Q10). Thread-safe.
@@ -12,7 +12,7 @@ record CrdtWriter(EntryIds ids, RunningTotals totals) {
   /** The number of CRDTs of each kind that a client remembers. Others get a new writer identity. */
   static final int REMEMBERED_MAX = 65_536;
 
-  CrdtWriter(InstantSource clock, Ticker ticker, ScheduledExecutorService timers) {
+  CrdtWriter(InstantSource clock, Ticker ticker, Timers timers) {
     this(new EntryIds(), new RunningTotals(clock, ticker, timers));
   }
 

@@ -5,6 +5,7 @@ import io.capstan.client.transport.AdminCalls;
 import io.capstan.client.transport.DigestStream;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Futures;
 import io.capstan.v1.Node;
 import java.time.Duration;
 import java.util.List;
@@ -55,9 +56,9 @@ final class DigestRun {
     return all;
   }
 
-  @SuppressWarnings("FutureReturnValueIgnored") // completing a future cannot fail
   private static void forwardFailure(CompletableFuture<?> from, CompletableFuture<?> to) {
-    from.whenComplete(
+    Futures.onCompletion(
+        from,
         (done, failure) -> {
           if (failure != null) {
             to.completeExceptionally(failure);

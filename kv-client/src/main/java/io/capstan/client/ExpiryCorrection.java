@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import com.google.protobuf.ByteString;
 import io.capstan.client.retry.UnknownWrite;
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.Map;
@@ -26,12 +27,14 @@ final class ExpiryCorrection {
   private static final long PROVISIONAL_TTL_MILLIS = 10_000;
 
   private final Ticker ticker;
+  private final Timers timeouts;
   private final Map<ByteString, CompletableFuture<Boolean>> inFlight = new ConcurrentHashMap<>();
   private volatile long offsetMillis;
   private volatile boolean verified;
 
-  ExpiryCorrection(InstantSource wall, Ticker ticker) {
+  ExpiryCorrection(InstantSource wall, Ticker ticker, Timers timeouts) {
     this.ticker = ticker;
+    this.timeouts = timeouts;
     this.offsetMillis = wall.millis() - localMillis();
   }
 
@@ -48,10 +51,8 @@ final class ExpiryCorrection {
     CompletableFuture<Boolean> turn =
         earlier == null
             ? completedFuture(true)
-            : earlier
-                .copy()
-                .completeOnTimeout(
-                    false, write.rows().get().deadline().toNanos() / 2, TimeUnit.NANOSECONDS);
+            : timeouts.completeAfter(
+                write.rows().get().deadline().dividedBy(2), earlier.copy(), false);
     return turn.thenCompose(ready -> send(write, current))
         .whenComplete(
             (answer, failure) -> {

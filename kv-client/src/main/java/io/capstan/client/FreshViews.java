@@ -6,10 +6,10 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 
@@ -18,11 +18,13 @@ final class FreshViews {
   private final ClusterViews views;
   private final Executor delayed;
   private final Ticker ticker;
+  private final Timers timeouts;
 
-  FreshViews(ClusterViews views, Executor delayed, Ticker ticker) {
+  FreshViews(ClusterViews views, Executor delayed, Ticker ticker, Timers timeouts) {
     this.views = views;
     this.delayed = delayed;
     this.ticker = ticker;
+    this.timeouts = timeouts;
   }
 
   /** Fetches a view. After {@code limit}, fails with the error of the last round. */
@@ -32,8 +34,8 @@ final class FreshViews {
             CapstanException.of(
                 Failure.UNAVAILABLE,
                 "no node returned the cluster view within " + limit.toMillis() + " ms"));
-    return retryUntil(ticker.nanos() + limit.toNanos(), last)
-        .orTimeout(limit.toNanos(), TimeUnit.NANOSECONDS)
+    return timeouts
+        .failAfter(limit, retryUntil(ticker.nanos() + limit.toNanos(), last))
         .exceptionallyCompose(
             failure ->
                 CompletableFuture.failedFuture(

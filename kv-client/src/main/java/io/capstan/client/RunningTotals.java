@@ -5,8 +5,10 @@ import com.google.protobuf.ByteString;
 import io.capstan.client.CounterBatch.Addition;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Sweeper;
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -18,7 +20,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ScheduledExecutorService;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,7 +57,7 @@ final class RunningTotals {
     }
   }
 
-  RunningTotals(InstantSource clock, Ticker ticker, ScheduledExecutorService timers) {
+  RunningTotals(InstantSource clock, Ticker ticker, Timers timers) {
     this.clock = clock;
     this.ticker = ticker;
     this.sweeper =
@@ -110,7 +111,7 @@ final class RunningTotals {
     for (List<Addition> next = take(lane); !next.isEmpty(); next = take(lane)) {
       CompletableFuture<Void> written = write(lane.total, next).toCompletableFuture();
       if (!written.isDone()) {
-        var unused = written.thenRun(() -> send(lane));
+        Futures.reportFailure(written.thenRun(() -> send(lane)));
         return;
       }
     }

@@ -2,6 +2,7 @@ package io.capstan.client;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Threads;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -47,7 +48,7 @@ final class Waiting {
    */
   private static Phaser completionOf(CompletableFuture<?> future) {
     Phaser done = new Phaser(1);
-    var unused = future.handle((result, failure) -> done.arrive());
+    Futures.onCompletion(future, (result, failure) -> done.arrive());
     return done;
   }
 

@@ -1,7 +1,10 @@
 package io.capstan.client;
 
 import io.capstan.error.CapstanException;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Threads;
+import io.capstan.runtime.Timers;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -9,8 +12,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -26,10 +27,13 @@ final class Watch<T> implements Flow.Subscription {
   /** The long-poll timeout of a read. */
   static final int WAIT_MILLIS = 1_000;
 
-  private static final long PAUSE_MILLIS = 200;
+  private static final Duration PAUSE = Duration.ofMillis(200);
 
-  /** Static, because a watch must keep running to notice that its client was closed. */
-  private static final ScheduledExecutorService PAUSES = Threads.scheduler("capstan-watch-time");
+  /**
+   * Static, because a watch must keep running to notice that its client was closed. Separate from
+   * the system's timers, because it can run subscribers.
+   */
+  private static final Timers PAUSES = Timers.on(Threads.scheduler("capstan-watch-time"));
 
   private final Flow.Subscriber<? super T> subscriber;
   private final Executor signals;
@@ -157,18 +161,16 @@ final class Watch<T> implements Flow.Subscription {
   }
 
   private void read(Source<T> source) {
-    var unused =
-        source
-            .read()
-            .whenComplete(
-                (arrival, thrown) -> {
-                  if (thrown == null) {
-                    enqueue(arrival);
-                  } else {
-                    failed(source, CapstanException.from(thrown));
-                  }
-                  resume();
-                });
+    Futures.onCompletion(
+        source.read(),
+        (arrival, thrown) -> {
+          if (thrown == null) {
+            enqueue(arrival);
+          } else {
+            failed(source, CapstanException.from(thrown));
+          }
+          resume();
+        });
   }
 
   private synchronized void enqueue(Arrival<T> arrival) {
@@ -180,19 +182,16 @@ final class Watch<T> implements Flow.Subscription {
       fail(cause);
       return;
     }
-    var unused =
-        pause(PAUSE_MILLIS)
-            .thenRun(
-                () -> {
-                  add(source);
-                  resume();
-                });
+    PAUSES.schedule(
+        PAUSE,
+        () -> {
+          add(source);
+          resume();
+        });
   }
 
   /** Completes after a delay, on a client thread so that blocking calls are rejected. */
-  static CompletableFuture<Boolean> pause(long millis) {
-    CompletableFuture<Boolean> elapsed = new CompletableFuture<>();
-    var unused = PAUSES.schedule(() -> elapsed.complete(true), millis, TimeUnit.MILLISECONDS);
-    return elapsed;
+  static CompletableFuture<?> pause(long millis) {
+    return PAUSES.delay(Duration.ofMillis(millis));
   }
 }

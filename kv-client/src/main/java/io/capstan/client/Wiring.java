@@ -21,6 +21,7 @@ import io.capstan.error.GrpcErrors;
 import io.capstan.runtime.Stamper;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import io.capstan.session.SessionToken;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.v1.GetClusterResponse;
@@ -38,8 +39,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.random.RandomGenerator;
@@ -61,6 +60,13 @@ final class Wiring implements AutoCloseable {
   private final Ticker ticker;
   private final InstantSource clock;
   private final ScheduledExecutorService scheduler = Threads.scheduler("capstan-client-time");
+
+  /** The timers of sweeps and retries, which stop when the client is closed. */
+  private final Timers timers;
+
+  /** The timers of timeouts, which still end their stages after the client is closed. */
+  private final Timers timeouts;
+
   private final Settings settings;
   private final ChannelFactory channels;
   private final HeldToken token;
@@ -98,6 +104,7 @@ final class Wiring implements AutoCloseable {
       Settings settings,
       ChannelFactory channels,
       Ticker ticker,
+      Optional<Timers> manualTimers,
       InstantSource clock,
       RandomGenerator random) {
     this.settings = settings;
@@ -105,7 +112,9 @@ final class Wiring implements AutoCloseable {
     this.token = new HeldToken(settings.session());
     this.ticker = ticker;
     this.clock = clock;
-    this.crdts = new CrdtWriter(clock, ticker, scheduler);
+    this.timers = manualTimers.orElse(Timers.on(scheduler));
+    this.timeouts = manualTimers.orElse(Timers.pooled());
+    this.crdts = new CrdtWriter(clock, ticker, timers);
     this.conflictBackoff = new ConflictBackoff(random);
     this.healths = new NodeHealths(ticker, settings.nodes());
     this.nodes = new Nodes(channels, Events::new);
@@ -126,9 +135,10 @@ final class Wiring implements AutoCloseable {
             new Stamps(new Stamper(random), clock),
             time,
             ticker,
+            timeouts,
             random,
             settings.callsUnderWayMax());
-    requests.keepTimeOn(scheduler);
+    requests.startSweeps(timers);
   }
 
   /** Shuffles the seeds (Fisher-Yates), so that clients start at different nodes. */
@@ -142,10 +152,11 @@ final class Wiring implements AutoCloseable {
 
   /** Returns an executor that runs each task after a short delay. */
   Executor later() {
-    return task -> {
-      ScheduledFuture<?> unused =
-          scheduler.schedule(task, RETRY_DELAY.toMillis(), TimeUnit.MILLISECONDS);
-    };
+    return task -> timers.schedule(RETRY_DELAY, task);
+  }
+
+  Timers timeouts() {
+    return timeouts;
   }
 
   Ticker ticker() {
@@ -185,6 +196,7 @@ final class Wiring implements AutoCloseable {
         },
         clock,
         ticker,
+        timeouts,
         later());
   }
 

@@ -9,6 +9,8 @@ import io.capstan.client.fake.Behaviour;
 import io.capstan.client.fake.FakeCluster;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Threads;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -53,6 +55,18 @@ final class BlockingTest {
   void anInterruptedWriteIsUnknown() {
     assertEquals(Failure.OUTCOME_UNKNOWN, interrupted(() -> keyspace.put(bytes("a"), bytes("1"))));
     assertEquals(Failure.OUTCOME_UNKNOWN, interrupted(() -> keyspace.increment(bytes("a"), 1)));
+  }
+
+  @Test
+  void theCallbackOfATimedOutViewRequestMayBlock() throws Exception {
+    cluster.node(1).doesNotDescribe();
+    // The ticker stands still, so the retries never give up, and only the timeout ends the stage.
+    try (CapstanClient waiting =
+        cluster.client().ticker(() -> 0).deadline(Duration.ofMillis(200)).build()) {
+      assertTrue(
+          Outcomes.<Boolean>done(
+              waiting.cluster().handle((view, failure) -> failure != null && Threads.mayBlock())));
+    }
   }
 
   private static Failure interrupted(Executable call) {

@@ -29,6 +29,7 @@ class ClusterTimeTest {
           () -> nodes,
           () -> Instant.ofEpochMilli(now + wallError),
           this::nanos,
+          new ManualTime(),
           retry -> {
             now += 1000;
             retry.run();

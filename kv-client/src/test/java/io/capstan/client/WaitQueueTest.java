@@ -62,4 +62,48 @@ class WaitQueueTest {
       }
     }
   }
+
+  @Test
+  void aWaiterWhoseCallbackThrowsFailsAndLeavesTheQueue() throws Exception {
+    try (FakeCluster cluster = new FakeCluster(1);
+        CapstanClient client = new ManualTime().open(cluster.client())) {
+      HistoryResult.Builder rows = HistoryResult.newBuilder().setRevision(5);
+      rows.getRangeBuilder()
+          .addRowsBuilder()
+          .setKey(ByteString.copyFromUtf8("lock/6"))
+          .setCreated(4);
+      rows.getRangeBuilder()
+          .addRowsBuilder()
+          .setKey(ByteString.copyFromUtf8("lock/7"))
+          .setCreated(5);
+      Behaviour written =
+          Behaviour.answer(
+              Outcome.newBuilder()
+                  .setHistoryWrite(HistoryResult.newBuilder().setRevision(5))
+                  .build());
+      cluster
+          .node(1)
+          .next(
+              written,
+              Behaviour.answer(Outcome.newBuilder().setHistoryRead(rows).build()),
+              written);
+      WaitQueue queue =
+          new WaitQueue(
+              new ShardHistory(client.keyspaceAsync("k"), 1, 0), ByteString.copyFromUtf8("lock"));
+
+      var turn =
+          queue.awaitTurn(
+              7,
+              ByteString.EMPTY,
+              () -> {
+                throw new IllegalStateException("bug");
+              });
+
+      assertEquals(
+          "bug",
+          turn.handle((members, failure) -> String.valueOf(failure.getMessage()))
+              .getNow("still waiting"));
+      assertEquals(3, cluster.node(1).receivedCount(), "the join, the read and the removal");
+    }
+  }
 }

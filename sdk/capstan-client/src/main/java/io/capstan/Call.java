@@ -1,5 +1,6 @@
 package io.capstan;
 
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Threads;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -70,7 +71,7 @@ final class Call<T> extends CompletableFuture<T> {
     try {
       return result.get();
     } catch (ExecutionException e) {
-      throw Failures.here(Failures.cause(e));
+      throw Failures.withCallerStack(Futures.unwrap(e));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new InterruptedRequestException(

@@ -5,6 +5,7 @@ import io.capstan.client.RangeDeletion;
 import io.capstan.client.RequestOptions;
 import io.capstan.client.WriteResult;
 import io.capstan.client.retry.UnknownWrite;
+import io.capstan.runtime.Futures;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -102,23 +103,20 @@ record Caller(
                 writes
                     ? PendingWrite.inFlight(request, self.result().thenCompose(part -> whole))
                     : null);
-    var unused =
-        whole
-            .thenApply(returned)
-            .whenComplete(
-                (result, thrown) -> {
-                  Throwable failure = thrown == null ? null : translate(request, writes, thrown);
-                  try {
-                    long superseded =
-                        thrown == null ? superseded(whole.toCompletableFuture().join()) : 0;
-                    if (superseded > 0) {
-                      ending.superseded(superseded);
-                    }
-                    ending.ended(Optional.ofNullable(failure));
-                  } finally {
-                    call.end(result, failure, callbacks);
-                  }
-                });
+    Futures.onCompletion(
+        whole.thenApply(returned),
+        (result, thrown) -> {
+          Throwable failure = thrown == null ? null : translate(request, writes, thrown);
+          try {
+            long superseded = thrown == null ? superseded(whole.toCompletableFuture().join()) : 0;
+            if (superseded > 0) {
+              ending.superseded(superseded);
+            }
+            ending.ended(Optional.ofNullable(failure));
+          } finally {
+            call.end(result, failure, callbacks);
+          }
+        });
     return call;
   }
 
@@ -153,7 +151,7 @@ record Caller(
   }
 
   private Throwable translate(String request, boolean writes, Throwable thrown) {
-    Throwable cause = Failures.cause(thrown);
+    Throwable cause = Futures.unwrap(thrown);
     if (!(cause instanceof io.capstan.error.CapstanException failure)) {
       return cause;
     }

@@ -1,6 +1,7 @@
 package io.capstan;
 
 import io.capstan.client.CapstanClient;
+import io.capstan.runtime.Futures;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.transport.TlsFiles;
 import java.nio.file.Path;
@@ -139,7 +140,7 @@ public final class Capstan implements AutoCloseable {
     try {
       client.connect(limit);
     } catch (io.capstan.error.CapstanException e) {
-      throw Failures.here(Failures.of(e, "connect"));
+      throw Failures.withCallerStack(Failures.of(e, "connect"));
     }
   }
 
@@ -164,16 +165,11 @@ public final class Capstan implements AutoCloseable {
   /** Like {@link #outcome}, but does not block. */
   public CompletableFuture<WriteOutcome> outcomeAsync(String requestId) {
     Call<WriteOutcome> call = new Call<>("outcome", interrupted -> null);
-    var unused =
-        client
-            .outcome(requestId)
-            .thenApply(WriteOutcome::of)
-            .whenComplete(
-                (found, failure) ->
-                    call.end(
-                        found,
-                        failure == null ? null : Failures.translate(failure, "outcome"),
-                        callbacks));
+    Futures.onCompletion(
+        client.outcome(requestId).thenApply(WriteOutcome::of),
+        (found, failure) ->
+            call.end(
+                found, failure == null ? null : Failures.translate(failure, "outcome"), callbacks));
     return call;
   }
 

@@ -39,5 +39,5 @@ public abstract sealed class CapstanException extends RuntimeException
   }
 
   /** Returns a copy that has the calling thread's stack trace and this exception as its cause. */
-  abstract CapstanException here();
+  abstract CapstanException withCallerStack();
 }

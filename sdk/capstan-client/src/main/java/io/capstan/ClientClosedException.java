@@ -11,7 +11,7 @@ public final class ClientClosedException extends CapstanException {
   }
 
   @Override
-  CapstanException here() {
+  CapstanException withCallerStack() {
     return new ClientClosedException(failure(), getMessage(), this);
   }
 }

@@ -1,11 +1,10 @@
 package io.capstan;
 
 import io.capstan.client.retry.UnknownWrite;
+import io.capstan.runtime.Futures;
 import java.util.EnumSet;
 import java.util.HexFormat;
 import java.util.Set;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /** Translates exceptions of the low-level client into those of the public API. */
@@ -29,7 +28,7 @@ final class Failures {
 
   /** Unwraps and translates the failure of a low-level stage that has no pending write. */
   static Throwable translate(Throwable thrown, String request) {
-    Throwable cause = cause(thrown);
+    Throwable cause = Futures.unwrap(thrown);
     return cause instanceof io.capstan.error.CapstanException failure
         ? of(failure, request)
         : cause;
@@ -66,26 +65,16 @@ final class Failures {
     return UnknownWrite.of(failure).orElse(null);
   }
 
-  /** Strips the {@code CompletionException} and {@code ExecutionException} wrappers. */
-  static Throwable cause(Throwable thrown) {
-    Throwable cause = thrown;
-    while ((cause instanceof CompletionException || cause instanceof ExecutionException)
-        && cause.getCause() != null) {
-      cause = cause.getCause();
-    }
-    return cause;
-  }
-
   /** Returns whether a low-level stage failed with the given error code. */
   static boolean isFor(io.capstan.error.Failure reason, Throwable thrown) {
-    return cause(thrown) instanceof io.capstan.error.CapstanException failure
+    return Futures.unwrap(thrown) instanceof io.capstan.error.CapstanException failure
         && failure.failure() == reason;
   }
 
   /** Returns the exception to rethrow, with this thread's stack trace if it is this library's. */
-  static RuntimeException here(Throwable cause) {
+  static RuntimeException withCallerStack(Throwable cause) {
     if (cause instanceof CapstanException failure) {
-      return failure.here();
+      return failure.withCallerStack();
     }
     if (cause instanceof CodecException failure) {
       return new CodecException(String.valueOf(failure.getMessage()), failure);

@@ -2,12 +2,13 @@ package io.capstan;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.recipes.WaitQueue;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
@@ -55,15 +56,19 @@ public final class Hold implements AutoCloseable {
     CompletableFuture<WaitQueue.Members> turn =
         queue.awaitTurn(lease.id(), value, () -> checked.complete(true));
     lease.onEnd(() -> turn.completeExceptionally(leaseEnded()));
-    var unused = // start the timeout after the first check, so that a free lock is always acquired
+    // Start the timeout after the first check, so that a free lock is always acquired.
+    Futures.reportFailure(
         checked.thenRun(
-            () -> turn.orTimeout(endNanos - Ticker.system().nanos(), TimeUnit.NANOSECONDS));
+            () ->
+                Futures.ignoreFailure(
+                    Timers.pooled()
+                        .failAfter(Duration.ofNanos(endNanos - Ticker.system().nanos()), turn))));
     return Recipe.repeatable(turn)
         .thenApply(
             members -> Optional.of(new Hold(lease, members.first().orElseThrow().getCreated())))
         .exceptionallyCompose(
             failure ->
-                Failures.cause(failure) instanceof TimeoutException
+                Futures.unwrap(failure) instanceof TimeoutException
                     ? CompletableFuture.completedFuture(Optional.empty())
                     : CompletableFuture.failedFuture(
                         Failures.isFor(io.capstan.error.Failure.LEASE_UNKNOWN, failure)

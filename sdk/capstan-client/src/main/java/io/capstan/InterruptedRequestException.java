@@ -15,7 +15,7 @@ public final class InterruptedRequestException extends CapstanException {
   }
 
   @Override
-  CapstanException here() {
+  CapstanException withCallerStack() {
     return this;
   }
 }

@@ -2,12 +2,13 @@ package io.capstan;
 
 import io.capstan.client.ShardHistory;
 import io.capstan.client.retry.UnknownWrite;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 
 /**
  * A lease that this process renews automatically. Its rows are deleted when it is closed, or when
@@ -67,7 +68,7 @@ public final class Lease implements AutoCloseable {
    * Releases the request id of a write that ends with an unknown outcome. For writes that are never
    * retried, such as those whose rows expire with a lease.
    */
-  static <T> CompletionStage<T> forgetting(CompletionStage<T> write) {
+  static <T> CompletionStage<T> forgetIfUnknown(CompletionStage<T> write) {
     return write.whenComplete(
         (done, failure) -> {
           if (failure != null) {
@@ -98,7 +99,7 @@ public final class Lease implements AutoCloseable {
 
   /** Runs {@code task}, which must be fast, when the lease ends. */
   void onEnd(Runnable task) {
-    var unused = ended.thenRun(task);
+    Futures.reportFailure(ended.thenRun(task));
   }
 
   ShardHistory shard() {
@@ -110,18 +111,17 @@ public final class Lease implements AutoCloseable {
       return;
     }
     long sent = ticker.nanos();
-    var unused =
-        forgetting(shard.keepAlive(id))
-            .whenComplete(
-                (done, failure) -> {
-                  if (failure == null) {
-                    renewed(sent);
-                  } else if (Failures.isFor(io.capstan.error.Failure.LEASE_UNKNOWN, failure)) {
-                    ended.complete(true);
-                  } else {
-                    after(RETRY_NANOS, this::renew);
-                  }
-                });
+    Futures.onCompletion(
+        forgetIfUnknown(shard.keepAlive(id)),
+        (done, failure) -> {
+          if (failure == null) {
+            renewed(sent);
+          } else if (Failures.isFor(io.capstan.error.Failure.LEASE_UNKNOWN, failure)) {
+            ended.complete(true);
+          } else {
+            after(RETRY_NANOS, this::renew);
+          }
+        });
   }
 
   private void renewed(long sentNanos) {
@@ -135,10 +135,11 @@ public final class Lease implements AutoCloseable {
     }
   }
 
-  /** Schedules a task without using the common pool, which the application may saturate. */
+  /**
+   * Schedules a task on the system's timer thread, which the application's callbacks do not occupy.
+   */
   private static void after(long nanos, Runnable quickTask) {
-    CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, Runnable::run)
-        .execute(quickTask);
+    Timers.system().schedule(Duration.ofNanos(nanos), quickTask);
   }
 
   /**
@@ -148,7 +149,7 @@ public final class Lease implements AutoCloseable {
   @Override
   public void close() {
     ended.complete(true);
-    var revoked = forgetting(shard.revoke(id)).handle((done, failure) -> true);
+    var revoked = forgetIfUnknown(shard.revoke(id)).handle((done, failure) -> true);
     if (Threads.mayBlock()) {
       boolean unused = revoked.toCompletableFuture().join();
     }

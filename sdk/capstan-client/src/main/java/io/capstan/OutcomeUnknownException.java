@@ -25,7 +25,7 @@ public final class OutcomeUnknownException extends CapstanException {
   }
 
   @Override
-  CapstanException here() {
+  CapstanException withCallerStack() {
     return new OutcomeUnknownException(failure(), getMessage(), this, pendingWrite().orElse(null));
   }
 }

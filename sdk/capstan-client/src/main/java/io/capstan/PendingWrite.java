@@ -1,10 +1,11 @@
 package io.capstan;
 
 import io.capstan.client.retry.UnknownWrite;
+import io.capstan.runtime.Futures;
+import io.capstan.runtime.Timers;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -58,7 +59,7 @@ public final class PendingWrite {
                 .<WriteOutcome>thenApply(WriteOutcome::answered)
                 .exceptionallyCompose(
                     failure ->
-                        Failures.cause(failure) instanceof OutcomeUnknownException unknown
+                        Futures.unwrap(failure) instanceof OutcomeUnknownException unknown
                                 && unknown.pendingWrite().isPresent()
                             ? unknown.pendingWrite().get().answerAsync(limit)
                             : CompletableFuture.failedFuture(failure)));
@@ -95,14 +96,10 @@ public final class PendingWrite {
 
   private <T> Call<T> call(Duration limit, Function<WriteOutcome, T> result) {
     Call<T> call = new Call<>(request, interrupted -> this);
-    var unused =
-        outcome(limit)
-            .copy()
-            .orTimeout(limit.toNanos(), TimeUnit.NANOSECONDS)
-            .thenApply(result)
-            .whenComplete(
-                (answer, failure) ->
-                    call.end(answer, failure == null ? null : translate(failure), Runnable::run));
+    Futures.onCompletion(
+        Timers.pooled().failAfter(limit, outcome(limit).copy()).thenApply(result),
+        (answer, failure) ->
+            call.end(answer, failure == null ? null : translate(failure), Runnable::run));
     return call;
   }
 
@@ -123,7 +120,7 @@ public final class PendingWrite {
   }
 
   private Throwable translate(Throwable failure) {
-    Throwable cause = Failures.cause(failure);
+    Throwable cause = Futures.unwrap(failure);
     if (cause instanceof io.capstan.error.CapstanException error) {
       boolean held = Failures.unknownWrite(error) != null;
       return Failures.of(error, request, held ? this : null);

@@ -1,5 +1,6 @@
 package io.capstan;
 
+import io.capstan.runtime.Futures;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -33,7 +34,7 @@ public record PutAllResult<K>(Map<K, Version> written, Map<K, CapstanException> 
           try {
             written.put(key, put.join());
           } catch (RuntimeException e) {
-            if (Failures.cause(e) instanceof CapstanException failure) {
+            if (Futures.unwrap(e) instanceof CapstanException failure) {
               failed.put(key, failure);
             } else {
               throw e;
@@ -77,7 +78,7 @@ public record PutAllResult<K>(Map<K, Version> written, Map<K, CapstanException> 
   /** Throws the first failure, if there is one. */
   public void orThrow() {
     if (!failed.isEmpty()) {
-      throw Failures.here(failed.values().iterator().next());
+      throw Failures.withCallerStack(failed.values().iterator().next());
     }
   }
 }

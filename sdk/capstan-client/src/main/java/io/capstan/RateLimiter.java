@@ -86,7 +86,7 @@ public final class RateLimiter {
         };
     Duration left = Duration.ofNanos(endNanos - Ticker.system().nanos());
     byte[] key = recipe.key().toByteArray();
-    return Lease.forgetting(new ReadModifyWrite(sender, key, take, Runnable::run, left).run());
+    return Lease.forgetIfUnknown(new ReadModifyWrite(sender, key, take, Runnable::run, left).run());
   }
 
   private Optional<ReadModifyWrite.Change> taking(

@@ -49,7 +49,7 @@ record Recipe(Caller caller, String name, String kind) {
 
   /** Reports an unknown outcome as UNAVAILABLE, for a write that is harmless to repeat. */
   static <T> CompletionStage<T> repeatable(CompletionStage<T> write) {
-    return Lease.forgetting(write)
+    return Lease.forgetIfUnknown(write)
         .exceptionallyCompose(
             failure ->
                 CompletableFuture.failedFuture(

@@ -14,7 +14,7 @@ public final class RefusedException extends CapstanException {
   }
 
   @Override
-  CapstanException here() {
+  CapstanException withCallerStack() {
     return new RefusedException(failure(), getMessage(), this);
   }
 }

@@ -62,7 +62,7 @@ public final class RowRange<K, V> {
       }
       return new RowRange<>(rows, rest, filter);
     } catch (io.capstan.error.CapstanException e) {
-      throw Failures.here(Failures.of(e, "scan of " + rows.name()));
+      throw Failures.withCallerStack(Failures.of(e, "scan of " + rows.name()));
     }
   }
 

@@ -33,7 +33,7 @@ public final class Seen {
     try {
       return new Seen(io.capstan.client.merge.Seen.parse(text));
     } catch (io.capstan.error.CapstanException e) {
-      throw Failures.here(Failures.of(e, "causal context"));
+      throw Failures.withCallerStack(Failures.of(e, "causal context"));
     }
   }
 

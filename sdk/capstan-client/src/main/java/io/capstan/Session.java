@@ -33,7 +33,7 @@ public final class Session {
     try {
       return new Session(io.capstan.client.Session.parse(text));
     } catch (io.capstan.error.CapstanException e) {
-      throw Failures.here(Failures.of(e, "session"));
+      throw Failures.withCallerStack(Failures.of(e, "session"));
     }
   }
 

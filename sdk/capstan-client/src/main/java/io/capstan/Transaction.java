@@ -3,6 +3,7 @@ package io.capstan;
 import com.google.protobuf.ByteString;
 import io.capstan.client.ShardHistory;
 import io.capstan.ring.KeyRanges;
+import io.capstan.runtime.Futures;
 import io.capstan.v1.Comparison;
 import io.capstan.v1.HistoryResult;
 import io.capstan.v1.KeyRange;
@@ -264,7 +265,7 @@ public final class Transaction<K, V> {
         .handle(
             (found, failure) -> {
               if (failure != null) {
-                throw readsFailed(Failures.cause(failure).toString());
+                throw readsFailed(Futures.unwrap(failure).toString());
               }
               return new Result<>(steps.getSucceeded(), done.getRevision(), found);
             });

@@ -14,7 +14,7 @@ public final class UnavailableException extends CapstanException {
   }
 
   @Override
-  CapstanException here() {
+  CapstanException withCallerStack() {
     return new UnavailableException(failure(), getMessage(), this);
   }
 }

@@ -1,5 +1,6 @@
 package io.capstan;
 
+import io.capstan.runtime.Futures;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -22,7 +23,7 @@ final class WaitingThread implements Executor {
 
   /** Runs tasks until the call completes, then returns its result. May be called only once. */
   <T> T await(Call<T> call) {
-    var unused = call.result().whenComplete((value, failure) -> execute(() -> {}));
+    Futures.onCompletion(call.result(), (value, failure) -> execute(() -> {}));
     try {
       while (!call.result().isDone()) {
         tasks.take().run();

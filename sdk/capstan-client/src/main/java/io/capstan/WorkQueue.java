@@ -153,7 +153,7 @@ public final class WorkQueue<V> {
         recipe.await(
             "take",
             (ShardHistory shard) ->
-                Lease.forgetting(shard.revoke(lease)).handle((done, failure) -> true));
+                Lease.forgetIfUnknown(shard.revoke(lease)).handle((done, failure) -> true));
   }
 
   /** An item that this process has taken. */

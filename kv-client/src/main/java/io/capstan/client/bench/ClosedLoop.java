@@ -1,10 +1,12 @@
 package io.capstan.client.bench;
 
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -20,8 +22,7 @@ public final class ClosedLoop extends Loop {
   /** A slot pauses after this many immediate failures, so as not to starve a client thread. */
   private static final int FAILURES_MAX = 8;
 
-  private static final Executor LATER =
-      CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Runnable::run);
+  private static final Duration PAUSE = Duration.ofSeconds(1);
 
   private final Supplier<@Nullable CompletionStage<?>> operations;
   private final int inFlight;
@@ -63,16 +64,17 @@ public final class ClosedLoop extends Loop {
       }
       CompletableFuture<?> answer = stage.toCompletableFuture();
       if (!answer.isDone()) {
-        stage.whenComplete(
+        Futures.onCompletion(
+            stage,
             (result, failure) -> {
               count(begun, failure);
               runSlot();
             });
         return;
       }
-      stage.whenComplete((result, failure) -> count(begun, failure));
+      Futures.onCompletion(stage, (result, failure) -> count(begun, failure));
       if (answer.isCompletedExceptionally() && ++failures == FAILURES_MAX) {
-        LATER.execute(this::runSlot);
+        Timers.pooled().schedule(PAUSE, this::runSlot);
         return;
       }
     }

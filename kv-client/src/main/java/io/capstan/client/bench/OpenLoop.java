@@ -1,5 +1,6 @@
 package io.capstan.client.bench;
 
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import java.util.concurrent.CompletionStage;
@@ -86,14 +87,12 @@ public final class OpenLoop extends Loop {
     while (isRunning() && dueNanos(started.get()) - now <= 0 && inFlight.get() < inFlightMax) {
       long due = dueNanos(started.getAndIncrement());
       inFlight.incrementAndGet();
-      var unused =
-          operations
-              .get()
-              .whenComplete(
-                  (result, failure) -> {
-                    count(due, failure);
-                    inFlight.decrementAndGet();
-                  });
+      Futures.onCompletion(
+          operations.get(),
+          (result, failure) -> {
+            count(due, failure);
+            inFlight.decrementAndGet();
+          });
     }
   }
 

@@ -2,9 +2,9 @@ package io.capstan.client.bench;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Futures;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
@@ -55,9 +55,8 @@ public final class Tally {
   }
 
   private static Failure failure(Throwable thrown) {
-    if (thrown instanceof CompletionException && thrown.getCause() != null) {
-      return failure(thrown.getCause());
-    }
-    return thrown instanceof CapstanException refused ? refused.failure() : Failure.INTERNAL;
+    return Futures.unwrap(thrown) instanceof CapstanException refused
+        ? refused.failure()
+        : Failure.INTERNAL;
   }
 }

@@ -6,6 +6,7 @@ import io.capstan.client.AsyncKeyspace;
 import io.capstan.client.retry.UnknownWrite;
 import io.capstan.error.CapstanException;
 import io.capstan.error.GrpcErrors;
+import io.capstan.runtime.Futures;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -98,7 +99,7 @@ final class LineLoader {
   }
 
   private void track(String line, CompletionStage<?> attempt) {
-    CompletionStage<?> unused = attempt.whenComplete((answer, failure) -> ended(line, failure));
+    Futures.onCompletion(attempt, (answer, failure) -> ended(line, failure));
   }
 
   private void ended(String line, @Nullable Throwable failure) {

@@ -8,6 +8,8 @@ import io.capstan.client.retry.UnknownWrite;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.ring.KeyRanges;
+import io.capstan.runtime.Futures;
+import io.capstan.runtime.Timers;
 import io.capstan.v1.Comparison;
 import io.capstan.v1.HistoryResult;
 import io.capstan.v1.Position;
@@ -15,12 +17,13 @@ import io.capstan.v1.Range;
 import io.capstan.v1.ReadChanges;
 import io.capstan.v1.RowRevision;
 import io.capstan.v1.Transaction;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WaitQueue {
   private static final int WAIT_MILLIS = 1_000;
-  private static final long PAUSE_MILLIS = 200;
+  private static final Duration PAUSE = Duration.ofMillis(200);
 
   private final HistoryOperations history;
   private final ByteString prefix;
@@ -93,7 +96,7 @@ public final class WaitQueue {
     Transaction.Builder join = Transaction.newBuilder();
     join.addThenBuilder().getPutBuilder().setKey(key).setValue(value).setLease(lease);
     Waiter waiter = new Waiter(key, behind);
-    var unused = history.transact(join.build()).whenComplete(waiter::joined);
+    waiter.after(history.transact(join.build()), waiter::joined);
     return waiter.turn;
   }
 
@@ -145,11 +148,6 @@ public final class WaitQueue {
     }
   }
 
-  private static void later(Runnable step) {
-    CompletableFuture.delayedExecutor(PAUSE_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
-        .execute(step);
-  }
-
   /** The state machine of one waiter. Its steps run one at a time. */
   private final class Waiter {
     private final ByteString key;
@@ -164,6 +162,21 @@ public final class WaitQueue {
       this.key = key;
     }
 
+    /** Runs the next step. If the step throws, the waiter fails and leaves the queue. */
+    <T extends @Nullable Object> void after(
+        CompletionStage<T> stage, BiConsumer<T, @Nullable Throwable> step) {
+      Futures.onCompletion(
+          stage,
+          (value, failure) -> {
+            try {
+              step.accept(value, failure);
+            } catch (RuntimeException e) {
+              turn.completeExceptionally(e);
+              leave();
+            }
+          });
+    }
+
     void joined(HistoryResult result, @Nullable Throwable failure) {
       joinedAt = failure == null ? result.getRevision() : 0;
       checkPosition(failure);
@@ -171,13 +184,14 @@ public final class WaitQueue {
 
     private void checkPosition(@Nullable Throwable failure) {
       if (shouldContinue(failure)) {
-        var unused = members().whenComplete(this::onMembers);
+        after(members(), this::onMembers);
       }
     }
 
     private void onMembers(Members members, @Nullable Throwable failure) {
       if (failure != null && CapstanException.from(failure).failure() == Failure.OVERLOADED) {
-        later(() -> checkPosition(null)); // overload is no reason to lose the position
+        // Overload is no reason to lose the position.
+        after(Timers.pooled().delay(PAUSE), (elapsed, never) -> checkPosition(null));
         return;
       }
       if (!shouldContinue(failure)) {
@@ -204,18 +218,16 @@ public final class WaitQueue {
               .setFrom(from)
               .setWaitMillis(WAIT_MILLIS)
               .build();
-      var unused =
-          history
-              .changes(changes)
-              .whenComplete(
-                  (page, failure) -> {
-                    if (failure != null || page.getChangesCount() > 0 || turn.isDone()) {
-                      checkPosition(
-                          null); // the next read fails too, unless the failure was transient
-                    } else {
-                      await(before, page.getNext());
-                    }
-                  });
+      after(
+          history.changes(changes),
+          (page, failure) -> {
+            if (failure != null || page.getChangesCount() > 0 || turn.isDone()) {
+              // The next read fails too, unless the failure was transient.
+              checkPosition(null);
+            } else {
+              await(before, page.getNext());
+            }
+          });
     }
 
     private boolean shouldContinue(@Nullable Throwable failure) {
@@ -244,17 +256,15 @@ public final class WaitQueue {
               .setKeys(KeyRanges.one(key))
               .setRelation(Comparison.Relation.RELATION_EQUAL)
               .setModified(joinedAt);
-      var unused =
-          history
-              .transact(
-                  Transaction.newBuilder().addComparisons(unchanged).addThen(leaving(key)).build())
-              .whenComplete(
-                  (done, failure) -> {
-                    forget(failure);
-                    if (failure != null && CapstanException.from(failure).failure().mayPass()) {
-                      later(this::leave);
-                    }
-                  });
+      Futures.onCompletion(
+          history.transact(
+              Transaction.newBuilder().addComparisons(unchanged).addThen(leaving(key)).build()),
+          (done, failure) -> {
+            forget(failure);
+            if (failure != null && CapstanException.from(failure).failure().mayPass()) {
+              Timers.pooled().schedule(PAUSE, this::leave);
+            }
+          });
     }
   }
 }

@@ -2,22 +2,20 @@ package io.capstan.client.retry;
 
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.Target;
-import io.capstan.client.session.IdWaiter;
-import io.capstan.client.session.WriteId;
 import io.capstan.client.transport.Exchange;
 import io.capstan.client.transport.NodeStream;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
+import io.capstan.runtime.Futures;
 import io.capstan.v1.Node;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.ResponseFrame;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,47 +31,41 @@ import org.jspecify.annotations.Nullable;
  * rounds continue without its node. That is safe because all attempts of a write share one {@link
  * Identity}.
  *
- * <p>A slow get is hedged much sooner, by a second call to other nodes ({@link Hedges}), and the
+ * <p>A slow get is hedged much sooner, by a second call to other nodes ({@link HedgedGet}), and the
  * first response wins.
+ *
+ * <p>{@link IdentityAssignment} prepares a write, {@link RetryState} evaluates failed attempts, and
+ * {@link CallResult} delivers the outcome.
  *
  * <p>Thread safety: one thread at a time runs the call, with handoff through {@link CallOwnership}.
  * Fields are confined to that thread, except those that the sweep reads.
  */
-final class Call implements Exchange.Listener, IdWaiter {
+final class Call implements Exchange.Listener {
   private final CallContext context;
   private final Request request;
   private final WriteState write;
   private final CallRoute callRoute;
-  private final RecoveryActions recovery;
   private final SkewRecovery skew;
   private final Deadline deadline;
   private final CompletableFuture<Completion> future;
+  private final CallResult result;
 
   /** Whether this call is the hedge of a get, which reports success but never failure. */
   private final boolean hedge;
 
-  /** Whether this call counts toward the limit on calls in flight. Internal requests do not. */
-  private final boolean counted;
+  /** The state that a get shares with its hedge. Null for other requests. */
+  private final @Nullable HedgedGet get;
 
   private final CallOwnership ownership = new CallOwnership();
-  private final Reason reason = new Reason();
   private int attempts;
   private boolean levelRaised;
   private boolean resentToHolder;
-  private int rounds;
-  private int probes;
-  private int frozenRounds;
-
-  /** Null if this call cannot be hedged or already was. Also read by the sweep. */
-  private volatile @Nullable PendingHedge pendingHedge;
 
   private long sentNanos;
 
-  /** The second call of a hedged get. Set by the sweep. */
-  private volatile @Nullable Call hedgeCall;
-
-  /** The node that this call, if it is a hedge, has tried last. Read by the original call. */
-  private volatile @Nullable String hedgeNodeId;
+  // Created on first use, because most calls need at most one of them.
+  private @Nullable IdentityAssignment assignment;
+  private @Nullable RetryState retries;
 
   /** The overdue attempts. The sweep also reads them, to resume the call on a late response. */
   private volatile OverdueAttempts overdue = OverdueAttempts.NONE;
@@ -87,8 +79,7 @@ final class Call implements Exchange.Listener, IdWaiter {
         request,
         new WriteState(request),
         Deadline.in(request.deadlineNanos(), context.ticker),
-        new CompletableFuture<>(),
-        false,
+        null,
         true);
   }
 
@@ -99,21 +90,19 @@ final class Call implements Exchange.Listener, IdWaiter {
         held.request(),
         new WriteState(held),
         Deadline.in(deadlineNanos, context.ticker),
-        new CompletableFuture<>(),
-        false,
+        null,
         true);
   }
 
   /** Creates the hedge of a slow get, which skips the node that has not responded. */
-  private Call(Call slow, PendingHedge waiting) {
+  private Call(Call slow, HedgedGet.Pending waiting) {
     this(
         slow.context,
         slow.request,
         new WriteState(slow.request),
         slow.deadline,
-        slow.future,
-        true,
-        slow.counted);
+        slow,
+        slow.result.counted());
     callRoute.exclude(waiting.nodeId());
     attempts = waiting.attempts();
   }
@@ -123,19 +112,18 @@ final class Call implements Exchange.Listener, IdWaiter {
       Request request,
       WriteState write,
       Deadline deadline,
-      CompletableFuture<Completion> future,
-      boolean hedge,
+      @Nullable Call original,
       boolean counted) {
     this.context = context;
     this.request = request;
     this.write = write;
     this.callRoute = new CallRoute(context, request, write);
-    this.recovery = new RecoveryActions(write, callRoute);
     this.skew = new SkewRecovery(context.stamps, context.envelope, request, write);
     this.deadline = deadline;
-    this.future = future;
-    this.hedge = hedge;
-    this.counted = counted;
+    this.future = original == null ? new CompletableFuture<>() : original.future;
+    this.result = new CallResult(context, request, write, callRoute, deadline, future, counted);
+    this.hedge = original != null;
+    this.get = original != null ? original.get : request.isGet() ? new HedgedGet() : null;
   }
 
   /** Creates an internal call, which does not count toward the limit on calls in flight. */
@@ -152,20 +140,12 @@ final class Call implements Exchange.Listener, IdWaiter {
         request,
         new WriteState(request),
         Deadline.in(retryNanos, request.deadlineNanos(), context.ticker),
-        new CompletableFuture<>(),
-        false,
+        null,
         false);
   }
 
-  /**
-   * A get that is waiting for a single node and is hedged at {@code untilNanos}.
-   *
-   * @param attempts the number of attempts so far, including this one
-   */
-  private record PendingHedge(String nodeId, int attempts, long untilNanos) {}
-
   CompletableFuture<Completion> start() {
-    context.started(this, counted && !hedge);
+    context.started(this, result.counted() && !hedge);
     proceed();
     return future;
   }
@@ -192,22 +172,16 @@ final class Call implements Exchange.Listener, IdWaiter {
       detach(exchange, !succeeded);
     } else if (succeeded || ownership.isParkedTooLong(nowNanos) || endsBackoffEarly()) {
       stopWaiting();
-    } else if (mayHedge) {
-      hedge(nowNanos);
+    } else if (mayHedge && get != null && !hedge) {
+      hedgeIfDue(get, nowNanos);
     }
   }
 
   /** Sends the get to a second node if the first is too slow and the hedging budget allows it. */
-  private void hedge(long nowNanos) {
-    PendingHedge waiting = pendingHedge;
-    if (waiting != null
-        && nowNanos - waiting.untilNanos() >= 0
-        && ownership.isInFlight()
-        && context.hedges.spend()) {
-      Call second = new Call(this, waiting);
-      hedgeCall = second;
-      pendingHedge = null;
-      var unused = second.start();
+  private void hedgeIfDue(HedgedGet get, long nowNanos) {
+    HedgedGet.Pending due = get.dueAt(nowNanos);
+    if (due != null && ownership.isInFlight() && context.hedges.spend()) {
+      get.start(new Call(this, due));
     }
   }
 
@@ -215,7 +189,7 @@ final class Call implements Exchange.Listener, IdWaiter {
   void stopWaiting() {
     if (ownership.resume()) {
       if (write.needsIdentity()) {
-        callRoute.strongShard().ifPresent(shard -> context.ids.cancel(shard, this));
+        assignment().cancel();
       }
       proceed();
     }
@@ -224,12 +198,16 @@ final class Call implements Exchange.Listener, IdWaiter {
   // Attempts.
 
   /** Advances the call until it must wait. An unexpected exception fails only this call. */
-  private void proceed() {
+  void proceed() {
     try {
       step();
     } catch (RuntimeException e) {
-      fail(CapstanException.of(Failure.INTERNAL, "the client failed: " + e));
+      failUnexpectedly(e);
     }
+  }
+
+  private void failUnexpectedly(RuntimeException e) {
+    fail(CapstanException.of(Failure.INTERNAL, "the client failed: " + e));
   }
 
   private void step() {
@@ -258,21 +236,15 @@ final class Call implements Exchange.Listener, IdWaiter {
   }
 
   private void awaitView() {
-    park(deadline.endNanos(), this::refreshView);
-  }
-
-  private void refreshView() {
-    var unused = context.views.refresh().whenComplete((view, failure) -> viewArrived(failure));
+    park(deadline.endNanos(), () -> resumeAfter(context.views.refresh(), this::viewArrived));
   }
 
   private void viewArrived(@Nullable Throwable failure) {
-    if (ownership.resume()) {
-      if (failure == null) {
-        proceed();
-      } else {
-        CapstanException cause = GrpcErrors.fromStatus(failure);
-        prerequisiteFailed(cause, cause.failure().retryable());
-      }
+    if (failure == null) {
+      proceed();
+    } else {
+      CapstanException cause = GrpcErrors.fromStatus(failure);
+      prerequisiteFailed(cause, cause.failure().retryable());
     }
   }
 
@@ -285,104 +257,28 @@ final class Call implements Exchange.Listener, IdWaiter {
       fail(e);
       return;
     }
-    identify(target, view);
-  }
-
-  /** Assigns a write its request id or stamp before the first attempt, and then proceeds. */
-  private void identify(Target target, ClusterView view) {
-    if (!write.needsIdentity()) {
+    if (!write.needsIdentity() || assignment().assign(target, view)) {
       attempt(target, view);
-    } else if (target.eventual() && FirstPhase.isNeeded(view, request)) {
-      park(deadline.endNanos(), () -> readLatestStamp(view));
-    } else if (target.eventual()) {
-      if (stamp(view, false)) {
-        attempt(target, view);
-      }
-    } else {
-      park(deadline.endNanos(), () -> context.ids.acquire(target.number(), this));
     }
   }
 
-  /** Stamps the write, and returns false if the call is now parked. */
-  private boolean stamp(ClusterView view, boolean isLater) {
-    write.identify(context.envelope.stamped(view, request, context.stamps, isLater));
-    if (request.putTtlMillis() == 0) {
-      return true;
+  private IdentityAssignment assignment() {
+    if (assignment == null) {
+      assignment = new IdentityAssignment(this, context, request, write, callRoute, deadline);
     }
-    if (context.lag.isKnown()) {
-      write.extendTtl(context.lag);
-      return true;
+    return assignment;
+  }
+
+  private RetryState retries() {
+    if (retries == null) {
+      retries = new RetryState(context, request, write, callRoute, deadline);
     }
-    park(deadline.endNanos(), this::measureLag);
-    return false;
-  }
-
-  /** Waits for at most half of the deadline, because the write may need fewer nodes. */
-  private void measureLag() {
-    var unused =
-        context
-            .lag
-            .measure()
-            .copy()
-            .orTimeout(deadline.leftNanos() / 2, TimeUnit.NANOSECONDS)
-            .whenComplete(
-                (measured, failure) -> {
-                  if (ownership.resume()) {
-                    write.extendTtl(context.lag);
-                    proceed();
-                  }
-                });
-  }
-
-  /** Runs a register write's first phase. */
-  private void readLatestStamp(ClusterView view) {
-    long retryNanos = deadline.hedgeNanos(context.ticker.nanos(), 0);
-    var unused =
-        prerequisite(context, FirstPhase.of(request, deadline.leftNanos()), retryNanos)
-            .start()
-            .whenComplete((answer, failure) -> latestStampSeen(view, failure));
-  }
-
-  private void latestStampSeen(ClusterView view, @Nullable Throwable failure) {
-    if (ownership.resume()) {
-      if (failure != null) {
-        identityFailed(GrpcErrors.fromStatus(failure));
-      } else if (stamp(view, true)) {
-        proceed();
-      }
-    }
-  }
-
-  @Override
-  public boolean granted(WriteId granted) {
-    if (!ownership.resume()) {
-      return false;
-    }
-    write.identify(callRoute.identityOf(granted));
-    proceed();
-    return true;
-  }
-
-  @Override
-  public long leftNanos() {
-    return deadline.leftNanos();
-  }
-
-  @Override
-  public void refused(CapstanException cause) {
-    if (ownership.resume()) {
-      identityFailed(cause);
-    }
-  }
-
-  /** Handles a failure to obtain a write's request id or stamp. */
-  private void identityFailed(CapstanException cause) {
-    prerequisiteFailed(cause, cause.failure().retryable() || !cause.failure().definite());
+    return retries;
   }
 
   /** Handles a failed prerequisite of an attempt: backs off if transient, otherwise fails. */
-  private void prerequisiteFailed(CapstanException cause, boolean isTransient) {
-    reason.ended(cause, rounds);
+  void prerequisiteFailed(CapstanException cause, boolean isTransient) {
+    retries().failed(cause);
     if (isTransient) {
       backOff(0);
     } else {
@@ -394,10 +290,8 @@ final class Call implements Exchange.Listener, IdWaiter {
     if (!overdue.isEmpty()) {
       skipHolders();
     }
-    Call second = hedgeCall;
-    String hedgedAt = second == null || second.hasEnded() ? null : second.hedgeNodeId;
-    if (hedgedAt != null) {
-      callRoute.skip(hedgedAt);
+    if (get != null && !hedge) {
+      get.skipHedgedNode(callRoute);
     }
     callRoute
         .next(view, target)
@@ -435,27 +329,30 @@ final class Call implements Exchange.Listener, IdWaiter {
     levelRaised = header.getLevel() != request.header().getLevel();
     Exchange exchange =
         new Exchange(header, write.toSend().operation(), view.replicaSetOf(target), this);
-    if (hedge) {
-      hedgeNodeId = to.getId();
+    if (get != null) {
+      trackGet(get, view, target, to);
     }
-    pendingHedge =
-        request.isGet()
-                && !hedge
-                && hedgeCall == null
-                && overdue.isEmpty()
-                && context.envelope.servedByAny(view, target, request)
-            ? new PendingHedge(to.getId(), attempts, sentNanos + context.hedges.delayNanos())
-            : null;
     int pollMillis = request.operation().getReadChanges().getWaitMillis();
     ownership.awaitResponse(exchange, sentNanos + deadline.hedgeNanos(sentNanos, pollMillis));
     stream.send(exchange);
+  }
+
+  private void trackGet(HedgedGet get, ClusterView view, Target target, Node to) {
+    if (hedge) {
+      get.hedgeSent(to);
+    } else if (overdue.isEmpty() && context.envelope.servedByAny(view, target, request)) {
+      get.originalSent(
+          new HedgedGet.Pending(to.getId(), attempts, sentNanos + context.hedges.delayNanos()));
+    } else {
+      get.originalSent(null);
+    }
   }
 
   // Attempt completion. The thread that ended the exchange runs the call.
 
   @Override
   public void answered(ResponseFrame.Item answer) {
-    ownership.landed();
+    ownership.exchangeEnded();
     if (answer.getOutcome().hasError()) {
       onRejection(skew.refused(CapstanException.from(answer.getOutcome().getError())));
     } else {
@@ -465,7 +362,7 @@ final class Call implements Exchange.Listener, IdWaiter {
 
   @Override
   public void lost(boolean sent, CapstanException cause) {
-    ownership.landed();
+    ownership.exchangeEnded();
     if (cause.failure() == Failure.UNAUTHENTICATED) {
       onRejection(cause); // the node processed nothing from the stream
       return;
@@ -474,7 +371,7 @@ final class Call implements Exchange.Listener, IdWaiter {
     if (sent) {
       write.unanswered();
     }
-    reason.ended(cause, rounds);
+    retries().failed(cause);
     proceed();
   }
 
@@ -485,7 +382,7 @@ final class Call implements Exchange.Listener, IdWaiter {
     if (state == Exchange.Cancelled.TOO_LATE) {
       return;
     }
-    ownership.landed();
+    ownership.exchangeEnded();
     boolean sent = state == Exchange.Cancelled.AFTER_IT_WAS_SENT;
     if (sent) {
       setOverdue(
@@ -494,7 +391,7 @@ final class Call implements Exchange.Listener, IdWaiter {
     }
     if (timedOut) {
       callRoute.unanswered();
-      reason.ended(FinalFailures.noResponse(callRoute.node(), sent), rounds);
+      retries().failed(FinalFailures.noResponse(callRoute.node(), sent));
     }
     proceed();
   }
@@ -530,10 +427,7 @@ final class Call implements Exchange.Listener, IdWaiter {
   }
 
   private void onRejection(CapstanException refusal) {
-    write.refused(refusal.failure());
-    RetryRules.Next next = RetryRules.after(refusal.failure(), write.mayHaveHappened());
-    reason.refused(refusal, next, rounds);
-    switch (recovery.apply(next, refusal)) {
+    switch (retries().rejected(refusal)) {
       case FAIL -> {
         if (request.isWrite() && !overdue.isEmpty() && !refusal.failure().recorded()) {
           awaitOverdue(); // the refusal says nothing about the earlier attempts
@@ -566,33 +460,28 @@ final class Call implements Exchange.Listener, IdWaiter {
     }
     BooleanSupplier newLeader = callRoute.newRoundLater();
     backoffEndsEarly = () -> hasLateResult() || (atLeastMillis == 0 && newLeader.getAsBoolean());
-    long wait = backoffNanos(atLeastMillis);
-    if (!overdue.isEmpty()) {
-      wait = Math.max(wait, Backoff.overdueNanos(request.operation().getSerializedSize()));
-    }
     context.live.backsOff(this);
-    boolean refusedWrite = atLeastMillis > 0 && request.isWrite() && !write.mayHaveHappened();
-    long until =
-        refusedWrite ? deadline.endOfPause(wait, context.live.pauseMillis()) : deadline.endOf(wait);
-    park(until, () -> {});
+    park(retries().startBackoff(atLeastMillis, !overdue.isEmpty()), () -> {});
   }
 
-  private long backoffNanos(long atLeastMillis) {
-    if (atLeastMillis == 0 && frozenRounds < Backoff.FROZEN_ROUNDS && callRoute.mayBeFrozen()) {
-      frozenRounds++;
-      return Backoff.FROZEN_NANOS;
-    }
-    OptionalInt shard = callRoute.strongShard();
-    // The usual delay before the first retry is shorter than a probe's.
-    if (rounds > 0
-        && atLeastMillis == 0
-        && request.isWrite()
-        && shard.isPresent()
-        && context.backoff.mayProbe(shard.getAsInt(), probes, context.ticker.nanos())) {
-      probes++;
-      return Backoff.PROBE_NANOS;
-    }
-    return context.backoff.nextNanos(rounds++, atLeastMillis);
+  /** Takes ownership of the call, or returns false if it is not parked. */
+  boolean tryResume() {
+    return ownership.resume();
+  }
+
+  /** Passes the stage's failure, or null, to {@code next}, unless the call is no longer parked. */
+  void resumeAfter(CompletableFuture<?> stage, Consumer<@Nullable Throwable> next) {
+    Futures.onCompletion(
+        stage,
+        (value, failure) -> {
+          if (ownership.resume()) {
+            try {
+              next.accept(failure);
+            } catch (RuntimeException e) {
+              failUnexpectedly(e);
+            }
+          }
+        });
   }
 
   /**
@@ -601,7 +490,7 @@ final class Call implements Exchange.Listener, IdWaiter {
    * @param register arranges the call to {@link CallOwnership#resume}; it runs after parking, so it
    *     may resume immediately
    */
-  private void park(long untilNanos, Runnable register) {
+  void park(long untilNanos, Runnable register) {
     ownership.park(untilNanos);
     register.run();
     if (context.closed) {
@@ -630,65 +519,26 @@ final class Call implements Exchange.Listener, IdWaiter {
     }
     end();
     skew.callSucceeded();
-    write.releaseIdentity();
-    long elapsed = now - deadline.startNanos();
-    Completion completion =
-        new Completion(
-            answer.getOutcome(),
-            levelRaised
-                ? Envelope.asSessionRead(answer.getHeader().getReceipt())
-                : answer.getHeader().getReceipt(),
-            attempts,
-            callRoute.address(),
-            elapsed,
-            SeenRows.areSettled(answer));
-    if (!isWatch()) {
-      context.limit.succeeded(elapsed, deadline.endNanos() - deadline.startNanos());
-    }
-    completeFuture(() -> future.complete(completion));
-  }
-
-  /** Completes the future, first freeing this call's slot so that the caller can start another. */
-  private void completeFuture(BooleanSupplier completion) {
-    if (!counted) {
-      var unused = completion.getAsBoolean();
-      return;
-    }
-    context.inFlight.decrementAndGet();
-    if (!completion.getAsBoolean()) { // the other call of a hedged get completed first
-      context.inFlight.incrementAndGet();
-    }
+    result.succeed(answer, attempts, levelRaised, now);
   }
 
   private void giveUp() {
     for (OverdueAttempts.Attempt open : overdue.all()) {
-      reason.ended(FinalFailures.noResponse(open.node(), true), rounds);
+      retries().failed(FinalFailures.noResponse(open.node(), true));
       context.limit.overdue();
     }
     if (!isWatch()) {
       context.limit.timedOut();
     }
-    fail(FinalFailures.deadlineExceeded(reason.known(), deadline.totalMillis(), attempts));
+    fail(FinalFailures.deadlineExceeded(retries().cause(), deadline.totalMillis(), attempts));
   }
 
   private void fail(CapstanException cause) {
     end();
     if (!hedge) {
       skew.callFailed();
-      Throwable failure = endWrite(cause);
-      completeFuture(() -> future.completeExceptionally(failure));
+      result.fail(cause);
     }
-  }
-
-  /** Returns the failure to report. The write's rows stay in doubt while its outcome is unknown. */
-  private CapstanException endWrite(CapstanException cause) {
-    if (!write.mayHaveHappened() || write.isSingleShard() || cause.failure().recorded()) {
-      return write.failed(cause, callRoute::requestId);
-    }
-    Runnable unmark = context.envelope.markInDoubt(context.views.current(), request);
-    CapstanException failure = write.failed(cause, callRoute::requestId);
-    UnknownWrite.of(failure).ifPresent(unknown -> unknown.onEnd(unmark));
-    return failure;
   }
 
   private void end() {

@@ -10,6 +10,7 @@ import io.capstan.client.session.Stamps;
 import io.capstan.client.session.WriteIds;
 import io.capstan.client.transport.Nodes;
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import io.capstan.v1.ResponseFrame;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -30,6 +31,7 @@ final class CallContext {
   final CallLimit limit;
   final Hedges hedges = new Hedges();
   final Ticker ticker;
+  final Timers timeouts;
 
   /** The number of calls in flight, excluding hedges and uncounted calls. */
   final AtomicInteger inFlight = new AtomicInteger();
@@ -47,7 +49,8 @@ final class CallContext {
       StampLag lag,
       Backoff backoff,
       CallLimit limit,
-      Ticker ticker) {
+      Ticker ticker,
+      Timers timeouts) {
     this.views = cluster.views();
     this.leaders = cluster.leaders();
     this.healths = cluster.healths();
@@ -61,6 +64,7 @@ final class CallContext {
     this.backoff = backoff;
     this.limit = limit;
     this.ticker = ticker;
+    this.timeouts = timeouts;
     this.live = new LiveCalls(ticker, limit, inFlight);
     this.settler = new Settler(request -> Call.uncounted(this, request).start(), ticker);
   }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The running thread gives up ownership with {@link #park} or {@link #awaitResponse} and must
  * not touch the call afterward. The next owner is the thread that wins {@link #resume}, or the one
- * that ends or detaches the exchange and calls {@link #landed}.
+ * that ends or detaches the exchange and calls {@link #exchangeEnded}.
  *
  * <p>Thread-safe. An owner's writes are visible to the next owner.
  */
@@ -47,7 +47,7 @@ final class CallOwnership {
   }
 
   /** Takes ownership after the calling thread has ended the exchange. */
-  void landed() {
+  void exchangeEnded() {
     phase.set(Phase.RUNNING);
   }
 

@@ -2,11 +2,11 @@ package io.capstan.client.retry;
 
 import io.capstan.runtime.Sweeper;
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -53,14 +53,14 @@ final class LiveCalls {
     this.limit = limit;
   }
 
-  /** Sets the scheduler that runs the sweeps. Must be called before the first call starts. */
-  void keepTimeOn(ScheduledExecutorService scheduler) {
+  /** Sets the timers that run the sweeps. Must be called before the first call starts. */
+  void startSweeps(Timers timers) {
     sweepers =
         new Sweepers(
             new Sweeper(
-                scheduler, SWEEP_MILLIS, () -> !calls.isEmpty() || !limit.isAtRest(), this::sweep),
+                timers, SWEEP_MILLIS, () -> !calls.isEmpty() || !limit.isAtRest(), this::sweep),
             new Sweeper(
-                scheduler, WATCH_SWEEP_MILLIS, () -> !watchCalls.isEmpty(), this::sweepWatches));
+                timers, WATCH_SWEEP_MILLIS, () -> !watchCalls.isEmpty(), this::sweepWatches));
   }
 
   void add(Call call) {

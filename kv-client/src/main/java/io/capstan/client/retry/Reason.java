@@ -17,14 +17,14 @@ final class Reason {
   /** Records a rejection, which takes precedence only if it is retried elsewhere or later. */
   void refused(CapstanException refusal, RetryRules.Next next, int round) {
     if (next == RetryRules.Next.ELSEWHERE || next == RetryRules.Next.LATER) {
-      said(refusal, round);
+      explained(refusal, round);
     } else {
       ended(refusal, round);
     }
   }
 
   /** Records a rejection that explains why the call cannot be served. */
-  void said(CapstanException refusal, int round) {
+  void explained(CapstanException refusal, int round) {
     lastCause = refusal;
     rejectedInRound = round;
   }

@@ -11,14 +11,15 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
 import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
 import io.capstan.v1.OpenSession;
 import io.capstan.v1.OpenSessionResult;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Shard;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +35,7 @@ public final class Requests implements AutoCloseable {
   private final CallContext context;
 
   /**
-   * Creates an instance. Timeouts do not fire until {@link #keepTimeOn} is called.
+   * Creates an instance. Timeouts do not fire until {@link #startSweeps} is called.
    *
    * @param token the default session's token, which responses advance
    * @param stamps the stamp generator for writes in EVENTUAL keyspaces
@@ -48,6 +49,7 @@ public final class Requests implements AutoCloseable {
       Stamps stamps,
       StampLag lag,
       Ticker ticker,
+      Timers timeouts,
       RandomGenerator random,
       int callsMax) {
     this.context =
@@ -59,16 +61,15 @@ public final class Requests implements AutoCloseable {
             lag,
             new Backoff(random),
             new CallLimit(callsMax, ticker.nanos()),
-            ticker);
+            ticker,
+            timeouts);
   }
 
-  /** Runs timeouts and backoffs on {@code scheduler} until it is shut down. */
-  public void keepTimeOn(ScheduledExecutorService scheduler) {
-    context.live.keepTimeOn(scheduler);
+  /** Runs timeouts and backoffs on {@code timers}. */
+  public void startSweeps(Timers timers) {
+    context.live.startSweeps(timers);
     context.settler.scheduleWith(
-        (task, millis) -> {
-          var unused = scheduler.schedule(task, millis, TimeUnit.MILLISECONDS);
-        });
+        (task, millis) -> timers.schedule(Duration.ofMillis(millis), task));
   }
 
   /**
@@ -121,11 +122,8 @@ public final class Requests implements AutoCloseable {
             view ->
                 view.keyspace(keyspace).isPresent()
                     ? CompletableFuture.completedFuture(view)
-                    : context
-                        .views
-                        .refresh()
-                        .exceptionally(failure -> view)
-                        .completeOnTimeout(view, leftUntil(end), TimeUnit.NANOSECONDS));
+                    : completeAt(
+                        end, context.views.refresh().exceptionally(failure -> view), view));
   }
 
   /**
@@ -137,18 +135,26 @@ public final class Requests implements AutoCloseable {
     return view(deadlineNanos)
         .thenCompose(
             view ->
-                CompletableFuture.allOf(
-                        view.shards().stream()
-                            .filter(view.layout()::isServing)
-                            .map(shard -> session(shard.getId(), end))
-                            .toArray(CompletableFuture<?>[]::new))
-                    .thenApply(opened -> true)
-                    .completeOnTimeout(false, leftUntil(end), TimeUnit.NANOSECONDS)
+                completeAt(end, openSessions(view, end), false)
                     .thenApply(
                         opened -> {
                           requireOpened(opened, deadlineNanos);
                           return view;
                         }));
+  }
+
+  private CompletableFuture<Boolean> openSessions(ClusterView view, long end) {
+    return CompletableFuture.allOf(
+            view.shards().stream()
+                .filter(view.layout()::isServing)
+                .map(shard -> session(shard.getId(), end))
+                .toArray(CompletableFuture<?>[]::new))
+        .thenApply(opened -> true);
+  }
+
+  private <T> CompletableFuture<T> completeAt(
+      long endNanos, CompletableFuture<T> future, T fallback) {
+    return context.timeouts.completeAfter(Duration.ofNanos(leftUntil(endNanos)), future, fallback);
   }
 
   private static void requireOpened(boolean opened, long deadlineNanos) {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.session.HeldToken;
 import io.capstan.client.session.SettleQueue.QueuedKey;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.Get;
 import io.capstan.v1.Keyspace;
@@ -163,20 +164,19 @@ final class Settler {
       return;
     }
     inFlight.incrementAndGet();
-    var unused =
-        send.apply(majorityRead(session, key))
-            .whenComplete(
-                (answer, failure) -> {
-                  inFlight.decrementAndGet();
-                  if (failure != null) {
-                    resumeNanos = ticker.nanos() + PAUSE_AFTER_FAILURE_NANOS;
-                  } else if (answer.receipt().getVersion().isEmpty()) {
-                    // Not even a tombstone, which a SESSION read reports only after tombstone GC.
-                    session.purged(key.incarnation(), key.bytes(), floor);
-                  }
-                  enqueue(session, key); // the row may exist only on a node that is down
-                  then.run();
-                });
+    Futures.onCompletion(
+        send.apply(majorityRead(session, key)),
+        (answer, failure) -> {
+          inFlight.decrementAndGet();
+          if (failure != null) {
+            resumeNanos = ticker.nanos() + PAUSE_AFTER_FAILURE_NANOS;
+          } else if (answer.receipt().getVersion().isEmpty()) {
+            // Not even a tombstone, which a SESSION read reports only after tombstone GC.
+            session.purged(key.incarnation(), key.bytes(), floor);
+          }
+          enqueue(session, key); // the row may exist only on a node that is down
+          then.run();
+        });
   }
 
   private static Request majorityRead(HeldToken session, QueuedKey key) {

@@ -1,9 +1,8 @@
 package io.capstan.client.retry;
 
+import io.capstan.runtime.Futures;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -44,12 +43,7 @@ public final class UnknownWrite implements AutoCloseable {
    * @return the write, or empty if the failure is definite or a retry could not reveal the outcome
    */
   public static Optional<UnknownWrite> of(Throwable failure) {
-    Throwable inner = failure;
-    while ((inner instanceof CompletionException || inner instanceof ExecutionException)
-        && inner.getCause() != null) {
-      inner = inner.getCause();
-    }
-    return inner instanceof UnknownWriteException unknown
+    return Futures.unwrap(failure) instanceof UnknownWriteException unknown
         ? Optional.of(unknown.write())
         : Optional.empty();
   }
@@ -104,7 +98,7 @@ public final class UnknownWrite implements AutoCloseable {
 
   /** Runs an action once the write has been resolved or forgotten. */
   void onEnd(Runnable action) {
-    var unused = ended.thenRun(action);
+    Futures.reportFailure(ended.thenRun(action));
   }
 
   boolean isSingleShard() {

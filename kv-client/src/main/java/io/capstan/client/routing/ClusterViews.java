@@ -3,6 +3,7 @@ package io.capstan.client.routing;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
+import io.capstan.runtime.Futures;
 import io.capstan.session.ClusterIncarnation;
 import io.capstan.util.TlsFailures;
 import io.capstan.v1.GetClusterResponse;
@@ -70,9 +71,8 @@ public final class ClusterViews {
     if (running != null) {
       return running.copy();
     }
-    CompletableFuture<ClusterView> unused =
-        fetchFrom(candidates(first), 0)
-            .whenComplete((view, failure) -> finishRefresh(started, view, failure));
+    Futures.onCompletion(
+        fetchFrom(candidates(first), 0), (view, failure) -> finishRefresh(started, view, failure));
     return started.copy();
   }
 
@@ -96,7 +96,7 @@ public final class ClusterViews {
   public void epochSeen(long epoch, String address) {
     ClusterView view = current;
     if (view != null && epoch > view.epoch() && refreshInFlight.get() == null) {
-      CompletableFuture<ClusterView> unused = refresh(address);
+      Futures.ignoreFailure(refresh(address));
     }
   }
 

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.capstan.error.CapstanException;
 import io.capstan.error.GrpcErrors;
 import io.capstan.limits.Limits;
+import io.capstan.runtime.Futures;
 import io.capstan.v1.OpenSessionResult;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -125,8 +126,7 @@ final class ShardIds {
   }
 
   private void open() {
-    CompletableFuture<OpenSessionResult> unused =
-        opener.apply(longestWaitNanos()).whenComplete(this::opened);
+    Futures.onCompletion(opener.apply(longestWaitNanos()), this::opened);
   }
 
   private synchronized long longestWaitNanos() {

@@ -5,6 +5,7 @@ import io.capstan.client.shell.output.Bytes;
 import io.capstan.client.shell.output.FileErrors;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Futures;
 import io.capstan.transport.CertificateFileException;
 import io.capstan.util.JsonWriter;
 import io.capstan.util.Spelling;
@@ -15,7 +16,6 @@ import java.nio.file.FileSystemException;
 import java.nio.file.InvalidPathException;
 import java.util.Arrays;
 import java.util.Optional;
-import java.util.concurrent.CompletionException;
 import picocli.CommandLine;
 import picocli.CommandLine.IExecutionExceptionHandler;
 import picocli.CommandLine.IParameterExceptionHandler;
@@ -99,10 +99,8 @@ final class ErrorReport implements IExecutionExceptionHandler, IParameterExcepti
     return report.exitCode();
   }
 
-  private static Report report(Throwable thrown) {
-    if (thrown instanceof CompletionException && thrown.getCause() != null) {
-      return report(thrown.getCause());
-    }
+  private static Report report(Throwable wrapped) {
+    Throwable thrown = Futures.unwrap(wrapped);
     if (thrown instanceof CommandFailed failed) {
       return new Report(failed.exit().code(), failed.failure(), message(failed), failed.hint());
     }

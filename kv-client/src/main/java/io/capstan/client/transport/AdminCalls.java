@@ -3,6 +3,7 @@ package io.capstan.client.transport;
 import static io.capstan.client.transport.UnaryAnswer.call;
 
 import io.capstan.error.CapstanException;
+import io.capstan.runtime.Futures;
 import io.capstan.v1.AdjustedShards;
 import io.capstan.v1.AdminGrpc;
 import io.capstan.v1.AdminGrpc.AdminStub;
@@ -50,7 +51,6 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
@@ -66,8 +66,9 @@ public final class AdminCalls {
 
   /** Returns whether a failed change definitely had no effect and may succeed on another node. */
   public static boolean mayTryElsewhere(Throwable failure) {
-    Throwable inner = failure instanceof CompletionException ? failure.getCause() : failure;
-    return inner instanceof CapstanException e && e.failure().definite() && e.failure().retryable();
+    return Futures.unwrap(failure) instanceof CapstanException e
+        && e.failure().definite()
+        && e.failure().retryable();
   }
 
   public CompletableFuture<GetClusterResponse> cluster(String address, Duration limit) {

@@ -16,8 +16,8 @@ final class ReasonTest {
   void whatAReplicaSaidLastIsTheReasonWhateverElseWasTriedSince() {
     reason.ended(broken, 0);
     assertEquals(broken, reason.known());
-    reason.said(behind, 0);
-    reason.said(tooFew, 0);
+    reason.explained(behind, 0);
+    reason.explained(tooFew, 0);
     reason.ended(broken, 0);
     reason.ended(broken, 1);
     assertEquals(tooFew, reason.known());
@@ -25,7 +25,7 @@ final class ReasonTest {
 
   @Test
   void whatAReplicaSaidBeforeTheLastRoundIsNoLongerTheReason() {
-    reason.said(behind, 3);
+    reason.explained(behind, 3);
     reason.ended(broken, 5);
     assertEquals(broken, reason.known());
   }

@@ -6,39 +6,39 @@ import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Bytes;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Timers;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Node;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /** The responses and failures of a request sent to every node, keyed by node ID. */
 public record NodeAnswers<T>(
     ClusterView view, Map<String, T> responses, Map<String, Throwable> unresponsive) {
-  private static final long STATUS_TIMEOUT_SECONDS = 2;
+  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
 
   /** Fetches the status of all nodes, with a short timeout because it is only informational. */
   public static CompletionStage<NodeAnswers<GetNodeStatusResponse>> statuses(CapstanClient client) {
     return ask(
         client,
         node ->
-            client
-                .admin()
-                .nodeStatus(node)
-                .thenApply(Optional::of)
-                .toCompletableFuture()
-                .completeOnTimeout(Optional.empty(), STATUS_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+            Timers.system()
+                .completeAfter(
+                    STATUS_TIMEOUT,
+                    client.admin().nodeStatus(node).thenApply(Optional::of).toCompletableFuture(),
+                    Optional.empty())
                 .thenApply(status -> status.orElseThrow(NodeAnswers::timedOut)));
   }
 
   private static CapstanException timedOut() {
     return CapstanException.of(
-        Failure.UNAVAILABLE, "no response within %d s".formatted(STATUS_TIMEOUT_SECONDS));
+        Failure.UNAVAILABLE, "no response within %d s".formatted(STATUS_TIMEOUT.toSeconds()));
   }
 
   /** Sends the request to all nodes in parallel. */
@@ -49,8 +49,8 @@ public record NodeAnswers<T>(
 
   private static <T> CompletionStage<NodeAnswers<T>> ask(
       ClusterView view, Function<String, CompletionStage<T>> request) {
-    Map<String, T> said = new ConcurrentHashMap<>();
-    Map<String, Throwable> silent = new ConcurrentHashMap<>();
+    Map<String, T> responses = new ConcurrentHashMap<>();
+    Map<String, Throwable> failures = new ConcurrentHashMap<>();
     CompletableFuture<?>[] calls =
         view.nodes().stream()
             .map(Node::getId)
@@ -60,11 +60,14 @@ public record NodeAnswers<T>(
                         .apply(id)
                         .handle(
                             (answer, failure) ->
-                                failure == null ? said.put(id, answer) : silent.put(id, failure))
+                                failure == null
+                                    ? responses.put(id, answer)
+                                    : failures.put(id, failure))
                         .toCompletableFuture())
             .toArray(CompletableFuture<?>[]::new);
     return CompletableFuture.allOf(calls)
-        .thenApply(done -> new NodeAnswers<>(view, new TreeMap<>(said), new TreeMap<>(silent)));
+        .thenApply(
+            done -> new NodeAnswers<>(view, new TreeMap<>(responses), new TreeMap<>(failures)));
   }
 
   /**

@@ -13,6 +13,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
 import io.capstan.limits.Limits;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.Transaction;
 import java.io.IOException;
@@ -184,8 +185,8 @@ final class Loader {
     slot.unknown = null;
     CompletionStage<WriteResult> attempt =
         unknown == null ? write(slot.row()) : keyspace.retry(unknown).thenApply(put -> put.value());
-    var unused =
-        attempt.whenComplete((result, failure) -> answers.add(new Answer(slot, result, failure)));
+    Futures.onCompletion(
+        attempt, (result, failure) -> answers.add(new Answer(slot, result, failure)));
   }
 
   private CompletionStage<WriteResult> write(RowToPut row) {

@@ -10,8 +10,12 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.IDefaultValueProvider;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.Parameters;
 
@@ -178,6 +182,31 @@ final class ShellCommands {
                   + " is not available in the shell: Ctrl-C here would reach the nodes it starts"
               : "kv " + name + " is not available in the shell",
           "run it in another window: kv " + name);
+    }
+  }
+
+  /** The shell's defaults for {@code --keyspace}, {@code --level} and {@code --receipt}. */
+  private record ShellDefaults(ShellSettings settings, List<String> words)
+      implements IDefaultValueProvider {
+    private static final String RECEIPT = "--receipt";
+
+    @Override
+    public @Nullable String defaultValue(ArgSpec argument) {
+      if (!(argument instanceof OptionSpec option)) {
+        return null;
+      }
+      return switch (option.longestName()) {
+        case "--keyspace" -> settings.keyspace();
+        case "--level" ->
+            settings.level().equals(ShellSettings.KEYSPACE_LEVEL) ? null : settings.level();
+        // picocli would toggle a flag to false if it defaults to true and is also given.
+        case RECEIPT -> showsReceipts() && !words.contains(RECEIPT) ? "true" : null;
+        default -> null;
+      };
+    }
+
+    private boolean showsReceipts() {
+      return settings.receipt() && !words.contains("bench");
     }
   }
 }

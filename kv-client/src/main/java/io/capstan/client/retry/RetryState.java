@@ -1,0 +1,84 @@
+package io.capstan.client.retry;
+
+import io.capstan.error.CapstanException;
+import java.util.OptionalInt;
+
+/**
+ * The history of a call's failed attempts, which decides its next step, its backoff and the cause
+ * to report at its deadline. Confined to its call.
+ */
+final class RetryState {
+  private final CallContext context;
+  private final Request request;
+  private final WriteState write;
+  private final CallRoute route;
+  private final Deadline deadline;
+  private final RecoveryActions recovery;
+  private final Reason reason = new Reason();
+
+  private int rounds;
+  private int probes;
+  private int frozenRounds;
+
+  RetryState(
+      CallContext context, Request request, WriteState write, CallRoute route, Deadline deadline) {
+    this.context = context;
+    this.request = request;
+    this.write = write;
+    this.route = route;
+    this.deadline = deadline;
+    this.recovery = new RecoveryActions(write, route);
+  }
+
+  /** Records an attempt without a response, or a failed prerequisite. */
+  void failed(CapstanException cause) {
+    reason.ended(cause, rounds);
+  }
+
+  /** Records a node's rejection, and returns the call's next step. */
+  RecoveryActions.Then rejected(CapstanException refusal) {
+    write.refused(refusal.failure());
+    RetryRules.Next next = RetryRules.after(refusal.failure(), write.mayHaveHappened());
+    reason.refused(refusal, next, rounds);
+    return recovery.apply(next, refusal);
+  }
+
+  /** Returns the most informative of the recent failures. */
+  CapstanException cause() {
+    return reason.known();
+  }
+
+  /**
+   * Starts a backoff, and returns the ticker time at which it ends.
+   *
+   * @param atLeastMillis the minimum delay that a node asked for, or 0
+   */
+  long startBackoff(long atLeastMillis, boolean hasOverdue) {
+    long wait = backoffNanos(atLeastMillis);
+    if (hasOverdue) {
+      wait = Math.max(wait, Backoff.overdueNanos(request.operation().getSerializedSize()));
+    }
+    boolean refusedWrite = atLeastMillis > 0 && request.isWrite() && !write.mayHaveHappened();
+    return refusedWrite
+        ? deadline.endOfPause(wait, context.live.pauseMillis())
+        : deadline.endOf(wait);
+  }
+
+  private long backoffNanos(long atLeastMillis) {
+    if (atLeastMillis == 0 && frozenRounds < Backoff.FROZEN_ROUNDS && route.mayBeFrozen()) {
+      frozenRounds++;
+      return Backoff.FROZEN_NANOS;
+    }
+    OptionalInt shard = route.strongShard();
+    // The usual delay before the first retry is shorter than a probe's.
+    if (rounds > 0
+        && atLeastMillis == 0
+        && request.isWrite()
+        && shard.isPresent()
+        && context.backoff.mayProbe(shard.getAsInt(), probes, context.ticker.nanos())) {
+      probes++;
+      return Backoff.PROBE_NANOS;
+    }
+    return context.backoff.nextNanos(rounds++, atLeastMillis);
+  }
+}
