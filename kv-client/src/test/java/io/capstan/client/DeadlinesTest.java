@@ -9,21 +9,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.client.fake.Behaviour;
 import io.capstan.client.fake.FakeCluster;
-import io.capstan.client.fake.FakeTicker;
 import io.capstan.client.retry.UnknownWrite;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Time: attempts and calls end by a clock that stands still unless the test moves it. */
 final class DeadlinesTest {
-  private final FakeTicker ticker = new FakeTicker();
+  private final ManualTime time = new ManualTime();
   private FakeCluster cluster;
   private CapstanClient client;
   private AsyncKeyspace keyspace;
@@ -31,7 +29,7 @@ final class DeadlinesTest {
   @BeforeEach
   void start() throws Exception {
     cluster = new FakeCluster(1);
-    client = ticker.open(cluster.client().deadline(Duration.ofSeconds(6)).prefer("n2"));
+    client = time.open(cluster.client().deadline(Duration.ofSeconds(6)).prefer("n2"));
     keyspace = client.keyspaceAsync("k");
   }
 
@@ -46,7 +44,7 @@ final class DeadlinesTest {
     cluster.node(2).always(Behaviour.silent());
     CompletionStage<?> read = keyspace.get(bytes("a"));
     cluster.node(2).received();
-    ticker.advance(Duration.ofSeconds(2));
+    time.advance(Duration.ofSeconds(2));
     done(read);
     assertEquals(1, cluster.node(3).receivedCount(), "another replica answered");
   }
@@ -56,7 +54,7 @@ final class DeadlinesTest {
     cluster.node(2).next(Behaviour.held());
     CompletionStage<?> read = keyspace.get(bytes("a"));
     cluster.node(2).received();
-    ticker.advance(Duration.ofMillis(400));
+    time.runFor(Duration.ofMillis(400));
     done(read);
     assertEquals(1, cluster.node(3).receivedCount());
     cluster.node(2).answerHeld();
@@ -70,7 +68,7 @@ final class DeadlinesTest {
     cluster.node(3).always(Behaviour.refuse(Failure.UNAVAILABLE));
     CompletionStage<?> read = keyspace.get(bytes("a"));
     cluster.node(2).received();
-    ticker.advance(Duration.ofMillis(400));
+    time.runFor(Duration.ofMillis(400));
     cluster.node(3).received();
     cluster.node(1).received();
     assertFalse(read.toCompletableFuture().isDone());
@@ -84,8 +82,7 @@ final class DeadlinesTest {
     var strong = keyspace.with(RequestOptions.DEFAULT.withLevel(Level.STRONG));
     CompletionStage<?> read = strong.get(bytes("a"));
     cluster.node(1).received();
-    ticker.advance(Duration.ofMillis(400));
-    Thread.sleep(50); // several sweeps
+    time.runFor(Duration.ofMillis(400));
     cluster.node(1).answerHeld();
     done(read);
     assertEquals(0, cluster.node(2).receivedCount() + cluster.node(3).receivedCount());
@@ -97,7 +94,7 @@ final class DeadlinesTest {
     for (int i = 0; i < 3; i++) {
       CompletionStage<?> read = keyspace.get(bytes("a"));
       cluster.node(2).received();
-      ticker.advance(Duration.ofSeconds(2));
+      time.advance(Duration.ofSeconds(2));
       done(read);
     }
     done(keyspace.get(bytes("a")));
@@ -111,10 +108,11 @@ final class DeadlinesTest {
     }
     CompletionStage<?> write = keyspace.put(bytes("a"), bytes("1"));
     awaitOneRound();
-    ticker.advance(Duration.ofMillis(5_999));
+    time.advance(Duration.ofMillis(5_999));
     awaitOneRound();
     assertFalse(write.toCompletableFuture().isDone());
-    ticker.advance(Duration.ofMillis(1));
+    time.advance(Duration.ofMillis(1));
+    time.sweep();
     CapstanException failure = failed(write);
     assertEquals(Failure.UNAVAILABLE, failure.failure());
     assertTrue(
@@ -127,10 +125,10 @@ final class DeadlinesTest {
     cluster.node(1).always(Behaviour.refuse(Failure.NOT_CAUGHT_UP));
     cluster.node(2).always(Behaviour.silent());
     cluster.node(3).always(Behaviour.refuse(Failure.NOT_CAUGHT_UP));
-    try (var asksN1First = cluster.client().ticker(ticker).prefer("n1").build()) {
+    try (var asksN1First = time.open(cluster.client().prefer("n1"))) {
       CompletionStage<?> read = asksN1First.keyspaceAsync("k").get(bytes("a"));
       cluster.node(2).received();
-      ticker.advance(Duration.ofSeconds(60));
+      time.advance(Duration.ofSeconds(60));
       CapstanException failure = failed(read);
       assertEquals(Failure.NOT_CAUGHT_UP, failure.failure());
       String message = failure.error().getMessage();
@@ -145,10 +143,7 @@ final class DeadlinesTest {
     cluster.node(3).always(Behaviour.refuse(Failure.UNAVAILABLE));
     CompletableFuture<?> write = keyspace.put(bytes("a"), bytes("1")).toCompletableFuture();
     awaitOneRound();
-    for (int i = 0; i < 300 && !write.isDone(); i++) {
-      ticker.advance(Duration.ofMillis(10));
-      var unused = write.copy().completeOnTimeout(null, 20, TimeUnit.MILLISECONDS).get();
-    }
+    time.runFor(Duration.ofSeconds(3));
     done(write);
   }
 
@@ -157,7 +152,7 @@ final class DeadlinesTest {
     cluster.node(1).always(Behaviour.silent());
     CompletionStage<?> write = keyspace.put(bytes("a"), bytes("1"));
     cluster.node(1).received();
-    ticker.advance(Duration.ofSeconds(6));
+    time.advance(Duration.ofSeconds(6));
     CapstanException failure = failed(write);
     assertEquals(Failure.OUTCOME_UNKNOWN, failure.failure());
     cluster.node(1).always(Behaviour.honest());
@@ -170,7 +165,7 @@ final class DeadlinesTest {
     cluster.node(2).always(Behaviour.silent());
     CompletionStage<?> read = keyspace.get(bytes("a"));
     cluster.node(2).received();
-    ticker.advance(Duration.ofSeconds(6));
+    time.advance(Duration.ofSeconds(6));
     assertEquals(Failure.UNAVAILABLE, failed(read).failure(), "a read never may have happened");
   }
 

@@ -35,6 +35,7 @@ class ExpiryCallsTest {
   private static final byte[] KEY = {1};
 
   private final List<Operation> sent = new CopyOnWriteArrayList<>();
+  private final ManualTime time = new ManualTime();
   private FakeCluster cluster;
   private CapstanClient client;
 
@@ -42,8 +43,8 @@ class ExpiryCallsTest {
   void start() throws Exception {
     cluster = new FakeCluster(1);
     cluster.formatIs(9);
-    client = cluster.client().build();
-    Outcomes.done(
+    client = open(cluster.client());
+    time.awaitUnary(
         client
             .admin()
             .createKeyspace("bank", Mode.MODE_STRONG, KeyspaceOptions.getDefaultInstance()));
@@ -54,6 +55,10 @@ class ExpiryCallsTest {
               sent.add(item.getOperation());
               Behaviour.honest().handle(item, link);
             });
+  }
+
+  private CapstanClient open(CapstanClient.Builder builder) {
+    return time.open(builder.deadline(Duration.ofMinutes(1)));
   }
 
   @AfterEach
@@ -67,7 +72,7 @@ class ExpiryCallsTest {
     cluster.timeIs(Instant.EPOCH);
     Value row = new Value(KEY, KEY, Optional.of(Instant.EPOCH.plus(Duration.ofMinutes(150))));
 
-    Outcomes.done(client.keyspaceAsync("bank").replaceKeepingExpiry(KEY, row, KEY));
+    time.awaitUnary(client.keyspaceAsync("bank").replaceKeepingExpiry(KEY, row, KEY));
 
     assertFalse(sent.get(0).getCompareAndSet().getKeepExpiry());
     assertEquals(2, Duration.ofMillis(sent.get(0).getCompareAndSet().getTtlMillis()).toHours());
@@ -79,7 +84,8 @@ class ExpiryCallsTest {
   void aReplacementCorrectsTheExpiryIfNoNodeReportsItsTime(int minutesAhead) throws Exception {
     cluster.refusesTimeRequests();
     try (CapstanClient skewed =
-        cluster.client().clock(() -> Instant.ofEpochSecond(60L * minutesAhead)).build()) {
+        open(cluster.client().clock(() -> Instant.ofEpochSecond(60L * minutesAhead)))) {
+      time.awaitUnary(skewed.keyspaceAsync("bank").clusterClock());
       Keyspace bank = skewed.keyspace("bank");
       bank.put(KEY, KEY, Duration.ofMinutes(150));
       Value row = bank.get(KEY).value().orElseThrow();
@@ -105,6 +111,7 @@ class ExpiryCallsTest {
             .with(cache.options().withDeadline(Duration.ofSeconds(2)))
             .put(KEY, KEY, Duration.ofSeconds(10));
     Outcomes.done(cache.put(KEY, KEY));
+    time.runFor(Duration.ofSeconds(1));
     Outcomes.done(first);
 
     puts.sort(Comparator.comparing(ExpiryCallsTest::stamp));
@@ -114,7 +121,7 @@ class ExpiryCallsTest {
   @Test
   void everyAttemptOfAnEventualPutExpiresByTheClusterClock() throws Exception {
     cluster.timeIs(Instant.ofEpochSecond(3600));
-    try (CapstanClient behind = cluster.client().clock(() -> Instant.ofEpochSecond(1)).build()) {
+    try (CapstanClient behind = open(cluster.client().clock(() -> Instant.ofEpochSecond(1)))) {
       AtomicInteger attempts = new AtomicInteger();
       List<RequestFrame.Item> puts =
           recordEventualPuts(
@@ -126,19 +133,18 @@ class ExpiryCallsTest {
 
       Outcomes.done(cache.put(KEY, KEY, Duration.ofHours(1)));
       assertEquals(puts.get(0).getOperation(), puts.get(1).getOperation());
-      Outcomes.done(cache.putUntil(KEY, KEY, Instant.ofEpochSecond(7200)));
+      time.awaitUnary(cache.putUntil(KEY, KEY, Instant.ofEpochSecond(7200)));
 
       puts.forEach(put -> assertEquals(120, (stamp(put).time().millis() + ttl(put)) / 60_000.0, 2));
     }
   }
 
-  private List<RequestFrame.Item> recordEventualPuts(CapstanClient writer, Behaviour then)
-      throws Exception {
-    Outcomes.done(
+  private List<RequestFrame.Item> recordEventualPuts(CapstanClient writer, Behaviour then) {
+    time.awaitUnary(
         writer
             .admin()
             .createKeyspace("cache", Mode.MODE_EVENTUAL, KeyspaceOptions.getDefaultInstance()));
-    Outcomes.done(writer.keyspaceAsync("cache").described());
+    time.awaitUnary(writer.keyspaceAsync("cache").described());
     List<RequestFrame.Item> puts = new CopyOnWriteArrayList<>();
     for (int node = 1; node <= 3; node++) {
       cluster
@@ -164,6 +170,9 @@ class ExpiryCallsTest {
 
   @Test
   void otherWritesAreNotSentUntilTheUpgradeIsFinished() {
+    // Blocking calls fetch the view here, and their retries need real timers.
+    client.close();
+    client = cluster.client().deadline(Duration.ofMinutes(1)).build();
     Keyspace bank = client.keyspace("bank");
     assertUnsupported(() -> bank.putKeepingExpiry(KEY, KEY, Duration.ZERO));
     assertUnsupported(

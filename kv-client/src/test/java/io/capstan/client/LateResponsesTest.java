@@ -8,14 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.client.fake.Behaviour;
 import io.capstan.client.fake.FakeCluster;
-import io.capstan.client.fake.FakeTicker;
 import io.capstan.error.Failure;
-import io.capstan.runtime.Poll;
-import io.capstan.runtime.Ticker;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -24,7 +20,7 @@ import org.junit.jupiter.api.Test;
 final class LateResponsesTest {
   private static final Duration DEADLINE = Duration.ofMinutes(10);
 
-  private final FakeTicker ticker = new FakeTicker();
+  private final ManualTime time = new ManualTime();
   private final CompletableFuture<Behaviour> lateResponse = new CompletableFuture<>();
   private FakeCluster cluster;
   private CapstanClient client;
@@ -32,7 +28,7 @@ final class LateResponsesTest {
   @BeforeEach
   void start() throws Exception {
     cluster = new FakeCluster(1);
-    client = ticker.open(cluster.client().deadline(DEADLINE).prefer("n1"));
+    client = time.open(cluster.client().deadline(DEADLINE).prefer("n1"));
     cluster
         .node(1)
         .next(
@@ -50,8 +46,9 @@ final class LateResponsesTest {
   @Test
   void aSlowLeaderReceivesAWriteOnceWithTheWholeDeadline() throws Exception {
     var write = overduePut();
-    advanceUntil(() -> write.isDone() || cluster.node(3).receivedCount() >= 3);
+    time.runUntil(() -> write.isDone() || cluster.node(3).receivedCount() >= 3);
     lateResponse.complete(Behaviour.honest());
+    time.sweep();
     done(write);
     assertEquals(1, cluster.node(1).receivedCount());
     assertTrue(
@@ -63,6 +60,7 @@ final class LateResponsesTest {
     cluster.node(2).always(Behaviour.silent());
     var write = overduePut();
     lateResponse.complete(Behaviour.honest());
+    time.sweep();
     done(write);
   }
 
@@ -71,6 +69,7 @@ final class LateResponsesTest {
     cluster.node(2).always(Behaviour.refuse(Failure.DISK_FULL));
     var write = overduePut();
     lateResponse.complete(Behaviour.honest());
+    time.sweep();
     done(write);
   }
 
@@ -78,7 +77,7 @@ final class LateResponsesTest {
   void aRefusedHedgeLeavesAnUnansweredWriteUnknown() throws Exception {
     cluster.node(2).always(Behaviour.refuse(Failure.DISK_FULL));
     var write = overduePut();
-    ticker.advance(DEADLINE);
+    time.advance(DEADLINE);
     assertEquals(Failure.OUTCOME_UNKNOWN, failed(write).failure());
   }
 
@@ -86,7 +85,7 @@ final class LateResponsesTest {
   void aLateRefusalIsDefiniteIfAllOtherAttemptsWereRefused() throws Exception {
     var write = overduePut();
     lateResponse.complete(Behaviour.refuse(Failure.DISK_FULL));
-    advanceUntil(write::isDone);
+    time.runUntil(write::isDone);
     assertEquals(Failure.DISK_FULL, failed(write).failure());
   }
 
@@ -95,7 +94,8 @@ final class LateResponsesTest {
     cluster.node(2).always(Behaviour.silent());
     var write = overduePut();
     lateResponse.complete(Behaviour.refuse(Failure.DISK_FULL));
-    ticker.advance(DEADLINE);
+    time.advance(DEADLINE);
+    time.sweep(); // the first sweep handled the refusal
     assertEquals(Failure.OUTCOME_UNKNOWN, failed(write).failure());
   }
 
@@ -103,7 +103,7 @@ final class LateResponsesTest {
   void anOverdueWriteIsSentAgainWhenItsStreamBreaksAndAppliesOnce() throws Exception {
     var write = overduePut();
     lateResponse.complete(Behaviour.applyThenBreakStream());
-    advanceUntil(write::isDone);
+    time.runUntil(write::isDone);
     done(write);
     assertEquals(2, cluster.index(), "one session and one write");
   }
@@ -112,7 +112,7 @@ final class LateResponsesTest {
   void aWriteReachesTheNewLeaderAlthoughTheOldOneNeverResponds() throws Exception {
     var write = overduePut();
     cluster.leaderIs("n2");
-    advanceUntil(write::isDone);
+    time.runUntil(write::isDone);
     done(write);
     assertEquals(1, cluster.node(1).receivedCount());
   }
@@ -122,9 +122,10 @@ final class LateResponsesTest {
     cluster.node(1).scriptSessions();
     cluster.node(2).scriptSessions();
     var write = overduePut();
-    ticker.advance(Duration.ofSeconds(5));
-    advanceUntil(() -> write.isDone() || cluster.node(2).receivedCount() >= 3);
+    time.advance(Duration.ofSeconds(5));
+    time.runUntil(() -> write.isDone() || cluster.node(2).receivedCount() >= 3);
     lateResponse.complete(Behaviour.honest());
+    time.sweep();
     done(write);
     assertEquals(2, cluster.node(1).receivedCount(), "one session and one write");
   }
@@ -142,12 +143,12 @@ final class LateResponsesTest {
     cluster.node(2).always(Behaviour.silent());
     cluster.node(3).always(Behaviour.silent());
     var read = client.keyspaceAsync("k").get(bytes("a"));
-    long start = ticker.nanos();
-    advanceUntil(() -> ticker.nanos() - start > Duration.ofSeconds(8).toNanos());
+    time.runFor(Duration.ofSeconds(8));
     lateResponse.complete(Behaviour.honest());
+    time.sweep();
     done(read);
     for (int node = 1; node <= 3; node++) {
-      assertTrue(cluster.node(node).receivedCount() <= 1);
+      assertEquals(1, cluster.node(node).receivedCount());
     }
   }
 
@@ -156,17 +157,16 @@ final class LateResponsesTest {
     cluster.node(2).next(Behaviour.refuse(Failure.CROSS_SHARD));
     List<WriteOp> deletes = List.of(WriteOp.delete(bytes("a")), WriteOp.delete(bytes("b")));
     var write = client.keyspaceAsync("k").batchWrite(deletes).toCompletableFuture();
-    advanceUntil(() -> cluster.node(3).receivedCount() > 0);
+    time.runUntil(() -> cluster.node(3).receivedCount() > 0);
     lateResponse.complete(Behaviour.refuse(Failure.CROSS_SHARD));
-    advanceUntil(write::isDone);
+    time.runUntil(write::isDone);
     done(write);
   }
 
   @Test
   void aWriteThatTheLeaderLostIsSentAgainAfterHalfOfTheDeadline() throws Exception {
     var write = overduePut();
-    ticker.advance(DEADLINE.dividedBy(2));
-    advanceUntil(write::isDone); // the call may start a backoff after the clock has jumped
+    time.advance(DEADLINE.dividedBy(2));
     done(write);
   }
 
@@ -174,7 +174,7 @@ final class LateResponsesTest {
   void aLargeWriteIsRarelyRepeatedWhileTheLeaderHoldsIt() throws Exception {
     cluster.node(1).always(Behaviour.silent());
     var write = putWithin(Duration.ofSeconds(8), new byte[1 << 20]);
-    advanceUntil(write::isDone);
+    time.runUntil(write::isDone);
     assertEquals(Failure.OUTCOME_UNKNOWN, failed(write).failure());
     assertTrue(cluster.node(1).receivedCount() <= 2);
     assertTrue(cluster.node(2).receivedCount() <= 3, cluster.node(2).receivedCount() + " hedges");
@@ -187,7 +187,7 @@ final class LateResponsesTest {
     assertEquals(1, cluster.index(), "no new session while the first attempt may apply");
     cluster.forgetSessions();
     lateResponse.complete(Behaviour.honest());
-    advanceUntil(write::isDone);
+    time.runUntil(write::isDone);
     done(write);
     assertEquals(3, cluster.index(), "two sessions and one write");
   }
@@ -200,19 +200,8 @@ final class LateResponsesTest {
   /** Starts a put, and returns when it has been hedged. */
   private CompletableFuture<?> overduePut() throws InterruptedException {
     var write = client.keyspaceAsync("k").put(bytes("a"), bytes("1")).toCompletableFuture();
-    ticker.advance(Duration.ofSeconds(2));
+    time.advance(Duration.ofSeconds(2));
     cluster.node(2).received();
     return write;
-  }
-
-  private void advanceUntil(BooleanSupplier condition) {
-    assertTrue(
-        new Poll(Ticker.system(), Duration.ofMillis(20))
-            .until(
-                Duration.ofMinutes(1),
-                () -> {
-                  ticker.advance(Duration.ofMillis(200));
-                  return condition.getAsBoolean();
-                }));
   }
 }

@@ -11,7 +11,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.client.fake.Behaviour;
 import io.capstan.client.fake.FakeCluster;
 import io.capstan.client.fake.FakeNode;
-import io.capstan.client.fake.FakeTicker;
 import io.capstan.client.merge.AsyncCounters;
 import io.capstan.error.Failure;
 import io.capstan.v1.CrdtUpdate.Contribute;
@@ -43,7 +42,7 @@ class RunningTotalsTest {
   private final AtomicLong nowMillis =
       new AtomicLong(Instant.parse("2030-01-01T00:00:00Z").toEpochMilli());
   private final BlockingQueue<Received> received = new LinkedBlockingQueue<>();
-  private final FakeTicker ticker = new FakeTicker();
+  private final ManualTime time = new ManualTime();
   private FakeCluster cluster;
   private CapstanClient client;
   private AsyncKeyspace rows;
@@ -61,10 +60,14 @@ class RunningTotalsTest {
     cluster = new FakeCluster(1);
     cluster.formatIs(9);
     client =
-        ticker.open(
-            cluster.client().prefer("n1").clock(() -> Instant.ofEpochMilli(nowMillis.get())));
-    var unused =
-        done(client.admin().createSiblingsKeyspace("s", KeyspaceOptions.getDefaultInstance()));
+        time.open(
+            cluster
+                .client()
+                .deadline(Duration.ofMinutes(1))
+                .prefer("n1")
+                .clock(() -> Instant.ofEpochMilli(nowMillis.get())));
+    time.awaitUnary(
+        client.admin().createSiblingsKeyspace("s", KeyspaceOptions.getDefaultInstance()));
     for (int node = 1; node <= 3; node++) {
       cluster.node(node).always((item, link) -> received.add(new Received(item, link)));
     }
@@ -150,14 +153,14 @@ class RunningTotalsTest {
     CompletionStage<Void> first = counters.add(KEY, 1);
     Received inFlight = received.take();
     CompletionStage<Void> early = counters.add(KEY, 10);
-    ticker.advance(Duration.ofSeconds(5));
+    time.advance(Duration.ofSeconds(5));
     Received hedge = received.take();
     CompletionStage<Void> late = counters.add(KEY, 100);
     assertEquals(store(inFlight), store(hedge));
     done(first);
     Received shared = received.take();
 
-    ticker.advance(Duration.ofSeconds(1));
+    time.advance(Duration.ofSeconds(1));
 
     assertEquals(Failure.OUTCOME_UNKNOWN, failed(early).failure());
     if (stored) {
@@ -176,7 +179,7 @@ class RunningTotalsTest {
     received.take();
     CompletionStage<Void> waiting = counters.add(KEY, 10);
 
-    ticker.advance(rows.deadline());
+    time.advance(rows.deadline());
 
     assertEquals(Failure.OUTCOME_UNKNOWN, failed(first).failure());
     assertEquals(Failure.UNAVAILABLE, failed(waiting).failure());

@@ -199,7 +199,7 @@ final class TransactionFailuresTest {
   @ValueSource(booleans = {true, false})
   void aRowThatWasReadAndThenWrittenIsInDoubt(boolean deletes) {
     byte[] onlyRead = {2};
-    try (CapstanClient client = cluster.client().build();
+    try (CapstanClient client = cluster.client().deadline(Duration.ofMinutes(1)).build();
         OpenTransaction tx = client.transactions().begin()) {
       tx.get("bank", KEY);
       tx.get("bank", onlyRead);

@@ -139,9 +139,20 @@ class ExpiryTest {
     byte[] key = {1};
     Duration ttl = Duration.ofMinutes(10);
     InstantSource behind = InstantSource.offset(NODE_CLOCK, Duration.ofMinutes(-30));
-    try (CapstanClient late = CapstanClient.builder().seeds(node.address).clock(behind).build();
+    try (CapstanClient late =
+            CapstanClient.builder()
+                .seeds(node.address)
+                .clock(behind)
+                .deadline(Duration.ofSeconds(60))
+                .build();
         CapstanClient exact =
-            CapstanClient.builder().seeds(node.address).clock(NODE_CLOCK).build()) {
+            CapstanClient.builder()
+                .seeds(node.address)
+                .clock(NODE_CLOCK)
+                .deadline(Duration.ofSeconds(60))
+                .build()) {
+      // A put gives up a slow measurement of the time, whereas this call retries it.
+      late.keyspaceAsync("eventual").clusterClock().toCompletableFuture().join();
       // In the second round, the session's stamps have caught up with the row that it read.
       for (int round = 0; round < 2; round++) {
         late.keyspace("eventual").put(key, key, ttl);

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests resumable and keys-only scans in a real cluster. */
 @Timeout(60)
 class RowRangeTest {
+  private static final Duration DEADLINE = Duration.ofSeconds(30);
   private static final List<String> KEYS = List.of("a:1", "a:2", "a:3", "a:4", "a:5");
 
   private static TestNode node;
@@ -40,7 +41,7 @@ class RowRangeTest {
   @BeforeAll
   static void start(@TempDir Path directory) throws IOException {
     node = Fixtures.startNode(directory);
-    client = Capstan.builder().seeds(node.address).deadline(Duration.ofSeconds(30)).build();
+    client = Capstan.builder().seeds(node.address).deadline(DEADLINE).build();
     rows = client.keyspace("strong");
     for (String name : List.of("strong", "eventual")) {
       KEYS.forEach(key -> client.keyspace(name).put(key, "value of " + key));
@@ -114,9 +115,10 @@ class RowRangeTest {
   @Test
   void aRangeCoversAllShardsOfAKeyspaceThatWasRecreatedWithoutHashTags() {
     Fixtures.createTagged(node.address, "recreated");
-    try (Capstan scanning = Capstan.open(node.address);
-        Capstan deleting = Capstan.open(node.address);
-        CapstanClient operator = CapstanClient.builder().seeds(node.address).build()) {
+    try (Capstan scanning = Capstan.builder().seeds(node.address).deadline(DEADLINE).build();
+        Capstan deleting = Capstan.builder().seeds(node.address).deadline(DEADLINE).build();
+        CapstanClient operator =
+            CapstanClient.builder().seeds(node.address).deadline(DEADLINE).build()) {
       assertEquals(0, scanning.keyspace("recreated").scan("{ann}").count());
       assertEquals(0, deleting.keyspace("recreated").deletePrefix("{ann}"));
       operator.admin().dropKeyspace("recreated").toCompletableFuture().join();

@@ -2,6 +2,7 @@ package io.capstan;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.capstan.runtime.Futures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -56,7 +57,7 @@ final class Watcher implements Flow.Subscriber<Changes<String, String>>, AutoClo
     try {
       return pages.take().get();
     } catch (ExecutionException e) {
-      throw Failures.here(Failures.cause(e));
+      throw Failures.withCallerStack(Futures.unwrap(e));
     } catch (InterruptedException e) {
       throw new AssertionError(e);
     }
