@@ -1,5 +1,6 @@
 package io.capstan.server.node;
 
+import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.coordinator.request.Placements;
 import io.capstan.server.eventual.antientropy.FileRepair;
@@ -57,7 +58,8 @@ final class EventualReplicas {
     this.links = links;
     this.threads = threads;
     timeout = new PeerTimeout(config.timeouts().requestDeadlineMax(), threads.waiting());
-    placements = new Placements(view, runtime.replies(), runtime.diskStalls(), runtime.timers());
+    placements =
+        new Placements(view, runtime.replies(), runtime.diskStalls(), Timers.on(runtime.timers()));
     remotes = new RemoteReplicas(links, view, placements, runtime.ticker(), runtime.replies());
     writer =
         new ReplicaWriter(

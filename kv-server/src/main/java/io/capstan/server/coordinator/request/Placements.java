@@ -9,8 +9,6 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -28,31 +26,20 @@ public final class Placements {
   private final MembershipView view;
   private final DiskStalls disk;
   private final Executor workers;
-  private final Executor afterTimeout;
+  private final Timers timers;
   private final AtomicLong refusals = new AtomicLong();
 
   /** Times out on the system's timers, and resumes waiting operations on {@code workers}. */
   public Placements(MembershipView view, Executor workers) {
-    this(view, workers, new DiskStalls(), task -> Timers.system().schedule(WAIT_TIMEOUT, task));
+    this(view, workers, new DiskStalls(), Timers.system());
   }
 
   /** Times out on {@code timers}, and resumes waiting operations on {@code workers}. */
-  public Placements(
-      MembershipView view, Executor workers, DiskStalls disk, ScheduledExecutorService timers) {
-    this(
-        view,
-        workers,
-        disk,
-        task -> {
-          var unused = timers.schedule(task, WAIT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-        });
-  }
-
-  Placements(MembershipView view, Executor workers, DiskStalls disk, Executor afterTimeout) {
+  public Placements(MembershipView view, Executor workers, DiskStalls disk, Timers timers) {
     this.view = view;
     this.disk = disk;
     this.workers = workers;
-    this.afterTimeout = afterTimeout;
+    this.timers = timers;
   }
 
   /** Records that a replica rejected a request because it knows a newer placement. */
@@ -71,7 +58,7 @@ public final class Placements {
   /** Returns a state newer than the given epoch, or the current state after a short timeout. */
   public CompletionStage<ClusterState> after(long epoch) {
     // The wait below times out if the fetch fails.
-    Futures.onCompletion(view.fetched(epoch + 1), (result, failure) -> {});
+    Futures.ignoreFailure(view.fetched(epoch + 1));
     return withTimeout(view.reached(epoch + 1), epoch + 1);
   }
 
@@ -90,7 +77,8 @@ public final class Placements {
   }
 
   private void expire(CompletableFuture<ClusterState> result, long epoch, int waitsLeft) {
-    afterTimeout.execute(
+    timers.schedule(
+        WAIT_TIMEOUT,
         () -> {
           boolean servesSlowly = !disk.latency().isZero() && !disk.hasSteppedAside();
           if (servesSlowly && waitsLeft > 1 && !result.isDone() && view.get().epoch() < epoch) {

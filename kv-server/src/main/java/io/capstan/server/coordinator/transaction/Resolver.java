@@ -155,14 +155,13 @@ public final class Resolver {
     List<AttemptId> attempts = takeForgettable(primary);
     if (!attempts.isEmpty()) {
       // Recovery finds the commit records again if this fails.
-      Futures.onCompletion(
+      Futures.ignoreFailure(
           call(
               primary,
               Command.newBuilder()
                   .setTransaction(
                       TransactionCommand.newBuilder().setCleanUp(true).addAllForget(attempts))
-                  .build()),
-          (result, failure) -> {});
+                  .build()));
     }
   }
 

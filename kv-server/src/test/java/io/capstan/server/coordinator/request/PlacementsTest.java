@@ -7,21 +7,23 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.node.scheduling.DiskStalls;
-import java.util.ArrayDeque;
-import java.util.Queue;
+import io.capstan.server.testing.FakeTimers;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** Tests the wait of a request whose epoch this node has not adopted yet. */
 class PlacementsTest {
+  private static final Duration TIMEOUT = Duration.ofMillis(100);
+
   private final MembershipView view = new MembershipView();
   private final DiskStalls disk = new DiskStalls();
-  private final Queue<Runnable> timeouts = new ArrayDeque<>();
+  private final FakeTimers timers = new FakeTimers();
 
   @Test
   void theWaitEndsAfterOneTimeoutOnAHealthyDisk() {
     CompletableFuture<ClusterState> state = awaitEpoch(5);
-    timeouts.remove().run();
+    timers.advance(TIMEOUT);
 
     assertTrue(state.isDone());
   }
@@ -30,11 +32,11 @@ class PlacementsTest {
   void aRequestWaitsWhileASlowDiskSyncsTheState() {
     slowDown();
     CompletableFuture<ClusterState> state = awaitEpoch(5);
-    timeouts.remove().run();
+    timers.advance(TIMEOUT);
     assertFalse(state.isDone());
 
     view.advance(view.get().metadata().toBuilder().setEpoch(5).build());
-    timeouts.remove().run();
+    timers.advance(TIMEOUT);
     assertEquals(5, state.join().epoch());
   }
 
@@ -43,16 +45,14 @@ class PlacementsTest {
     slowDown();
     CompletableFuture<ClusterState> state = awaitEpoch(5);
     disk.setSteppedAside(true);
-    timeouts.remove().run();
+    timers.advance(TIMEOUT);
 
     assertTrue(state.isDone());
   }
 
   private CompletableFuture<ClusterState> awaitEpoch(long epoch) {
     view.fetchBy(wanted -> new CompletableFuture<>());
-    return new Placements(view, Runnable::run, disk, timeouts::add)
-        .fetched(epoch)
-        .toCompletableFuture();
+    return new Placements(view, Runnable::run, disk, timers).fetched(epoch).toCompletableFuture();
   }
 
   private void slowDown() {

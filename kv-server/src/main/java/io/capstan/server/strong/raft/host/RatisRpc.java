@@ -109,8 +109,7 @@ final class RatisRpc implements RaftServerRpc, ServerFactory {
     RaftPeerId leader = replica.getInfo().getLeaderId();
     if (leader != null && !leader.equals(replica.getId())) {
       RaftRpcRequestProto header = VoterConnections.header(replica.getMemberId(), leader);
-      Futures.onCompletion(
-          send(header, RaftMethod.ANNOUNCE_READERS, header), (reply, failure) -> {});
+      Futures.ignoreFailure(send(header, RaftMethod.ANNOUNCE_READERS, header));
     }
   }
 

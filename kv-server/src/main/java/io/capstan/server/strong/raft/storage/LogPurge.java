@@ -45,7 +45,7 @@ public final class LogPurge {
     long last = Math.min(unneeded, Math.min(held, durable.index()) - 1);
     if (!segments.isEmpty() && segments.get(0).end() <= last) {
       // Ratis logs a failed purge.
-      Futures.onCompletion(division.getRaftLog().purge(last), (result, failure) -> {});
+      Futures.ignoreFailure(division.getRaftLog().purge(last));
     }
   }
 
