@@ -22,16 +22,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.random.RandomGenerator;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The creation of checkpoints on several nodes during one pause of transactions, so that any of
  * them can be combined in a backup (protocols.md R24). Never blocks; each instance runs once.
  */
 final class CheckpointRound {
-  private static final Logger LOG = LoggerFactory.getLogger(CheckpointRound.class);
-
   /** The delivery of a step to a member, which may be this node. */
   interface Members {
     CompletionStage<BeginCheckpointResponse> send(String node, ShareCheckpointRequest.Builder step);
@@ -107,21 +103,10 @@ final class CheckpointRound {
         .whenComplete(
             (taken, failure) -> {
               if (failure != null) {
-                allowToFail(pauses.apply(end));
+                Futures.ignoreFailure(pauses.apply(end)); // The pause also expires.
               }
               batch.discardExcept(failure == null ? taken.keySet() : Set.of());
             });
-  }
-
-  /** Lets the release of a pause or checkpoint fail, because both also expire. */
-  private static void allowToFail(CompletionStage<?> release) {
-    Futures.onCompletion(
-        release,
-        (done, failure) -> {
-          if (failure != null) {
-            LOG.debug("Cannot release a pause or checkpoint; it will expire", failure);
-          }
-        });
   }
 
   /** Ends a pause, and fails unless the marks prove that it was never interrupted. */
@@ -221,7 +206,7 @@ final class CheckpointRound {
       calls.forEach(
           (node, call) -> {
             if (!kept.contains(node)) {
-              allowToFail(
+              Futures.ignoreFailure(
                   call.thenCompose(
                       checkpoint ->
                           members.send(
