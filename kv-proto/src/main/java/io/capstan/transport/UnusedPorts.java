@@ -2,6 +2,7 @@ package io.capstan.transport;
 
 import io.capstan.runtime.Randoms;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.util.LinkedHashSet;
@@ -70,10 +71,15 @@ public final class UnusedPorts {
     }
   }
 
-  /** Probes all addresses, because proxies bind a node's ports on their own loopback addresses. */
+  /** Probes both addresses, because on BSD a listener on one does not conflict with the other. */
   private static boolean isFree(int port) {
+    return canBind(new InetSocketAddress(port))
+        && canBind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+  }
+
+  private static boolean canBind(InetSocketAddress address) {
     try (ServerSocket socket = new ServerSocket()) {
-      socket.bind(new InetSocketAddress(port), 1);
+      socket.bind(address, 1);
       return true;
     } catch (IOException taken) {
       return false;

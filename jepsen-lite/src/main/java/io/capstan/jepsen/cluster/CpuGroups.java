@@ -33,6 +33,10 @@ public final class CpuGroups implements AutoCloseable {
    * @throws IOException if this process may not create groups with the CPU controller
    */
   public List<String> create(String node) throws IOException {
+    Optional<String> unsupported = Linux.missing("a CPU limit", "run without one");
+    if (unsupported.isPresent()) {
+      throw new IOException(unsupported.get());
+    }
     Path parent = ownGroup(Files.readAllLines(Path.of("/proc/self/cgroup")));
     Path group = parent.resolve("capstan-" + ProcessHandle.current().pid() + "-" + node);
     groups.add(Files.createDirectory(group));

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** A launcher for {@code kv} commands that resolve host names the same way as a given node. */
+/** A launcher for {@code kv} commands that use the network the same way as a given node. */
 record KvProcess(ServerJvm jvm, NodePlan plan) {
   private static final String MAIN = "io.capstan.client.shell.Kv";
   private static final int MINUTES_MAX = 2;

@@ -1,11 +1,11 @@
 package io.capstan.jepsen.cluster;
 
+import io.capstan.client.shell.local.ProcessState;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LocalProcess implements ServerProcess {
   private static final long SIGNAL_SECONDS_MAX = 10;
+  private static final String PROXY_OPTION = "-D(http|socks)[\\w.]*[pP]roxy\\S*";
 
   private final NodePlan plan;
   private final List<String> program;
@@ -54,6 +55,11 @@ public final class LocalProcess implements ServerProcess {
               .redirectOutput(Redirect.appendTo(plan.console().toFile()));
       // The plan has all settings. Inherited variables may be meant for clients or other nodes.
       builder.environment().keySet().removeIf(name -> name.startsWith("CAPSTAN_"));
+      // This variable overrides the command line, so its proxy settings could bypass partitions.
+      builder
+          .environment()
+          .computeIfPresent(
+              "_JAVA_OPTIONS", (name, options) -> options.replaceAll(PROXY_OPTION, ""));
       process = Watchdog.start(builder);
       expectToRun(process);
     } catch (IOException e) {
@@ -104,26 +110,10 @@ public final class LocalProcess implements ServerProcess {
     return current != null && current.isAlive();
   }
 
-  /** Returns true if the state in {@code /proc/PID/stat} is {@code T} (stopped); see proc(5). */
   @Override
   public boolean isPaused() {
     Process current = process;
-    if (current == null || !current.isAlive()) {
-      return false;
-    }
-    try {
-      String stat = Files.readString(Path.of("/proc", Long.toString(current.pid()), "stat"));
-      return stat.startsWith("T", stat.lastIndexOf(')') + 2);
-    } catch (IOException gone) {
-      return false;
-    }
-  }
-
-  @Override
-  public boolean isConnectedTo(String address) {
-    Process current = process;
-    return current != null
-        && new Connections(Path.of("/proc", Long.toString(current.pid()))).leadTo(address);
+    return current != null && current.isAlive() && ProcessState.isStopped(current.pid());
   }
 
   @Override

@@ -10,11 +10,6 @@ public interface Node {
   /** Returns the node id, such as {@code n1}. */
   String id();
 
-  /** Returns true if the node's process has a TCP connection to the numeric IPv4 address. */
-  default boolean isConnectedTo(String address) {
-    return false;
-  }
-
   /** Starts the node without waiting for it to serve requests. */
   void start();
 

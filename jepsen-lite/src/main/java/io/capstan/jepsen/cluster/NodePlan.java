@@ -5,14 +5,13 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /**
  * The launch configuration of one server process.
  *
  * @param directory the node's directory, which contains {@code data/} and {@code console.log}
  * @param settings additional server settings by key, such as {@code cluster-id}
- * @param hostsFile the process's only source of host names; if empty, the system resolver is used
+ * @param systemProperties the JVM properties that connect the process to its network
  * @param launcher a command prefix that execs the process (execve(2)), for example after entering a
  *     namespace; may be empty
  */
@@ -21,7 +20,7 @@ public record NodePlan(
     Ports ports,
     Path directory,
     Map<String, String> settings,
-    Optional<Path> hostsFile,
+    Map<String, String> systemProperties,
     List<String> launcher) {
   /** The default listen address. */
   public static final String HOST = "127.0.0.1";
@@ -35,16 +34,12 @@ public record NodePlan(
 
   public NodePlan {
     settings = Map.copyOf(settings);
+    systemProperties = Map.copyOf(systemProperties);
     launcher = List.copyOf(launcher);
   }
 
-  public NodePlan(
-      String id,
-      Ports ports,
-      Path directory,
-      Map<String, String> settings,
-      Optional<Path> hostsFile) {
-    this(id, ports, directory, settings, hostsFile, List.of());
+  public NodePlan(String id, Ports ports, Path directory, Map<String, String> settings) {
+    this(id, ports, directory, settings, Map.of(), List.of());
   }
 
   /** Three distinct ports. */
@@ -72,17 +67,17 @@ public record NodePlan(
   public NodePlan with(String key, String value) {
     Map<String, String> changed = new LinkedHashMap<>(settings);
     changed.put(key, value);
-    return new NodePlan(id, ports, directory, changed, hostsFile, launcher);
+    return new NodePlan(id, ports, directory, changed, systemProperties, launcher);
   }
 
   public NodePlan with(Ports others) {
-    return new NodePlan(id, others, directory, settings, hostsFile, launcher);
+    return new NodePlan(id, others, directory, settings, systemProperties, launcher);
   }
 
-  /** Returns a copy that advertises {@code host} and resolves names with the given hosts file. */
-  public NodePlan named(String host, Path names) {
+  /** Returns a copy that advertises {@code host} and has the given system properties. */
+  public NodePlan named(String host, Map<String, String> properties) {
     return new NodePlan(
-        id, ports, directory, with(ADVERTISE, host).settings(), Optional.of(names), launcher);
+        id, ports, directory, with(ADVERTISE, host).settings(), properties, launcher);
   }
 
   /**
@@ -93,7 +88,7 @@ public record NodePlan(
   public NodePlan at(String address, List<String> startedBy) {
     Map<String, String> changed =
         with(LISTEN, address).with(ADVERTISE, address).with(INSECURE, "true").settings();
-    return new NodePlan(id, ports, directory, changed, hostsFile, startedBy);
+    return new NodePlan(id, ports, directory, changed, systemProperties, startedBy);
   }
 
   public List<String> arguments() {

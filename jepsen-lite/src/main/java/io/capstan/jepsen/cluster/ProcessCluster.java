@@ -7,7 +7,6 @@ import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -96,8 +95,7 @@ public final class ProcessCluster implements AutoCloseable {
 
   /** Returns a plan for another node with this cluster's id and its own ports and directory. */
   public NodePlan plan(String id) {
-    NodePlan plan =
-        new NodePlan(id, ports.three(), directory.resolve(id), settings, Optional.empty());
+    NodePlan plan = new NodePlan(id, ports.three(), directory.resolve(id), settings);
     if (settings.containsKey(NodePlan.ETCD_PORT)) {
       plan = plan.with(NodePlan.ETCD_PORT, Integer.toString(ports.one()));
     }

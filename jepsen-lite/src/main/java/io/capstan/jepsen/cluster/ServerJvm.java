@@ -90,7 +90,7 @@ public record ServerJvm(
 
   List<String> command(NodePlan plan) {
     List<String> command = new ArrayList<>(launcher);
-    command.addAll(archivedCommand(ServerCommand.MAIN, names(plan), plan.arguments()));
+    command.addAll(archivedCommand(ServerCommand.MAIN, networkOptions(plan), plan.arguments()));
     return command;
   }
 
@@ -103,13 +103,28 @@ public record ServerJvm(
     return command(switches, path, main, arguments);
   }
 
-  /** Returns the command for a program that resolves host names as the given node does. */
-  List<String> commandBeside(NodePlan plan, String main, List<String> arguments) {
-    return command(names(plan), classPath, main, arguments);
+  /** Returns the command for a program that uses the network as the given node does. */
+  public List<String> commandBeside(NodePlan plan, String main, List<String> arguments) {
+    return command(networkOptions(plan), classPath, main, arguments);
   }
 
-  private static List<String> names(NodePlan plan) {
-    return plan.hostsFile().map(file -> "-Djdk.net.hosts.file=" + file).stream().toList();
+  private static List<String> networkOptions(NodePlan plan) {
+    return plan.systemProperties().entrySet().stream()
+        .map(property -> "-D" + property.getKey() + "=" + property.getValue())
+        .sorted()
+        .toList();
+  }
+
+  /**
+   * Returns true if the class path is {@code lib/*} of release 1 or 2, with Ratis's own transport.
+   */
+  public boolean usesRatisTransport() {
+    return Arrays.stream(classPath.split(File.pathSeparator))
+        .filter(entry -> entry.endsWith("*"))
+        .flatMap(
+            entry -> Stream.ofNullable(new File(entry.substring(0, entry.length() - 1)).list()))
+        .flatMap(Arrays::stream)
+        .anyMatch(jar -> jar.startsWith("ratis-grpc-"));
   }
 
   /** Returns the class path entries that are files. */

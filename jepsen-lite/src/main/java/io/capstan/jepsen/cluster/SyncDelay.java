@@ -34,9 +34,10 @@ public record SyncDelay(Path directory) {
    * Compiles the library, and returns a JVM whose servers preload it.
    *
    * @param cluster the parent of the nodes' directories
-   * @throws IllegalStateException if there is no working C compiler
+   * @throws IllegalStateException if this is not Linux, or there is no working C compiler
    */
   public static ServerJvm install(ServerJvm jvm, Path cluster) {
+    Linux.require("a hung or very slow disk", "pause the node instead");
     try {
       compile(Files.createDirectories(cluster).resolve(LIBRARY));
     } catch (IOException e) {

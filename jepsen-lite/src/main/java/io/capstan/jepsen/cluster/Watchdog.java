@@ -1,5 +1,6 @@
 package io.capstan.jepsen.cluster;
 
+import io.capstan.runtime.Futures;
 import java.io.IOException;
 import java.io.Writer;
 import java.lang.ProcessBuilder.Redirect;
@@ -28,7 +29,7 @@ final class Watchdog {
       toShell.write(process.pid() + "\n");
       toShell.flush();
       // Stop the watchdog before the pid can be reused.
-      var unused = process.onExit().thenRun(shell::destroyForcibly);
+      Futures.reportFailure(process.onExit().thenRun(shell::destroyForcibly));
       return process;
     } catch (IOException e) {
       var unused = shell.destroyForcibly();

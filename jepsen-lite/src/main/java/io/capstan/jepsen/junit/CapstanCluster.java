@@ -19,7 +19,8 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  * between them. Before each test, all faults are healed and all nodes are running. If a test fails,
  * the nodes' logs are kept, and their location is attached to the failure.
  *
- * <p>Requires Linux, and {@code kv-server} on the class path, which is a dependency of this module.
+ * <p>Requires a Unix-like system, and {@code kv-server} on the class path, which is a dependency of
+ * this module.
  */
 @Documented
 @Inherited
@@ -40,6 +41,9 @@ public @interface CapstanCluster {
   /** Whether to start a new cluster for each test, which takes a few seconds each time. */
   boolean freshForEachTest() default false;
 
-  /** Whether tests may hang and slow down disks, which requires a C compiler named {@code cc}. */
+  /**
+   * Whether tests may hang and slow down disks, which requires Linux and a C compiler named {@code
+   * cc}.
+   */
   boolean diskFaults() default false;
 }

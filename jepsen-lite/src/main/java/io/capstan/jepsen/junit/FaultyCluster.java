@@ -68,7 +68,7 @@ public final class FaultyCluster implements AutoCloseable {
    * Starts a cluster like {@link #start(Path, int, Map)} that also supports {@link #hangDisk} and
    * {@link #slowDisk}.
    *
-   * @throws IllegalStateException if there is no C compiler named {@code cc}
+   * @throws IllegalStateException if this is not Linux, or there is no C compiler named {@code cc}
    */
   public static FaultyCluster startWithDiskFaults(
       Path directory, int nodes, Map<String, String> settings) {

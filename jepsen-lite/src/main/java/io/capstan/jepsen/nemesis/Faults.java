@@ -171,6 +171,10 @@ public final class Faults {
     return StallFault.of(fault).filter(StallFault::delaysSyncs).isPresent();
   }
 
+  public static boolean isNameResolutionFault(String fault) {
+    return NodeFaults.isNameResolutionFault(fault);
+  }
+
   public static boolean dropsConnections(String fault) {
     return fault.equals(StallFault.CONNECTION_DROP.word());
   }

@@ -2,6 +2,7 @@ package io.capstan.jepsen.nemesis;
 
 import io.capstan.jepsen.cluster.Node;
 import io.capstan.jepsen.network.FaultyNetwork;
+import io.capstan.jepsen.network.Link;
 import io.capstan.runtime.Ticker;
 import java.util.List;
 import java.util.OptionalLong;
@@ -75,7 +76,7 @@ final class NameAction implements Action {
   }
 
   private boolean isPeerConnectedTo(Node node) {
-    return peer.isConnectedTo(network.hostBeside(peer.id(), node.id()));
+    return network.isConnected(new Link(peer.id(), node.id()));
   }
 
   @Override

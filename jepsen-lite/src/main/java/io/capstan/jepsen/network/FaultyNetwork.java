@@ -1,6 +1,8 @@
 package io.capstan.jepsen.network;
 
 import io.capstan.jepsen.cluster.Network;
+import io.capstan.jepsen.cluster.NodePlan;
+import io.capstan.transport.ChannelFactory;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Set;
@@ -77,16 +79,23 @@ public interface FaultyNetwork extends Network {
    */
   record Canary(long arrivedNanos, long travelledNanos, long arrived) {}
 
-  /**
-   * Returns the host at which a client colocated with {@code node} reaches {@code other}, which may
-   * be the same node. The ports are the other node's own.
-   *
-   * @throws IllegalArgumentException if a node does not exist
-   */
-  String hostBeside(String node, String other);
+  /** Returns the host at which this process reaches a node's own ports, regardless of faults. */
+  default String hostOf(String node) {
+    return NodePlan.HOST;
+  }
 
-  /** Like {@link #hostBeside}, but valid only for the other node's client port. */
-  default String clientHostBeside(String node, String other) {
-    return hostBeside(node, other);
+  /**
+   * Returns a channel factory for a client colocated with a node. It reaches the other nodes'
+   * advertised addresses through that node's links. The caller closes it.
+   */
+  ChannelFactory channelsBeside(String node);
+
+  /**
+   * Returns true if a connection that the link's source has opened to its destination is open.
+   *
+   * @throws UnsupportedFaultException if this network cannot tell connections apart
+   */
+  default boolean isConnected(Link link) {
+    throw new UnsupportedFaultException("the back-end " + name() + " cannot list connections");
   }
 }

@@ -179,9 +179,12 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
     };
   }
 
-  private static ProxyNetwork proxyNetwork(Plan plan, Ticker ticker) {
+  private ProxyNetwork proxyNetwork(Plan plan, Ticker ticker) {
+    boolean messages = plan.injects(Faults::isMessageFault);
     ProxyNetwork network =
-        new ProxyNetwork(Randoms.system(), ticker, plan.injects(Faults::isMessageFault));
+        jvm.usesRatisTransport() || plan.injects(Faults::isNameResolutionFault)
+            ? ProxyNetwork.withLoopbackAliases(Randoms.system(), ticker, messages)
+            : new ProxyNetwork(Randoms.system(), ticker, messages);
     if (plan.injects(Faults::dropsConnections)) {
       network.proxyAllClients();
     }

@@ -15,6 +15,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -126,6 +128,7 @@ class BadPlanTest {
 
   /** What unshare(1) says to whom the kernel gives no namespace, here said by a stand-in. */
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc")
   void aBackendThatIsNotAvailableIsRefusedWithWhatTheSystemSaid()
       throws IOException, InterruptedException {
     Path unshare = Files.writeString(parent.resolve("unshare"), "#!/bin/sh\necho not permitted\n");

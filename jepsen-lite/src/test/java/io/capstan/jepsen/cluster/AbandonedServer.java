@@ -5,14 +5,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /** A program that starts a process, says which, and waits to be killed. */
 final class AbandonedServer {
   private AbandonedServer() {}
 
   static NodePlan plan(Path directory) {
-    return new NodePlan("n1", new NodePlan.Ports(1, 2, 3), directory, Map.of(), Optional.empty());
+    return new NodePlan("n1", new NodePlan.Ports(1, 2, 3), directory, Map.of());
   }
 
   public static void main(String[] arguments) throws IOException {

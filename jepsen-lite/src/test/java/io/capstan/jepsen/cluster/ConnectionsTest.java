@@ -9,27 +9,29 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc")
 class ConnectionsTest {
-  private static final String ADDRESS = "127.93.7.5"; // of Linux's loopback interface
 
   private final Connections own =
       new Connections(Path.of("/proc", Long.toString(ProcessHandle.current().pid())));
 
   @Test
   void aProcessIsConnectedToWhomItHasCalledUntilItHangsUp() throws IOException {
-    try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getByName(ADDRESS))) {
-      assertFalse(own.leadTo(ADDRESS));
-      try (Socket unused = new Socket(ADDRESS, server.getLocalPort())) {
-        assertTrue(own.leadTo(ADDRESS));
-        assertFalse(own.leadTo("127.93.7.6"));
+    try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      assertFalse(own.leadTo(server.getLocalPort()));
+      try (Socket unused = new Socket(InetAddress.getLoopbackAddress(), server.getLocalPort())) {
+        assertTrue(own.leadTo(server.getLocalPort()));
+        assertFalse(own.leadTo(1));
       }
-      assertFalse(own.leadTo(ADDRESS));
+      assertFalse(own.leadTo(server.getLocalPort()));
     }
   }
 
   @Test
   void aProcessThatIsGoneHasNone() {
-    assertFalse(new Connections(Path.of("/proc/none")).leadTo(ADDRESS));
+    assertFalse(new Connections(Path.of("/proc/none")).leadTo(1));
   }
 }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.client.shell.local.ProcessState;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -43,14 +44,8 @@ class LocalProcessTest {
     Await.system().until(() -> "process " + id + " ends", SOON, () -> !runs(id));
   }
 
-  /** A process that has ended and whose end nobody has asked for is a zombie (proc(5)). */
   private static boolean runs(String id) {
-    try {
-      String stat = Files.readString(Path.of("/proc", id, "stat"));
-      return !stat.startsWith("Z", stat.lastIndexOf(')') + 2);
-    } catch (IOException gone) {
-      return false;
-    }
+    return !ProcessState.hasExited(Long.parseLong(id));
   }
 
   @Test

@@ -9,7 +9,6 @@ import io.capstan.client.CapstanClient;
 import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.cluster.ServerProcess;
 import io.capstan.jepsen.network.Link;
-import io.capstan.jepsen.network.NamedChannels;
 import io.capstan.jepsen.network.docker.Containers;
 import io.capstan.jepsen.network.docker.DockerNetwork;
 import io.capstan.runtime.Randoms;
@@ -76,11 +75,7 @@ class DockerPartitionIT {
   }
 
   private Side side(String beside, Set<String> nodes) {
-    Map<String, String> ids =
-        cluster.nodes().stream()
-            .collect(Collectors.toMap(node -> node.plan().host(), ServerProcess::id));
-    ChannelFactory channels =
-        new NamedChannels(host -> network.hostBeside(beside, ids.getOrDefault(host, host)));
+    ChannelFactory channels = network.channelsBeside(beside);
     return new Side(nodes, client(channels, CapstanClient.builder().prefer(beside)));
   }
 

@@ -42,12 +42,15 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Three processes of etcd, each in a network namespace. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("slow")
 @Tag("tools")
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs network namespaces")
 class EtcdIT {
   private static final int OK_MIN = 2_000;
   private static final int CUTS = 3;
@@ -93,7 +96,7 @@ class EtcdIT {
   }
 
   private String addressBeside(ServerProcess node) {
-    return network.hostBeside(node.id(), node.id()) + ":" + node.plan().ports().client();
+    return network.hostOf(node.id()) + ":" + node.plan().ports().client();
   }
 
   @Test

@@ -24,6 +24,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
@@ -32,6 +34,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("slow")
 @Tag("storage")
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs LD_PRELOAD")
 class FailingSyncIT {
   private static final int IN_FLIGHT = 16;
   private static final int WRITES = 500;

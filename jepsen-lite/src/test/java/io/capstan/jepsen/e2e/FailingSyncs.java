@@ -37,7 +37,12 @@ final class FailingSyncs implements Network {
   public NodePlan attach(NodePlan plan) {
     List<String> launcher = List.of(PROGRAM.toString(), "-x", "-f", prefix(plan.id()));
     return new NodePlan(
-        plan.id(), plan.ports(), plan.directory(), plan.settings(), plan.hostsFile(), launcher);
+        plan.id(),
+        plan.ports(),
+        plan.directory(),
+        plan.settings(),
+        plan.systemProperties(),
+        launcher);
   }
 
   private String prefix(String node) {

@@ -110,12 +110,7 @@ class JoinIT {
   private static void theNodeIdIsTaken(ProcessCluster cluster, ServerProcess owner) {
     NodePlan elsewhere = cluster.joining("impostor");
     NodePlan plan =
-        new NodePlan(
-            owner.id(),
-            elsewhere.ports(),
-            elsewhere.directory(),
-            elsewhere.settings(),
-            elsewhere.hostsFile());
+        new NodePlan(owner.id(), elsewhere.ports(), elsewhere.directory(), elsewhere.settings());
     endsWith(
         cluster.outsider(plan),
         "NODE_ID_TAKEN",

@@ -30,12 +30,15 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Three nodes, each in a network namespace, and their leader cut off by the kernel. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("slow")
 @Tag("network")
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs network namespaces")
 class NetnsPartitionIT {
   @RegisterExtension static final Namespaces NAMESPACES = new Namespaces();
 
@@ -86,8 +89,7 @@ class NetnsPartitionIT {
 
   /** Whether a client that stands beside a node is answered by another. */
   private boolean answers(ServerProcess beside, ServerProcess other, Duration deadline) {
-    String host = network.hostBeside(beside.id(), other.id());
-    ManagedChannel channel = cluster.channels().open(host + ":" + other.plan().ports().client());
+    ManagedChannel channel = lab.closing(network.channelsBeside(beside.id())).open(other.address());
     try {
       var unused =
           AdminGrpc.newBlockingStub(channel)

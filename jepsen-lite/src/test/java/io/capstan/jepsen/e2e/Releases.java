@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 final class Releases {
   static final String FIRST = "53c4fc9";
   static final String SECOND = "f4630a2";
+  static final String THIRD = "e3133d3";
 
   private Releases() {}
 

@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -45,7 +44,7 @@ record StoredCluster(String resource, String id, int strongShards) {
   private NodePlan plan(int index, Path directory) {
     String node = "n" + (index + 1);
     NodePlan.Ports ports = new NodePlan.Ports(PORT + index, PORT + 100 + index, PORT + 200 + index);
-    return new NodePlan(node, ports, directory.resolve(node), Map.of(), Optional.empty())
+    return new NodePlan(node, ports, directory.resolve(node), Map.of())
         .with("cluster-id", id)
         .with("strong-shards", Integer.toString(strongShards))
         .with("raft-log-flush-bytes", "64KiB")

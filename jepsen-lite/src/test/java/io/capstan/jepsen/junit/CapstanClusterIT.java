@@ -27,6 +27,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
@@ -34,13 +36,13 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
 /** The cluster of {@link CapstanCluster}, with clients that know its seeds and nothing else. */
-@CapstanCluster(diskFaults = true)
+@CapstanCluster
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("slow")
 @Tag("tools")
 class CapstanClusterIT {
-  private static final byte[] SEAT = "12A".getBytes(UTF_8);
+  static final byte[] SEAT = "12A".getBytes(UTF_8);
 
   @Test
   @Order(1)
@@ -80,23 +82,8 @@ class CapstanClusterIT {
     }
   }
 
-  @Test
-  @Order(4)
-  void aWriteNeedsDisksThatSync(FaultyCluster cluster) {
-    cluster.createStrongKeyspace("bookings");
-    try (CapstanClient client = client(cluster, "n1")) {
-      put(client, "Cy");
-      cluster.nodes().forEach(cluster::hangDisk);
-      RequestOptions brief = RequestOptions.DEFAULT.withDeadline(Duration.ofSeconds(2));
-      assertThrows(
-          CapstanException.class, () -> client.keyspace("bookings").with(brief).put(SEAT, SEAT));
-      cluster.heal();
-      cluster.dropConnections();
-      put(client, "Di");
-    }
-  }
 
-  private static CapstanClient client(FaultyCluster cluster, String preferred) {
+  static CapstanClient client(FaultyCluster cluster, String preferred) {
     return CapstanClient.builder()
         .seeds(cluster.seeds())
         .prefer(preferred)
@@ -104,7 +91,7 @@ class CapstanClusterIT {
         .build();
   }
 
-  private static void put(CapstanClient client, String value) {
+  static void put(CapstanClient client, String value) {
     var unused = client.keyspace("bookings").put(SEAT, value.getBytes(UTF_8));
   }
 

@@ -12,7 +12,6 @@ import io.capstan.jepsen.cluster.NodePlan;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -51,8 +50,7 @@ class LabLivenessTest {
   @Test
   @Tag("slow")
   void anExitCountsUnlessTheNodeWasKilled(@TempDir Path directory) {
-    NodePlan plan =
-        new NodePlan("n1", new NodePlan.Ports(1, 2, 3), directory, Map.of(), Optional.empty());
+    NodePlan plan = new NodePlan("n1", new NodePlan.Ports(1, 2, 3), directory, Map.of());
     LocalProcess killed = new LocalProcess(plan, List.of("cat"));
     killed.start();
     killed.kill();

@@ -17,6 +17,7 @@ import java.util.Set;
 /** Links between nodes that there are not; cuts them, and does nothing else to them. */
 public final class FakeNetwork implements FaultyNetwork {
   private final Set<Link> links = new HashSet<>();
+  private final Set<Link> connected = new HashSet<>();
   private final Set<Link> cut = new HashSet<>();
   private final Map<Link, Canary> canaries = new HashMap<>();
 
@@ -84,8 +85,17 @@ public final class FakeNetwork implements FaultyNetwork {
   }
 
   @Override
-  public String hostBeside(String node, String other) {
-    return node + " to " + other;
+  public ChannelFactory channelsBeside(String node) {
+    return channels();
+  }
+
+  void connect(String from, String to) {
+    connected.add(new Link(from, to));
+  }
+
+  @Override
+  public boolean isConnected(Link link) {
+    return connected.contains(link);
   }
 
   @Override

@@ -3,7 +3,6 @@ package io.capstan.jepsen.nemesis;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -14,15 +13,15 @@ class NameActionTest {
   /** What happened to the nodes and to names. */
   private final List<String> done = new ArrayList<>();
 
-  private final Set<String> connections = new HashSet<>();
+  private final FakeNetwork network = new FakeNetwork(List.of("n1", "n2", "n3"), done);
   private long nanos;
 
   private final Action action =
       new NameAction(
           () -> nanos,
-          new FakeNetwork(List.of("n1", "n2", "n3"), done),
+          network,
           new ToldNode("n1", done),
-          new ToldNode("n2", done, connections),
+          new ToldNode("n2", done),
           List.of(new ToldNode("n3", done)),
           node -> done.add("await " + node.id()));
 
@@ -37,10 +36,10 @@ class NameActionTest {
   void itBitesWhileThatNodeIsConnectedToAllOthersAndNotToTheLostOne() {
     action.inject();
     assertEquals(OptionalLong.empty(), action.activeSince());
-    connections.add("n2 to n3");
+    network.connect("n2", "n3");
     nanos = 5;
     assertEquals(OptionalLong.of(5), action.activeSince());
-    connections.add("n2 to n1");
+    network.connect("n2", "n1");
     assertEquals(OptionalLong.empty(), action.activeSince());
   }
 
@@ -48,7 +47,7 @@ class NameActionTest {
   void itHasHealedSinceThatNodeIsConnectedToTheLostOne() {
     action.end();
     assertEquals(OptionalLong.empty(), action.healedSince());
-    connections.add("n2 to n1");
+    network.connect("n2", "n1");
     nanos = 9;
     assertEquals(OptionalLong.of(9), action.healedSince());
   }

@@ -2,24 +2,13 @@ package io.capstan.jepsen.nemesis;
 
 import io.capstan.jepsen.cluster.Node;
 import java.util.List;
-import java.util.Set;
 
 /**
  * A node that is no process.
  *
  * @param done is told what happens to it
- * @param connections addresses that it is connected to
  */
-public record ToldNode(String id, List<String> done, Set<String> connections) implements Node {
-  public ToldNode(String id, List<String> done) {
-    this(id, done, Set.of());
-  }
-
-  @Override
-  public boolean isConnectedTo(String address) {
-    return connections.contains(address);
-  }
-
+public record ToldNode(String id, List<String> done) implements Node {
   @Override
   public void start() {
     done.add("start " + id);

@@ -44,8 +44,8 @@ final class FakeNetwork implements FaultyNetwork {
   }
 
   @Override
-  public String hostBeside(String node, String other) {
-    return other;
+  public ChannelFactory channelsBeside(String node) {
+    return channels();
   }
 
   @Override

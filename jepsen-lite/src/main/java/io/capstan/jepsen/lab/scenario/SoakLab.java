@@ -7,6 +7,7 @@ import io.capstan.client.Quorum;
 import io.capstan.client.RequestOptions;
 import io.capstan.client.bench.Distribution;
 import io.capstan.client.bench.Workload;
+import io.capstan.jepsen.cluster.Linux;
 import io.capstan.jepsen.cluster.LocalProcess;
 import io.capstan.jepsen.cluster.ServerProcess;
 import io.capstan.jepsen.lab.LabCluster;
@@ -79,6 +80,7 @@ public final class SoakLab implements LivenessLab {
   @Override
   public Outcome run(long seed, boolean brief, LabContext context)
       throws IOException, InterruptedException {
+    Linux.require("measuring the memory of nodes", "choose another lab");
     int minutes =
         brief ? 1 : Integer.parseInt(System.getenv().getOrDefault(MINUTES, "" + MINUTES_DEFAULT));
     if (minutes < 1) {

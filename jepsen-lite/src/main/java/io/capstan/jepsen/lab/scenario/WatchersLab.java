@@ -7,6 +7,7 @@ import io.capstan.client.AsyncKeyspace;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.Watches;
 import io.capstan.jepsen.cluster.Keyspaces;
+import io.capstan.jepsen.cluster.Linux;
 import io.capstan.jepsen.cluster.LocalProcess;
 import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.lab.LabCluster;
@@ -68,6 +69,7 @@ public final class WatchersLab implements LivenessLab {
 
   @Override
   public Outcome run(long seed, boolean brief, LabContext context) throws InterruptedException {
+    Linux.require("measuring the memory of nodes", "choose another lab");
     List<CapstanClient> clients = new ArrayList<>();
     ExecutorService signals = Threads.fixed("lab-watchers", 1);
     ServerJvm jvm = ServerJvm.ofThisProcess().withHeap(HEAP_MEBIBYTES);

@@ -6,10 +6,10 @@ import io.capstan.jepsen.cluster.ServerProcess;
 import io.capstan.jepsen.network.Disturbance;
 import io.capstan.jepsen.network.FaultyNetwork;
 import io.capstan.jepsen.network.Link;
-import io.capstan.jepsen.network.NamedChannels;
+import io.capstan.jepsen.network.MappedChannels;
 import io.capstan.jepsen.network.UnsupportedFaultException;
 import io.capstan.jepsen.network.canary.CanaryAgents;
-import io.capstan.jepsen.network.proxy.ClientLinks;
+import io.capstan.jepsen.network.proxy.LinkProxies;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import io.capstan.transport.ChannelFactory;
@@ -30,7 +30,7 @@ import java.util.stream.Collectors;
  * A network in which each server runs in a Docker container, from the Capstan image. Each node has
  * its own address on an internal peer network. A second network publishes its ports on the host's
  * loopback interface, so this process can reach it during any partition. Colocated clients reach
- * other nodes through {@link ClientLinks}, which are partitioned as well.
+ * other nodes through {@link LinkProxies}, which are partitioned as well.
  *
  * <p>The only supported fault is isolating a node by disconnecting it from the peer network. Its
  * connections stay open, its packets are dropped, and it reconnects with the same address.
@@ -56,7 +56,7 @@ public final class DockerNetwork implements FaultyNetwork {
   private final RunResources resources;
   private final PeersNetwork peers;
   private final CanaryAgents agents;
-  private final ClientLinks clientLinks;
+  private final LinkProxies clientLinks;
   private final Thread atExit;
   private final List<ServerContainer> containers = new ArrayList<>();
   private final Set<Link> cut = new HashSet<>();
@@ -84,7 +84,7 @@ public final class DockerNetwork implements FaultyNetwork {
     createOuter();
     peers = PeersNetwork.create(resources);
     agents = new CanaryAgents(ticker, CANARY_PORT);
-    clientLinks = new ClientLinks(random, ticker);
+    clientLinks = new LinkProxies(random, ticker);
   }
 
   private void createOuter() {
@@ -210,7 +210,7 @@ public final class DockerNetwork implements FaultyNetwork {
 
   @Override
   public ChannelFactory channels() {
-    return new NamedChannels(host -> hosts.containsValue(host) ? NodePlan.HOST : host);
+    return MappedChannels.ofHosts(host -> hosts.containsValue(host) ? NodePlan.HOST : host);
   }
 
   @Override
@@ -260,8 +260,8 @@ public final class DockerNetwork implements FaultyNetwork {
   }
 
   @Override
-  public String hostBeside(String node, String other) {
-    return node.equals(other) ? NodePlan.HOST : clientLinks.hostBeside(node, other);
+  public ChannelFactory channelsBeside(String node) {
+    return clientLinks.channelsBeside(node);
   }
 
   /** Saves the servers' console output, then removes all containers and networks of this run. */

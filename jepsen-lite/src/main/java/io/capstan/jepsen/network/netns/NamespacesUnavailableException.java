@@ -6,7 +6,8 @@ public final class NamespacesUnavailableException extends RuntimeException {
 
   private static final String NEEDED =
       "; network namespaces need Linux, the programs ip (iproute2), nft (nftables), unshare and"
-          + " nsenter (util-linux), and root: run it as root, or within `unshare -Urnm`";
+          + " nsenter (util-linux), and root: run it as root, or within `unshare -Urnm`;"
+          + " --backend proxy needs none of these";
 
   NamespacesUnavailableException(String failed) {
     super(failed + NEEDED);

@@ -7,7 +7,7 @@ import io.capstan.jepsen.network.FaultyNetwork;
 import io.capstan.jepsen.network.Link;
 import io.capstan.jepsen.network.UnsupportedFaultException;
 import io.capstan.jepsen.network.canary.CanaryAgents;
-import io.capstan.jepsen.network.proxy.ClientLinks;
+import io.capstan.jepsen.network.proxy.LinkProxies;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Ticker;
 import io.capstan.transport.ChannelFactory;
@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
 /**
  * A network in which each node runs in its own Linux network namespace, with its own address. A
  * node can be any program. This process can reach every node during any partition. Colocated
- * clients reach other nodes through {@link ClientLinks}, which are partitioned as well.
+ * clients reach other nodes through {@link LinkProxies}, which are partitioned as well.
  *
  * <p>A cut behaves like an unplugged cable: packets are dropped silently, and after healing,
  * senders resume according to TCP's exponential retransmission backoff. Cuts are the only supported
@@ -45,7 +45,7 @@ public final class NetnsNetwork implements FaultyNetwork {
   private final Switch bridge;
   private final ServerJvm agentJvm;
   private final CanaryAgents agents;
-  private final ClientLinks clientLinks;
+  private final LinkProxies clientLinks;
   private volatile Map<String, Member> members = Map.of();
 
   private record Member(int number, Namespace namespace, Place place) {}
@@ -75,7 +75,7 @@ public final class NetnsNetwork implements FaultyNetwork {
     this.agentJvm = new ServerJvm(own.java(), own.feature(), own.classPath(), AGENT_HEAP_MEBIBYTES);
     this.agents = new CanaryAgents(ticker, CANARY_PORT);
     this.bridge = Switch.make(random);
-    this.clientLinks = new ClientLinks(random, ticker);
+    this.clientLinks = new LinkProxies(random, ticker);
   }
 
   /** Returns why this backend is unavailable and how to fix that, or empty if it is available. */
@@ -208,8 +208,13 @@ public final class NetnsNetwork implements FaultyNetwork {
   }
 
   @Override
-  public String hostBeside(String node, String other) {
-    return node.equals(other) ? member(node).place().host() : clientLinks.hostBeside(node, other);
+  public String hostOf(String node) {
+    return member(node).place().host();
+  }
+
+  @Override
+  public ChannelFactory channelsBeside(String node) {
+    return clientLinks.channelsBeside(node);
   }
 
   /** Releases all namespaces and interfaces. Nodes that are still running are left isolated. */

@@ -48,14 +48,14 @@ final class Canaries implements AutoCloseable {
     this.eventLoop = eventLoop;
     this.ticker = ticker;
     this.server = listening();
-    var unused =
+    Sockets.logFailure(
         eventLoop
             .next()
             .scheduleAtFixedRate(
                 () -> senders.forEach(CanarySender::send),
                 FaultyNetwork.CANARY_MILLIS,
                 FaultyNetwork.CANARY_MILLIS,
-                TimeUnit.MILLISECONDS);
+                TimeUnit.MILLISECONDS));
   }
 
   private Server listening() {

@@ -74,7 +74,7 @@ final class LinkGate {
     while (open && !waiting.isEmpty()) {
       long early = waiting.element().dueNanos() - ticker.nanos();
       if (early > 0) {
-        var unused = eventLoop.schedule(this::deliver, early, TimeUnit.NANOSECONDS);
+        Sockets.logFailure(eventLoop.schedule(this::deliver, early, TimeUnit.NANOSECONDS));
         return;
       }
       waiting.remove().delivery().run();

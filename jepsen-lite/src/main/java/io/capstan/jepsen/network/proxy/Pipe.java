@@ -69,16 +69,14 @@ final class Pipe extends ChannelInboundHandlerAdapter {
     int length = piece.readableBytes();
     // A failed write means that the target has closed. The opposite pipe propagates that to the
     // source.
-    var unused =
-        target
-            .writeAndFlush(piece)
-            .addListener(
-                written -> {
-                  bufferedBytes -= length;
-                  if (written.isSuccess()) {
-                    continueReading(source);
-                  }
-                });
+    Sockets.whenDone(
+        target.writeAndFlush(piece),
+        written -> {
+          bufferedBytes -= length;
+          if (written.isSuccess()) {
+            continueReading(source);
+          }
+        });
   }
 
   @Override
@@ -87,7 +85,7 @@ final class Pipe extends ChannelInboundHandlerAdapter {
       return;
     }
     if (dropped != null) {
-      var unused = context.close();
+      Sockets.close(context.channel());
     } else {
       link.pass(() -> end((SocketChannel) context.channel()));
     }
@@ -95,10 +93,11 @@ final class Pipe extends ChannelInboundHandlerAdapter {
 
   /** Propagates a half-close, and closes both sockets once both directions are shut down. */
   private void end(SocketChannel source) {
-    var unused = target.shutdownOutput();
+    // A failure means that the target has closed, which the opposite pipe propagates.
+    Sockets.whenDone(target.shutdownOutput(), done -> {});
     if (source.isOutputShutdown()) {
-      unused = source.close();
-      unused = target.close();
+      Sockets.close(source);
+      Sockets.close(target);
     }
   }
 
@@ -107,14 +106,11 @@ final class Pipe extends ChannelInboundHandlerAdapter {
     if (dropped != null) {
       return;
     }
-    link.pass(
-        () -> {
-          var unused = target.close();
-        });
+    link.pass(() -> Sockets.close(target));
   }
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable reset) {
-    var unused = context.close();
+    Sockets.close(context.channel());
   }
 }

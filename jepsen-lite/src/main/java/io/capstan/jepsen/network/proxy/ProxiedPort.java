@@ -1,79 +1,125 @@
 package io.capstan.jepsen.network.proxy;
 
 import io.capstan.jepsen.network.DroppedConnections;
-import io.grpc.netty.shaded.io.netty.bootstrap.Bootstrap;
-import io.grpc.netty.shaded.io.netty.bootstrap.ServerBootstrap;
-import io.grpc.netty.shaded.io.netty.buffer.UnpooledByteBufAllocator;
-import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;
-import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
-import io.grpc.netty.shaded.io.netty.channel.ChannelInitializer;
-import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
-import io.grpc.netty.shaded.io.netty.channel.FixedRecvByteBufAllocator;
-import io.grpc.netty.shaded.io.netty.channel.RecvByteBufAllocator;
+import io.grpc.netty.shaded.io.netty.channel.socket.ServerSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.socket.SocketChannel;
-import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
-import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
- * A TCP proxy through which one node reaches one port of another node.
+ * A TCP proxy through which one node and its colocated clients reach one port of another node.
+ * Clients connect to its {@link #address}; the node's connections come from a {@link ConnectProxy}
+ * or an alias.
  *
  * <p>Opening a connection requires the links in both directions. While either is cut, no connection
- * is accepted: about {@value #BACKLOG} attempts wait in the kernel's backlog, and the rest must
- * retry.
+ * is forwarded: about {@value #BACKLOG} attempts appear to succeed and wait in a backlog, and the
+ * rest get no response.
  *
- * <p>Confined to the network's event loop, except for the constructor.
+ * <p>Confined to the network's event loop, except for the constructor, {@link #address} and {@link
+ * #addAlias}.
  */
 final class ProxiedPort {
-  private static final int BACKLOG = 8;
-  private static final int BUFFER_BYTES = 16 << 10;
+  static final int BACKLOG = 8;
 
   private final EventLoopGroup eventLoop;
   private final InetSocketAddress target;
   private final LinkGate toNode;
   private final LinkGate fromNode;
-  private final Channel listener;
+  private final ServerSocketChannel listener;
+  private final List<ServerSocketChannel> aliases = new ArrayList<>();
   private final Set<Pipe> pipes = new HashSet<>();
+  private final Set<SocketChannel> nodeSockets = new HashSet<>();
 
-  /** Starts listening on {@code address}, and forwards connections to {@code target}. */
+  /** The tunnels that wait for the links to heal, each with the action that forwards it. */
+  private final Map<SocketChannel, Runnable> waiting = new LinkedHashMap<>();
+
+  /** Starts listening on a free port, and forwards connections to {@code target}. */
   ProxiedPort(
-      EventLoopGroup eventLoop,
-      InetSocketAddress address,
-      InetSocketAddress target,
-      LinkGate toNode,
-      LinkGate fromNode) {
+      EventLoopGroup eventLoop, InetSocketAddress target, LinkGate toNode, LinkGate fromNode) {
     this.eventLoop = eventLoop;
     this.target = target;
     this.toNode = toNode;
     this.fromNode = fromNode;
     this.listener =
-        new ServerBootstrap()
-            .group(eventLoop)
-            .channel(NioServerSocketChannel.class)
-            .option(ChannelOption.SO_BACKLOG, BACKLOG)
-            .option(ChannelOption.SO_REUSEADDR, true)
-            .childOption(ChannelOption.AUTO_READ, false)
-            .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
-            .childOption(ChannelOption.TCP_NODELAY, true)
-            .childOption(ChannelOption.ALLOCATOR, UnpooledByteBufAllocator.DEFAULT)
-            .childOption(ChannelOption.RECVBUF_ALLOCATOR, oneBuffer())
-            .childHandler(new Accepted())
-            .bind(address)
-            .syncUninterruptibly()
-            .channel();
+        Sockets.listen(
+            eventLoop, Sockets.loopback(0), BACKLOG, opener -> forward(opener, () -> {}));
+  }
+
+  InetSocketAddress address() {
+    return listener.localAddress();
+  }
+
+  /** Also accepts the node's connections at one of the {@link LoopbackAliases}. */
+  void addAlias(InetSocketAddress address) {
+    ServerSocketChannel alias =
+        Sockets.listen(
+            eventLoop,
+            address,
+            BACKLOG,
+            opener -> {
+              track(opener);
+              forward(opener, () -> {});
+            });
+    Sockets.runOn(eventLoop, 
+            () -> {
+              aliases.add(alias);
+              followLinks();
+            });
   }
 
   /** Accepts connections only while both links are open. Call whenever either link changes. */
   void followLinks() {
-    listener.config().setAutoRead(toNode.isOpen() && fromNode.isOpen());
+    listener.config().setAutoRead(isOpen());
+    aliases.forEach(alias -> alias.config().setAutoRead(isOpen()));
+    if (isOpen()) {
+      List<Runnable> due = List.copyOf(waiting.values());
+      waiting.clear();
+      due.forEach(Runnable::run);
+    }
   }
 
-  int port() {
-    return ((InetSocketAddress) listener.localAddress()).getPort();
+  private boolean isOpen() {
+    return toNode.isOpen() && fromNode.isOpen();
+  }
+
+  /**
+   * Takes over a connection that has requested this port.
+   *
+   * @param confirm tells the opener that the connection is established
+   */
+  void tunnel(SocketChannel opener, Runnable confirm) {
+    track(opener);
+    if (isOpen()) {
+      forward(opener, confirm);
+    } else if (waiting.size() < BACKLOG) {
+      confirm.run();
+      waiting.put(opener, () -> forward(opener, () -> {}));
+    } else {
+      waiting.put(opener, () -> forward(opener, confirm));
+      opener.read(); // Detects when the opener gives up, which bounds the queue.
+    }
+  }
+
+  private void track(SocketChannel opener) {
+    nodeSockets.add(opener);
+    Sockets.whenDone(
+        opener.closeFuture(),
+        closed -> {
+          nodeSockets.remove(opener);
+          waiting.remove(opener);
+        });
+  }
+
+  /** Returns true if the node itself, rather than a client, has a connection open. */
+  boolean isNodeConnected() {
+    return nodeSockets.stream().anyMatch(opener -> !opener.isInputShutdown());
   }
 
   /** Silently drops the established connections. New ones are not affected. */
@@ -82,38 +128,21 @@ final class ProxiedPort {
     pipes.clear();
   }
 
-  private static RecvByteBufAllocator oneBuffer() {
-    return new FixedRecvByteBufAllocator(BUFFER_BYTES).maxMessagesPerRead(1);
+  private void forward(SocketChannel opener, Runnable confirm) {
+    Sockets.whenDone(
+        Sockets.connect(eventLoop, target), connected -> join(opener, connected, confirm));
   }
 
-  private final class Accepted extends ChannelInitializer<SocketChannel> {
-    @Override
-    protected void initChannel(SocketChannel opener) {
-      var unused = connect().addListener((ChannelFuture connected) -> join(opener, connected));
-    }
-  }
-
-  private ChannelFuture connect() {
-    return new Bootstrap()
-        .group(eventLoop)
-        .channel(NioSocketChannel.class)
-        .option(ChannelOption.AUTO_READ, false)
-        .option(ChannelOption.ALLOW_HALF_CLOSURE, true)
-        .option(ChannelOption.TCP_NODELAY, true)
-        .option(ChannelOption.ALLOCATOR, UnpooledByteBufAllocator.DEFAULT)
-        .option(ChannelOption.RECVBUF_ALLOCATOR, oneBuffer())
-        .handler(new ChannelInboundHandlerAdapter())
-        .connect(target);
-  }
-
-  private void join(SocketChannel opener, ChannelFuture connected) {
-    if (!connected.isSuccess()) {
-      var unused = opener.close();
+  private void join(SocketChannel opener, ChannelFuture connected, Runnable confirm) {
+    SocketChannel owner = (SocketChannel) connected.channel();
+    if (!connected.isSuccess() || !opener.isOpen()) {
+      Sockets.close(opener);
+      Sockets.close(owner);
       return;
     }
-    SocketChannel owner = (SocketChannel) connected.channel();
     attach(opener, new Pipe(toNode, owner));
     attach(owner, new Pipe(fromNode, opener));
+    confirm.run();
     opener.read();
     owner.read();
   }
@@ -121,6 +150,6 @@ final class ProxiedPort {
   private void attach(SocketChannel source, Pipe pipe) {
     source.pipeline().addLast(pipe);
     pipes.add(pipe);
-    var unused = source.closeFuture().addListener(closed -> pipes.remove(pipe));
+    Sockets.whenDone(source.closeFuture(), closed -> pipes.remove(pipe));
   }
 }

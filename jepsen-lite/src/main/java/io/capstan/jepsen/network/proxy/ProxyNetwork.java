@@ -5,22 +5,25 @@ import io.capstan.jepsen.network.Disturbance;
 import io.capstan.jepsen.network.DroppedConnections;
 import io.capstan.jepsen.network.FaultyNetwork;
 import io.capstan.jepsen.network.Link;
-import io.capstan.jepsen.network.NamedChannels;
+import io.capstan.jepsen.network.MappedChannels;
+import io.capstan.jepsen.network.UnsupportedFaultException;
 import io.capstan.runtime.Ticker;
 import io.capstan.transport.ChannelFactory;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * A user-space network in which nodes reach each other through the same {@link ClientLinks} proxies
- * as their colocated clients. It needs no privileges, but the nodes must be Java processes, because
- * each is given its own hosts file.
+ * A user-space network in which nodes reach each other through the same {@link LinkProxies} as
+ * their colocated clients. It needs no privileges and, by default, no address but 127.0.0.1. The
+ * nodes must be Java processes, because system properties give each its own {@link ConnectProxy}
+ * and hosts file.
  *
  * <p>Thread safety: see {@link FaultyNetwork}. Must not be called from the network's event loop.
  */
@@ -29,10 +32,16 @@ public final class ProxyNetwork implements FaultyNetwork {
 
   private static final String LOOPBACK = "localhost";
 
-  private final ClientLinks links;
+  private enum Mode {
+    NAMED,
+    ANY_CLIENT,
+    ALIASES
+  }
+
+  private final LinkProxies links;
   private final Canaries canaries;
-  private final boolean anyClient;
-  private volatile boolean proxiesAllClients;
+  private final Mode mode;
+  private final NodeRouting routing;
   private volatile Map<String, NodePlan> plans = Map.of();
 
   /** Nodes whose host names the other nodes cannot resolve. */
@@ -46,12 +55,19 @@ public final class ProxyNetwork implements FaultyNetwork {
    *     requires a second proxy for each port of each node
    */
   public ProxyNetwork(RandomGenerator random, Ticker ticker, boolean messages) {
-    this(random, ticker, messages, false);
+    this(random, ticker, messages, Mode.NAMED);
   }
 
-  private ProxyNetwork(RandomGenerator random, Ticker ticker, boolean messages, boolean anyClient) {
-    this.anyClient = anyClient;
-    this.links = new ClientLinks(random, ticker, messages);
+  private ProxyNetwork(RandomGenerator random, Ticker ticker, boolean messages, Mode mode) {
+    this.mode = mode;
+    this.links = new LinkProxies(random, ticker, messages);
+    try {
+      this.routing =
+          mode == Mode.ALIASES ? new LoopbackAliases(links, random) : new ConnectRouting(links);
+    } catch (UnsupportedFaultException e) {
+      links.close();
+      throw e;
+    }
     this.canaries = new Canaries(links.eventLoop(), ticker);
   }
 
@@ -60,7 +76,17 @@ public final class ProxyNetwork implements FaultyNetwork {
    * resolve. Link faults do not affect such clients.
    */
   public static ProxyNetwork forAnyClient(RandomGenerator random, Ticker ticker) {
-    return new ProxyNetwork(random, ticker, false, true);
+    return new ProxyNetwork(random, ticker, false, Mode.ANY_CLIENT);
+  }
+
+  /**
+   * Creates an empty network that also supports {@link #forget} and servers of releases 1 and 2.
+   *
+   * @throws UnsupportedFaultException if this system has no other loopback address than 127.0.0.1
+   */
+  public static ProxyNetwork withLoopbackAliases(
+      RandomGenerator random, Ticker ticker, boolean messages) {
+    return new ProxyNetwork(random, ticker, messages, Mode.ALIASES);
   }
 
   @Override
@@ -68,101 +94,77 @@ public final class ProxyNetwork implements FaultyNetwork {
     return "proxy";
   }
 
-  private String nameOf(String node) {
-    return anyClient ? spelling(plans.size() + 1) : node + DOMAIN;
-  }
-
-  /**
-   * Returns a distinct spelling of {@code localhost}, with an uppercase letter for each set bit of
-   * the number. The nodes' hosts files distinguish the spellings; the system resolver does not.
-   */
-  private static String spelling(int number) {
-    StringBuilder name = new StringBuilder(LOOPBACK);
-    for (int i = 0; i < name.length(); i++) {
-      if ((number >> i & 1) == 1) {
-        name.setCharAt(i, Character.toUpperCase(name.charAt(i)));
-      }
-    }
-    return name.toString();
-  }
-
   /** Starts the proxies between the new node and each earlier node, in both directions. */
   @Override
   public NodePlan attach(NodePlan plan) {
-    NodePlan named = plan.named(nameOf(plan.id()), plan.directory().resolve("hosts"));
-    links.attach(
-        plan.id(),
-        Map.of(
-            plan.ports().client(), loopback(plan.ports().client()),
-            plan.ports().raft(), loopback(plan.ports().raft()),
-            canaries.address().getPort(), canaries.address()));
-    for (String other : plans.keySet()) {
-      startCanaries(new Link(plan.id(), other));
-      startCanaries(new Link(other, plan.id()));
-    }
+    String node = plan.id();
+    Map<Integer, InetSocketAddress> targets = targets(plan.ports());
+    targets.put(canaries.address().getPort(), canaries.address());
+    links.attach(node, targets);
+    Link.around(node, plans.keySet()).forEach(this::startCanaries);
+
+    Map<String, String> properties = new HashMap<>(routing.addNode(node));
+    routing.addPorts(node, List.of(plan.ports().client(), plan.ports().raft()));
+    properties.put("jdk.net.hosts.file", hostsFile(plan).toString());
+    NodePlan named = plan.named(mode == Mode.ANY_CLIENT ? LOOPBACK : node + DOMAIN, properties);
     Map<String, NodePlan> more = new LinkedHashMap<>(plans);
-    more.put(plan.id(), named);
+    more.put(node, named);
     plans = Map.copyOf(more);
-    plans.values().forEach(this::writeTable);
+    plans.values().forEach(this::writeHostsFile);
     return named;
   }
 
   @Override
   public NodePlan move(NodePlan plan, NodePlan.Ports ports) {
-    links.open(
-        plan.id(),
-        Map.of(ports.client(), loopback(ports.client()), ports.raft(), loopback(ports.raft())));
+    links.open(plan.id(), targets(ports));
+    routing.addPorts(plan.id(), List.of(ports.client(), ports.raft()));
     return plan.with(ports);
   }
 
-  private static InetSocketAddress loopback(int port) {
-    return new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
+  private static Map<Integer, InetSocketAddress> targets(NodePlan.Ports ports) {
+    Map<Integer, InetSocketAddress> targets = new HashMap<>();
+    targets.put(ports.client(), Sockets.loopback(ports.client()));
+    targets.put(ports.raft(), Sockets.loopback(ports.raft()));
+    return targets;
   }
 
   private void startCanaries(Link link) {
-    String host = links.hostBeside(link.from(), link.to());
-    canaries.start(link, new InetSocketAddress(host, canaries.address().getPort()));
+    canaries.start(
+        link, links.proxy(link.from(), link.to(), canaries.address().getPort()).address());
   }
 
-  private void writeTable(NodePlan plan) {
-    Map<String, String> resolvable = new TreeMap<>(seenFrom(plan.id()).addresses());
-    plans.values().stream()
-        .filter(other -> unresolvable.contains(other.id()) && !other.id().equals(plan.id()))
-        .forEach(other -> resolvable.remove(other.host()));
-    new HostsTable(resolvable).write(plan.hostsFile().orElseThrow());
+  private static Path hostsFile(NodePlan plan) {
+    return plan.directory().resolve("hosts");
+  }
+
+  private void writeHostsFile(NodePlan plan) {
+    Map<String, String> addresses = new HashMap<>();
+    for (NodePlan other : plans.values()) {
+      if (other.id().equals(plan.id()) || !unresolvable.contains(other.id())) {
+        addresses.put(other.host(), routing.resolve(plan.id(), other.id()));
+      }
+    }
+    HostsFile.write(hostsFile(plan), addresses);
   }
 
   @Override
   public synchronized void forget(String node) {
-    unresolvable = Set.of(node);
-    plans.values().forEach(this::writeTable);
-  }
-
-  private HostsTable seenFrom(String node) {
-    Map<String, String> addresses = new TreeMap<>();
-    for (NodePlan other : plans.values()) {
-      addresses.put(other.host(), hostBeside(node, other.id()));
+    if (mode != Mode.ALIASES) {
+      throw new UnsupportedFaultException(
+          "nodes resolve names only on a network with loopback aliases");
     }
-    return new HostsTable(addresses);
+    unresolvable = Set.of(node);
+    plans.values().forEach(this::writeHostsFile);
   }
 
   @Override
   public ChannelFactory channels() {
-    return new NamedChannels(host -> host.endsWith(DOMAIN) ? NodePlan.HOST : host);
-  }
-
-  /**
-   * Returns a channel factory for a client colocated with a node. It connects to that node directly
-   * and to the others through the node's links. The caller closes it.
-   */
-  public ChannelFactory channelsBeside(String node) {
-    return new NamedChannels(host -> seenFrom(node).addressOf(host));
+    return MappedChannels.ofHosts(host -> host.endsWith(DOMAIN) ? NodePlan.HOST : host);
   }
 
   @Override
-  public String hostBeside(String node, String other) {
-    String host = links.hostBeside(node, other);
-    return node.equals(other) ? NodePlan.HOST : host;
+  public ChannelFactory channelsBeside(String node) {
+    return links.channelsBeside(node);
   }
 
   /**
@@ -170,12 +172,12 @@ public final class ProxyNetwork implements FaultyNetwork {
    * all of their connections.
    */
   public void proxyAllClients() {
-    proxiesAllClients = true;
+    links.proxyAllClients();
   }
 
   @Override
-  public String clientHostBeside(String node, String other) {
-    return proxiesAllClients ? links.hostBeside(node, other) : hostBeside(node, other);
+  public boolean isConnected(Link link) {
+    return links.isConnected(link);
   }
 
   @Override
@@ -200,7 +202,7 @@ public final class ProxyNetwork implements FaultyNetwork {
     canaries.healed();
     if (!unresolvable.isEmpty()) {
       unresolvable = Set.of();
-      plans.values().forEach(this::writeTable);
+      plans.values().forEach(this::writeHostsFile);
     }
   }
 

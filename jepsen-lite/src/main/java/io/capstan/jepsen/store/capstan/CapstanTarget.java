@@ -13,7 +13,6 @@ import io.capstan.jepsen.cluster.Resharder;
 import io.capstan.jepsen.cluster.ServerProcess;
 import io.capstan.jepsen.cluster.SyncDelay;
 import io.capstan.jepsen.network.FaultyNetwork;
-import io.capstan.jepsen.network.NamedChannels;
 import io.capstan.jepsen.store.NodeChange;
 import io.capstan.jepsen.store.NodeClock;
 import io.capstan.jepsen.store.NodeDisk;
@@ -39,7 +38,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -216,7 +214,7 @@ public final class CapstanTarget implements Target {
   }
 
   private String adminAddress(String node) {
-    return network.hostBeside(node, node) + ":" + cluster.node(node).plan().ports().admin();
+    return network.hostOf(node) + ":" + cluster.node(node).plan().ports().admin();
   }
 
   private synchronized EtcdNodes etcdApi() {
@@ -224,7 +222,7 @@ public final class CapstanTarget implements Target {
       etcdApi =
           new EtcdNodes(
               node ->
-                  network.hostBeside(node, node)
+                  network.hostOf(node)
                       + ":"
                       + cluster.node(node).plan().settings().get(NodePlan.ETCD_PORT));
     }
@@ -267,31 +265,13 @@ public final class CapstanTarget implements Target {
 
   /** Creates a client that prefers the node and reaches the others through that node's links. */
   private CapstanClient colocatedClient(String node, CapstanClient.Builder builder) {
-    ChannelFactory channels =
-        channelsBeside.computeIfAbsent(
-            node,
-            added -> {
-              Map<String, String> hosts = hostsBeside(added);
-              return new NamedChannels(host -> hosts.getOrDefault(host, host));
-            });
+    ChannelFactory channels = channelsBeside.computeIfAbsent(node, network::channelsBeside);
     return builder
         .seeds(cluster.addresses())
         .prefer(node)
         .deadline(timeout)
         .clientChannels(channels)
         .build();
-  }
-
-  /**
-   * Maps each advertised host to the address that a client colocated with the node uses. Ports are
-   * not mapped, because they may change.
-   */
-  private Map<String, String> hostsBeside(String node) {
-    Map<String, String> hosts = new TreeMap<>();
-    for (ServerProcess other : cluster.nodes()) {
-      hosts.put(other.plan().host(), network.clientHostBeside(node, other.id()));
-    }
-    return Map.copyOf(hosts);
   }
 
   @Override

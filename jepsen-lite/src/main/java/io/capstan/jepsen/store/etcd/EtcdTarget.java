@@ -124,7 +124,7 @@ public final class EtcdTarget implements Target {
         switch (network) {
           case "docker" -> "its containers run Capstan's image";
           case "proxy" ->
-              "it gives each node its own hosts file, which only a JVM can be configured to use";
+              "it gives each node its own proxy and hosts file through Java system properties";
           default -> "";
         };
     if (!problem.isEmpty()) {
@@ -134,7 +134,7 @@ public final class EtcdTarget implements Target {
   }
 
   private static NodePlan plan(Path directory, String id, FreePorts ports) {
-    return new NodePlan(id, ports.three(), directory.resolve(id), Map.of(), Optional.empty());
+    return new NodePlan(id, ports.three(), directory.resolve(id), Map.of());
   }
 
   private static List<String> command(NodePlan plan, String cluster) {
@@ -224,7 +224,7 @@ public final class EtcdTarget implements Target {
   }
 
   private String hostAndPort(String node, int port) {
-    return network.hostBeside(node, node) + ":" + port;
+    return network.hostOf(node) + ":" + port;
   }
 
   @Override

@@ -33,6 +33,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -40,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(600)
 @Tag("slow")
 @Tag("network")
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs network namespaces")
 class NetnsNetworkIT {
   @RegisterExtension static final Namespaces NAMESPACES = new Namespaces();
 
@@ -215,7 +218,7 @@ class NetnsNetworkIT {
   @Test
   void closingLeavesNothing() {
     attachThree();
-    String host = network.hostBeside("n1", "n1");
+    String host = network.hostOf("n1");
     assertTrue(hasInterfaceTo(host));
     network.close();
     assertFalse(hasInterfaceTo(host));

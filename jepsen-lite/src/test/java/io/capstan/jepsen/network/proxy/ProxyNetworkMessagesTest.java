@@ -36,7 +36,6 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -81,7 +80,7 @@ class ProxyNetworkMessagesTest {
   private NodePlan attach(String id, int clientPort) {
     NodePlan.Ports free = ports.three();
     NodePlan.Ports own = new NodePlan.Ports(clientPort, free.raft(), free.admin());
-    return network.attach(new NodePlan(id, own, directory.resolve(id), Map.of(), Optional.empty()));
+    return network.attach(new NodePlan(id, own, directory.resolve(id), Map.of()));
   }
 
   private void startServer(int onPort) throws IOException {

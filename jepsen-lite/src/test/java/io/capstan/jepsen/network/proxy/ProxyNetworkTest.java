@@ -4,20 +4,25 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.cluster.FreePorts;
 import io.capstan.jepsen.cluster.NodePlan;
+import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.network.Disturbance;
 import io.capstan.jepsen.network.FaultyNetwork.Canary;
 import io.capstan.jepsen.network.Link;
 import io.capstan.jepsen.network.UnsupportedFaultException;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Ticker;
+import io.capstan.transport.PlaintextChannels;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -29,8 +34,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
@@ -39,6 +44,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Sockets in the place of nodes: n1 calls n2. */
@@ -46,13 +53,14 @@ import org.junit.jupiter.api.io.TempDir;
 class ProxyNetworkTest {
   private static final Duration SOON = Duration.ofMinutes(3);
   private static final int SILENCE_MILLIS = 200;
+  private static final String ESTABLISHED = "HTTP/1.1 200 OK\r\n\r\n";
   private static final Link THERE = new Link("n1", "n2");
   private static final Link BACK = new Link("n2", "n1");
 
   @TempDir Path directory;
 
   private final FreePorts ports = new FreePorts(Randoms.system());
-  private final ProxyNetwork network = new ProxyNetwork(Randoms.system(), Ticker.system(), false);
+  private ProxyNetwork network = new ProxyNetwork(Randoms.system(), Ticker.system(), false);
   private NodePlan caller;
   private NodePlan called;
   private ServerSocket server;
@@ -72,7 +80,7 @@ class ProxyNetworkTest {
 
   private NodePlan plan(String id, int port) throws IOException {
     NodePlan.Ports own = new NodePlan.Ports(port, freePort(), freePort());
-    return new NodePlan(id, own, directory.resolve(id), Map.of(), Optional.empty());
+    return new NodePlan(id, own, directory.resolve(id), Map.of());
   }
 
   private int freePort() {
@@ -81,7 +89,9 @@ class ProxyNetworkTest {
 
   /** What a process that has this plan would resolve a name to. */
   private static Map<String, String> names(NodePlan plan) throws IOException {
-    return Files.readAllLines(plan.hostsFile().orElseThrow()).stream()
+    return Files.readAllLines(
+            Path.of(requireNonNull(plan.systemProperties().get("jdk.net.hosts.file"))))
+        .stream()
         .map(line -> line.split(" "))
         .collect(Collectors.toMap(parts -> parts[1], parts -> parts[0]));
   }
@@ -103,14 +113,33 @@ class ProxyNetworkTest {
     }
   }
 
-  private InetSocketAddress calledFromCaller() throws IOException {
-    String address = names(caller).get("n2.capstan.test");
-    return new InetSocketAddress(address, called.ports().client());
+  private static InetSocketAddress proxyOf(NodePlan node) {
+    String port = requireNonNull(node.systemProperties().get("https.proxyPort"));
+    return Sockets.loopback(Integer.parseInt(port));
+  }
+
+  private static void request(Socket near, NodePlan from, String address) throws IOException {
+    near.connect(proxyOf(from));
+    near.getOutputStream().write(("CONNECT " + address + " HTTP/1.1\r\n\r\n").getBytes(UTF_8));
+  }
+
+  /** Connects the socket as n1 would connect to n2. */
+  private Socket tunnel(Socket near) throws IOException {
+    request(near, caller, called.address());
+    assertReads(ESTABLISHED, near);
+    return near;
+  }
+
+  private void assertRefused(String address) throws IOException {
+    try (Socket near = new Socket()) {
+      request(near, caller, address);
+      assertReads("HTTP/1.1 502", near);
+    }
   }
 
   private Connection connect() throws IOException {
     Socket near = new Socket();
-    near.connect(calledFromCaller());
+    tunnel(near);
     return new Connection(near, server.accept());
   }
 
@@ -132,7 +161,7 @@ class ProxyNetworkTest {
       NodePlan.Ports others =
           new NodePlan.Ports(elsewhere.getLocalPort(), freePort(), called.ports().admin());
       called = network.move(called, others);
-      near.connect(calledFromCaller());
+      tunnel(near);
       near.getOutputStream().write("late".getBytes(UTF_8));
       elsewhere.setSoTimeout(SILENCE_MILLIS);
       assertThrows(SocketTimeoutException.class, elsewhere::accept);
@@ -175,7 +204,10 @@ class ProxyNetworkTest {
   }
 
   @Test
-  void aForgottenNameIsKnownToItsOwnNodeAloneUntilTheHealing() {
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs 127.0.0.0/8")
+  void aForgottenNameIsKnownToItsOwnNodeAloneUntilTheHealing() throws IOException {
+    assertThrows(UnsupportedFaultException.class, () -> network.forget("n2"));
+    useLoopbackAliases();
     network.forget("n2");
     assertEquals(Set.of("n1.capstan.test"), namesOf(caller));
     assertEquals(Set.of("n1.capstan.test", "n2.capstan.test"), namesOf(called));
@@ -185,7 +217,9 @@ class ProxyNetworkTest {
 
   private static Set<String> namesOf(NodePlan plan) {
     try {
-      return Files.readAllLines(plan.hostsFile().orElseThrow()).stream()
+      return Files.readAllLines(
+              Path.of(requireNonNull(plan.systemProperties().get("jdk.net.hosts.file"))))
+          .stream()
           .map(line -> line.split(" ", 2)[1])
           .filter(name -> name.endsWith(".test"))
           .collect(Collectors.toSet());
@@ -195,7 +229,7 @@ class ProxyNetworkTest {
   }
 
   @Test
-  void eachNodeKnowsItselfAndFindsTheOthersAtAddressesOfTheirOwn() throws IOException {
+  void eachNodeResolvesAllNamesToLoopbackAndHasItsOwnProxy() throws IOException {
     assertEquals("n1.capstan.test:" + caller.ports().client(), caller.address());
     Map<String, String> first = names(caller);
     Map<String, String> second = names(called);
@@ -203,9 +237,8 @@ class ProxyNetworkTest {
     assertEquals(NodePlan.HOST, second.get("n2.capstan.test"));
     assertEquals(NodePlan.HOST, first.get("localhost"));
     assertEquals(4, new TreeMap<>(first).size(), "localhost, the machine and two nodes: " + first);
-    assertEquals(
-        3,
-        Set.of(first.get("n2.capstan.test"), second.get("n1.capstan.test"), NodePlan.HOST).size());
+    assertEquals(first, second);
+    assertNotEquals(proxyOf(caller), proxyOf(called));
     assertEquals(Set.of(THERE, BACK), network.links());
   }
 
@@ -238,11 +271,120 @@ class ProxyNetworkTest {
   }
 
   @Test
-  void aNodeIsFoundFromBesideItAndFromBesideAnotherAsNodesFindIt() throws IOException {
-    assertEquals(NodePlan.HOST, network.hostBeside("n2", "n2"));
-    assertEquals(names(caller).get("n2.capstan.test"), network.hostBeside("n1", "n2"));
-    assertEquals(names(called).get("n1.capstan.test"), network.hostBeside("n2", "n1"));
-    assertThrows(IllegalArgumentException.class, () -> network.hostBeside("n1", "n9"));
+  void onlyTheClientAndRaftPortsOfNodesAreRouted() throws IOException {
+    assertRefused(NodePlan.HOST + ":" + called.ports().admin());
+  }
+
+  @Test
+  void aNodeWhoseNameWouldBypassTheProxyIsRejected() {
+    assertThrows(IllegalArgumentException.class, () -> network.attach(plan("n_3", freePort())));
+  }
+
+  @Test
+  void aLinkIsConnectedWhileItsSourceHasAConnectionOpen() throws IOException {
+    try (Connection established = connect()) {
+      assertTrue(network.isConnected(THERE));
+      assertFalse(network.isConnected(BACK));
+    }
+    Await.system().until(() -> "n1 is disconnected", SOON, () -> !network.isConnected(THERE));
+  }
+
+  @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs 127.0.0.0/8")
+  void aLoopbackAliasLeadsThroughItsLinkEvenAfterAMove() throws IOException {
+    useLoopbackAliases();
+    cut(THERE);
+    called = network.move(called, plan("n2", server.getLocalPort()).ports());
+    assertEquals(NodePlan.HOST, names(called).get(called.host()));
+    assertNotEquals(names(caller).get(called.host()), names(called).get(caller.host()));
+    try (Socket near = new Socket(names(caller).get(called.host()), called.ports().client())) {
+      server.setSoTimeout(SILENCE_MILLIS);
+      assertThrows(SocketTimeoutException.class, server::accept);
+      network.heal();
+      server.setSoTimeout((int) SOON.toMillis());
+      try (Socket far = server.accept()) {
+        assertTrue(network.isConnected(THERE));
+      }
+    }
+  }
+
+  private void useLoopbackAliases() throws IOException {
+    network.close();
+    network = ProxyNetwork.withLoopbackAliases(Randoms.system(), Ticker.system(), false);
+    caller = network.attach(plan("n1", freePort()));
+    called = network.attach(plan("n2", freePort()));
+  }
+
+  @Test
+  void noFaultAffectsTheConnectionOfANodeToItself() throws IOException {
+    cut(THERE, BACK);
+    Socket near = new Socket();
+    request(near, called, called.address());
+    try (Connection connection = new Connection(near, server.accept())) {
+      assertReads(ESTABLISHED, near);
+      var unused = network.dropConnections();
+      connection.send("local");
+      assertReads("local", connection.far());
+    }
+  }
+
+  @Test
+  void aConnectionBeyondTheBacklogOfACutLinkIsConfirmedAfterHealing() throws IOException {
+    cut(THERE);
+    for (int i = 0; i < ProxiedPort.BACKLOG; i++) {
+      tunnel(new Socket()).close();
+    }
+    try (Socket near = new Socket()) {
+      request(near, caller, called.address());
+      assertSilent(near);
+      network.heal();
+      assertReads(ESTABLISHED, near);
+    }
+  }
+
+  @Test
+  void aJvmWithTheNodesPropertiesCannotBypassACut() throws IOException {
+    cut(THERE);
+    List<String> arguments =
+        List.of(
+            Integer.toString(called.ports().client()), called.host(), "localhost", NodePlan.HOST);
+    Process jvm =
+        new ProcessBuilder(
+                ServerJvm.ofThisProcess().commandBeside(caller, Dialer.class.getName(), arguments))
+            .start();
+    try {
+      assertEquals("dialed", jvm.inputReader(UTF_8).readLine());
+      Await.system().until(() -> "the JVM uses its proxy", SOON, () -> network.isConnected(THERE));
+      server.setSoTimeout(SILENCE_MILLIS);
+      assertThrows(SocketTimeoutException.class, server::accept);
+      network.heal();
+      server.setSoTimeout((int) SOON.toMillis());
+      try (Socket far = server.accept()) {
+        assertReads("PRI * HTTP/2.0", far);
+      }
+    } finally {
+      jvm.destroyForcibly();
+    }
+  }
+
+  /** A program that opens a gRPC channel and a plain socket to one port of each given host. */
+  public static final class Dialer {
+    private Dialer() {}
+
+    public static void main(String[] portAndHosts) throws IOException {
+      int port = Integer.parseInt(portAndHosts[0]);
+      try (var channels = new PlaintextChannels(1)) {
+        for (String host : List.of(portAndHosts).subList(1, portAndHosts.length)) {
+          var unused = channels.open(host + ":" + port).getState(true);
+          IOException failure =
+              assertThrows(IOException.class, () -> new Socket(host, port).close());
+          assertFalse(
+              failure instanceof ConnectException, "a node would conclude that its peer is dead");
+        }
+        System.out.println("dialed");
+        var unused = System.in.read();
+      }
+    }
   }
 
   @Test
@@ -273,7 +415,7 @@ class ProxyNetworkTest {
     for (Link link : Set.of(THERE, BACK)) {
       cut(link);
       try (Socket near = new Socket()) {
-        near.connect(calledFromCaller());
+        tunnel(near);
         near.getOutputStream().write("patient".getBytes(UTF_8));
         server.setSoTimeout(SILENCE_MILLIS);
         assertThrows(SocketTimeoutException.class, server::accept, () -> "in spite of " + link);
@@ -326,7 +468,7 @@ class ProxyNetworkTest {
   private void assertHeldUpAndNothingLost(Disturbance how) throws IOException {
     byte[] sent = new byte[32 << 20];
     Randoms.seeded(1).nextBytes(sent);
-    try (SocketChannel near = SocketChannel.open(calledFromCaller());
+    try (SocketChannel near = tunnel(SocketChannel.open().socket()).getChannel();
         Socket far = server.accept()) {
       network.disturb(Set.of(THERE), how);
       near.configureBlocking(false);
@@ -396,7 +538,7 @@ class ProxyNetworkTest {
   void aNodeThatIsDownIsRefusedAndAnUnknownLinkToo() throws IOException {
     server.close();
     try (Socket near = new Socket()) {
-      near.connect(calledFromCaller());
+      request(near, caller, called.address());
       near.setSoTimeout((int) SOON.toMillis());
       assertEquals(-1, near.getInputStream().read());
     }

@@ -6,7 +6,6 @@ import io.capstan.client.shell.local.Finding.Grade;
 import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
 import io.capstan.v1.GetNodeStatusResponse;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -47,7 +46,7 @@ public final class DoctorCommand implements Callable<Integer> {
     findings.add(MachineChecks.java());
     findings.add(MachineChecks.directory(directory.root()));
     findings.add(MachineChecks.diskSpace(directory.root()));
-    findings.add(MachineChecks.openFiles(Path.of("/proc/self/limits")));
+    findings.add(MachineChecks.openFiles());
     Optional<LocalCluster> cluster = directory.read();
     List<LocalNode> nodes =
         cluster.map(LocalCluster::nodes).orElse(LocalCluster.layOut(3, LocalNode.HOST, 7400));

@@ -1,10 +1,13 @@
 package io.capstan.client.shell.local;
 
+import com.sun.management.UnixOperatingSystemMXBean;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
+import java.util.OptionalLong;
 
 /** The host checks of {@code kv doctor}. */
 final class MachineChecks {
@@ -13,7 +16,6 @@ final class MachineChecks {
   private static final double FREE_PERCENT_GOOD = 15;
   private static final long OPEN_FILES_MIN = 1024;
   private static final long OPEN_FILES_GOOD = 4096;
-  private static final String OPEN_FILES = "Max open files";
 
   private MachineChecks() {}
 
@@ -58,31 +60,24 @@ final class MachineChecks {
         : Finding.ok("disk space", found);
   }
 
-  /** Checks the open file limit in a /proc/PID/limits file, for RocksDB and the Raft log. */
-  static Finding openFiles(Path limits) {
-    String soft;
-    try {
-      soft =
-          Files.readAllLines(limits).stream()
-              .filter(line -> line.startsWith(OPEN_FILES))
-              .map(line -> line.substring(OPEN_FILES.length()).strip().split("\\s+", -1)[0])
-              .findFirst()
-              .orElse("unknown");
-    } catch (IOException notLinux) {
-      soft = "unknown";
-    }
-    return gradeOpenFiles(soft);
+  /** Checks the open file limit, for RocksDB and the Raft log. */
+  static Finding openFiles() {
+    return gradeOpenFiles(
+        ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
+            ? OptionalLong.of(unix.getMaxFileDescriptorCount())
+            : OptionalLong.empty());
   }
 
-  private static Finding gradeOpenFiles(String soft) {
-    if (soft.equals("unlimited")) {
-      return Finding.ok("open files", soft);
-    }
-    if (!soft.matches("\\d{1,18}")) {
+  /** Grades a soft limit, where RLIM_INFINITY is -1 on Linux and the largest value on BSD. */
+  static Finding gradeOpenFiles(OptionalLong soft) {
+    if (soft.isEmpty()) {
       return Finding.warn(
-          "open files", "limit " + soft, "make sure that ulimit -n is 4096 or more");
+          "open files", "limit unknown", "make sure that ulimit -n is 4096 or more");
     }
-    long limit = Long.parseLong(soft);
+    long limit = soft.getAsLong();
+    if (limit < 0 || limit == Long.MAX_VALUE) {
+      return Finding.ok("open files", "unlimited");
+    }
     String advice = "raise it before kv up: ulimit -n " + OPEN_FILES_GOOD;
     if (limit < OPEN_FILES_MIN) {
       return Finding.fail("open files", "limit " + limit + ", below " + OPEN_FILES_MIN, advice);

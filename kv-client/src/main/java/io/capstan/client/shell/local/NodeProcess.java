@@ -2,6 +2,7 @@ package io.capstan.client.shell.local;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -20,11 +21,24 @@ final class NodeProcess {
   static Optional<ProcessHandle> find(ClusterDirectory directory, LocalNode node) {
     Path configuration = directory.configuration(node);
     return process(directory.pidFile(node))
-        .filter(process -> ProcFs.commandLine(process).contains(configuration.toString()))
+        .filter(process -> wasStartedWith(configuration, process))
         .or(
             () ->
                 process(directory.ownPidFile(node))
                     .filter(process -> hasOpenFileIn(directory.data(node), process)));
+  }
+
+  /** Also accepts another path to the same file, as with {@code /tmp} and {@code /private/tmp}. */
+  private static boolean wasStartedWith(Path configuration, ProcessHandle process) {
+    String line = ProcFs.commandLine(process);
+    String[] aroundFlag = line.split(" --config (?=/)", 2);
+    try {
+      return line.contains(configuration.toString())
+          || (aroundFlag.length == 2
+              && Path.of(aroundFlag[1]).toRealPath().equals(configuration.toRealPath()));
+    } catch (IOException | InvalidPathException otherFile) {
+      return false;
+    }
   }
 
   private static Optional<ProcessHandle> process(Path pidFile) {
@@ -48,10 +62,10 @@ final class NodeProcess {
     }
   }
 
-  /** Returns the reason if the process is stopped or in uninterruptible sleep. Linux only. */
+  /** Returns the reason if the process is stopped or, on Linux, in uninterruptible sleep. */
   static Optional<Hang> hangs(ProcessHandle process) {
     List<Character> states = ProcFs.threadStates(process);
-    if (states.contains('T') || states.contains('t')) {
+    if (ProcessState.isStopped(process.pid()) || states.contains('T') || states.contains('t')) {
       return Optional.of(new Hang("its process is paused", "kill -CONT " + process.pid()));
     }
     return states.contains('D')
@@ -61,7 +75,7 @@ final class NodeProcess {
 
   /** Sends SIGCONT to a stopped process, which otherwise cannot shut down gracefully. */
   static void resume(ProcessHandle process) {
-    if (ProcFs.threadStates(process).contains('T')) {
+    if (ProcessState.isStopped(process.pid())) {
       try {
         new ProcessBuilder("kill", "-CONT", Long.toString(process.pid())).start();
       } catch (IOException noSuchProgram) {

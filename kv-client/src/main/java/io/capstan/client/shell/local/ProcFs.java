@@ -17,7 +17,7 @@ import java.util.List;
 final class ProcFs {
   private static final Poll EXEC_POLL = new Poll(Ticker.system(), Duration.ofMillis(1));
   private static final int EXEC_RETRIES = 5000;
-  private static final char DEAD = 'X';
+  static final char DEAD = 'X';
 
   private ProcFs() {}
 
@@ -52,7 +52,7 @@ final class ProcFs {
     return readEach(path(process, "task"), ProcFs::state);
   }
 
-  private static char state(Path thread) throws IOException {
+  static char state(Path thread) throws IOException {
     // The state follows the thread's name, which is in parentheses and may contain any byte.
     String line = new String(read(thread.resolve("stat")), StandardCharsets.ISO_8859_1);
     int index = line.lastIndexOf(')') + 2;

@@ -18,9 +18,12 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class LocalCommandsTest {
@@ -105,6 +108,9 @@ class LocalCommandsTest {
     try {
       NodeProcess.remember(cluster, node, process.toHandle());
       assertTrue(NodeProcess.find(cluster, node).isPresent());
+      Files.writeString(cluster.configuration(node), "");
+      Path link = Files.createSymbolicLink(directory.resolve("link"), cluster.root());
+      assertTrue(NodeProcess.find(new ClusterDirectory(link), node).isPresent());
       assertEquals(0, kv("down"));
       assertTrue(process.waitFor(60, TimeUnit.SECONDS));
       assertEquals("Stopped n1.\n", terminal.out());
@@ -115,6 +121,7 @@ class LocalCommandsTest {
   }
 
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc")
   void aNodeThatWasStartedByHandIsFoundByTheDataThatItHasOpen() throws Exception {
     ClusterDirectory cluster = makeCluster(1, 7400);
     LocalNode node = cluster.require().node("n1");
@@ -235,12 +242,11 @@ class LocalCommandsTest {
 
   @Test
   void doctorGradesTheLimitOfOpenFiles() throws IOException {
-    assertEquals(Finding.Grade.FAIL, openFiles("256"));
-    assertEquals(Finding.Grade.WARN, openFiles("1024"));
-    assertEquals(Finding.Grade.OK, openFiles("4096"));
-    assertEquals(Finding.Grade.OK, openFiles("unlimited"));
-    Path missing = directory.resolve("missing");
-    assertEquals(Finding.Grade.WARN, MachineChecks.openFiles(missing).grade());
+    assertEquals(Finding.Grade.FAIL, openFiles(256));
+    assertEquals(Finding.Grade.WARN, openFiles(1024));
+    assertEquals(Finding.Grade.OK, openFiles(4096));
+    assertEquals(Finding.Grade.OK, openFiles(-1));
+    assertEquals(Finding.Grade.WARN, MachineChecks.gradeOpenFiles(OptionalLong.empty()).grade());
   }
 
   @Test
@@ -259,12 +265,8 @@ class LocalCommandsTest {
     }
   }
 
-  private Finding.Grade openFiles(String soft) throws IOException {
-    Path limits = directory.resolve("limits");
-    Files.writeString(
-        limits,
-        "Limit          Soft Limit  Hard Limit  Units\nMax open files " + soft + " 9999 files\n");
-    return MachineChecks.openFiles(limits).grade();
+  private Finding.Grade openFiles(long soft) {
+    return MachineChecks.gradeOpenFiles(OptionalLong.of(soft)).grade();
   }
 
   private ClusterDirectory makeCluster(int nodes, int basePort) {

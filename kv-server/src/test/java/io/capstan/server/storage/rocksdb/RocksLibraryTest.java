@@ -11,6 +11,8 @@ import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class RocksLibraryTest {
@@ -29,6 +31,7 @@ class RocksLibraryTest {
   }
 
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc")
   void itLeavesNoFileBehindWhenTheProcessIsKilled() throws IOException {
     RocksLibrary.load();
     String maps = Files.readString(Path.of("/proc/self/maps"));

@@ -6,10 +6,12 @@ import io.capstan.jepsen.network.Disturbance.Delay;
 import io.capstan.jepsen.network.DroppedConnections;
 import io.capstan.jepsen.network.FaultyNetwork;
 import io.capstan.jepsen.network.Link;
+import io.capstan.jepsen.network.MappedChannels;
 import io.capstan.jepsen.network.UnsupportedFaultException;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
+import io.capstan.transport.ChannelFactory;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
@@ -22,15 +24,16 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 
 /**
- * User-space TCP proxies that model the links between nodes for their clients. A client colocated
- * with a node reaches each node at a dedicated loopback address, on that node's usual ports, where
- * a proxy forwards the connection. Requires all of 127.0.0.0/8 (Linux).
+ * User-space TCP proxies that model the links between nodes. Each port of each node has one proxy
+ * per source node, on its own port of 127.0.0.1.
  *
  * <p>A cut behaves like an unplugged cable: connections stay open, nothing sent on the link
  * arrives, and neither end is notified. After healing, all sent data arrives in order, unless the
@@ -43,29 +46,27 @@ import java.util.random.RandomGenerator;
  * <p>Thread safety: {@link #attach}, {@link #open} and {@link #close} must not be called
  * concurrently. Other methods may be called from any thread except the event loop.
  */
-public final class ClientLinks implements AutoCloseable {
-  private static final int NODES_MAX = 250;
-
-  /** Second octet of every proxy address, chosen at random so that two networks do not collide. */
-  private final int block;
-
+public final class LinkProxies implements AutoCloseable {
   private final RandomGenerator random;
   private final Ticker ticker;
   private final boolean messages;
   private final List<ManagedChannel> channels = new ArrayList<>();
   private final List<MessageProxy> messageProxies = new ArrayList<>();
-  private final List<ProxiedPort> proxies = new ArrayList<>(); // confined to the event loop
+  private final Map<Route, ProxiedPort> proxies = new ConcurrentHashMap<>();
   private final EventLoopGroup eventLoop =
       new MultiThreadIoEventLoopGroup(
           1, Threads.daemon("proxy-network"), NioIoHandler.newFactory());
+  private volatile boolean proxiesAllClients;
   private volatile Map<String, Place> places = Map.of();
   private volatile Map<Link, LinkGate> gates = Map.of();
 
-  /** A node's number within proxy addresses, and the forwarding target of each of its ports. */
-  private record Place(String node, int number, Map<Integer, InetSocketAddress> ports) {}
+  /** A node and the forwarding target of each of its ports. */
+  private record Place(String node, Map<Integer, InetSocketAddress> ports) {}
+
+  private record Route(String from, String to, int port) {}
 
   /** Creates an empty set of byte-level links, which can be cut and delayed. */
-  public ClientLinks(RandomGenerator random, Ticker ticker) {
+  public LinkProxies(RandomGenerator random, Ticker ticker) {
     this(random, ticker, false);
   }
 
@@ -75,9 +76,8 @@ public final class ClientLinks implements AutoCloseable {
    * @param messages whether all connections use gRPC and individual messages can be dropped,
    *     duplicated and reordered; requires a second proxy for each proxied port
    */
-  ClientLinks(RandomGenerator random, Ticker ticker, boolean messages) {
+  LinkProxies(RandomGenerator random, Ticker ticker, boolean messages) {
     this.messages = messages;
-    this.block = random.nextInt(1, 255);
     this.random = Randoms.seeded(random.nextLong());
     this.ticker = ticker;
   }
@@ -89,12 +89,10 @@ public final class ClientLinks implements AutoCloseable {
    * @param ports the forwarding target for each port number
    */
   public void attach(String node, Map<Integer, InetSocketAddress> ports) {
-    if (places.containsKey(node) || places.size() == NODES_MAX) {
-      throw new IllegalStateException(
-          "cannot attach %s: already attached are %s, and the limit is %d nodes"
-              .formatted(node, places.keySet(), NODES_MAX));
+    if (places.containsKey(node)) {
+      throw new IllegalStateException(node + " is already attached");
     }
-    Place added = new Place(node, places.size() + 1, Map.copyOf(ports));
+    Place added = new Place(node, Map.copyOf(ports));
     listen(added, added, newGate(), newGate());
     Map<Link, LinkGate> moreGates = new LinkedHashMap<>(gates);
     for (Place other : places.values()) {
@@ -109,7 +107,7 @@ public final class ClientLinks implements AutoCloseable {
   /** Starts proxies for additional ports of an attached node. */
   public void open(String node, Map<Integer, InetSocketAddress> ports) {
     Place existing = place(node);
-    Place more = new Place(node, existing.number(), Map.copyOf(ports));
+    Place more = new Place(node, Map.copyOf(ports));
     for (Place other : places.values()) {
       if (other.equals(existing)) {
         listen(more, more, newGate(), newGate());
@@ -121,7 +119,7 @@ public final class ClientLinks implements AutoCloseable {
     Map<Integer, InetSocketAddress> all = new LinkedHashMap<>(existing.ports());
     all.putAll(ports);
     Map<String, Place> others = new LinkedHashMap<>(places);
-    others.put(node, new Place(node, existing.number(), Map.copyOf(all)));
+    others.put(node, new Place(node, Map.copyOf(all)));
     places = Map.copyOf(others);
   }
 
@@ -143,13 +141,12 @@ public final class ClientLinks implements AutoCloseable {
     to.ports()
         .forEach(
             (port, target) -> {
-              InetSocketAddress address = new InetSocketAddress(host(from, to), port);
               InetSocketAddress next =
                   messages ? startMessageProxy(target, toNode, fromNode) : target;
-              ProxiedPort proxied = new ProxiedPort(eventLoop, address, next, toNode, fromNode);
+              ProxiedPort proxied = new ProxiedPort(eventLoop, next, toNode, fromNode);
               run(
                   () -> {
-                    proxies.add(proxied);
+                    proxies.put(new Route(from.node(), to.node(), port), proxied);
                     toNode.watch(proxied::followLinks);
                     fromNode.watch(proxied::followLinks);
                     proxied.followLinks(); // The links may already be cut.
@@ -189,13 +186,63 @@ public final class ClientLinks implements AutoCloseable {
         .build();
   }
 
-  private String host(Place from, Place to) {
-    return "127.%d.%d.%d".formatted(block, from.number(), to.number());
+  /** Returns the proxy from one node to a port of another. May be called from the event loop. */
+  ProxiedPort proxy(String from, String to, int port) {
+    ProxiedPort proxy = proxies.get(new Route(from, to, port));
+    if (proxy == null) {
+      throw new IllegalArgumentException(
+          "no route from %s to port %d of %s".formatted(from, port, to));
+    }
+    return proxy;
   }
 
-  /** Implements {@link FaultyNetwork#hostBeside}. */
-  public String hostBeside(String node, String other) {
-    return host(place(node), place(other));
+  /** Returns a proxy to {@code target} that no fault affects. */
+  ProxiedPort faultFreeProxy(InetSocketAddress target) {
+    return new ProxiedPort(eventLoop, target, newGate(), newGate());
+  }
+
+  /** Returns the node that has a port. May be called from the event loop. */
+  Optional<String> ownerOf(int port) {
+    return places.values().stream()
+        .filter(place -> place.ports().containsKey(port))
+        .map(Place::node)
+        .findAny();
+  }
+
+  /** Implements {@link FaultyNetwork#channelsBeside}. No two nodes may have the same port. */
+  public ChannelFactory channelsBeside(String node) {
+    return new MappedChannels(advertised -> addressBeside(node, advertised));
+  }
+
+  /** Routes clients through a proxy even to their own node. */
+  void proxyAllClients() {
+    proxiesAllClients = true;
+  }
+
+  /** Returns the {@code host:port} at which a client of {@code node} reaches an advertised one. */
+  String addressBeside(String node, String advertised) {
+    int port = Integer.parseInt(advertised.substring(advertised.lastIndexOf(':') + 1));
+    InetSocketAddress address = place(node).ports().get(port);
+    if (address == null || proxiesAllClients) {
+      String owner =
+          ownerOf(port)
+              .orElseThrow(
+                  () -> new IllegalArgumentException("no node has the address " + advertised));
+      address = proxy(node, owner, port).address();
+    }
+    return address.getAddress().getHostAddress() + ":" + address.getPort();
+  }
+
+  /** Implements {@link FaultyNetwork#isConnected}. */
+  boolean isConnected(Link link) {
+    List<ProxiedPort> ports =
+        place(link.to()).ports().keySet().stream()
+            .map(port -> proxy(link.from(), link.to(), port))
+            .toList();
+    return eventLoop
+        .submit(() -> ports.stream().anyMatch(ProxiedPort::isNodeConnected))
+        .syncUninterruptibly()
+        .getNow();
   }
 
   private Place place(String node) {
@@ -229,9 +276,9 @@ public final class ClientLinks implements AutoCloseable {
     DroppedConnections dropped = new DroppedConnections();
     run(
         () ->
-            proxies.stream()
-                .filter(proxy -> proxy.port() != sparedPort)
-                .forEach(proxy -> proxy.dropConnections(dropped)));
+            proxies.entrySet().stream()
+                .filter(proxy -> proxy.getKey().port() != sparedPort)
+                .forEach(proxy -> proxy.getValue().dropConnections(dropped)));
     return dropped;
   }
 
@@ -266,11 +313,11 @@ public final class ClientLinks implements AutoCloseable {
   public void close() {
     messageProxies.forEach(MessageProxy::close);
     channels.forEach(ManagedChannel::shutdownNow);
-    var unused = eventLoop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+    Sockets.logFailure(eventLoop.shutdownGracefully(0, 0, TimeUnit.SECONDS));
   }
 
   /** Runs a task on the event loop, to which the gates are confined, and waits for it. */
   private void run(Runnable task) {
-    var unused = eventLoop.submit(task).syncUninterruptibly();
+    Sockets.runOn(eventLoop, task);
   }
 }

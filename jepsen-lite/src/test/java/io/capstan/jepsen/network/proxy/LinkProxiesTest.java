@@ -25,17 +25,17 @@ import org.junit.jupiter.api.Timeout;
 
 /** One socket in the place of a node n2 that is elsewhere, and clients beside it and beside n1. */
 @Timeout(600)
-class ClientLinksTest {
+class LinkProxiesTest {
   private static final int SOON_MILLIS = 60_000;
   private static final int SILENCE_MILLIS = 200;
   private static final int PORT = 12_345;
 
-  private final ClientLinks links = new ClientLinks(Randoms.system(), Ticker.system());
+  private final LinkProxies links = new LinkProxies(Randoms.system(), Ticker.system());
   private ServerSocket elsewhere;
 
   @BeforeEach
   void attach() throws IOException {
-    elsewhere = new ServerSocket(0, 50, InetAddress.getByName("127.0.0.2"));
+    elsewhere = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     links.attach("n1", Map.of());
     links.attach("n2", Map.of(PORT, (InetSocketAddress) elsewhere.getLocalSocketAddress()));
   }
@@ -48,7 +48,8 @@ class ClientLinksTest {
 
   /** Sends a byte to n2 from beside a node; whoever is called sees it. */
   private Socket callFromBeside(String node) throws IOException {
-    Socket near = new Socket(links.hostBeside(node, "n2"), PORT);
+    Socket near = new Socket();
+    near.connect(links.proxy(node, "n2", PORT).address());
     near.getOutputStream().write(1);
     return near;
   }
@@ -62,8 +63,23 @@ class ClientLinksTest {
   }
 
   @Test
-  void aNodeIsReachedUnderItsOwnPortWhereverItIs() throws IOException {
-    assertNotEquals(links.hostBeside("n1", "n2"), links.hostBeside("n2", "n2"));
+  void clientsReachOnlyTheirOwnNodeDirectly() {
+    String advertised = "n2.capstan.test:" + PORT;
+    assertEquals("127.0.0.1:" + elsewhere.getLocalPort(), links.addressBeside("n2", advertised));
+    assertEquals(proxyAddress("n1"), links.addressBeside("n1", advertised));
+    assertNotEquals(proxyAddress("n1"), proxyAddress("n2"));
+    assertThrows(IllegalArgumentException.class, () -> links.addressBeside("n9", advertised));
+    assertThrows(IllegalArgumentException.class, () -> links.addressBeside("n1", "n9:1"));
+    links.proxyAllClients();
+    assertEquals(proxyAddress("n2"), links.addressBeside("n2", advertised));
+  }
+
+  private String proxyAddress(String from) {
+    return "127.0.0.1:" + links.proxy(from, "n2", PORT).address().getPort();
+  }
+
+  @Test
+  void everyProxyForwardsToTheTargetOfItsPort() throws IOException {
     for (String node : Set.of("n1", "n2")) {
       try (Socket near = callFromBeside(node)) {
         assertArrives();

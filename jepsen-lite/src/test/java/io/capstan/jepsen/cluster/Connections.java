@@ -1,8 +1,6 @@
 package io.capstan.jepsen.cluster;
 
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -19,22 +17,23 @@ import java.util.stream.Stream;
  *
  * @param process the process's directory in {@code /proc}
  */
-record Connections(Path process) {
+public record Connections(Path process) {
   private static final Pattern SOCKET = Pattern.compile("socket:\\[([0-9]+)]");
   private static final int REMOTE = 2;
   private static final int STATE = 3;
   private static final int INODE = 9;
   private static final String ESTABLISHED = "01";
 
-  /** Returns true if the process has an established connection to the numeric IPv4 address. */
-  boolean leadTo(String address) {
+  /** Returns true if the process has an established connection to a port of 127.0.0.1. */
+  public boolean leadTo(int port) {
     try {
       Set<String> own = sockets();
-      String remote = toProcFormat(address);
+      String remote =
+          String.format(Locale.ROOT, "0100007F:%04X", port); // The address is byte-reversed.
       for (String table : List.of("net/tcp", "net/tcp6")) {
         for (String line : Files.readAllLines(process.resolve(table))) {
           String[] fields = line.strip().split("\\s+", -1);
-          if (fields[REMOTE].contains(remote)
+          if (fields[REMOTE].endsWith(remote)
               && fields[STATE].equals(ESTABLISHED)
               && own.contains(fields[INODE])) {
             return true;
@@ -68,14 +67,5 @@ record Connections(Path process) {
     } catch (IOException closed) {
       return "";
     }
-  }
-
-  /**
-   * Formats an address as in {@code /proc/net/tcp}: byte-reversed hexadecimal followed by a colon.
-   * The result also matches IPv4-mapped IPv6 addresses.
-   */
-  private static String toProcFormat(String address) throws UnknownHostException {
-    byte[] bytes = InetAddress.getByName(address).getAddress();
-    return String.format(Locale.ROOT, "%02X%02X%02X%02X:", bytes[3], bytes[2], bytes[1], bytes[0]);
   }
 }
