@@ -2,6 +2,7 @@ package io.capstan.client.shell;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
@@ -11,7 +12,9 @@ import java.nio.file.attribute.BasicFileAttributeView;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,6 +35,12 @@ final class LauncherScriptTest {
       done
       """;
 
+  private static final String BUILD =
+      """
+      echo '[INFO] Building Capstan server 0.1.0-SNAPSHOT        [4/11]'
+      echo '[INFO] Building jar: kv.jar'
+      mkdir -p deploy/target/dist/lib && touch deploy/target/dist/lib/kv.jar
+      """;
   private static final String AWAIT_BACKGROUND_ARCHIVE =
       "while ls cache/capstan/kv-*.lock >/dev/null 2>&1; do sleep 0.1; done";
 
@@ -112,6 +121,59 @@ final class LauncherScriptTest {
     assertTrue(Files.exists(foreign));
   }
 
+  @Test
+  void aBuildShowsEachModuleOnStandardErrorAndTakesOverAnAbandonedLock() throws Exception {
+    useCheckout(BUILD);
+    String progress =
+        run("ln -s $(sh -c 'echo $$') deploy/target/.kv-build-owner; ./kv version 2>&1 >/dev/null");
+    assertLinesMatch(
+        List.of(
+            "kv: building Capstan.*",
+            "kv: +\\d+ s +\\[4/11] Capstan server",
+            "kv: built in \\d+ s"),
+        progress.lines().toList());
+    assertEquals("", run("./kv version 2>&1 >/dev/null"));
+  }
+
+  @Test
+  void concurrentCommandsBuildOnce() throws Exception {
+    useCheckout("echo build >>builds; until grep -q waiting log; do sleep 0.1; done; " + BUILD);
+    run("./kv version & ./kv version && wait $!");
+    assertEquals("build", run("cat builds"));
+  }
+
+  @Test
+  void aFailedBuildShowsItsErrors() throws Exception {
+    useCheckout("echo '[INFO] Scanning'; echo '[ERROR] cannot find symbol'; exit 1");
+    assertLinesMatch(
+        List.of(
+            "kv: building.*",
+            "[ERROR] cannot find symbol",
+            "kv: the build failed.*",
+            ".*/kv-build.log",
+            "2"),
+        run("./kv version; echo $?").lines().toList());
+  }
+
+  @Test
+  void theScriptUsesNothingThatMacOsLacks() throws IOException {
+    String newerBash =
+        "BASHPID|EPOCH|mapfile|readarray|coproc|globstar|(declare|local) -[Aglnu]|wait -n|\\[ -v |&>>|\\|&|;&|\\{\\w+}[<>]|\\$\\{\\w+([,^@]|\\[-)";
+    String gnuTools =
+        "/proc|\\b(flock|setsid|realpath|nproc|timeout|stat) |readlink -|sed -i|grep -P|date -d|env -C|mv -T| -printf";
+    Pattern unportable = Pattern.compile(newerBash + "|" + gnuTools);
+    assertEquals(
+        List.of(),
+        Files.readAllLines(home.resolve("kv")).stream().filter(unportable.asPredicate()).toList());
+  }
+
+  /** Turns the distribution into an unbuilt checkout whose Maven runs the given script. */
+  private void useCheckout(String maven) throws Exception {
+    Files.writeString(home.resolve("mvnw"), "#!/bin/sh\n" + maven + "\n");
+    run(
+        "chmod +x mvnw; rm -r lib; mkdir -p deploy/target {.,sdk,extensions,testing}/a/src/main; touch {.,a,sdk/a}/pom.xml");
+  }
+
   private void useJava(String version) throws IOException {
     Files.writeString(home.resolve("java").resolve("release"), "JAVA_VERSION=" + version + "\n");
   }
@@ -126,6 +188,7 @@ final class LauncherScriptTest {
             .redirectOutput(log.toFile());
     builder.environment().put("JAVA_HOME", home.resolve("java").toString());
     builder.environment().put("XDG_CACHE_HOME", home.resolve("cache").toString());
+    builder.environment().remove("KV_NO_BUILD");
     Process process = builder.start();
     try {
       assertTrue(process.waitFor(2, TimeUnit.MINUTES), script);
