@@ -1,9 +1,8 @@
 package io.capstan.jepsen.demo;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.jepsen.demo.Result.Verdict;
 import io.capstan.jepsen.network.Link;
-import java.io.IOException;
+import io.capstan.util.JsonWriter;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
@@ -162,10 +161,8 @@ record ClusterObservation(
   }
 
   @Override
-  public void writeTo(JsonGenerator json) throws IOException {
-    json.writeStringField("saw", what);
-    for (Map.Entry<String, Object> fact : facts.entrySet()) {
-      json.writeObjectField(fact.getKey(), fact.getValue());
-    }
+  public void writeTo(JsonWriter json) {
+    json.field("saw", what);
+    facts.forEach(json::scalar);
   }
 }

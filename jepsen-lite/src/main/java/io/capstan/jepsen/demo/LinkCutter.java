@@ -2,19 +2,18 @@ package io.capstan.jepsen.demo;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.capstan.jepsen.cluster.Node;
 import io.capstan.jepsen.network.Disturbance;
 import io.capstan.jepsen.network.FaultyNetwork;
 import io.capstan.jepsen.network.Link;
+import io.capstan.util.JsonWriter;
 import java.io.IOException;
-import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Collection;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -36,8 +35,6 @@ import java.util.stream.Collectors;
  * <p>Thread safety: requests are handled sequentially on the server's own thread.
  */
 final class LinkCutter implements AutoCloseable {
-  private static final JsonFactory JSON = new JsonFactory();
-
   private final HttpServer http;
   private final Set<String> cut = new TreeSet<>();
 
@@ -103,24 +100,9 @@ final class LinkCutter implements AutoCloseable {
     return true;
   }
 
-  private String state(Collection<? extends Node> nodes) throws IOException {
-    var text = new StringWriter();
-    try (JsonGenerator json = JSON.createGenerator(text)) {
-      json.writeStartObject();
-      write(json, "cut", cut);
-      write(json, "paused", nodes.stream().filter(Node::isPaused).map(Node::id).toList());
-      json.writeEndObject();
-    }
-    return text.toString();
-  }
-
-  private static void write(JsonGenerator json, String name, Collection<String> ids)
-      throws IOException {
-    json.writeArrayFieldStart(name);
-    for (String id : ids) {
-      json.writeString(id);
-    }
-    json.writeEndArray();
+  private String state(Collection<? extends Node> nodes) {
+    List<String> paused = nodes.stream().filter(Node::isPaused).map(Node::id).toList();
+    return JsonWriter.text(json -> json.array("cut", cut).array("paused", paused));
   }
 
   @Override

@@ -1,7 +1,6 @@
 package io.capstan.jepsen.demo;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.IOException;
+import io.capstan.util.JsonWriter;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -87,22 +86,21 @@ record Measurement(
   }
 
   @Override
-  public void writeTo(JsonGenerator json) throws IOException {
-    json.writeStringField("saw", "measurement");
-    json.writeStringField("keyspace_mode", request.keyspace().modeName());
-    json.writeStringField("request", request.jsonName());
+  public void writeTo(JsonWriter json) {
+    json.field("saw", "measurement")
+        .field("keyspace_mode", request.keyspace().modeName())
+        .field("request", request.jsonName());
     writeFiguresTo(json);
   }
 
-  void writeFiguresTo(JsonGenerator json) throws IOException {
-    json.writeNumberField("served", latencies.size());
-    json.writeNumberField("failed", failed);
+  void writeFiguresTo(JsonWriter json) {
+    json.field("served", latencies.size()).field("failed", failed);
     if (median().isPresent()) {
-      json.writeNumberField("latency_median_micros", TimeUnit.MICROSECONDS.convert(median().get()));
+      json.field("latency_median_micros", TimeUnit.MICROSECONDS.convert(median().get()));
     }
     if (!staleness.isEmpty()) {
-      json.writeNumberField("stale_reads", staleReads());
-      json.writeNumberField("staleness_max_micros", TimeUnit.MICROSECONDS.convert(maxStaleness()));
+      json.field("stale_reads", staleReads())
+          .field("staleness_max_micros", TimeUnit.MICROSECONDS.convert(maxStaleness()));
     }
   }
 }

@@ -1,15 +1,12 @@
 package io.capstan.jepsen.demo;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
 import io.capstan.runtime.Ticker;
-import java.io.IOException;
+import io.capstan.util.JsonWriter;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * The demo's output. It prints each observation as it happens, as text or JSON lines, and finally
@@ -59,17 +56,16 @@ final class Narrator {
     note("  " + seen.line());
     seen.contradiction().ifPresent(what -> note("  UNEXPECTED: " + what));
     if (json) {
-      Json.print(terminal.out(), fields -> writeTo(fields, seen));
+      JsonWriter.print(terminal.out(), fields -> writeTo(fields, seen));
       terminal.out().flush();
     }
   }
 
-  private void writeTo(JsonGenerator json, Observation seen) throws IOException {
-    json.writeNumberField("at_millis", (ticker.nanos() - begun) / 1_000_000);
-    json.writeNumberField("act", seen.act());
+  private void writeTo(JsonWriter json, Observation seen) {
+    json.field("at_millis", (ticker.nanos() - begun) / 1_000_000).field("act", seen.act());
     seen.writeTo(json);
     if (seen.contradiction().isPresent()) {
-      json.writeStringField("did_not_happen", seen.contradiction().get());
+      json.field("did_not_happen", seen.contradiction().get());
     }
   }
 
@@ -93,36 +89,29 @@ final class Narrator {
     show(tradeOff.table());
     List<String> missing = summary().contradictions();
     if (json) {
-      Json.print(terminal.out(), fields -> writeTo(fields, summary()));
+      JsonWriter.print(
+          terminal.out(),
+          fields -> fields.object("summary", inner -> writeSummary(inner, summary())));
     }
     missing.forEach(what -> say("kv: unexpected result: " + what));
     return missing.isEmpty() ? Exit.OK : Exit.REFUSED;
   }
 
-  private static void writeTo(JsonGenerator json, Summary summary) throws IOException {
-    json.writeObjectFieldStart("summary");
-    json.writeBooleanField("as_expected", summary.contradictions().isEmpty());
-    json.writeArrayFieldStart("did_not_happen");
-    for (String what : summary.contradictions()) {
-      json.writeString(what);
+  private static void writeSummary(JsonWriter json, Summary summary) {
+    json.field("as_expected", summary.contradictions().isEmpty())
+        .array("did_not_happen", summary.contradictions())
+        .objects(
+            "table",
+            List.of(DemoRequest.values()),
+            (row, request) -> writeRow(row, summary, request));
+  }
+
+  private static void writeRow(JsonWriter json, Summary summary, DemoRequest request) {
+    json.field("keyspace_mode", request.keyspace().modeName()).field("request", request.jsonName());
+    for (Stage stage : Stage.values()) {
+      json.field(stage.column(), summary.cell(request, stage));
     }
-    json.writeEndArray();
-    json.writeArrayFieldStart("table");
-    for (DemoRequest request : DemoRequest.values()) {
-      json.writeStartObject();
-      json.writeStringField("keyspace_mode", request.keyspace().modeName());
-      json.writeStringField("request", request.jsonName());
-      for (Stage stage : Stage.values()) {
-        json.writeStringField(stage.column(), summary.cell(request, stage));
-      }
-      json.writeStringField("guarantee", request.guarantee());
-      Optional<Measurement> measured = summary.measurement(request);
-      if (measured.isPresent()) {
-        measured.get().writeFiguresTo(json);
-      }
-      json.writeEndObject();
-    }
-    json.writeEndArray();
-    json.writeEndObject();
+    json.field("guarantee", request.guarantee());
+    summary.measurement(request).ifPresent(measured -> measured.writeFiguresTo(json));
   }
 }

@@ -1,7 +1,6 @@
 package io.capstan.jepsen.demo;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.IOException;
+import io.capstan.util.JsonWriter;
 import java.util.Optional;
 
 /** An event observed by the demo, together with whether it matched the expectation. */
@@ -14,5 +13,5 @@ interface Observation {
   /** Describes the unmet expectation, or returns empty if the observation is as expected. */
   Optional<String> contradiction();
 
-  void writeTo(JsonGenerator json) throws IOException;
+  void writeTo(JsonWriter json);
 }

@@ -1,7 +1,6 @@
 package io.capstan.jepsen.demo;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.IOException;
+import io.capstan.util.JsonWriter;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -32,12 +31,12 @@ record Placement(String beside, String leader, boolean leaderMoved, Duration del
   }
 
   @Override
-  public void writeTo(JsonGenerator json) throws IOException {
-    json.writeStringField("saw", "placement");
-    json.writeStringField("client_zone", Zones.of(beside));
-    json.writeStringField("leader_zone", Zones.of(leader));
-    json.writeBooleanField("leader_moved", leaderMoved);
-    json.writeNumberField("delay_micros", TimeUnit.MICROSECONDS.convert(Zones.DELAY));
-    json.writeNumberField("delay_measured_micros", TimeUnit.MICROSECONDS.convert(delay));
+  public void writeTo(JsonWriter json) {
+    json.field("saw", "placement")
+        .field("client_zone", Zones.of(beside))
+        .field("leader_zone", Zones.of(leader))
+        .field("leader_moved", leaderMoved)
+        .field("delay_micros", TimeUnit.MICROSECONDS.convert(Zones.DELAY))
+        .field("delay_measured_micros", TimeUnit.MICROSECONDS.convert(delay));
   }
 }

@@ -1,9 +1,7 @@
 package io.capstan.jepsen.demo;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.client.shell.data.ReceiptText;
 import io.capstan.util.JsonWriter;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -125,27 +123,24 @@ record RequestObservation(Scene scene, DemoRequest question, Result result, Dura
   }
 
   @Override
-  public void writeTo(JsonGenerator json) throws IOException {
-    json.writeStringField("saw", "request");
-    json.writeStringField("stage", scene.stage().column());
-    json.writeStringField("beside", scene.beside());
-    json.writeStringField("zone", scene.zone());
-    json.writeStringField("keyspace", question.keyspace().id());
-    json.writeStringField("keyspace_mode", question.keyspace().modeName());
-    json.writeStringField("key", key());
-    json.writeStringField("request", question.jsonName());
-    json.writeStringField("outcome", verdict().word());
-    json.writeNumberField("took_millis", took.toMillis());
+  public void writeTo(JsonWriter json) {
+    json.field("saw", "request")
+        .field("stage", scene.stage().column())
+        .field("beside", scene.beside())
+        .field("zone", scene.zone())
+        .field("keyspace", question.keyspace().id())
+        .field("keyspace_mode", question.keyspace().modeName())
+        .field("key", key())
+        .field("request", question.jsonName())
+        .field("outcome", verdict().word())
+        .field("took_millis", took.toMillis());
     if (result instanceof Result.Failed failed) {
-      json.writeStringField("code", failed.failure().name());
-      json.writeStringField("message", failed.message());
+      json.field("code", failed.failure().name()).field("message", failed.message());
     } else if (result instanceof Result.Served served) {
       if (!question.isPut()) {
-        json.writeStringField("value", served.value().orElse(null));
+        json.field("value", served.value().orElse(null));
       }
-      json.writeObjectFieldStart("receipt");
-      ReceiptText.writeTo(new JsonWriter(json), served.receipt());
-      json.writeEndObject();
+      json.object("receipt", receipt -> ReceiptText.writeTo(receipt, served.receipt()));
     }
   }
 }

@@ -13,7 +13,6 @@ import io.capstan.client.CapstanClient;
 import io.capstan.client.Level;
 import io.capstan.client.RequestOptions;
 import io.capstan.client.Value;
-import io.capstan.error.CapstanException;
 import io.capstan.jepsen.cluster.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,8 +26,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledOnOs;
-import org.junit.jupiter.api.condition.OS;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
@@ -81,7 +78,6 @@ class CapstanClusterIT {
       }
     }
   }
-
 
   static CapstanClient client(FaultyCluster cluster, String preferred) {
     return CapstanClient.builder()

@@ -67,11 +67,12 @@ final class ProxiedPort {
               track(opener);
               forward(opener, () -> {});
             });
-    Sockets.runOn(eventLoop, 
-            () -> {
-              aliases.add(alias);
-              followLinks();
-            });
+    Sockets.runOn(
+        eventLoop,
+        () -> {
+          aliases.add(alias);
+          followLinks();
+        });
   }
 
   /** Accepts connections only while both links are open. Call whenever either link changes. */

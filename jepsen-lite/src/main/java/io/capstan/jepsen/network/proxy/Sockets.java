@@ -19,7 +19,9 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.function.Consumer;
 
-/** The Netty operations of the proxies, whose sockets read one buffer at a time and only on request. */
+/**
+ * The Netty operations of the proxies, whose sockets read one buffer at a time and only on request.
+ */
 @SuppressWarnings("FutureReturnValueIgnored") // addListener and sync return their receiver.
 final class Sockets {
   private static final int BUFFER_BYTES = 16 << 10;
@@ -83,8 +85,10 @@ final class Sockets {
     whenDone(operation, ChannelFutureListener.CLOSE_ON_FAILURE);
   }
 
-/** Runs a task on the event loop, waits for it, and rethrows its exception. */
-static void runOn(EventLoopGroup eventLoop, Runnable task) { eventLoop.submit(task).syncUninterruptibly(); }
+  /** Runs a task on the event loop, waits for it, and rethrows its exception. */
+  static void runOn(EventLoopGroup eventLoop, Runnable task) {
+    eventLoop.submit(task).syncUninterruptibly();
+  }
 
   /** Rethrows the failure of an event loop task in a listener, so that Netty logs it. */
   static void logFailure(Future<?> task) {

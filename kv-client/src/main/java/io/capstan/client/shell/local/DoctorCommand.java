@@ -3,8 +3,8 @@ package io.capstan.client.shell.local;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.local.Finding.Grade;
-import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.GetNodeStatusResponse;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -127,15 +127,9 @@ public final class DoctorCommand implements Callable<Integer> {
 
   private void report(List<Finding> findings) {
     if (json) {
-      Json.print(
+      JsonWriter.print(
           terminal.out(),
-          fields -> {
-            fields.writeArrayFieldStart("findings");
-            for (Finding finding : findings) {
-              finding.writeTo(fields);
-            }
-            fields.writeEndArray();
-          });
+          fields -> fields.objects("findings", findings, (item, finding) -> finding.writeTo(item)));
       return;
     }
     var table = new Table("CHECK", "RESULT", "FOUND", "WHAT TO DO");

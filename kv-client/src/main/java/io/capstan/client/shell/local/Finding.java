@@ -1,7 +1,6 @@
 package io.capstan.client.shell.local;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.IOException;
+import io.capstan.util.JsonWriter;
 import java.util.Locale;
 
 /**
@@ -30,12 +29,10 @@ record Finding(String check, Grade grade, String found, String advice) {
     return new Finding(check, Grade.FAIL, found, advice);
   }
 
-  void writeTo(JsonGenerator json) throws IOException {
-    json.writeStartObject();
-    json.writeStringField("check", check);
-    json.writeStringField("result", grade.name().toLowerCase(Locale.ROOT));
-    json.writeStringField("found", found);
-    json.writeStringField("advice", advice);
-    json.writeEndObject();
+  void writeTo(JsonWriter json) {
+    json.field("check", check)
+        .field("result", grade.name().toLowerCase(Locale.ROOT))
+        .field("found", found)
+        .field("advice", advice);
   }
 }

@@ -1,19 +1,17 @@
 package io.capstan.client.shell.local;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.ByteSizes;
 import io.capstan.client.shell.output.Durations;
-import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Recoveries;
 import io.capstan.client.shell.output.Table;
 import io.capstan.ring.ShardUsages;
 import io.capstan.runtime.Clocks;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.ShardStatus;
 import io.capstan.v1.ShardUsage;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -114,7 +112,7 @@ public final class StatusCommand implements Callable<Integer> {
     LocalCluster cluster = directory.require();
     List<NodeLine> lines = lines(directory, cluster);
     if (json) {
-      Json.print(terminal.out(), fields -> writeJson(fields, cluster, lines));
+      JsonWriter.print(terminal.out(), fields -> writeJson(fields, cluster, lines));
     } else {
       printTable(lines);
     }
@@ -251,58 +249,42 @@ public final class StatusCommand implements Callable<Integer> {
         refused);
   }
 
-  private static void writeJson(JsonGenerator json, LocalCluster cluster, List<NodeLine> lines)
-      throws IOException {
-    json.writeStringField("cluster_id", cluster.clusterId());
-    json.writeArrayFieldStart("nodes");
-    for (NodeLine line : lines) {
-      writeNode(json, line);
-    }
-    json.writeEndArray();
+  private static void writeJson(JsonWriter json, LocalCluster cluster, List<NodeLine> lines) {
+    json.field("cluster_id", cluster.clusterId()).objects("nodes", lines, StatusCommand::writeNode);
   }
 
-  private static void writeNode(JsonGenerator json, NodeLine line) throws IOException {
-    json.writeStartObject();
-    json.writeStringField("node", line.node().id());
-    json.writeStringField("address", line.node().address());
-    json.writeBooleanField("up", line.process().isPresent());
+  private static void writeNode(JsonWriter json, NodeLine line) {
+    json.field("node", line.node().id())
+        .field("address", line.node().address())
+        .field("up", line.process().isPresent());
     if (line.process().isPresent()) {
-      json.writeNumberField("pid", line.process().get().pid());
+      json.field("pid", line.process().get().pid());
     }
-    json.writeBooleanField("ready", line.ready());
-    json.writeBooleanField("member", line.member());
-    json.writeStringField("state", line.state());
+    json.field("ready", line.ready()).field("member", line.member()).field("state", line.state());
     if (line.status().isPresent()) {
-      json.writeNumberField("disk_free_bytes", line.status().get().getDiskFreeBytes());
-      json.writeNumberField("disk_total_bytes", line.status().get().getDiskTotalBytes());
+      json.field("disk_free_bytes", line.status().get().getDiskFreeBytes())
+          .field("disk_total_bytes", line.status().get().getDiskTotalBytes());
       long expires = line.status().get().getCertificateExpiresMillis();
       if (expires != 0) {
-        json.writeNumberField("certificate_expires_millis", expires);
+        json.field("certificate_expires_millis", expires);
       }
     }
-    json.writeArrayFieldStart("shards");
-    for (ShardStatus shard : line.shards()) {
-      writeShard(json, shard);
-    }
-    json.writeEndArray();
-    json.writeEndObject();
+    json.objects("shards", line.shards(), StatusCommand::writeShard);
   }
 
-  private static void writeShard(JsonGenerator json, ShardStatus shard) throws IOException {
-    json.writeStartObject();
-    json.writeNumberField("shard", shard.getShard());
-    json.writeStringField("leader", shard.getLeader());
-    json.writeNumberField("term", shard.getTerm());
-    json.writeNumberField("committed_index", shard.getCommittedIndex());
-    json.writeNumberField("applied_index", shard.getAppliedIndex());
-    json.writeNumberField("log_bytes", shard.getLogBytes());
+  private static void writeShard(JsonWriter json, ShardStatus shard) {
+    json.field("shard", shard.getShard())
+        .field("leader", shard.getLeader())
+        .field("term", shard.getTerm())
+        .field("committed_index", shard.getCommittedIndex())
+        .field("applied_index", shard.getAppliedIndex())
+        .field("log_bytes", shard.getLogBytes());
     ShardUsage usage = ShardUsages.of(shard);
-    json.writeNumberField("live_bytes", usage.getLiveBytes());
-    json.writeNumberField("requests_per_second", Math.round(usage.getRequestRate()));
+    json.field("live_bytes", usage.getLiveBytes())
+        .field("requests_per_second", Math.round(usage.getRequestRate()));
     if (shard.hasCopiedBytes()) {
-      json.writeNumberField("copied_bytes", shard.getCopiedBytes());
+      json.field("copied_bytes", shard.getCopiedBytes());
     }
-    json.writeStringField("failure", shard.getFailure());
-    json.writeEndObject();
+    json.field("failure", shard.getFailure());
   }
 }
