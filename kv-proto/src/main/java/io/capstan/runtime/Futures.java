@@ -4,6 +4,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +32,28 @@ public final class Futures {
               }
               return null;
             });
+  }
+
+  /**
+   * Runs {@code callback} on {@code executor} when {@code stage} completes, and reports its
+   * exception. The callback is dropped if the executor rejects it, so the executor must do that
+   * only after shutdown.
+   */
+  public static <T extends @Nullable Object> void onCompletionAsync(
+      CompletionStage<T> stage,
+      Executor executor,
+      BiConsumer<? super T, @Nullable Throwable> callback) {
+    var unused =
+        stage.handleAsync(
+            (value, failure) -> {
+              try {
+                callback.accept(value, failure);
+              } catch (RuntimeException | Error e) {
+                report(e);
+              }
+              return null;
+            },
+            executor);
   }
 
   /** Lets {@code stage} run with nobody waiting, and reports any failure except cancellation. */

@@ -1,11 +1,11 @@
 package io.capstan.etcd.json;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.capstan.server.frontend.http.BodyBuffer;
+import io.capstan.util.JsonWriter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
@@ -21,7 +21,6 @@ import java.util.Map;
  * integers as strings. The text of a large response never exists as a whole. Not thread-safe.
  */
 final class JsonPrinter {
-  private static final JsonFactory JSON = new JsonFactory();
 
   /** The bytes of a large value that one step prints. A multiple of 3 needs no padding. */
   private static final int SLICE_BYTES = 48 << 10;
@@ -38,7 +37,7 @@ final class JsonPrinter {
   /** Creates a printer for a message, or for a map whose values may be messages. */
   JsonPrinter(Object root) {
     try {
-      json = JSON.createGenerator(output);
+      json = JsonWriter.FACTORY.createGenerator(output);
       write(root, false);
     } catch (IOException e) {
       throw new UncheckedIOException(e);

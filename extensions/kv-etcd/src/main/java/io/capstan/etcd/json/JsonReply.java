@@ -3,6 +3,7 @@ package io.capstan.etcd.json;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.capstan.etcd.store.EtcdError;
+import io.capstan.runtime.Futures;
 import io.capstan.server.frontend.http.BodyStream;
 import io.capstan.server.frontend.http.WebResponse;
 import io.grpc.Status;
@@ -48,13 +49,13 @@ final class JsonReply implements BodyStream {
   JsonReply(boolean unary, Progress progress) {
     this.unary = unary;
     this.progress = progress;
-    var unused =
-        response.whenComplete(
-            (started, canceled) -> {
-              if (canceled != null) {
-                close();
-              }
-            });
+    Futures.onCompletion(
+        response,
+        (started, canceled) -> {
+          if (canceled != null) {
+            close();
+          }
+        });
   }
 
   CompletableFuture<WebResponse> response() {
@@ -122,7 +123,11 @@ final class JsonReply implements BodyStream {
     CompletableFuture<Optional<ByteString>> chunk = wanted;
     if (chunk != null && (status != null || printing != null || !messages.isEmpty())) {
       wanted = null;
-      chunk.complete(nextChunk());
+      try {
+        chunk.complete(nextChunk());
+      } catch (RuntimeException bug) {
+        chunk.completeExceptionally(bug);
+      }
     }
   }
 

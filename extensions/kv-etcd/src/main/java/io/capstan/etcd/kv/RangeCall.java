@@ -7,6 +7,7 @@ import io.capstan.etcd.store.MemoryBudget;
 import io.capstan.etcd.store.Store;
 import io.capstan.limits.Limits;
 import io.capstan.ring.KeyRanges;
+import io.capstan.runtime.Futures;
 import io.capstan.v1.Range;
 import io.capstan.v1.RangeResult;
 import io.capstan.v1.RowRevision;
@@ -114,10 +115,11 @@ final class RangeCall {
             response.completeExceptionally(refusal);
           }
         };
-    var unused =
-        rows.isEmpty()
-            ? read.whenComplete(guarded)
-            : read.whenCompleteAsync(guarded, reads.store().workers());
+    if (rows.isEmpty()) {
+      Futures.onCompletion(read, guarded);
+    } else {
+      Futures.onCompletionAsync(read, reads.store().workers(), guarded);
+    }
   }
 
   private void take(RangeResult page) {

@@ -11,6 +11,7 @@ import io.capstan.etcd.store.MemoryAccount;
 import io.capstan.etcd.store.Store;
 import io.capstan.etcd.store.Stores;
 import io.capstan.limits.Limits;
+import io.capstan.runtime.Futures;
 import io.capstan.server.security.Caller;
 import io.capstan.v1.HistoryRead;
 import io.capstan.v1.HistoryResult;
@@ -206,22 +207,19 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
       if (ended) {
         return;
       }
-      var unused =
-          stores
-              .with(caller, store -> renew(store, id))
-              .whenComplete(
-                  (response, failure) -> {
-                    if (Calls.is(failure, Failure.OVERLOADED)) {
-                      var unusedPause = Calls.pause(PAUSE_MILLIS).thenRun(() -> attempt(id, lost));
-                    } else if (lost < LOST_RENEWALS_MAX
-                        && (Calls.is(failure, Failure.OUTCOME_UNKNOWN)
-                            || Calls.is(failure, Failure.DEADLINE_EXCEEDED))) {
-                      var unusedPause =
-                          Calls.pause(PAUSE_MILLIS).thenRun(() -> attempt(id, lost + 1));
-                    } else {
-                      renewed(response, failure);
-                    }
-                  });
+      Futures.onCompletion(
+          stores.with(caller, store -> renew(store, id)),
+          (response, failure) -> {
+            if (Calls.is(failure, Failure.OVERLOADED)) {
+              Futures.reportFailure(Calls.pause(PAUSE_MILLIS).thenRun(() -> attempt(id, lost)));
+            } else if (lost < LOST_RENEWALS_MAX
+                && (Calls.is(failure, Failure.OUTCOME_UNKNOWN)
+                    || Calls.is(failure, Failure.DEADLINE_EXCEEDED))) {
+              Futures.reportFailure(Calls.pause(PAUSE_MILLIS).thenRun(() -> attempt(id, lost + 1)));
+            } else {
+              renewed(response, failure);
+            }
+          });
     }
 
     private synchronized void renewed(
@@ -232,7 +230,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         return;
       }
       if (failure == null) {
-        answers.onNext(response);
+        ended = !Calls.send(answers, response);
         requestMoreOrComplete();
       } else {
         ended = true;

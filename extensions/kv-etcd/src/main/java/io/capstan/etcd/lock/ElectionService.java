@@ -9,6 +9,7 @@ import io.capstan.etcd.store.MemoryAccount;
 import io.capstan.etcd.store.Store;
 import io.capstan.etcd.store.Stores;
 import io.capstan.ring.KeyRanges;
+import io.capstan.runtime.Futures;
 import io.capstan.server.frontend.etcd.CallAbort;
 import io.capstan.server.transport.budget.CallReservation;
 import io.capstan.server.transport.budget.GrpcMemory;
@@ -186,27 +187,28 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     CompletableFuture<?> cancelled = Calls.cancelled(answers);
     Runnable abort = CallAbort.ofCurrentCall();
     StreamMemory stream = memory.openStream();
-    var unused =
-        stores
-            .with(
-                store -> {
-                  WaitQueue queue = WaitQueues.queue(store, request.getName());
-                  var observer =
-                      new Observer(
-                          store,
-                          queue,
-                          (ServerCallStreamObserver<LeaderResponse>) answers,
-                          cancelled,
-                          stream.state(),
-                          () -> stores.budget().open(abort));
-                  return queue.members().thenCompose(observer::begin);
-                })
-            .whenComplete((done, failure) -> stream.close())
-            .exceptionally(
-                failure -> {
-                  Calls.fail(answers, failure);
-                  return null;
-                });
+    var observed =
+        stores.with(
+            store -> {
+              WaitQueue queue = WaitQueues.queue(store, request.getName());
+              var observer =
+                  new Observer(
+                      store,
+                      queue,
+                      (ServerCallStreamObserver<LeaderResponse>) answers,
+                      cancelled,
+                      stream.state(),
+                      () -> stores.budget().open(abort));
+              return queue.members().thenCompose(observer::begin);
+            });
+    Futures.onCompletion(
+        observed,
+        (done, failure) -> {
+          stream.close();
+          if (failure != null) {
+            Calls.fail(answers, failure);
+          }
+        });
   }
 
   /** A stream of leader changes and proclaimed values. A slow client may miss some of them. */
@@ -246,13 +248,13 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
       now.rows().forEach(row -> members.put(row.getKey(), row));
       sendLeader(now.revision());
       read(Position.newBuilder().setRevision(now.revision() + 1).build());
-      var unused = cancelled.thenRun(() -> unsent.close());
+      Futures.onCompletion(cancelled, (value, thrown) -> unsent.close());
       return ended.whenComplete((done, failure) -> unsent.close());
     }
 
     private void read(Position from) {
       if (cancelled.isDone()) {
-        var unused = sent.whenComplete((done, failure) -> ended.complete(null));
+        Futures.onCompletion(sent, (done, failure) -> ended.complete(null));
         return;
       }
       ReadChanges request =
@@ -261,10 +263,10 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
               .setFrom(from)
               .setWaitMillis(WAIT_MILLIS)
               .build();
-      var unused =
+      Futures.reportFailure(
           sent.thenCompose(done -> store.history().changes(request))
               .thenAccept(this::take)
-              .exceptionally(this::failed);
+              .exceptionally(this::failed));
     }
 
     private @Nullable Void failed(Throwable failure) {

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import com.google.protobuf.ByteString;
 import io.capstan.client.recipes.WaitQueue;
 import io.capstan.etcd.store.Store;
+import io.capstan.runtime.Futures;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -38,7 +39,7 @@ final class WaitQueues {
     return held.thenCompose(
         id -> {
           CompletableFuture<WaitQueue.Members> turn = queue(store, name).awaitTurn(id, value);
-          var unused = cancelled.thenRun(() -> turn.cancel(false));
+          Futures.onCompletion(cancelled, (gone, thrown) -> turn.cancel(false));
           return turn;
         });
   }

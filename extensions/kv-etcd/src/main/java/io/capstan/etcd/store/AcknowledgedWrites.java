@@ -2,6 +2,7 @@ package io.capstan.etcd.store;
 
 import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Futures;
 import java.util.Comparator;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -44,7 +45,7 @@ final class AcknowledgedWrites {
         .handle(
             (result, failure) -> {
               if (Calls.is(failure, Failure.OVERLOADED)) {
-                throw new CompletionException(Calls.unwrap(failure));
+                throw new CompletionException(Futures.unwrap(failure));
               }
               boolean waited = failure == null || Calls.is(failure, Failure.NOT_CAUGHT_UP);
               return waited && latest.compareAndSet(write, null);

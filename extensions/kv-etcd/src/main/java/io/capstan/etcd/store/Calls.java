@@ -2,34 +2,63 @@ package io.capstan.etcd.store;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Futures;
+import io.capstan.runtime.Timers;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Helpers for the gRPC calls of the etcd services. */
 public final class Calls {
+  private static final Logger LOG = LoggerFactory.getLogger(Calls.class);
+
   private Calls() {}
 
   /** Completes a unary call when its result is available. */
   public static <T> void answer(StreamObserver<T> answer, CompletionStage<T> result) {
-    var unused =
-        result.whenComplete(
-            (value, failure) -> {
-              if (failure == null) {
-                answer.onNext(value);
-                answer.onCompleted();
-              } else {
-                fail(answer, failure);
-              }
-            });
+    Futures.onCompletion(
+        result,
+        (value, failure) -> {
+          if (failure != null) {
+            fail(answer, failure);
+          } else if (send(answer, value)) {
+            answer.onCompleted();
+          }
+        });
   }
 
+  /** Sends a message. If that throws, fails the call and returns false. */
+  public static <T> boolean send(StreamObserver<T> answer, T message) {
+    try {
+      answer.onNext(message);
+      return true;
+    } catch (RuntimeException failure) {
+      if (!(answer instanceof ServerCallStreamObserver<?> call && call.isCancelled())) {
+        // The wrapper keeps a request that has taken effect from being reported as refused.
+        fail(answer, new IllegalStateException("cannot send the response", failure));
+      }
+      return false;
+    }
+  }
+
+  /** Ends a call with the status for a failure, and logs the failure if it is unexpected. */
   public static void fail(StreamObserver<?> answer, Throwable failure) {
+    Throwable cause = Futures.unwrap(failure);
+    if (!(cause instanceof CapstanException
+        || cause instanceof StatusRuntimeException
+        || cause instanceof CancellationException
+        || cause instanceof RejectedExecutionException)) {
+      LOG.error("An etcd call failed", cause);
+    }
     answer.onError(EtcdError.of(failure).asRuntimeException());
   }
 
@@ -56,13 +85,7 @@ public final class Calls {
 
   /** Returns a stage that completes after a delay. Its dependents must not block. */
   public static CompletionStage<?> pause(long millis) {
-    return new CompletableFuture<Boolean>().completeOnTimeout(true, millis, TimeUnit.MILLISECONDS);
-  }
-
-  static Throwable unwrap(Throwable thrown) {
-    return thrown instanceof CompletionException && thrown.getCause() != null
-        ? thrown.getCause()
-        : thrown;
+    return Timers.system().delay(Duration.ofMillis(millis));
   }
 
   /** Fails a call with UNIMPLEMENTED and suggests an alternative. */

@@ -2,6 +2,7 @@ package io.capstan.etcd.store;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Futures;
 import io.capstan.server.observability.metrics.CallOutcomes;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -55,7 +56,7 @@ public enum EtcdError {
 
   /** Converts a failure to the status that an etcd client expects. */
   public static Status of(Throwable thrown) {
-    Throwable cause = Calls.unwrap(thrown);
+    Throwable cause = Futures.unwrap(thrown);
     if (cause instanceof StatusRuntimeException known) {
       return known.getStatus();
     }

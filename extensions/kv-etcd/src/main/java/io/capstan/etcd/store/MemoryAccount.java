@@ -1,6 +1,7 @@
 package io.capstan.etcd.store;
 
 import io.capstan.limits.Limits;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.grpc.Status;
 import java.time.Duration;
@@ -59,18 +60,20 @@ public final class MemoryAccount implements AutoCloseable {
 
   private <T> void run(Supplier<CompletionStage<T>> attempt, CompletableFuture<T> result) {
     try {
-      var unused =
-          attempt
-              .get()
-              .whenComplete(
-                  (response, failure) -> {
-                    if (failure == null) {
-                      settle();
-                      result.complete(response);
-                    } else {
-                      failed(Calls.unwrap(failure), attempt, result);
-                    }
-                  });
+      Futures.onCompletion(
+          attempt.get(),
+          (response, failure) -> {
+            try {
+              if (failure == null) {
+                settle();
+                result.complete(response);
+              } else {
+                failed(Futures.unwrap(failure), attempt, result);
+              }
+            } catch (RuntimeException bug) {
+              result.completeExceptionally(bug);
+            }
+          });
     } catch (RuntimeException failure) {
       failed(failure, attempt, result);
     }

@@ -1,5 +1,7 @@
 package io.capstan.etcd.store;
 
+import io.capstan.runtime.Futures;
+import io.capstan.runtime.Timers;
 import io.capstan.server.transport.budget.HeapCeiling;
 import io.grpc.netty.shaded.io.netty.util.internal.PlatformDependent;
 import java.time.Duration;
@@ -12,7 +14,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -154,11 +155,10 @@ public final class MemoryBudget {
     // A response that is restarted late still gets memory that is free, or nearly so.
     long millis = Math.max(waitMax.minus(waited).toMillis(), waitMax.toMillis() / 100);
     Waiter waiter = new Waiter(bytes, new CompletableFuture<>());
-    var unused =
-        waiter
-            .granted()
-            .completeOnTimeout(false, millis, TimeUnit.MILLISECONDS)
-            .thenAcceptAsync(then, resuming);
+    Futures.onCompletionAsync(
+        Timers.system().completeAfter(Duration.ofMillis(millis), waiter.granted(), false),
+        resuming,
+        (granted, failure) -> then.accept(granted));
     settle(reservation, 0);
     if (smallWaiters.size() + largeWaiters.size() >= WAITERS_MAX) {
       waiter.granted().complete(false);
@@ -198,8 +198,7 @@ public final class MemoryBudget {
     if (!checkScheduled && !unsent.isEmpty()) {
       checkScheduled = true;
       List<Reservation> suspects = List.copyOf(unsent);
-      var unused =
-          Calls.pause(waitMax.toMillis() / 2).thenRunAsync(() -> markStalled(suspects), resuming);
+      later(waitMax.toMillis() / 2, () -> markStalled(suspects));
     }
   }
 
@@ -243,8 +242,12 @@ public final class MemoryBudget {
   private void pollCeiling() {
     if (!pollScheduled) {
       pollScheduled = true;
-      var unused = Calls.pause(POLL_MILLIS).thenRunAsync(this::polled, resuming);
+      later(POLL_MILLIS, this::polled);
     }
+  }
+
+  private void later(long millis, Runnable task) {
+    Futures.onCompletionAsync(Calls.pause(millis), resuming, (elapsed, failure) -> task.run());
   }
 
   private synchronized void polled() {

@@ -6,6 +6,8 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.history.SharedPolls;
 import io.capstan.log.v1.MetadataCommand;
+import io.capstan.runtime.Futures;
+import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.frontend.etcd.CallAbort;
 import io.capstan.server.node.EtcdProvider.Backend;
@@ -22,9 +24,9 @@ import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -32,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The source of each call's {@link Store}. It creates the keyspace on first use. Thread-safe. */
 public final class Stores {
-  private static final long CREATION_SECONDS = 10;
+  private static final Duration CREATION_TIMEOUT = Duration.ofSeconds(10);
   private static final int CREATION_ATTEMPTS = 25;
   private static final long PAUSE_MILLIS = 200;
 
@@ -169,13 +171,15 @@ public final class Stores {
   private synchronized CompletionStage<?> created(Caller caller) {
     if (creation == null || creation.isDone()) {
       Need need = new Need(Role.ROLE_READ, keyspace, "create keyspace " + keyspace);
-      creation =
+      var created =
           completedFuture(need)
               .thenComposeAsync(
                   audited ->
                       backend.access().perform(caller, audited, backend.workers(), () -> create(1)),
-                  backend.workers())
-              .orTimeout(CREATION_SECONDS, TimeUnit.SECONDS)
+                  backend.workers());
+      creation =
+          Timers.system()
+              .failAfter(CREATION_TIMEOUT, created)
               .exceptionally(
                   failure -> {
                     throw notCreated(failure);
@@ -214,7 +218,7 @@ public final class Stores {
 
   private RuntimeException notCreated(Throwable failure) {
     String reason =
-        Calls.unwrap(failure) instanceof TimeoutException
+        Futures.unwrap(failure) instanceof TimeoutException
             ? "the metadata group does not respond"
             : CapstanException.from(failure).error().getMessage();
     return Status.UNAVAILABLE

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.ring.SliceRanges;
+import io.capstan.runtime.Futures;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.node.EtcdProvider.Operations;
 import io.capstan.server.security.Caller;
@@ -72,7 +73,7 @@ final class WriteSessions {
     int bytes = Math.max(WRITE_BYTES_MIN, write.getSerializedSize());
     boolean admitted = waitingBytes.tryAcquire(bytes);
     if (admitted) {
-      var unused = opened.thenRun(() -> waitingBytes.release(bytes));
+      Futures.onCompletion(opened, (value, thrown) -> waitingBytes.release(bytes));
     }
     return admitted;
   }

@@ -9,6 +9,7 @@ import io.capstan.etcd.store.EtcdError;
 import io.capstan.etcd.store.MemoryAccount;
 import io.capstan.etcd.store.Store;
 import io.capstan.etcd.store.Stores;
+import io.capstan.runtime.Futures;
 import io.capstan.server.frontend.etcd.CallAbort;
 import io.capstan.server.security.Caller;
 import io.capstan.server.transport.budget.StreamMemory;
@@ -237,23 +238,23 @@ final class WatchStream implements StreamObserver<WatchRequest> {
 
   /** Continues on the watch thread, unless the stream has ended. An exception fails the stream. */
   <T> void then(CompletionStage<T> stage, Consumer<T> onResult, Consumer<Throwable> onFailure) {
-    var unused =
-        stage.whenCompleteAsync(
-            (result, failure) -> {
-              if (ended) {
-                return;
-              }
-              try {
-                if (failure == null) {
-                  onResult.accept(result);
-                } else {
-                  onFailure.accept(failure);
-                }
-              } catch (RuntimeException unexpected) {
-                fail(unexpected);
-              }
-            },
-            watching);
+    Futures.onCompletionAsync(
+        stage,
+        watching,
+        (result, failure) -> {
+          if (ended) {
+            return;
+          }
+          try {
+            if (failure == null) {
+              onResult.accept(result);
+            } else {
+              onFailure.accept(failure);
+            }
+          } catch (RuntimeException unexpected) {
+            fail(unexpected);
+          }
+        });
   }
 
   private void fail(Throwable failure) {

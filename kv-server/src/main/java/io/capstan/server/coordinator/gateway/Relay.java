@@ -3,6 +3,7 @@ package io.capstan.server.coordinator.gateway;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
 import io.capstan.ring.SliceRanges;
+import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
@@ -15,11 +16,11 @@ import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.SliceRange;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
 
@@ -29,7 +30,7 @@ import java.util.function.IntFunction;
  */
 final class Relay {
   /** The wait for other shards to register a session. One that has not reports it as expired. */
-  private static final long ADOPTION_MILLIS = 1000;
+  private static final Duration ADOPTION_TIMEOUT = Duration.ofSeconds(1);
 
   private final RoutedCall.Environment environment;
   private final ShardWriter shards;
@@ -154,10 +155,6 @@ final class Relay {
                         .toCompletableFuture())
             .toArray(CompletableFuture<?>[]::new);
     var adopted = CompletableFuture.allOf(writes).handle((done, failure) -> opened);
-    var timeout =
-        environment
-            .timers()
-            .schedule(() -> adopted.complete(opened), ADOPTION_MILLIS, TimeUnit.MILLISECONDS);
-    return adopted.whenComplete((done, failure) -> timeout.cancel(false));
+    return Timers.on(environment.timers()).completeAfter(ADOPTION_TIMEOUT, adopted, opened);
   }
 }

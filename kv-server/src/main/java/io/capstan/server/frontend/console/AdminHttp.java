@@ -18,6 +18,7 @@ import io.capstan.server.node.config.HostPort;
 import io.capstan.server.node.config.Listener;
 import io.capstan.server.node.config.ServerConfig;
 import io.capstan.server.observability.metrics.ClientRequest;
+import io.capstan.util.JsonWriter;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -25,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The HTTP server for health, readiness, metrics, the web console and the HTTP API.
@@ -245,8 +247,8 @@ public final class AdminHttp implements AutoCloseable {
   private static CompletableFuture<WebResponse> status(Optional<String> problem) {
     return completedFuture(
         problem
-            .map(reason -> response(503, JSON, JsonStatus.down(reason)))
-            .orElseGet(() -> response(200, JSON, JsonStatus.UP)));
+            .map(reason -> response(503, JSON, probeBody("down", reason)))
+            .orElseGet(() -> response(200, JSON, probeBody("up", null))));
   }
 
   private static WebResponse file(ConsoleFiles.File file) {
@@ -266,5 +268,9 @@ public final class AdminHttp implements AutoCloseable {
             "Content-Security-Policy", CONTENT_SECURITY,
             "X-Content-Type-Options", "nosniff");
     return new WebResponse(status, headers, ByteString.copyFromUtf8(text));
+  }
+
+  private static String probeBody(String status, @Nullable String reason) {
+    return JsonWriter.text(json -> json.field("status", status).optional("because", reason)) + "\n";
   }
 }

@@ -1,16 +1,12 @@
 package io.capstan.server.frontend.console;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.frontend.console.ClusterAnswers.Member;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Node;
-import java.io.IOException;
-import java.io.StringWriter;
-import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -34,10 +30,8 @@ import java.util.function.Supplier;
 public final class ConsoleApi {
   @FunctionalInterface
   private interface Content {
-    void write(JsonGenerator json, ClusterAnswers answers) throws IOException;
+    void write(JsonWriter json, ClusterAnswers answers);
   }
-
-  private static final JsonFactory JSON = new JsonFactory();
 
   private final String self;
   private final Supplier<ClusterState> cluster;
@@ -113,14 +107,6 @@ public final class ConsoleApi {
   }
 
   private static String json(Content content, ClusterAnswers answers) {
-    StringWriter text = new StringWriter();
-    try (JsonGenerator json = JSON.createGenerator(text)) {
-      json.writeStartObject();
-      content.write(json, answers);
-      json.writeEndObject();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e); // a StringWriter never throws
-    }
-    return text + "\n";
+    return JsonWriter.text(json -> content.write(json, answers)) + "\n";
   }
 }

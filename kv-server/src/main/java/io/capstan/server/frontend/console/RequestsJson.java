@@ -1,58 +1,40 @@
 package io.capstan.server.frontend.console;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import io.capstan.server.frontend.console.ClusterAnswers.Member;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.GetNodeStatusResponse;
-import io.capstan.v1.RequestSample;
 import io.capstan.v1.RequestTotals;
-import io.capstan.v1.RequestsWithin;
-import java.io.IOException;
+import java.util.List;
 
 /** The JSON writer for each node's request counts, by keyspace and latency. */
 final class RequestsJson {
   private RequestsJson() {}
 
-  static void write(JsonGenerator json, ClusterAnswers answers) throws IOException {
-    json.writeArrayFieldStart("nodes");
-    for (Member member : answers.members()) {
-      if (member.status().isPresent()) {
-        json.writeStartObject();
-        json.writeStringField("id", member.id());
-        samples(json, member.status().get());
-        json.writeEndObject();
-      }
-    }
-    json.writeEndArray();
+  static void write(JsonWriter json, ClusterAnswers answers) {
+    var responding =
+        answers.members().stream().filter(member -> member.status().isPresent()).toList();
+    json.objects(
+        "nodes",
+        responding,
+        (item, member) -> samples(item.field("id", member.id()), member.status().orElseThrow()));
   }
 
   /** Writes a node's samples, oldest first, as the {@code requests} field of the current object. */
-  static void samples(JsonGenerator json, GetNodeStatusResponse status) throws IOException {
-    json.writeArrayFieldStart("requests");
-    for (RequestSample sample : status.getRequestsList()) {
-      json.writeStartObject();
-      json.writeNumberField("uptime_millis", sample.getUptimeMillis());
-      json.writeArrayFieldStart("keyspaces");
-      for (RequestTotals totals : sample.getTotalsList()) {
-        totals(json, totals);
-      }
-      json.writeEndArray();
-      json.writeEndObject();
-    }
-    json.writeEndArray();
+  static void samples(JsonWriter json, GetNodeStatusResponse status) {
+    json.objects(
+        "requests",
+        status.getRequestsList(),
+        (item, sample) ->
+            item.field("uptime_millis", sample.getUptimeMillis())
+                .objects("keyspaces", sample.getTotalsList(), RequestsJson::totals));
   }
 
-  private static void totals(JsonGenerator json, RequestTotals totals) throws IOException {
-    json.writeStartObject();
-    json.writeStringField("keyspace", totals.getKeyspace());
-    json.writeNumberField("requests", totals.getRequests());
-    json.writeArrayFieldStart("within_micros");
-    for (RequestsWithin within : totals.getWithinList()) {
-      json.writeStartArray();
-      json.writeNumber(within.getMicros());
-      json.writeNumber(within.getRequests());
-      json.writeEndArray();
-    }
-    json.writeEndArray();
-    json.writeEndObject();
+  private static void totals(JsonWriter json, RequestTotals totals) {
+    json.field("keyspace", totals.getKeyspace())
+        .field("requests", totals.getRequests())
+        .array(
+            "within_micros",
+            totals.getWithinList().stream()
+                .map(within -> List.of(within.getMicros(), within.getRequests()))
+                .toList());
   }
 }

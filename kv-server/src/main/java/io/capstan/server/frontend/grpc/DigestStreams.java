@@ -1,6 +1,7 @@
 package io.capstan.server.frontend.grpc;
 
 import io.capstan.error.GrpcErrors;
+import io.capstan.runtime.Futures;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.Caller;
 import io.capstan.server.security.Need;
@@ -28,7 +29,8 @@ record DigestStreams(AdminService.LocalAdministration local, Access access, Exec
           try {
             access.check(caller, Need.of(Role.ROLE_ADMIN, ""));
             List<CompletableFuture<ShardDigest>> shards = local.digest(request.getNonce());
-            var unused = ended.thenRun(() -> shards.forEach(shard -> shard.cancel(false)));
+            Futures.onCompletion(
+                ended, (value, thrown) -> shards.forEach(shard -> shard.cancel(false)));
             stream.onNext(DigestResponse.newBuilder().setArmed(true).build());
             send(shards, local.slices(), stream, ended);
           } catch (RuntimeException failure) {
@@ -58,15 +60,15 @@ record DigestStreams(AdminService.LocalAdministration local, Access access, Exec
                     all.forEach(
                         slice ->
                             answer.onNext(DigestResponse.newBuilder().setSlice(slice).build())));
-    var unused =
-        sent.whenComplete(
-            (done, failure) -> {
-              if (failure == null) {
-                answer.onCompleted();
-              } else if (!ended.isDone()) {
-                answer.onError(GrpcErrors.toStatus(Responses.error(failure)));
-              }
-              ended.complete(null);
-            });
+    Futures.onCompletion(
+        sent,
+        (done, failure) -> {
+          if (failure == null) {
+            answer.onCompleted();
+          } else if (!ended.isDone()) {
+            answer.onError(GrpcErrors.toStatus(Responses.error(failure)));
+          }
+          ended.complete(null);
+        });
   }
 }

@@ -13,7 +13,6 @@ import io.capstan.server.observability.metrics.ClientRequest;
 import io.capstan.server.observability.metrics.ClientRequest.Kind;
 import io.capstan.server.observability.metrics.FrontEnd;
 import io.capstan.server.security.Caller;
-import io.capstan.server.security.ForwardedCallers;
 import io.capstan.v1.BatchGetRequest;
 import io.capstan.v1.BatchGetResponse;
 import io.capstan.v1.BatchWriteRequest;
@@ -316,20 +315,11 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
     Caller caller = Caller.current();
     PipelineStream stream =
         new PipelineStream(
-            coordinator,
-            gateway,
+            new PipelineItems(coordinator, gateway, operations, caller, workers, timeouts),
             clients,
-            caller,
-            (context, item) ->
-                operations.check(
-                    ForwardedCallers.of(caller, item),
-                    context,
-                    item.getHeader(),
-                    item.getOperation()),
             newFrames.apply(new SeenFrames(droppedFrames)::add),
             workers,
             ticker,
-            timeouts,
             streamOperations,
             (ServerCallStreamObserver<ResponseFrame>) answers,
             pipelines::remove);

@@ -5,20 +5,10 @@ import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
 import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.coordinator.Coordinator;
 import io.capstan.server.coordinator.admission.InboundQueue;
-import io.capstan.server.coordinator.gateway.Gateway;
-import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
-import io.capstan.server.coordinator.request.PackedGetsResponse;
-import io.capstan.server.coordinator.request.PackedPutsResponse;
-import io.capstan.server.coordinator.request.PackedPutsResponse.Answered;
-import io.capstan.server.coordinator.request.PackedPutsResponse.Deferred;
-import io.capstan.server.node.config.Timeouts;
 import io.capstan.server.observability.metrics.ClientMeters;
 import io.capstan.server.observability.metrics.FrameOutcomes;
-import io.capstan.server.security.Caller;
-import io.capstan.server.security.ForwardedCallers;
 import io.capstan.server.transport.budget.StreamMemory;
 import io.capstan.v1.Error;
 import io.capstan.v1.RequestContext;
@@ -27,9 +17,7 @@ import io.capstan.v1.ResponseFrame;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
@@ -47,16 +35,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class PipelineStream implements StreamObserver<RequestFrame> {
   static final int FORMAT = 1;
-  private final Coordinator coordinator;
-  private final Gateway gateway;
+  private final PipelineItems execution;
   private final ClientMeters clients;
-  private final Caller sender;
-  private final BiConsumer<RequestContext, RequestFrame.Item> authorizer;
+
   private final LongPredicate isNew;
   private final Executor workers;
   private final InboundQueue inbound;
   private final Ticker ticker;
-  private final long deadlineMaxNanos;
+
   private final ServerCallStreamObserver<ResponseFrame> answers;
   private final Consumer<PipelineStream> onClose;
 
@@ -69,41 +55,29 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
   private volatile boolean ending;
   private volatile boolean closed;
 
-  /** The state that the items of a frame share. An item is identified by its index in the frame. */
-  private record Received(
-      RequestContext context, long arrivedNanos, FrameOutcomes outcomes, long operationBytes) {}
-
   /**
    * Takes ownership of the stream and requests its first frame.
    *
-   * @param sender the client, or a node that forwards the operations of its clients
-   * @param authorizer throws if the client is not authorized to perform an operation
    * @param isNew the duplicate check, called once per frame with its number; see {@link SeenFrames}
    * @param onClose called when the stream closes
    */
   PipelineStream(
-      Coordinator coordinator,
-      Gateway gateway,
+      PipelineItems execution,
       ClientMeters clients,
-      Caller sender,
-      BiConsumer<RequestContext, RequestFrame.Item> authorizer,
       LongPredicate isNew,
       Executor workers,
       Ticker ticker,
-      Timeouts timeouts,
       int operationsMax,
       ServerCallStreamObserver<ResponseFrame> answers,
       Consumer<PipelineStream> onClose) {
-    this.coordinator = coordinator;
-    this.gateway = gateway;
+    this.execution = execution;
     this.clients = clients;
-    this.sender = sender;
-    this.authorizer = authorizer;
+
     this.isNew = isNew;
     this.workers = workers;
     this.inbound = new InboundQueue(workers);
     this.ticker = ticker;
-    this.deadlineMaxNanos = timeouts.requestDeadlineMax().toNanos();
+
     this.intake = new PipelineIntake(operationsMax, memory.requests());
     this.answers = answers;
     this.onClose = onClose;
@@ -163,7 +137,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
       return;
     } else if (operations > 0) {
       Received received = receive(frame, now, operationBytes);
-      inbound.add(operations, () -> start(received, frame.getItemsList()));
+      inbound.add(operations, () -> execution.start(received, frame.getItemsList()));
     }
     whenThereIsRoom(this::requestFrame);
   }
@@ -185,7 +159,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     Flushes.after(
         () -> {
           for (int index = 0; index < items.size(); index++) {
-            answer(frame, index, PackedItems.refused(items.get(index), shortage));
+            frame.answer(index, PackedItems.refused(items.get(index), shortage));
           }
         });
   }
@@ -194,7 +168,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     RequestFrame part = parts.next();
     Received received = receive(part, arrivedNanos, operationBytes);
     intake.setDividing(parts.hasNext());
-    start(received, part.getItemsList());
+    execution.start(received, part.getItemsList());
     whenThereIsRoom(
         parts.hasNext()
             ? () -> workers.execute(() -> startPart(parts, arrivedNanos, operationBytes))
@@ -217,139 +191,60 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     onClose.accept(this);
   }
 
-  private void start(Received frame, List<RequestFrame.Item> items) {
-    for (int index = 0; index < items.size(); index++) {
-      RequestFrame.Item item = items.get(index);
-      if (item.hasGets() || item.hasPuts()) {
-        startPacked(frame, index, item);
-      } else {
-        startSingle(frame, index, item);
+  private void endAfterBug(Throwable failure) {
+    refusal = Responses.internal(failure);
+    frames.drain();
+  }
+
+  /** The state that the items of a frame share. */
+  private final class Received implements PipelineItems.Frame {
+    private final RequestContext context;
+    private final long arrivedNanos;
+    private final FrameOutcomes outcomes;
+    private final long operationBytes;
+
+    Received(
+        RequestContext context, long arrivedNanos, FrameOutcomes outcomes, long operationBytes) {
+      this.context = context;
+      this.arrivedNanos = arrivedNanos;
+      this.outcomes = outcomes;
+      this.operationBytes = operationBytes;
+    }
+
+    @Override
+    public RequestContext context() {
+      return context;
+    }
+
+    @Override
+    public long arrivedNanos() {
+      return arrivedNanos;
+    }
+
+    @Override
+    public ResponseBacklog backlog() {
+      return backlog;
+    }
+
+    @Override
+    public boolean isClosed() {
+      return closed;
+    }
+
+    @Override
+    public void answer(int index, ResponseFrame.Item item) {
+      int operations = PackedItems.operations(item);
+      outcomes.answered(index, item.getOutcome(), operations);
+      intake.finished(operations * operationBytes);
+      if (!closed) {
+        backlog.queued(item);
+        frames.add(item);
       }
     }
-  }
 
-  private void startUnpacked(Received frame, int index, List<RequestFrame.Item> singles) {
-    singles.forEach(single -> startSingle(frame, index, single));
-  }
-
-  private void check(Received frame, RequestFrame.Item item) {
-    Validation.check(item.getHeader(), item.getOperation());
-    authorizer.accept(frame.context(), item);
-    if (closed && !Coordinator.isWrite(item.getOperation())) {
-      throw CapstanException.of(Failure.DEADLINE_EXCEEDED, "the client has closed the pipeline");
-    }
-    backlog.admit(item.getOperation());
-  }
-
-  /** Starts a packed item. Permissions are per keyspace, so its first operation stands for all. */
-  private void startPacked(Received frame, int index, RequestFrame.Item packed) {
-    RequestFrame.Item first = PackedItems.single(packed, 0);
-    try {
-      PackedItems.checkLimits(packed);
-      check(frame, first);
-    } catch (CapstanException refusal) { // each operation needs its own error and audit record
-      startUnpacked(frame, index, PackedItems.singles(packed));
-      return;
-    }
-    OperationRequest request = request(frame, first);
-    var unused =
-        packed.hasGets()
-            ? coordinator
-                .getAll(request, packed.getGets().getKeysList(), frame.arrivedNanos())
-                .thenAccept(done -> finishGets(frame, index, packed, done))
-            : coordinator
-                .putAll(request, packed.getPuts(), frame.arrivedNanos())
-                .thenAccept(done -> finishPuts(frame, index, packed, done));
-  }
-
-  private void finishPuts(
-      Received frame, int index, RequestFrame.Item packed, PackedPutsResponse done) {
-    if (done instanceof Answered answered) {
-      answer(frame, index, PackedItems.answered(packed, answered));
-    } else if (done == Deferred.UNSENT) {
-      Flushes.hereOr(workers)
-          .execute(() -> startUnpacked(frame, index, PackedItems.singles(packed)));
-    } else {
-      Flushes.hereOr(workers).execute(() -> startAgain(frame, index, packed));
-    }
-  }
-
-  /** Starts the checked puts of a packed item singly, after replicas may have stored them. */
-  private void startAgain(Received frame, int index, RequestFrame.Item packed) {
-    for (RequestFrame.Item put : PackedItems.singles(packed)) {
-      var unused =
-          coordinator
-              .execute(request(frame, put), frame.arrivedNanos())
-              .thenAccept(
-                  done -> answer(frame, index, answered(put.getId(), done.afterEarlierAttempt())));
-    }
-  }
-
-  private void finishGets(
-      Received frame, int index, RequestFrame.Item packed, PackedGetsResponse done) {
-    ResponseFrame.Item item = PackedItems.answered(packed, done);
-    int answered = PackedItems.operations(item);
-    if (backlog.overflows(item)) {
-      answer(
-          frame,
-          index,
-          PackedItems.answered(packed, PackedGetsResponse.refused(backlog.refusal().error())));
-      return;
-    }
-    if (answered > 0) {
-      answer(frame, index, item);
-    }
-    if (answered < PackedItems.operations(packed)) {
-      // This thread may be an event loop, which must not read rows.
-      Flushes.hereOr(workers)
-          .execute(() -> startUnpacked(frame, index, PackedItems.deferred(packed, done)));
-    }
-  }
-
-  private void startSingle(Received frame, int index, RequestFrame.Item item) {
-    try {
-      check(frame, item);
-    } catch (CapstanException refusal) {
-      answer(frame, index, PackedItems.refused(item, OperationResponse.refused(refusal.error())));
-      return;
-    }
-    OperationRequest request = request(frame, item);
-    CompletionStage<OperationResponse> response =
-        coordinator.needsRelay(request)
-            ? gateway.relay(ForwardedCallers.of(sender, item), request)
-            : coordinator.execute(request, frame.arrivedNanos());
-    var unused =
-        response.thenAccept(
-            done ->
-                answer(
-                    frame,
-                    index,
-                    backlog.sendable(item.getOperation(), answered(item.getId(), done))));
-  }
-
-  private OperationRequest request(Received frame, RequestFrame.Item item) {
-    long requestedNanos = item.getHeader().getDeadlineMillis() * 1_000_000L;
-    long left = requestedNanos == 0 ? deadlineMaxNanos : Math.min(requestedNanos, deadlineMaxNanos);
-    String user = ForwardedCallers.of(sender, item).name();
-    return new OperationRequest(
-        frame.context(), item.getHeader(), item.getOperation(), user, frame.arrivedNanos() + left);
-  }
-
-  private static ResponseFrame.Item answered(long id, OperationResponse done) {
-    return ResponseFrame.Item.newBuilder()
-        .setId(id)
-        .setHeader(done.header())
-        .setOutcome(done.outcome())
-        .build();
-  }
-
-  private void answer(Received frame, int index, ResponseFrame.Item item) {
-    int operations = PackedItems.operations(item);
-    frame.outcomes().answered(index, item.getOutcome(), operations);
-    intake.finished(operations * frame.operationBytes());
-    if (!closed) {
-      backlog.queued(item);
-      frames.add(item);
+    @Override
+    public void abort(Throwable failure) {
+      endAfterBug(failure);
     }
   }
 
@@ -370,11 +265,16 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
       intake.releaseMemory(); // before the client learns that it may send more
       return ResponseFrame.newBuilder()
           .setFormat(FORMAT)
-          .setEpoch(coordinator.epoch())
+          .setEpoch(execution.epoch())
           .setAcceptsPackedGets(true)
           .setAcceptsPackedPuts(true)
           .addAllItems(items)
           .build();
+    }
+
+    @Override
+    public void abort(Throwable failure) {
+      endAfterBug(failure);
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.capstan.peer.v1.ReplicaAnswers;
 import io.capstan.peer.v1.ReplicaFrame;
 import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.runtime.Flushes;
+import io.capstan.runtime.Futures;
 import io.capstan.server.coordinator.admission.InboundQueue;
 import io.capstan.server.transport.budget.ParsedSize;
 import io.capstan.server.transport.budget.StreamMemory;
@@ -190,11 +191,35 @@ final class ReplicaAnswerStream
           if (isRefused(request)) {
             answer(overloaded(request));
           } else {
-            // Check again on completion: many reads may be admitted before a backlog builds up.
-            var unused =
-                replicas.apply(request).thenAccept(done -> answer(sendable(request, done)));
+            start(request);
           }
         });
+  }
+
+  private void start(ReplicaRequest request) {
+    try {
+      Futures.onCompletion(
+          replicas.apply(request), (done, failure) -> finish(request, done, failure));
+    } catch (RuntimeException bug) {
+      answer(refused(request, Responses.internal(bug)));
+    }
+  }
+
+  private void finish(ReplicaRequest request, ReplicaAnswer done, @Nullable Throwable failure) {
+    try {
+      // Check again on completion: many reads may be admitted before a backlog builds up.
+      answer(
+          failure == null
+              ? sendable(request, done)
+              : refused(request, Responses.internal(failure)));
+    } catch (RuntimeException bug) {
+      abort(bug);
+    }
+  }
+
+  @Override
+  public void abort(Throwable failure) {
+    refuse(Responses.internal(failure));
   }
 
   private ReplicaAnswer sendable(ReplicaRequest request, ReplicaAnswer done) {

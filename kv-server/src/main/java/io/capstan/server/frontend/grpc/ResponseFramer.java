@@ -46,6 +46,9 @@ final class ResponseFramer<A extends MessageLite, F> {
 
     /** Signals the end of a drain pass. The stream may be closed safely from this callback. */
     void sent();
+
+    /** Reports that a frame was lost. The stream must close in the following {@link #sent}. */
+    void abort(Throwable failure);
   }
 
   ResponseFramer(ServerCallStreamObserver<F> out, Stream<A, F> stream) {
@@ -71,8 +74,12 @@ final class ResponseFramer<A extends MessageLite, F> {
     }
     int seen = 1;
     do {
-      while (!stream.isOver() && out.isReady() && !queue.isEmpty()) {
-        out.onNext(next());
+      try {
+        while (!stream.isOver() && out.isReady() && !queue.isEmpty()) {
+          out.onNext(next());
+        }
+      } catch (RuntimeException failure) {
+        stream.abort(failure);
       }
       stream.sent();
       seen = work.addAndGet(-seen);

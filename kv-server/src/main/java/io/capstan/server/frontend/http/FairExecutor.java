@@ -1,5 +1,6 @@
 package io.capstan.server.frontend.http;
 
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Threads;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
@@ -35,7 +36,7 @@ public final class FairExecutor implements AutoCloseable {
     CompletableFuture<T> result = new CompletableFuture<>();
     Runnable task = () -> run(work, result);
     queues.computeIfAbsent(address, key -> new ArrayDeque<>()).add(task);
-    var unused = result.whenComplete((value, failure) -> remove(address, task));
+    Futures.onCompletion(result, (value, failure) -> remove(address, task));
     if (idleThreads > 0) {
       idleThreads--;
       pool.execute(this::drain);
@@ -44,14 +45,15 @@ public final class FairExecutor implements AutoCloseable {
   }
 
   private static <T> void run(Supplier<CompletionStage<T>> work, CompletableFuture<T> result) {
-    var unused =
-        CompletableFuture.completedFuture(work)
-            .thenCompose(Supplier::get)
-            .handle(
-                (value, failure) ->
-                    failure == null
-                        ? result.complete(value)
-                        : result.completeExceptionally(failure));
+    Futures.onCompletion(
+        CompletableFuture.completedFuture(work).thenCompose(Supplier::get),
+        (value, failure) -> {
+          if (failure == null) {
+            result.complete(value);
+          } else {
+            result.completeExceptionally(failure);
+          }
+        });
   }
 
   private void drain() {

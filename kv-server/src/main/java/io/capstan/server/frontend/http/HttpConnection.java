@@ -1,6 +1,7 @@
 package io.capstan.server.frontend.http;
 
 import io.capstan.error.Failure;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.transport.PeerCertificates;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
@@ -221,16 +222,16 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     if (unanswered.element().waitsIndefinitely()) {
       deadline.cancel(false);
     }
-    var unused =
-        response.whenCompleteAsync(
-            (result, failure) -> {
-              if (channel.isActive()) {
-                send(failure == null ? result : internalError(failure));
-              } else if (failure == null) {
-                result.stream().ifPresent(BodyStream::close);
-              }
-            },
-            channel.eventLoop());
+    Futures.onCompletionAsync(
+        response,
+        channel.eventLoop(),
+        (result, failure) -> {
+          if (channel.isActive()) {
+            sendOrAbort(failure == null ? result : internalError(failure));
+          } else if (failure == null) {
+            result.stream().ifPresent(BodyStream::close);
+          }
+        });
   }
 
   private WebResponse internalError(Throwable failure) {
@@ -239,10 +240,19 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
         .withFailure(Failure.INTERNAL);
   }
 
+  private void sendOrAbort(WebResponse result) {
+    try {
+      send(result);
+    } catch (RuntimeException bug) {
+      abort();
+      throw bug;
+    }
+  }
+
   private void send(WebResponse result) {
     response = new CompletableFuture<>(); // An idle connection must not retain the body.
     Exchange exchange = unanswered.element();
-    exchange.answered(result);
+
     if (deadline.isCancelled()) {
       abortAfter(limits.response());
     }
@@ -250,7 +260,15 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
         (!inputEnded || unanswered.size() > 1)
             && !connections.isDraining()
             && (result.stream().isEmpty() || exchange.acceptsChunks());
-    HttpObject message = exchange.encode(result, keepAlive);
+    HttpObject message;
+    try {
+      message = exchange.encode(result, keepAlive);
+    } catch (RuntimeException bug) {
+      result.stream().ifPresent(BodyStream::close);
+      result = internalError(bug);
+      message = exchange.encode(result, keepAlive);
+    }
+    exchange.answered(result);
     if (result.stream().isPresent()) {
       stream(message, result.stream().get(), keepAlive);
       return;

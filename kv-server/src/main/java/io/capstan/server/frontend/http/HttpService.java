@@ -1,5 +1,6 @@
 package io.capstan.server.frontend.http;
 
+import io.capstan.runtime.Timers;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.FixedRecvByteBufAllocator;
@@ -7,7 +8,6 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpServerCodec;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 
 /** HTTP/1.1 on connections that a listener has accepted, under shared limits. Thread-safe. */
 public final class HttpService {
@@ -44,13 +44,13 @@ public final class HttpService {
    * @return false if the timeout passed first
    */
   public boolean drain(Duration timeout) {
-    return CompletableFuture.allOf(
-            connections.startDraining().stream()
-                .map(HttpConnection::drain)
-                .toArray(CompletableFuture[]::new))
-        .handle((done, failure) -> true)
-        .completeOnTimeout(false, timeout.toNanos(), TimeUnit.NANOSECONDS)
-        .join();
+    var drained =
+        CompletableFuture.allOf(
+                connections.startDraining().stream()
+                    .map(HttpConnection::drain)
+                    .toArray(CompletableFuture[]::new))
+            .handle((done, failure) -> true);
+    return Timers.system().completeAfter(timeout, drained, false).join();
   }
 
   static String address(Channel channel) {

@@ -1,6 +1,7 @@
 package io.capstan.server.frontend.http;
 
 import com.google.protobuf.ByteString;
+import io.capstan.runtime.Futures;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.DefaultHttpContent;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.DefaultLastHttpContent;
@@ -11,9 +12,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The writer of one streamed body, with one chunk in flight. Confined to the event loop. */
 final class StreamWriter {
+  private static final Logger LOG = LoggerFactory.getLogger(StreamWriter.class);
+
   /**
    * The time for which an endless stream that should finish may still wait for its client to read.
    */
@@ -68,16 +73,32 @@ final class StreamWriter {
     }
     writing = next.isDone();
     boolean wasReady = writing;
-    var unused =
-        next.whenCompleteAsync(
-            (chunk, failure) -> {
-              if (failure != null) {
-                close(false);
-              } else if (!closed && (wasReady || !finishing)) {
-                chunk.ifPresentOrElse(this::writeChunk, this::writeLast);
-              }
-            },
-            channel.eventLoop());
+    Futures.onCompletionAsync(
+        next,
+        channel.eventLoop(),
+        (chunk, failure) -> {
+          if (failure != null) {
+            fail(failure);
+          } else if (!closed && (wasReady || !finishing)) {
+            runStep(() -> chunk.ifPresentOrElse(this::writeChunk, this::writeLast));
+          }
+        });
+  }
+
+  private void runStep(Runnable step) {
+    try {
+      step.run();
+    } catch (RuntimeException bug) {
+      fail(bug);
+    }
+  }
+
+  /** Leaves the body unterminated, which is the only way to report an error after the headers. */
+  private void fail(Throwable failure) {
+    if (!closed) {
+      LOG.error("Failed to stream an HTTP response", failure);
+      close(false);
+    }
   }
 
   private void writeChunk(ByteString chunk) {
@@ -105,7 +126,7 @@ final class StreamWriter {
                 written -> {
                   deadline.cancel(false);
                   if (written.isSuccess() && !closed) {
-                    then.run();
+                    runStep(then);
                   } else {
                     close(false);
                   }

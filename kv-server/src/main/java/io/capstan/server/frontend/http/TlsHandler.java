@@ -1,5 +1,6 @@
 package io.capstan.server.frontend.http;
 
+import io.capstan.runtime.Futures;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFutureListener;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
@@ -29,11 +30,11 @@ final class TlsHandler extends SslHandler {
   private static void cancelOnClose(Channel channel, CompletableFuture<Void> step) {
     ChannelFutureListener cancel = closed -> step.cancel(false);
     var closeFuture = channel.closeFuture().addListener(cancel);
-    var unused =
-        step.thenRun(
-            () -> {
-              var unusedFuture = closeFuture.removeListener(cancel);
-            });
+    Futures.onCompletion(
+        step,
+        (value, thrown) -> {
+          var unusedFuture = closeFuture.removeListener(cancel);
+        });
   }
 
   @Override

@@ -1,12 +1,12 @@
 package io.capstan.server.frontend.rest;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.limits.Limits;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.Operation;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -17,7 +17,6 @@ import java.util.function.Function;
  * The streaming parser of a batch or transaction, which stops at the first error or exceeded limit.
  */
 final class BatchParser {
-  private static final JsonFactory JSON = new JsonFactory();
 
   private final List<String> arrays;
   private final String shape;
@@ -43,7 +42,7 @@ final class BatchParser {
     Errors.require(
         body.isValidUtf8(),
         "the body is not UTF-8; send other bytes as key_base64 or value_base64");
-    try (JsonParser json = JSON.createParser(body.newInput())) {
+    try (JsonParser json = JsonWriter.FACTORY.createParser(body.newInput())) {
       Errors.require(json.nextToken() == JsonToken.START_OBJECT, shape);
       Errors.require(json.nextToken() == JsonToken.FIELD_NAME, shape);
       Operation batch = operation(json, json.currentName());

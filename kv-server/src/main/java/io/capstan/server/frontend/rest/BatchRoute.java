@@ -7,6 +7,7 @@ import io.capstan.limits.Limits;
 import io.capstan.protocol.Feature;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.frontend.http.WebResponse;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.BatchGet;
 import io.capstan.v1.BatchWrite;
 import io.capstan.v1.BatchWriteResult;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -45,24 +47,23 @@ record BatchRoute(Call call, BulkWork work) {
     if (!result.getApplied()) {
       return Errors.conditionFailed("writes", result.getResultsCount() - 1);
     }
-    List<Json.Fields> results =
+    List<JsonWriter.Fields> results =
         IntStream.range(0, batch.getWritesCount())
             .mapToObj(i -> WriteResultJson.of(batch.getWrites(i), result.getResults(i)))
             .toList();
-    return Json.response(
-        200, json -> Json.objects(json, "results", results, (out, fields) -> fields.write(out)));
+    return Json.response(200, json -> json.objects("results", results, JsonWriter::include));
   }
 
   /** Reads one part after another, so that an oversized result is refused before it is complete. */
-  private CompletionStage<Json.Fields> get(List<ByteString> keys) {
+  private CompletionStage<JsonWriter.Fields> get(List<ByteString> keys) {
     Map<ByteString, GetResult> rows = new HashMap<>();
     CompletionStage<Long> bytes = completedFuture(0L);
     for (List<ByteString> part : parts(keys)) {
       bytes = bytes.thenCompose(before -> readInto(rows, part, before));
     }
-    Json.Element<ByteString> row =
+    BiConsumer<JsonWriter, ByteString> row =
         (json, key) -> Json.row(json, key, Objects.requireNonNull(rows.get(key)));
-    return bytes.thenApply(total -> json -> Json.objects(json, "rows", keys, row));
+    return bytes.thenApply(total -> json -> json.objects("rows", keys, row));
   }
 
   /** Adds the rows of one part, and returns the size of all rows so far. */

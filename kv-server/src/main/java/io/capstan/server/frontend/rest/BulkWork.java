@@ -5,10 +5,12 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
+import io.capstan.runtime.Futures;
 import io.capstan.server.frontend.http.BodyBuffer;
 import io.capstan.server.frontend.http.FairExecutor;
 import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.server.node.config.HttpConfig;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.Level;
 import io.capstan.v1.Mode;
 import java.time.Duration;
@@ -17,7 +19,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -60,7 +61,7 @@ final class BulkWork implements AutoCloseable {
   }
 
   /** Waits for a permit, runs a read, and encodes its result. */
-  CompletionStage<WebResponse> read(Call call, Supplier<CompletionStage<Json.Fields>> read) {
+  CompletionStage<WebResponse> read(Call call, Supplier<CompletionStage<JsonWriter.Fields>> read) {
     return queue(
         call,
         dependency(call),
@@ -103,9 +104,10 @@ final class BulkWork implements AutoCloseable {
 
     CompletionStage<WebResponse> queue(Duration turn) {
       CompletableFuture<Boolean> permit = pool.acquire();
-      var unused = call.ended.thenRun(() -> permit.complete(false));
-      return permit
-          .completeOnTimeout(false, call.remaining().toNanos(), TimeUnit.NANOSECONDS)
+      Futures.onCompletion(call.ended, (value, thrown) -> permit.complete(false));
+      return call.backend
+          .timers()
+          .completeAfter(call.remaining(), permit, false)
           .thenCompose(
               granted -> {
                 if (!granted) {

@@ -1,9 +1,9 @@
 package io.capstan.server.frontend.rest;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.protobuf.ByteString;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.frontend.http.WebResponse;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.Keyspace;
 import java.io.IOException;
 import java.io.InputStream;
@@ -29,15 +29,14 @@ final class Catalog {
 
   static WebResponse keyspaces(ClusterState state) {
     List<Keyspace> keyspaces = state.metadata().getKeyspacesList();
-    return Json.response(
-        200, json -> Json.objects(json, "keyspaces", keyspaces, Catalog::keyspace));
+    return Json.response(200, json -> json.objects("keyspaces", keyspaces, Catalog::keyspace));
   }
 
-  private static void keyspace(JsonGenerator json, Keyspace keyspace) throws IOException {
-    json.writeStringField("name", keyspace.getName());
-    json.writeStringField("mode", Json.word(keyspace.getMode()));
-    json.writeBooleanField("history", keyspace.hasHistory());
-    json.writeBooleanField("hash_tags", keyspace.getHashTags());
-    json.writeBooleanField("siblings", keyspace.getSiblings());
+  private static void keyspace(JsonWriter json, Keyspace keyspace) {
+    json.field("name", keyspace.getName())
+        .field("mode", Json.word(keyspace.getMode()))
+        .field("history", keyspace.hasHistory())
+        .field("hash_tags", keyspace.getHashTags())
+        .field("siblings", keyspace.getSiblings());
   }
 }

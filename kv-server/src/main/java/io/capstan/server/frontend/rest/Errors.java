@@ -1,11 +1,10 @@
 package io.capstan.server.frontend.rest;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.frontend.http.WebResponse;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.Error;
-import java.io.IOException;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,7 +38,7 @@ public final class Errors {
                       failure.definite(),
                       failure.mayPass() && (failure.definite() || repeatable));
                   if (!error.getTryNode().isEmpty()) {
-                    json.writeStringField("try_node", error.getTryNode());
+                    json.field("try_node", error.getTryNode());
                   }
                 })
             .withFailure(failure);
@@ -90,26 +89,21 @@ public final class Errors {
         message,
         json -> {
           outcome(json, true, false);
-          json.writeNumberField("index", index);
+          json.field("index", index);
         });
   }
 
-  private static WebResponse response(int status, String code, String message, Json.Fields more) {
+  private static WebResponse response(
+      int status, String code, String message, JsonWriter.Fields more) {
     return Json.response(
         status,
-        json -> {
-          json.writeObjectFieldStart("error");
-          json.writeStringField("code", code);
-          json.writeStringField("message", message);
-          more.write(json);
-          json.writeEndObject();
-        });
+        json ->
+            json.object(
+                "error", item -> item.field("code", code).field("message", message).include(more)));
   }
 
-  private static void outcome(JsonGenerator json, boolean definite, boolean retryable)
-      throws IOException {
-    json.writeStringField("outcome", definite ? "refused" : "unknown");
-    json.writeBooleanField("retryable", retryable);
+  private static void outcome(JsonWriter json, boolean definite, boolean retryable) {
+    json.field("outcome", definite ? "refused" : "unknown").field("retryable", retryable);
   }
 
   static void require(boolean condition, String message) {

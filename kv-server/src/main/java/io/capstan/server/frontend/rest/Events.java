@@ -1,10 +1,9 @@
 package io.capstan.server.frontend.rest;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.protobuf.ByteString;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.Change;
 import io.capstan.v1.WatchPosition;
-import java.io.IOException;
 import java.util.List;
 
 /** The encoding of Server-Sent Events. JSON escapes line breaks, so the data is always one line. */
@@ -17,14 +16,11 @@ final class Events {
     return event(name, position, json -> {});
   }
 
-  static ByteString change(WatchPosition position, Json.Fields origin, List<Change> changes) {
+  static ByteString change(WatchPosition position, JsonWriter.Fields origin, List<Change> changes) {
     return event(
         "change",
         position,
-        json -> {
-          origin.write(json);
-          Json.objects(json, "changes", changes, Events::write);
-        });
+        json -> json.include(origin).objects("changes", changes, Events::write));
   }
 
   static ByteString failure(Throwable cause) {
@@ -34,18 +30,17 @@ final class Events {
   }
 
   /** Puts the id last, so that a client that saves ids line by line cannot skip a cut-off event. */
-  private static ByteString event(String name, WatchPosition position, Json.Fields data) {
+  private static ByteString event(String name, WatchPosition position, JsonWriter.Fields data) {
     return ByteString.copyFromUtf8("event: " + name + "\ndata: ")
         .concat(Json.line(data))
         .concat(ByteString.copyFromUtf8("id: " + Scalars.token(position.toByteString()) + "\n"))
         .concat(END);
   }
 
-  private static void write(JsonGenerator json, Change change) throws IOException {
-    json.writeStringField("op", change.hasAfter() ? "put" : "delete");
-    Json.bytes(json, "key", change.getKey());
+  private static void write(JsonWriter json, Change change) {
+    json.field("op", change.hasAfter() ? "put" : "delete").bytes("key", change.getKey());
     if (change.hasAfter()) {
-      Json.bytes(json, "value", change.getAfter().getValue());
+      json.bytes("value", change.getAfter().getValue());
     }
     Json.version(json, change.getVersion());
   }

@@ -16,6 +16,7 @@ import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
 import io.capstan.v1.WatchPosition;
 import io.capstan.watch.MergeCursor;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +26,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 
@@ -152,8 +152,7 @@ final class EventualFeed implements ChangeFeed {
               requireCovered();
               return ByteString.EMPTY;
             });
-    return new CompletableFuture<Page>()
-        .completeOnTimeout(failure, WAIT_MILLIS, TimeUnit.MILLISECONDS);
+    return backend.timers().delay(Duration.ofMillis(WAIT_MILLIS)).thenApply(elapsed -> failure);
   }
 
   private ByteString consume(String node, ReadMergesResponse page) {

@@ -3,6 +3,7 @@ package io.capstan.server.frontend.rest;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.Change;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.KeyRange;
@@ -136,11 +137,8 @@ final class HistoryFeed implements ChangeFeed {
     return ByteString.copyFrom(events);
   }
 
-  private static Json.Fields origin(int shard, long revision) {
-    return json -> {
-      json.writeNumberField("shard", shard);
-      json.writeNumberField("revision", revision);
-    };
+  private static JsonWriter.Fields origin(int shard, long revision) {
+    return json -> json.field("shard", shard).field("revision", revision);
   }
 
   private static Position before(long revision) {

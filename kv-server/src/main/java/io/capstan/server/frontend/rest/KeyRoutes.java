@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.server.frontend.http.WebResponse;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.CompareAndSet;
 import io.capstan.v1.Delete;
 import io.capstan.v1.Get;
@@ -108,7 +109,7 @@ final class KeyRoutes {
                     : conditionFailed(result.getVersion()));
   }
 
-  private static WebResponse written(Json.Fields result, ByteString version) {
+  private static WebResponse written(JsonWriter.Fields result, ByteString version) {
     return Preconditions.tagged(Json.response(200, result), version);
   }
 

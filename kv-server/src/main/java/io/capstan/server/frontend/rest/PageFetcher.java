@@ -4,12 +4,14 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
+import io.capstan.runtime.Futures;
+import io.capstan.runtime.Timers;
 import io.capstan.server.frontend.http.BodyReservation;
 import io.capstan.v1.Change;
 import io.capstan.v1.WatchPosition;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -27,7 +29,7 @@ final class PageFetcher {
   /** The estimated size of an event, apart from its id, keys and values. */
   private static final int EVENT_BYTES = 200;
 
-  private static final int RETRY_MILLIS = 100;
+  private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
 
   /** A page, and the bytes that its consumer must release after sending it. */
   record Arrival(ChangeFeed.Source source, ChangeFeed.Page page, long reservedBytes) {}
@@ -35,15 +37,21 @@ final class PageFetcher {
   private final BodyReservation memory;
   private final long headroom;
   private final long eventBytes;
+  private final Timers timers;
   private final Consumer<Arrival> arrivals;
   private volatile boolean stopped;
 
   /** Creates a fetcher that leaves {@code headroom} bytes of the budget to other requests. */
   PageFetcher(
-      BodyReservation memory, long headroom, WatchPosition start, Consumer<Arrival> arrivals) {
+      BodyReservation memory,
+      long headroom,
+      WatchPosition start,
+      Timers timers,
+      Consumer<Arrival> arrivals) {
     this.memory = memory;
     this.headroom = headroom;
     this.eventBytes = EVENT_BYTES + 2L * start.getSerializedSize();
+    this.timers = timers;
     this.arrivals = arrivals;
   }
 
@@ -60,18 +68,24 @@ final class PageFetcher {
       fetchLater(source, bytes);
       return;
     }
-    var unused =
-        source
-            .read(bytes == 0 ? SMALL_PAGE_BYTES : 0)
-            .whenComplete(
-                (page, failure) -> {
-                  if (failure == null) {
-                    arrived(source, page, bytes);
-                  } else {
-                    memory.subtract(bytes);
-                    failed(source, CapstanException.from(failure));
-                  }
-                });
+    var read =
+        CompletableFuture.completedFuture(bytes == 0 ? SMALL_PAGE_BYTES : 0)
+            .thenCompose(source::read);
+    Futures.onCompletion(
+        read,
+        (page, failure) -> {
+          if (failure != null) {
+            memory.subtract(bytes);
+            failed(source, CapstanException.from(failure));
+            return;
+          }
+          try {
+            arrived(source, page, bytes);
+          } catch (RuntimeException bug) {
+            failed(source, CapstanException.from(bug));
+            throw bug;
+          }
+        });
   }
 
   void stop() {
@@ -79,8 +93,7 @@ final class PageFetcher {
   }
 
   private void fetchLater(ChangeFeed.Source source, long bytes) {
-    CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
-        .execute(() -> fetch(source, bytes));
+    timers.schedule(RETRY_PAUSE, () -> fetch(source, bytes));
   }
 
   private void arrived(ChangeFeed.Source source, ChangeFeed.Page page, long reserved) {

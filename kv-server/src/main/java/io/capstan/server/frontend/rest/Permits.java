@@ -2,6 +2,7 @@ package io.capstan.server.frontend.rest;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.capstan.runtime.Futures;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -34,7 +35,7 @@ final class Permits {
     }
     Waiter waiter = new Waiter(new CompletableFuture<>());
     waiting.add(waiter);
-    var unused = waiter.granted().thenRun(() -> remove(waiter));
+    Futures.onCompletion(waiter.granted(), (value, thrown) -> remove(waiter));
     return waiter.granted();
   }
 

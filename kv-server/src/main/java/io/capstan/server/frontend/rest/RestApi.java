@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
+import io.capstan.runtime.Futures;
 import io.capstan.server.frontend.http.BodyStream;
 import io.capstan.server.frontend.http.HeaderDecision;
 import io.capstan.server.frontend.http.SameOriginGuard;
@@ -213,23 +214,27 @@ public final class RestApi implements AutoCloseable {
 
   private CompletableFuture<WebResponse> respond(Route route, Supplier<Call> parse) {
     CompletableFuture<WebResponse> result = new CompletableFuture<>();
-    var unused =
+    var served =
         completedFuture(parse)
             .thenApply(Supplier::get)
             .thenCompose(call -> call.request.memory().holdUntil(run(route, call, result)))
             .exceptionally(failure -> Errors.of(failure, false))
-            .thenAccept(
-                response -> {
-                  if (!result.complete(response.withHeaders(INERT))) {
-                    response.stream().ifPresent(BodyStream::close); // The client has left.
-                  }
-                });
+            .thenApply(response -> response.withHeaders(INERT));
+    Futures.onCompletion(
+        served,
+        (response, failure) -> {
+          if (failure != null) {
+            result.completeExceptionally(failure);
+          } else if (!result.complete(response)) {
+            response.stream().ifPresent(BodyStream::close); // The client has left.
+          }
+        });
     return result;
   }
 
   private CompletionStage<WebResponse> run(
       Route route, Call call, CompletionStage<WebResponse> result) {
-    var unused = result.whenComplete((response, canceled) -> call.ended.complete(true));
+    Futures.onCompletion(result, (response, canceled) -> call.ended.complete(true));
     return completedFuture(call)
         .thenCompose(it -> dispatch(route, it))
         .exceptionally(call::failed)

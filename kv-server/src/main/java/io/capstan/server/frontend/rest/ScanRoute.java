@@ -2,13 +2,12 @@ package io.capstan.server.frontend.rest;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
 import io.capstan.server.frontend.http.WebResponse;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.Scan;
 import io.capstan.v1.ScanResult;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletionStage;
 import java.util.zip.CRC32C;
@@ -62,20 +61,19 @@ record ScanRoute(String keyspace, Scan range, boolean reverse) {
     return ByteString.copyFrom(head).concat(bound);
   }
 
-  private Json.Fields page(ScanResult page, boolean keysOnly) {
+  private JsonWriter.Fields page(ScanResult page, boolean keysOnly) {
     return json -> {
-      Json.objects(json, "rows", page.getRowsList(), (out, row) -> row(out, row, keysOnly));
+      json.objects("rows", page.getRowsList(), (out, row) -> row(out, row, keysOnly));
       if (!page.getNext().isEmpty()) {
-        json.writeStringField("cursor", Scalars.token(cursor(page.getNext())));
+        json.field("cursor", Scalars.token(cursor(page.getNext())));
       }
     };
   }
 
-  private static void row(JsonGenerator json, ScanResult.Row row, boolean keysOnly)
-      throws IOException {
-    Json.bytes(json, "key", row.getKey());
+  private static void row(JsonWriter json, ScanResult.Row row, boolean keysOnly) {
+    json.bytes("key", row.getKey());
     if (!keysOnly) {
-      Json.bytes(json, "value", row.getValue());
+      json.bytes("value", row.getValue());
     }
     Json.version(json, row.getVersion());
     Json.expiry(json, row.getExpiresAtMillis());

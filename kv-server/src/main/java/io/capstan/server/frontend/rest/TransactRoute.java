@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.protocol.TransactSteps;
 import io.capstan.server.frontend.http.BodyBuffer;
 import io.capstan.server.frontend.http.WebResponse;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.CompareAndSetResult;
 import io.capstan.v1.DeleteResult;
 import io.capstan.v1.IncrementResult;
@@ -43,17 +44,14 @@ record TransactRoute(Call call, BulkWork work) {
     if (!result.getApplied()) {
       return Errors.conditionFailed("steps", result.getFailedStep());
     }
-    List<Json.Fields> results =
+    List<JsonWriter.Fields> results =
         IntStream.range(0, steps.size())
             .mapToObj(i -> fields(steps.get(i), result.getResults(i)))
             .toList();
-    return Json.response(
-        200,
-        json -> Json.objects(json, "results", results, (out, fields) -> fields.write(out)),
-        body);
+    return Json.response(200, json -> json.objects("results", results, JsonWriter::include), body);
   }
 
-  private static Json.Fields fields(Transact.Step step, TransactResult.StepResult result) {
+  private static JsonWriter.Fields fields(Transact.Step step, TransactResult.StepResult result) {
     ByteString version = result.getVersion();
     return switch (step.getKindCase()) {
       case PUT -> WriteResultJson.of(PutResult.newBuilder().setVersion(version).build());

@@ -12,7 +12,6 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.TimeUnit;
 
 /**
  * The event stream of one watch. A source is read again only after its page has been handed to the
@@ -43,7 +42,9 @@ final class WatchStream implements BodyStream {
     this.feed = feed;
     this.work = work;
     this.onClose = onClose;
-    this.pages = new PageFetcher(call.request.memory(), headroom, feed.position(), this::offer);
+    this.pages =
+        new PageFetcher(
+            call.request.memory(), headroom, feed.position(), call.backend.timers(), this::offer);
   }
 
   @Override
@@ -83,7 +84,9 @@ final class WatchStream implements BodyStream {
     CompletableFuture<Boolean> signal = new CompletableFuture<>();
     arrived = signal; // Published before the queue is checked, so that no arrival is missed.
     return arrivals.isEmpty()
-        ? signal.completeOnTimeout(false, nanosUntilHeartbeat(), TimeUnit.NANOSECONDS)
+        ? call.backend
+            .timers()
+            .completeAfter(Duration.ofNanos(nanosUntilHeartbeat()), signal, false)
         : completedFuture(true);
   }
 

@@ -1,5 +1,6 @@
 package io.capstan.server.frontend.rest;
 
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.BatchWrite;
 import io.capstan.v1.BatchWriteResult;
 import io.capstan.v1.CompareAndSet;
@@ -12,36 +13,34 @@ import io.capstan.v1.PutResult;
 final class WriteResultJson {
   private WriteResultJson() {}
 
-  static Json.Fields of(PutResult put) {
+  static JsonWriter.Fields of(PutResult put) {
     return json -> {
       Json.version(json, put.getVersion());
-      json.writeBooleanField("superseded", put.getSuperseded());
+      json.field("superseded", put.getSuperseded());
     };
   }
 
-  static Json.Fields of(DeleteResult delete) {
+  static JsonWriter.Fields of(DeleteResult delete) {
     return json -> {
       Json.version(json, delete.getVersion());
-      json.writeBooleanField("superseded", delete.getSuperseded());
-      json.writeBooleanField("existed", delete.getExisted());
+      json.field("superseded", delete.getSuperseded()).field("existed", delete.getExisted());
     };
   }
 
-  static Json.Fields of(IncrementResult sum) {
+  static JsonWriter.Fields of(IncrementResult sum) {
     return json -> {
-      json.writeNumberField("value", sum.getValue());
-      json.writeStringField("value_text", Long.toString(sum.getValue()));
+      json.field("value", sum.getValue()).field("value_text", Long.toString(sum.getValue()));
       Json.version(json, sum.getVersion());
     };
   }
 
-  static Json.Fields of(CompareAndSet write, CompareAndSetResult applied) {
+  static JsonWriter.Fields of(CompareAndSet write, CompareAndSetResult applied) {
     return write.hasDelete()
         ? of(DeleteResult.newBuilder().setExisted(!write.hasAbsent()).build())
         : of(PutResult.newBuilder().setVersion(applied.getVersion()).build());
   }
 
-  static Json.Fields of(BatchWrite.Write write, BatchWriteResult.WriteResult result) {
+  static JsonWriter.Fields of(BatchWrite.Write write, BatchWriteResult.WriteResult result) {
     return switch (result.getKindCase()) {
       case PUT -> of(result.getPut());
       case DELETE -> of(result.getDelete());

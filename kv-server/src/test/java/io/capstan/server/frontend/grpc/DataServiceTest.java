@@ -6,6 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import io.capstan.error.CapstanException;
@@ -65,6 +68,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Phaser;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -72,6 +76,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.slf4j.LoggerFactory;
 
 /** The data service through gRPC, in front of a coordinator over a fake log. */
 @Timeout(60)
@@ -94,6 +99,16 @@ class DataServiceTest {
   /** How long each request seems to have waited for a worker. */
   private volatile long waitedNanos;
 
+  /** The number of upcoming clock reads that throw. */
+  private final AtomicInteger clockFailures = new AtomicInteger();
+
+  private long nanos() {
+    if (clockFailures.getAndDecrement() > 0) {
+      throw new IllegalStateException("scripted");
+    }
+    return System.nanoTime() - waitedNanos;
+  }
+
   private KeyValueService service() {
     ServerConfig config =
         ServerConfig.ofFlags(
@@ -101,7 +116,7 @@ class DataServiceTest {
     var operations =
         new CheckedOperations(
             node.coordinator, new Access(new MembershipView(), InstantSource.system()));
-    Ticker ticker = () -> System.nanoTime() - waitedNanos;
+    Ticker ticker = this::nanos;
     return new KeyValueService(
         node.coordinator,
         operations,
@@ -617,6 +632,56 @@ class DataServiceTest {
     var channels = new PlaintextChannels(1);
     cleanups.addAll(List.of(channels::close, port::close));
     return channels.open("127.0.0.1:" + port.port());
+  }
+
+  @Test
+  void anExceptionInAResponseCallbackIsLoggedAndFailsOnlyItsOperation() {
+    Client client = servedWithCallbackFailures(frame(0), 1);
+
+    assertEquals(Status.Code.OK, Await.result(client.closed).getCode());
+    assertEquals(ids(FRAME_ITEMS), client.answered());
+    assertEquals(List.of(0L), failed(client));
+  }
+
+  @Test
+  void aPipelineThatCannotSendTheErrorEitherEndsWithAnUnknownOutcome() {
+    Client client = servedWithCallbackFailures(frame(0), 2);
+    assertEquals(Status.Code.INTERNAL, Await.result(client.closed).getCode());
+  }
+
+  @Test
+  void anExceptionInTheCallbackOfAPackedItemEndsThePipeline() {
+    Client client = servedWithCallbackFailures(packed(0, "k", "k").toBuilder(), 1);
+    assertEquals(Status.Code.INTERNAL, Await.result(client.closed).getCode());
+  }
+
+  /**
+   * Serves a frame whose first item's callback throws, and checks that each exception is logged.
+   */
+  private Client servedWithCallbackFailures(RequestFrame.Builder frame, int failures) {
+    var log = new ListAppender<ILoggingEvent>();
+    var logger = (Logger) LoggerFactory.getLogger(Responses.class);
+    log.start();
+    logger.addAppender(log);
+    cleanups.add(() -> logger.detachAppender(log));
+    // Only the response to an item with a deadline reads the clock.
+    frame.getItemsBuilder(0).getHeaderBuilder().setDeadlineMillis(60_000);
+    CompletableFuture<Void> gate = new CompletableFuture<>();
+    node.shard.readsWaitFor(gate);
+    Client client = new Client();
+    ClientCall<RequestFrame, ResponseFrame> call = open(client);
+    call.request(100);
+    call.sendMessage(frame.build());
+    call.halfClose();
+    Await.until("all reads wait", () -> asked() == frame.getItemsCount());
+
+    clockFailures.set(failures);
+    gate.complete(null);
+    Await.result(client.closed);
+    assertEquals(
+        Collections.nCopies(failures, "scripted"),
+        log.list.stream().map(line -> line.getThrowableProxy().getMessage()).toList());
+    return client;
   }
 
   /** Sends bytes as they are. */

@@ -131,6 +131,12 @@ class HttpServerTest {
     assertStatus(200, "GET / HTTP/1.0\r\n" + "a:b\r\n".repeat(200) + "\r\n");
   }
 
+  @Test
+  void aResponseThatCannotBeEncodedBecomesAnInternalError() throws IOException {
+    slow.complete(WebResponse.text(200, "").withHeader("Broken", "line\nbreak"));
+    assertStatus(500, "GET /slow HTTP/1.0\r\n\r\n");
+  }
+
   private void assertStatus(int status, String request) throws IOException {
     String response = rest(send(request));
     assertTrue(response.startsWith("HTTP/1.1 " + status), response);

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
+import io.capstan.runtime.Futures;
 import io.capstan.server.frontend.http.WebRequest;
 import io.capstan.server.frontend.http.WebResponse;
 import io.capstan.server.frontend.rest.Errors;
@@ -24,7 +25,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
@@ -157,7 +157,7 @@ final class ConsoleProxy {
 
   /** Converts an HTTP failure to an error, which is definite only if the connection failed. */
   private static CapstanException toError(String target, Throwable failure) {
-    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    Throwable cause = Futures.unwrap(failure);
     boolean connected = !(cause instanceof ConnectException);
     return CapstanException.of(
         connected ? Failure.DEADLINE_EXCEEDED : Failure.UNAVAILABLE,

@@ -1,13 +1,12 @@
 package io.capstan.server.frontend.console.playground;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.frontend.rest.Json;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.GetResult;
 import io.capstan.v1.Outcome;
-import java.io.IOException;
 import java.util.HexFormat;
 import java.util.List;
 
@@ -26,12 +25,12 @@ record LegacyRowResponse(
     ByteString session,
     OperationResponse response) {
 
-  void write(JsonGenerator json) throws IOException {
-    json.writeStringField("asked", askedNode);
-    json.writeStringField("mode", mode);
-    Json.texts(json, "holders", holders);
-    json.writeNumberField("micros", micros);
-    json.writeBinaryField("session", session.toByteArray());
+  void write(JsonWriter json) {
+    json.field("asked", askedNode)
+        .field("mode", mode)
+        .array("holders", holders)
+        .field("micros", micros)
+        .base64("session", session.toByteArray());
     Outcome outcome = response.outcome();
     switch (outcome.getKindCase()) {
       case GET -> row(json, outcome.getGet());
@@ -42,30 +41,28 @@ record LegacyRowResponse(
       default -> throw new AssertionError("unexpected outcome kind " + outcome.getKindCase());
     }
     if (response.header().hasReceipt()) {
-      json.writeObjectFieldStart("receipt");
-      Json.receipt(json, response.header().getReceipt());
-      json.writeEndObject();
+      json.object("receipt", item -> Json.receipt(item, response.header().getReceipt()));
     }
   }
 
-  private static void row(JsonGenerator json, GetResult row) throws IOException {
-    json.writeBooleanField("found", row.getFound());
+  private static void row(JsonWriter json, GetResult row) {
+    json.field("found", row.getFound());
     if (row.getFound()) {
       boolean text = row.getValue().isValidUtf8();
-      json.writeStringField(
-          "value", text ? row.getValue().toStringUtf8() : TextFormat.escapeBytes(row.getValue()));
-      json.writeBooleanField("escaped", !text);
+      json.field(
+              "value",
+              text ? row.getValue().toStringUtf8() : TextFormat.escapeBytes(row.getValue()))
+          .field("escaped", !text);
       version(json, row.getVersion());
     }
   }
 
-  private static void written(JsonGenerator json, ByteString version, boolean superseded)
-      throws IOException {
-    json.writeBooleanField("superseded", superseded);
+  private static void written(JsonWriter json, ByteString version, boolean superseded) {
+    json.field("superseded", superseded);
     version(json, version);
   }
 
-  private static void version(JsonGenerator json, ByteString version) throws IOException {
-    json.writeStringField("version", HexFormat.of().formatHex(version.toByteArray()));
+  private static void version(JsonWriter json, ByteString version) {
+    json.field("version", HexFormat.of().formatHex(version.toByteArray()));
   }
 }

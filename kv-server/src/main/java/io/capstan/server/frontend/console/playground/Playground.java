@@ -1,6 +1,5 @@
 package io.capstan.server.frontend.console.playground;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
@@ -20,8 +19,8 @@ import io.capstan.server.observability.metrics.ClientRequest.Kind;
 import io.capstan.server.observability.metrics.FrontEnd;
 import io.capstan.server.security.Authenticator;
 import io.capstan.server.security.Caller;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.Keyspace;
-import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -213,27 +212,23 @@ public final class Playground {
             });
   }
 
-  private void writeFeatures(JsonGenerator json) throws IOException {
-    json.writeBooleanField("on", config.playground());
+  private void writeFeatures(JsonWriter json) {
+    json.field("on", config.playground());
     if (httpApi || config.playground()) {
-      json.writeBooleanField("api", true);
-      json.writeStringField("api_path", httpApi ? "/v1" : RestApi.PLAYGROUND + "/v1");
-      json.writeStringField("asked", self);
-      json.writeBooleanField("needs_token", callers.required());
+      json.field("api", true)
+          .field("api_path", httpApi ? "/v1" : RestApi.PLAYGROUND + "/v1")
+          .field("asked", self)
+          .field("needs_token", callers.required());
     }
     if (!config.playground()) {
       return;
     }
-    json.writeBooleanField("links", config.links().isPresent());
-    Json.texts(json, "nodes", config.nodes().keySet());
-    json.writeArrayFieldStart("keyspaces");
+    json.field("links", config.links().isPresent()).array("nodes", config.nodes().keySet());
     List<Keyspace> keyspaces = backend.cluster().get().metadata().getKeyspacesList();
-    for (Keyspace keyspace : keyspaces) {
-      json.writeStartObject();
-      json.writeStringField("name", keyspace.getName());
-      json.writeStringField("mode", Json.word(keyspace.getMode()));
-      json.writeEndObject();
-    }
-    json.writeEndArray();
+    json.objects(
+        "keyspaces",
+        keyspaces,
+        (item, keyspace) ->
+            item.field("name", keyspace.getName()).field("mode", Json.word(keyspace.getMode())));
   }
 }

@@ -1,15 +1,14 @@
 package io.capstan.server.frontend.console.playground;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.frontend.rest.Json;
+import io.capstan.util.JsonWriter;
 import io.capstan.v1.Error;
-import java.io.IOException;
 
 /** An HTTP response of the playground, whose body is one JSON object. */
 public record Reply(int status, String json) {
-  static Reply of(Json.Fields fields) {
+  static Reply of(JsonWriter.Fields fields) {
     return new Reply(200, object(fields));
   }
 
@@ -19,14 +18,15 @@ public record Reply(int status, String json) {
   }
 
   /** Writes the {@code error} field, whose presence marks a response as an error. */
-  static void error(JsonGenerator json, Error error) throws IOException {
+  static void error(JsonWriter json, Error error) {
     Failure failure = Failure.of(error.getCode());
-    json.writeObjectFieldStart("error");
-    json.writeStringField("code", failure.name());
-    json.writeStringField("message", error.getMessage());
-    json.writeBooleanField("definite", failure.definite());
-    json.writeStringField("try_node", error.getTryNode());
-    json.writeEndObject();
+    json.object(
+        "error",
+        item ->
+            item.field("code", failure.name())
+                .field("message", error.getMessage())
+                .field("definite", failure.definite())
+                .field("try_node", error.getTryNode()));
   }
 
   private static int status(Failure failure) {
@@ -41,7 +41,7 @@ public record Reply(int status, String json) {
     };
   }
 
-  private static String object(Json.Fields fields) {
+  private static String object(JsonWriter.Fields fields) {
     return Json.line(fields).toStringUtf8();
   }
 }

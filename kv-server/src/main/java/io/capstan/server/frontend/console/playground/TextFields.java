@@ -1,12 +1,12 @@
 package io.capstan.server.frontend.console.playground;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.util.JsonWriter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
@@ -17,12 +17,11 @@ import java.util.Set;
 
 /** A JSON object with only string fields. A missing field reads as an empty string. */
 record TextFields(Map<String, String> fields) {
-  private static final JsonFactory JSON = new JsonFactory();
 
   /** Parses an object. Throws INVALID_ARGUMENT if it is malformed or has an unknown field. */
   static TextFields parse(ByteString body, Set<String> allowed) {
     Map<String, String> fields = new HashMap<>();
-    try (JsonParser json = JSON.createParser(body.newInput())) {
+    try (JsonParser json = JsonWriter.FACTORY.createParser(body.newInput())) {
       require(json.nextToken() == JsonToken.START_OBJECT, "expected a JSON object");
       while (json.nextToken() == JsonToken.FIELD_NAME) {
         String name = json.currentName();
