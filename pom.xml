@@ -71,7 +71,9 @@
     <testcontainers.version>2.0.5</testcontainers.version>
 
     <plugin.assembly.version>3.7.1</plugin.assembly.version>
+    <plugin.clean.version>3.2.0</plugin.clean.version>
     <plugin.compiler.version>3.14.0</plugin.compiler.version>
+    <plugin.cyclonedx.version>2.9.3</plugin.cyclonedx.version>
     <plugin.dependency.version>3.8.1</plugin.dependency.version>
     <plugin.enforcer.version>3.6.1</plugin.enforcer.version>
     <plugin.exec.version>3.5.1</plugin.exec.version>
@@ -319,6 +321,29 @@
   <build>
     <pluginManagement>
       <plugins>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-clean-plugin</artifactId>
+          <version>${plugin.clean.version}</version>
+        </plugin>
+        <plugin>
+          <!-- Writes target/bom.json, from which deploy/release/Inventory.java builds the SBOM. -->
+          <groupId>org.cyclonedx</groupId>
+          <artifactId>cyclonedx-maven-plugin</artifactId>
+          <version>${plugin.cyclonedx.version}</version>
+          <executions>
+            <execution>
+              <phase>prepare-package</phase>
+              <goals>
+                <goal>makeBom</goal>
+              </goals>
+              <configuration>
+                <outputFormat>json</outputFormat>
+                <skipAttach>true</skipAttach>
+              </configuration>
+            </execution>
+          </executions>
+        </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-dependency-plugin</artifactId>

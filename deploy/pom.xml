@@ -12,7 +12,7 @@
 
   <artifactId>deploy</artifactId>
   <name>Capstan distribution</name>
-  <description>Gathers every jar in target/dist/lib, with kv.jar naming them all on its class path</description>
+  <description>The Capstan server and kv command: kv.jar and the libraries on its class path</description>
 
   <dependencies>
     <dependency>
@@ -53,12 +53,34 @@
   </dependencies>
 
   <build>
+    <finalName>kv</finalName>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-clean-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- Every jar in lib is loaded, so none may remain from an earlier build. -->
+            <id>stale-jars</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>clean</goal>
+            </goals>
+            <configuration>
+              <excludeDefaultDirectories>true</excludeDefaultDirectories>
+              <filesets>
+                <fileset>
+                  <directory>${project.build.directory}/dist/lib</directory>
+                </fileset>
+              </filesets>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
-          <finalName>kv</finalName>
           <outputDirectory>${project.build.directory}/dist/lib</outputDirectory>
           <!-- The launcher compares the jar's timestamp with the sources' to detect a stale build. -->
           <forceCreation>true</forceCreation>
@@ -78,8 +100,9 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
+            <!-- Precedes kv.jar, whose presence tells the launcher that the build is complete. -->
             <id>lib</id>
-            <phase>package</phase>
+            <phase>prepare-package</phase>
             <goals>
               <goal>copy-dependencies</goal>
             </goals>
@@ -90,7 +113,7 @@
           </execution>
           <execution>
             <id>lib-s3</id>
-            <phase>package</phase>
+            <phase>prepare-package</phase>
             <goals>
               <goal>copy-dependencies</goal>
             </goals>
@@ -99,8 +122,6 @@
               <outputDirectory>${project.build.directory}/dist/lib/s3</outputDirectory>
               <!-- Every jar there is loaded, so a new version must replace the old file. -->
               <stripVersion>true</stripVersion>
-              <overWriteReleases>true</overWriteReleases>
-              <overWriteSnapshots>true</overWriteSnapshots>
             </configuration>
           </execution>
         </executions>
@@ -110,6 +131,18 @@
         <artifactId>exec-maven-plugin</artifactId>
         <version>${plugin.exec.version}</version>
         <executions>
+          <execution>
+            <id>revision</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <skip>false</skip>
+              <executable>${project.basedir}/release/revision</executable>
+              <outputFile>${project.build.outputDirectory}/META-INF/capstan/revision.properties</outputFile>
+            </configuration>
+          </execution>
           <execution>
             <!-- -Dexec.skip leaves it out; kv and nodes then start more slowly. -->
             <id>class-data-archive</id>
@@ -139,8 +172,50 @@
     <profile>
       <!-- ./mvnw -Pdistribution -DskipTests package: deploy/target/capstan-VERSION.tar.gz -->
       <id>distribution</id>
+      <dependencies>
+        <!-- Builds the client library first. This scope keeps it out of lib. -->
+        <dependency>
+          <groupId>io.capstan</groupId>
+          <artifactId>capstan-client</artifactId>
+          <version>${project.version}</version>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+      </dependencies>
       <build>
         <plugins>
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+          </plugin>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>stage</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <skip>false</skip>
+                  <executable>${project.basedir}/release/stage</executable>
+                  <arguments>
+                    <argument>${project.version}</argument>
+                  </arguments>
+                  <environmentVariables>
+                    <JAVA_HOME>${java.home}</JAVA_HOME>
+                  </environmentVariables>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-assembly-plugin</artifactId>
@@ -157,7 +232,7 @@
                   <appendAssemblyId>false</appendAssemblyId>
                   <attach>false</attach>
                   <descriptors>
-                    <descriptor>src/assembly/distribution.xml</descriptor>
+                    <descriptor>release/distribution.xml</descriptor>
                   </descriptors>
                 </configuration>
               </execution>

@@ -4,7 +4,7 @@
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
-  <!-- Applications with the client library as they stand in repositories of their own:
+  <!-- Standalone applications that use the client library. They need:
          ./mvnw install -DskipTests     the library into your local repository
          ./kv up, with the etcd API     a cluster for them; see docs/clients/etcd.md
          a keyspace "coordination"      with history; see docs/guide/coordination.md

@@ -17,15 +17,15 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-java@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: 17
           cache: maven
       - run: bash .ci/run
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: logs
           include-hidden-files: true
@@ -33,3 +33,35 @@ jobs:
             .ci/out
             !.ci/out/programs
             **/target/*-reports
+
+  quick-start:
+    name: ${{ matrix.os }}, Java ${{ matrix.java }}
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 40
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { os: ubuntu-24.04, java: 25 }
+          - { os: macos-15, java: 17 }
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-java@v6
+        with:
+          distribution: temurin
+          java-version: ${{ matrix.java }}
+          cache: maven
+      - run: ./mvnw -B verify
+      - name: Run a cluster and the demo with the system's Bash, which is 3.2 on macOS
+        if: ${{ !cancelled() }}
+        run: |
+          /bin/bash kv up
+          /bin/bash kv put greeting hello
+          test "$(/bin/bash kv get greeting)" = hello
+          /bin/bash kv down
+          /bin/bash kv demo
+      - if: failure()
+        uses: actions/upload-artifact@v7
+        with:
+          name: logs-${{ matrix.os }}
+          path: "**/target/*-reports"

@@ -7,7 +7,7 @@ ARG BASE_IMAGE=eclipse-temurin:25-jre
 FROM ${BASE_IMAGE}
 RUN useradd --uid 7400 --home-dir /var/lib/capstan --create-home --shell /usr/sbin/nologin capstan \
   && ln -s /opt/capstan/kv /usr/local/bin/kv
-COPY kv LICENSE /opt/capstan/
+COPY kv LICENSE THIRD-PARTY-NOTICES.* /opt/capstan/
 COPY deploy/target/dist/lib /opt/capstan/lib
 # The class-data archive is optional; it only speeds up startup.
 RUN kv archive || true

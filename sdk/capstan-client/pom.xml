@@ -13,7 +13,7 @@
 
   <artifactId>capstan-client</artifactId>
   <name>Capstan client library</name>
-  <description>One jar for applications: nothing in it meets another library on the class path</description>
+  <description>One jar for applications, with its dependencies shaded and relocated</description>
 
   <dependencies>
     <dependency>
@@ -31,7 +31,7 @@
       <groupId>org.bouncycastle</groupId>
       <artifactId>bcprov-jdk18on</artifactId>
     </dependency>
-    <!-- Each for who has it: Codec.json, and the listeners of io.capstan.observe. -->
+    <!-- Needed only for Codec.json and the listeners of io.capstan.observe. -->
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
@@ -86,6 +86,8 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
+          <!-- Otherwise a second build would shade the jar that the first has already shaded. -->
+          <forceCreation>true</forceCreation>
           <archive>
             <manifestEntries>
               <Automatic-Module-Name>io.capstan</Automatic-Module-Name>
@@ -152,7 +154,8 @@
                 </filter>
                 <filter>
                   <artifact>org.bouncycastle:*</artifact>
-                  <!-- What KeyFormats uses. minimizeJar cannot analyze this jar, so .ci/scenarios/certificates tests the list. -->
+                  <!-- The classes that KeyFormats uses. minimizeJar cannot analyze this jar, so
+                       .ci/scenarios/certificates tests the list. -->
                   <includes>
                     <include>org/bouncycastle/LICENSE.class</include>
                     <include>org/bouncycastle/asn1/*</include>
@@ -265,7 +268,18 @@
 
   <profiles>
     <profile>
-      <!-- What a repository wants beside the jar: sources and javadoc of the API. -->
+      <id>distribution</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- Adds the source and Javadoc jars that a Maven repository expects. -->
       <id>release</id>
       <build>
         <plugins>
