@@ -10,6 +10,7 @@ import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.raft.AppliedIndex;
 import io.capstan.server.strong.raft.CampaignPolicy;
 import io.capstan.server.strong.raft.DivisionThreads;
+import io.capstan.server.strong.raft.LogWriterExecutor;
 import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.RatisStateMachine;
 import io.capstan.server.strong.raft.Readers;
@@ -343,6 +344,7 @@ final class GroupServer {
 
   private RaftGroup adopt(RaftServer from, RaftGroupId id) throws IOException {
     RaftServer.Division division = from.getDivision(id);
+    LogWriterExecutor.install(division.getRaftLog());
     RatisStateMachine machine = (RatisStateMachine) division.getStateMachine();
     long lineage = id.getUuid().getLeastSignificantBits();
     RatisRpc peers = (RatisRpc) from.getServerRpc();
