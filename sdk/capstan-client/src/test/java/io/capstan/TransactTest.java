@@ -225,7 +225,7 @@ class TransactTest {
           assertThrows(
               OutcomeUnknownException.class,
               () -> cut.transactions().within(Duration.ofSeconds(2)).run(body));
-      Await.until("the transaction has committed", () -> rows.exists("lost0"));
+      Await.untilPollingSlowly("the transaction has committed", () -> rows.exists("lost0"));
       overwrite(keys, "later");
       splitThePrimary();
       assertTrue(client.outcome(unknown.requestId().orElseThrow()).isApplied());
@@ -293,7 +293,7 @@ class TransactTest {
           assertThrows(
               OutcomeUnknownException.class,
               () -> cut.transactions().within(Duration.ofSeconds(2)).run(body));
-      Await.until("the transaction has committed", () -> rows.exists("kept0"));
+      Await.untilPollingSlowly("the transaction has committed", () -> rows.exists("kept0"));
       drop("dropped");
       proxy.heal();
       PendingWrite write = unknown.pendingWrite().orElseThrow();
@@ -324,7 +324,7 @@ class TransactTest {
           .changeShards(ChangeShardsRequest.newBuilder().setSplit(split).build())
           .toCompletableFuture()
           .join();
-      Await.until(
+      Await.untilPollingSlowly(
           "the shard has split",
           () -> operator.cluster().toCompletableFuture().join().shards().get(3).getSlices() == 1);
     }

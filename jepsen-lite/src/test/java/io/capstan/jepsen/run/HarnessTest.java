@@ -26,8 +26,11 @@ import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Whole runs on a store in memory. */
+/** Whole runs on a store in memory. They mostly wait for their plans, so they run concurrently. */
+@Execution(ExecutionMode.CONCURRENT)
 class HarnessTest {
   private static final Instant BEGUN = Instant.parse("2026-01-02T03:04:05Z");
   private static final List<Plan.Step> NO_FAULTS = List.of();

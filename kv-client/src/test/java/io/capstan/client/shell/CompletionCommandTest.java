@@ -27,10 +27,14 @@ final class CompletionCommandTest {
 
   @Test
   void bashCompletesCommandsFlagsAndTheirValues() throws Exception {
-    assertTrue(tab("kv", "").containsAll(List.of("put", "scan", "shell", "keyspace")));
-    assertTrue(tab("kv", "keyspace", "").contains("create"));
-    assertTrue(tab("kv", "get", "--l").contains("--level"));
-    assertTrue(tab("kv", "get", "--level", "").containsAll(List.of("strong", "eventual")));
+    var terminal = CapturedTerminal.piped();
+    assertEquals(0, terminal.kv("completion", "bash"));
+    Path script = Files.writeString(directory.resolve("kv-completion"), terminal.out());
+
+    assertTrue(tab(script, "kv", "").containsAll(List.of("put", "scan", "shell", "keyspace")));
+    assertTrue(tab(script, "kv", "keyspace", "").contains("create"));
+    assertTrue(tab(script, "kv", "get", "--l").contains("--level"));
+    assertTrue(tab(script, "kv", "get", "--level", "").containsAll(List.of("strong", "eventual")));
   }
 
   @Test
@@ -45,10 +49,7 @@ final class CompletionCommandTest {
     assertTrue(script.indexOf("bashcompinit") < complete, script);
   }
 
-  private List<String> tab(String... words) throws IOException, InterruptedException {
-    var terminal = CapturedTerminal.piped();
-    assertEquals(0, terminal.kv("completion", "bash"));
-    Path script = Files.writeString(directory.resolve("kv-completion"), terminal.out());
+  private List<String> tab(Path script, String... words) throws IOException, InterruptedException {
     Path offered = directory.resolve("offered");
     var command = new ArrayList<>(List.of("bash", "-c", TAB, script.toString()));
     command.addAll(List.of(words));

@@ -13,10 +13,13 @@ import picocli.CommandLine;
 import picocli.CommandLine.HelpCommand;
 
 class KvTest {
+  private static final List<CommandLine> COMMANDS = everyCommand();
+  private static final List<String> HELP =
+      COMMANDS.stream().map(CommandLine::getUsageMessage).toList();
+
   @Test
   void theHelpOfEveryCommandMentionsEveryExitCode() {
-    for (CommandLine command : everyCommand()) {
-      String help = command.getUsageMessage();
+    for (String help : HELP) {
       for (Exit exit : Exit.values()) {
         assertTrue(
             help.contains(exit.code() + "   " + exit.meaning()), () -> exit + " is not in " + help);
@@ -26,14 +29,14 @@ class KvTest {
 
   @Test
   void theHelpOfEveryCommandHasExamples() {
-    for (CommandLine command : everyCommand()) {
-      assertTrue(command.getUsageMessage().contains("Examples:"), command::getCommandName);
+    for (String help : HELP) {
+      assertTrue(help.contains("Examples:"), help);
     }
   }
 
   @Test
   void theHelpOfEveryCommandDescribesEveryOption() {
-    for (CommandLine command : everyCommand()) {
+    for (CommandLine command : COMMANDS) {
       for (var option : command.getCommandSpec().options()) {
         assertTrue(
             option.description().length > 0,
@@ -44,8 +47,8 @@ class KvTest {
 
   @Test
   void noHelpShowsAVariableThatWasNotFilledIn() {
-    for (CommandLine command : everyCommand()) {
-      assertFalse(command.getUsageMessage().contains("${"), command::getUsageMessage);
+    for (String help : HELP) {
+      assertFalse(help.contains("${"), help);
     }
   }
 

@@ -51,6 +51,7 @@ import io.capstan.server.storage.files.ManualScheduler;
 import io.capstan.server.strong.apply.ChangeWaiters;
 import io.capstan.server.strong.apply.ShardRows;
 import io.capstan.server.strong.request.LockWaits;
+import io.capstan.server.testing.FormedClusters;
 import io.capstan.v1.Node;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
@@ -247,9 +248,7 @@ public final class OneNode {
             .setStrongShards(2)
             .setReplication(nodes.length)
             .build();
-    return run(
-        ClusterMetadata.getDefaultInstance(),
-        MetadataCommand.newBuilder().setBootstrap(bootstrap).build());
+    return FormedClusters.of(bootstrap);
   }
 
   private static Node node(String id) {

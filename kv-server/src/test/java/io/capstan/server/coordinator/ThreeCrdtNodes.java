@@ -31,6 +31,7 @@ import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.RowPage;
 import io.capstan.server.storage.files.ManualScheduler;
 import io.capstan.server.testing.Await;
+import io.capstan.server.testing.FormedClusters;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.Delete;
@@ -135,13 +136,9 @@ public final class ThreeCrdtNodes implements AutoCloseable {
             .setMode(Mode.MODE_EVENTUAL)
             .setSiblings(true)
             .setOptions(options);
-    ClusterMetadata state = ClusterMetadata.getDefaultInstance();
-    for (MetadataCommand.Builder command :
-        List.of(
-            MetadataCommand.newBuilder().setBootstrap(bootstrap),
-            MetadataCommand.newBuilder().setCreateKeyspace(create))) {
-      state = MetadataTransition.apply(state, command.build()).getMetadata();
-    }
+    MetadataCommand command = MetadataCommand.newBuilder().setCreateKeyspace(create).build();
+    ClusterMetadata state =
+        MetadataTransition.apply(FormedClusters.of(bootstrap.build()), command).getMetadata();
     return state.toBuilder().setFormat(Feature.LATEST_FORMAT).build();
   }
 

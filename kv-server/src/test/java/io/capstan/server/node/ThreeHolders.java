@@ -2,8 +2,7 @@ package io.capstan.server.node;
 
 import io.capstan.log.v1.Bootstrap;
 import io.capstan.log.v1.ClusterMetadata;
-import io.capstan.log.v1.MetadataCommand;
-import io.capstan.server.cluster.metadata.MetadataTransition;
+import io.capstan.server.testing.FormedClusters;
 import io.capstan.v1.Node;
 import java.util.List;
 
@@ -22,11 +21,7 @@ public final class ThreeHolders {
     for (String id : IDS) {
       bootstrap.addNodes(Node.newBuilder().setId(id).setAddress(id).setZone(id).setWeight(100));
     }
-    ClusterMetadata formed =
-        MetadataTransition.apply(
-                ClusterMetadata.getDefaultInstance(),
-                MetadataCommand.newBuilder().setBootstrap(bootstrap).build())
-            .getMetadata();
+    ClusterMetadata formed = FormedClusters.of(bootstrap.build());
     return formed.toBuilder().clearSlices().addSlices(formed.getSlices(0)).build();
   }
 }

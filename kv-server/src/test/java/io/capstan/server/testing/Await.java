@@ -26,6 +26,11 @@ public final class Await {
     assertTrue(POLL.until(LONGEST, condition), () -> "timed out waiting until: " + what);
   }
 
+  /** Like {@link #until}, for a condition whose frequent evaluation would slow down the node. */
+  public static void untilPollingSlowly(String what, BooleanSupplier condition) {
+    assertTrue(Poll.system().until(LONGEST, condition), () -> "timed out waiting until: " + what);
+  }
+
   public static <T> T result(CompletionStage<T> stage) {
     try {
       return stage.toCompletableFuture().get(LONGEST.toSeconds(), TimeUnit.SECONDS);

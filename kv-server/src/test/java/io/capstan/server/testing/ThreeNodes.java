@@ -46,7 +46,7 @@ public final class ThreeNodes implements AutoCloseable {
     cluster.start(1, 2, 3);
     cluster.awaitReady(1, 2, 3);
     for (TestNode node : cluster.nodes) {
-      Await.until(
+      Await.untilPollingSlowly(
           "the node reaches the replicas of both others",
           () -> node.page("/metrics").body().contains("capstan_eventual_reachable_peers 2"));
     }

@@ -3,6 +3,7 @@ package io.capstan.server.cluster.metadata;
 import io.capstan.log.v1.Bootstrap;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
+import io.capstan.server.testing.FormedClusters;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.DropKeyspaceRequest;
 import io.capstan.v1.Mode;
@@ -61,7 +62,6 @@ final class Clusters {
 
   /** The state of a cluster that has just formed. */
   static ClusterMetadata formed() {
-    return MetadataTransition.apply(ClusterMetadata.getDefaultInstance(), bootstrap())
-        .getMetadata();
+    return FormedClusters.of(bootstrap().getBootstrap());
   }
 }

@@ -87,7 +87,9 @@ class MembershipViewTest {
     List<Long> heard = new ArrayList<>();
     view.listen(state -> heard.add(state.epoch()));
     var last = view.reached(20_000).toCompletableFuture();
-    LongStream.rangeClosed(1, 20_000).forEach(epoch -> view.advance(at(epoch)));
+    // Indexing the slices of every state would only take time.
+    var state = FORMED.toBuilder().clearSlices();
+    LongStream.rangeClosed(1, 20_000).forEach(epoch -> view.advance(state.setEpoch(epoch).build()));
     assertEquals(20_000, heard.size());
     assertTrue(last.isDone());
   }

@@ -67,7 +67,7 @@ class ShardChangesTest {
   }
 
   private static void awaitSuspension(AdminBlockingStub admin) {
-    Await.until(
+    Await.untilPollingSlowly(
         "the policy is suspended",
         () ->
             admin
@@ -78,7 +78,8 @@ class ShardChangesTest {
 
   private static void change(AdminBlockingStub admin, ChangeShardsRequest request) {
     assertEquals(1, admin.changeShards(request).getMigrationsCount());
-    Await.until("the migration has finished", () -> cluster(admin).getMigrationsCount() == 0);
+    Await.untilPollingSlowly(
+        "the migration has finished", () -> cluster(admin).getMigrationsCount() == 0);
   }
 
   private static GetClusterResponse cluster(AdminBlockingStub admin) {

@@ -275,7 +275,8 @@ class RelayTest {
     var request = ChangeShardsRequest.newBuilder();
     request.getRebalanceBuilder().setShards(shards);
     admin.changeShards(request.build());
-    Await.until("the migrations have finished", () -> cluster().getMigrationsCount() == 0);
+    Await.untilPollingSlowly(
+        "the migrations have finished", () -> cluster().getMigrationsCount() == 0);
   }
 
   /** Sends an operation over a pipeline to the initial shard's node. */

@@ -139,8 +139,30 @@ public final class RaftCluster implements AutoCloseable {
   }
 
   public RaftCluster startAll(Function<Disk, LogApplier> appliers) {
-    onAll(id -> start(id, appliers));
+    if (nodes.values().stream().allMatch(node -> node.settings.elections().equals(STABLE))) {
+      startWithOneCandidate(appliers);
+    } else {
+      onAll(id -> start(id, appliers));
+    }
     return this;
+  }
+
+  /** Starts a random candidate after its voters, because a lost election costs a long timeout. */
+  private void startWithOneCandidate(Function<Disk, LogApplier> appliers) {
+    String candidate = "n" + runtime.random().nextInt(1, 4);
+    onAll(
+        id -> {
+          if (!id.equals(candidate)) {
+            start(id, appliers, campaigningAfter(STABLE.max(), id));
+          }
+        });
+    start(candidate, appliers, campaigningAfter(Duration.ofMillis(10), candidate));
+  }
+
+  private RaftSettings campaigningAfter(Duration delay, String id) {
+    return node(id)
+        .settings
+        .withElections(new RaftSettings.Elections(STABLE.min(), STABLE.max(), delay, delay));
   }
 
   /** On all nodes at once: each waits for most of the time. */
@@ -161,8 +183,12 @@ public final class RaftCluster implements AutoCloseable {
   }
 
   public Node start(String id, Function<Disk, LogApplier> appliers) {
+    return start(id, appliers, node(id).settings);
+  }
+
+  private Node start(String id, Function<Disk, LogApplier> appliers, RaftSettings settings) {
     Node node = node(id);
-    RaftHost host = host(node, node.settings, appliers);
+    RaftHost host = host(node, settings, appliers);
     try {
       host.start();
       host.open(group);
