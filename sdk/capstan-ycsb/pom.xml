@@ -25,6 +25,12 @@
       <artifactId>core</artifactId>
       <version>${ycsb.version}</version>
     </dependency>
+    <dependency>
+      <groupId>io.capstan</groupId>
+      <artifactId>kv-proto</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

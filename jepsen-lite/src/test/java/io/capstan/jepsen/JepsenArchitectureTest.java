@@ -1,23 +1,20 @@
 package io.capstan.jepsen;
 
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
-import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
+import io.capstan.jepsen.history.HistoryReader;
+import io.capstan.testing.ModuleRules;
 import org.junit.jupiter.api.Test;
 
 /** Which package of the harness may know which. */
-final class JepsenArchitectureTest {
+final class JepsenArchitectureTest extends ModuleRules {
   private static final String[] PURE = {
     "io.capstan.jepsen.checker..", "io.capstan.jepsen.workload..", "io.capstan.jepsen.history..",
   };
-
-  private static final JavaClasses CLASSES =
-      new ClassFileImporter()
-          .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-          .importPackages("io.capstan.jepsen");
 
   @Test
   void checkersAndWorkloadsKnowNoClockThreadOrFileAndDrawNothingThemselves() {
@@ -47,7 +44,7 @@ final class JepsenArchitectureTest {
         .dependOnClassesThat()
         .resideInAnyPackage(
             "java.util.concurrent..", "java.nio.file..", "java.net..", "io.grpc..", "picocli..")
-        .check(CLASSES);
+        .check(module);
   }
 
   @Test
@@ -60,13 +57,14 @@ final class JepsenArchitectureTest {
         .resideInAnyPackage(
             "io.capstan.jepsen.cluster..",
             "io.capstan.jepsen.nemesis..",
+            "io.capstan.jepsen.network..",
             "io.capstan.jepsen.store..",
             "io.capstan.jepsen.run..",
             "io.capstan.jepsen.report..",
             "io.capstan.jepsen.analyze..",
             "io.capstan.client..",
             "io.capstan.server..")
-        .check(CLASSES);
+        .check(module);
   }
 
   @Test
@@ -77,6 +75,19 @@ final class JepsenArchitectureTest {
         .should()
         .dependOnClassesThat()
         .resideInAPackage("io.capstan.jepsen.workload..")
-        .check(CLASSES);
+        .check(module);
+  }
+
+  @Test
+  void packagesHaveNoCycles() {
+    slices()
+        .matching("io.capstan.jepsen.(**)")
+        .should()
+        .beFreeOfCycles()
+        // The reader delegates to the parsers of foreign formats, which produce its events.
+        .ignoreDependency(
+            belongToAnyOf(HistoryReader.class),
+            resideInAPackage("io.capstan.jepsen.history.foreign"))
+        .check(module);
   }
 }

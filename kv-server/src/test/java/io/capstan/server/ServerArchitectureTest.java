@@ -1,257 +1,193 @@
 package io.capstan.server;
 
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
+import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
-import com.tngtech.archunit.lang.ArchRule;
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.lang.ArchCondition;
 import io.capstan.server.node.config.Help;
+import io.capstan.testing.ModuleRules;
+import io.capstan.util.Sha256;
 import java.io.IOException;
-import java.util.Set;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The allowed dependencies between the packages of the server. */
-class ServerArchitectureTest {
-  private static final String SERVER = "io.capstan.server";
+/**
+ * The allowed dependencies between the parts of the server. Package names are relative to {@code
+ * io.capstan.server}, and include their subpackages.
+ */
+class ServerArchitectureTest extends ModuleRules {
+  private static final String ROOT = "io.capstan.server";
 
-  /** Classes, and members of classes, that only kv-proto's runtime package may touch. */
-  private static final Set<String> MACHINE =
-      Set.of(
-          "java.lang.System.nanoTime",
-          "java.lang.System.currentTimeMillis",
-          "java.time.Instant.now",
-          "java.time.InstantSource.system",
-          "java.time.Clock.systemUTC",
-          "java.lang.Thread.<init>",
-          "java.lang.Thread.sleep",
-          "java.lang.Math.random",
-          "java.util.UUID.randomUUID",
-          "java.util.Random",
-          "java.util.SplittableRandom",
-          "java.util.Timer",
-          "java.util.concurrent.Executors",
-          "java.util.concurrent.ForkJoinPool",
-          "java.util.concurrent.ThreadLocalRandom",
-          "java.security.SecureRandom");
+  /** The operations on this node's replicas, without the routing to other nodes. */
+  private static final DescribedPredicate<JavaClass> LOCAL_COORDINATOR =
+      in("coordinator").and(not(in("coordinator.gateway", "coordinator.transaction")));
 
-  private static final JavaClasses CLASSES =
-      new ClassFileImporter()
-          .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-          .importPackages(SERVER);
+  /** The connections between nodes. Every port uses the memory budgets. */
+  private static final DescribedPredicate<JavaClass> CONNECTIONS =
+      in("transport").and(not(in("transport.budget")));
+
+  /** The packages that connect the replication protocols to a cluster. */
+  private static final DescribedPredicate<JavaClass> SHARDS_AND_SLICES =
+      in("strong.shard", "strong.migration", "eventual.slice");
+
+  private static final DescribedPredicate<JavaClass> REPLICATION =
+      in("strong", "eventual", "cluster.clock", "node.scheduling").and(not(SHARDS_AND_SLICES));
 
   @Test
-  void onlyReplicationRatisKnowsRatis() {
-    noClasses()
-        .that()
-        .resideOutsideOfPackage(SERVER + ".strong.raft..")
-        .should()
-        .dependOnClassesThat()
-        .resideInAPackage("org.apache.ratis..")
-        .check(CLASSES);
-  }
-
-  @Test
-  void onlyStorageKnowsRocksDb() {
-    noClasses()
-        .that()
-        .resideOutsideOfPackage(SERVER + ".storage.rocksdb")
-        .should()
-        .dependOnClassesThat()
-        .resideInAPackage("org.rocksdb..")
-        .check(CLASSES);
-  }
-
-  @Test
-  void onlyTracingKnowsOpenTelemetry() {
-    noClasses()
-        .that()
-        .resideOutsideOfPackage(SERVER + ".observability.tracing")
-        .should()
-        .dependOnClassesThat()
-        .resideInAPackage("io.opentelemetry..")
-        .check(CLASSES);
-  }
-
-  @Test
-  void theCoreKnowsOnlyPureThings() {
+  void everyClassBelongsToAKnownPart() {
     classes()
         .that()
-        .resideInAnyPackage(
-            SERVER + ".core",
-            SERVER + ".core.history",
-            SERVER + ".core.migration",
-            SERVER + ".core.transaction")
-        .should()
-        .onlyDependOnClassesThat(
-            resideInAnyPackage(
-                    SERVER + ".core",
-                    SERVER + ".core.history",
-                    SERVER + ".core.migration",
-                    SERVER + ".core.transaction",
-                    "io.capstan.error",
-                    "io.capstan.limits",
-                    "io.capstan.ring",
-                    "io.capstan.session",
-                    "io.capstan.version",
-                    "io.capstan.v1",
-                    "io.capstan.log.v1",
-                    "com.google.protobuf",
-                    "org.jspecify.annotations",
-                    "java.lang",
-                    "java.lang.annotation",
-                    "java.lang.invoke",
-                    "java.lang.runtime",
-                    "java.nio",
-                    "java.nio.charset",
-                    "java.util",
-                    "java.util.function",
-                    "java.util.stream",
-                    "java.util.zip")
-                .or(equivalentTo(IOException.class)))
-        .check(CLASSES);
+        .resideOutsideOfPackage(ROOT)
+        .should(
+            ArchCondition.from(
+                in(
+                    "cluster",
+                    "coordinator",
+                    "core",
+                    "eventual",
+                    "frontend",
+                    "node",
+                    "observability",
+                    "security",
+                    "storage",
+                    "strong",
+                    "transport")))
+        .check(module);
   }
 
   @Test
-  void theStorageKnowsOnlyTheCore() {
-    check(SERVER + ".storage", SERVER + ".core");
-    check(SERVER + ".storage.rocksdb", SERVER + ".storage");
-    check(SERVER + ".storage.cache", SERVER + ".storage");
+  void packagesHaveNoCycles() {
+    slices().matching("io.capstan.(**)").should().beFreeOfCycles().check(module);
   }
 
   @Test
-  void theApiHandsOverAndDoesNotReachBehindTheCoordinatorAndTheMembership() {
-    check(
-        SERVER + ".frontend.grpc",
-        SERVER + ".transport.budget",
-        SERVER + ".node.config",
-        SERVER + ".coordinator",
-        SERVER + ".coordinator.admission",
-        SERVER + ".coordinator.gateway",
-        SERVER + ".coordinator.request",
-        SERVER + ".coordinator.strong",
-        SERVER + ".cluster.metadata",
-        SERVER + ".observability.metrics",
-        SERVER + ".security",
-        SERVER + ".cluster.resharding");
+  void noComponentDependsOnTheWiring() {
+    var wiring =
+        resideInAnyPackage(ROOT).or(in("node").and(not(in("node.config", "node.scheduling"))));
+    forbid(not(wiring), wiring);
   }
 
   @Test
-  void theCoordinatorKnowsNeitherTheApiNorTheTransport() {
-    for (String part :
-        Set.of("", ".admission", ".crdt", ".eventual", ".request", ".strong", ".transaction")) {
-      checkNot(SERVER + ".coordinator" + part, SERVER + ".frontend.grpc..", SERVER + ".transport");
-    }
+  void eachLibraryIsConfinedToItsAdapter() {
+    forbid(not(in("strong.raft")), resideInAnyPackage("org.apache.ratis.."));
+    forbid(not(in("storage.rocksdb")), resideInAnyPackage("org.rocksdb.."));
+    forbid(not(in("observability.tracing")), resideInAnyPackage("io.opentelemetry.."));
+    forbid(
+        not(in("observability.logging")),
+        resideInAnyPackage("java.util.logging..", "org.apache.logging..", "org.apache.commons.."));
   }
 
   @Test
-  void theMembershipKnowsNeitherTheApiNorTheCoordinatorNorRaft() {
-    checkNot(
-        SERVER + ".cluster.metadata",
-        SERVER + ".frontend.grpc..",
-        SERVER + ".coordinator..",
-        SERVER + ".strong.raft..",
-        SERVER + ".strong.request..");
+  void theCoreIsPure() {
+    var pure =
+        resideInAnyPackage(
+                ROOT + ".core..",
+                "io.capstan.error",
+                "io.capstan.limits",
+                "io.capstan.ring",
+                "io.capstan.session",
+                "io.capstan.version",
+                "io.capstan.v1",
+                "io.capstan.log.v1",
+                "com.google.protobuf",
+                "org.jspecify.annotations",
+                "java.lang",
+                "java.lang.annotation",
+                "java.lang.invoke",
+                "java.lang.runtime",
+                "java.nio",
+                "java.nio.charset",
+                "java.util",
+                "java.util.function",
+                "java.util.stream",
+                "java.util.zip")
+            .or(type(IOException.class)); // Protocol Buffers declares it for byte arrays too.
+    var arithmetic =
+        resideInAnyPackage("java.math").or(type(MessageDigest.class)).or(type(Sha256.class));
+    forbid(in("core").and(not(in("core.crdt"))), not(pure));
+    forbid(in("core.crdt"), not(pure.or(arithmetic)));
   }
 
   @Test
-  void replicationKnowsNothingOfWhoUsesIt() {
-    noClasses()
-        .that()
-        .resideInAnyPackage(
-            SERVER + ".strong..",
-            SERVER + ".eventual..",
-            SERVER + ".cluster.clock",
-            SERVER + ".node.scheduling")
-        .and()
-        .resideOutsideOfPackages(
-            SERVER + ".strong.shard", SERVER + ".strong.migration", SERVER + ".eventual.slice")
-        .should()
-        .dependOnClassesThat()
-        .resideInAnyPackage(
-            SERVER + ".frontend.grpc..",
-            SERVER + ".coordinator..",
-            SERVER + ".cluster.metadata..",
-            SERVER + ".transport",
-            SERVER + ".node.config..",
-            SERVER + ".strong.shard..",
-            SERVER + ".eventual.slice..",
-            SERVER + ".cluster.placement..",
-            SERVER + ".cluster.recovery..")
-        .check(CLASSES);
+  void theStrongStateMachineIsIndependentOfTheEventualOne() {
+    var eventual = in("core.quorum", "core.crdt");
+    forbid(in("core").and(not(eventual)), eventual);
   }
 
   @Test
-  void raftAndQuorumReplicationAreIndependent() {
-    checkNot(SERVER + ".strong.raft..", SERVER + ".eventual..");
-    checkNot(SERVER + ".strong.request..", SERVER + ".eventual..");
-    checkNot(
-        SERVER + ".eventual.[quorum|antientropy|crdt|feed|hints|merkle|purge|remote|replica]",
-        SERVER + ".strong.raft..",
-        SERVER + ".strong.request..");
+  void storageDependsOnlyOnTheCore() {
+    allowOnly(in("storage").and(not(in("storage.files"))), resideInAnyPackage(ROOT + ".core"));
+    allowOnly(in("storage.files"), resideInAnyPackage(ROOT + ".core"));
+  }
+
+  @Test
+  void theGrpcServicesDoNotBypassTheCoordinatorOrTheMetadata() {
+    allowOnly(
+        in("frontend.grpc"),
+        LOCAL_COORDINATOR.or(
+            in(
+                "coordinator.gateway",
+                "cluster.metadata",
+                "cluster.resharding",
+                "node.config",
+                "observability.metrics",
+                "security",
+                "transport.budget")));
+  }
+
+  @Test
+  void noFrontEndAccessesReplicasOrStorage() {
+    forbid(in("frontend"), in("strong", "eventual", "storage"));
+  }
+
+  @Test
+  void theCoordinatorIsIndependentOfFrontEndsAndConnections() {
+    forbid(in("coordinator"), in("frontend"));
+    forbid(in("coordinator").and(not(in("coordinator.gateway"))), CONNECTIONS);
+  }
+
+  @Test
+  void theMetadataIsIndependentOfRequestsAndRaft() {
+    forbid(in("cluster.metadata"), in("frontend", "coordinator", "strong.raft", "strong.request"));
+  }
+
+  @Test
+  void replicationIsIndependentOfItsUsers() {
+    forbid(
+        REPLICATION,
+        in("frontend", "coordinator", "node.config").or(SHARDS_AND_SLICES).or(CONNECTIONS));
+    forbid(REPLICATION, in("cluster").and(not(in("cluster.clock"))));
   }
 
   @Test
   void strongAndEventualKeyspacesAreIndependent() {
-    checkNot(SERVER + ".strong.shard..", SERVER + ".eventual.slice..", SERVER + ".eventual..");
-    checkNot(SERVER + ".eventual.slice..", SERVER + ".strong.shard..");
+    forbid(in("strong"), in("eventual"));
+    forbid(in("eventual"), in("strong.shard", "strong.migration", "strong.request"));
+    // Slices read their decisions from the metadata's Raft group.
+    forbid(in("eventual").and(not(in("eventual.slice"))), in("strong.raft"));
   }
 
   @Test
-  void servingRequestsDoesNotDependOnRebalancingOrRecovery() {
-    for (String user :
-        Set.of(".frontend.grpc..", ".coordinator..", ".strong.shard..", ".eventual.slice..")) {
-      checkNot(SERVER + user, SERVER + ".cluster.placement..", SERVER + ".cluster.recovery..");
-    }
-  }
-
-  @Test
-  void packagesDoNotKnowEachOtherInCircles() {
-    slices().matching(SERVER + ".(**)").should().beFreeOfCycles().check(CLASSES);
-  }
-
-  @Test
-  void nobodyKnowsTheRootWhichWires() {
-    noClasses()
-        .that()
-        .resideInAPackage(SERVER + ".*..")
-        .and()
-        .resideOutsideOfPackage(SERVER + ".node")
-        .should()
-        .dependOnClassesThat()
-        .resideInAnyPackage(SERVER, SERVER + ".node")
-        .check(CLASSES);
+  void servingRequestsDoesNotDependOnPlacementOrRecovery() {
+    forbid(
+        in("frontend", "coordinator", "strong", "eventual"),
+        in("cluster.placement", "cluster.recovery"));
   }
 
   @Test
   void clocksThreadsAndRandomnessComeFromTheRuntimePackage() {
-    noClasses()
-        .should()
-        // Unlike callMethod, this sees method references too.
-        .accessTargetWhere(
-            describe(
-                "reads a clock, makes a thread, sleeps or draws a random number",
-                access ->
-                    MACHINE.contains(access.getTargetOwner().getName())
-                        || MACHINE.contains(
-                            access.getTargetOwner().getName() + "." + access.getName())))
-        .check(CLASSES);
-  }
-
-  @Test
-  void onlyTheLoggingKnowsOtherKindsOfIt() {
-    noClasses()
-        .that()
-        .resideOutsideOfPackage(SERVER + ".observability.logging")
-        .should()
-        .dependOnClassesThat()
-        .resideInAnyPackage("java.util.logging..", "org.apache.logging..", "org.apache.commons..")
-        .check(CLASSES);
+    checkEnvironmentComesFromRuntime();
   }
 
   @Test
@@ -262,35 +198,30 @@ class ServerArchitectureTest {
         .should()
         .accessFieldWhere(
             describe(
-                "is a console stream",
+                "it is a console stream",
                 field -> field.getTargetOwner().isEquivalentTo(System.class)))
-        .check(CLASSES);
+        .check(module);
   }
 
-  /** Of the server's own packages, {@code user} may know itself and these. */
-  private static void check(String user, String... known) {
-    ArchRule rule =
-        noClasses()
-            .that()
-            .resideInAPackage(user)
-            .should()
-            .dependOnClassesThat(
-                describe(
-                    "are of the server, but neither in " + user + " nor in " + Set.of(known),
-                    other ->
-                        other.getPackageName().startsWith(SERVER)
-                            && !other.getPackageName().equals(user)
-                            && !Set.of(known).contains(other.getPackageName())));
-    rule.check(CLASSES);
+  /** Matches packages, which must exist: a rule about a renamed one would check nothing. */
+  private static DescribedPredicate<JavaClass> in(String... packages) {
+    for (String name : packages) {
+      assertTrue(
+          Files.isDirectory(Path.of("src/main/java", (ROOT + "." + name).replace('.', '/'))),
+          "there is no package " + name);
+    }
+    return resideInAnyPackage(
+        Stream.of(packages).map(name -> ROOT + "." + name + "..").toArray(String[]::new));
   }
 
-  private static void checkNot(String user, String... unknown) {
-    noClasses()
-        .that()
-        .resideInAPackage(user)
-        .should()
-        .dependOnClassesThat()
-        .resideInAnyPackage(unknown)
-        .check(CLASSES);
+  private void forbid(DescribedPredicate<JavaClass> users, DescribedPredicate<JavaClass> used) {
+    noClasses().that(users).should().dependOnClassesThat(used).check(module);
+  }
+
+  /**
+   * Checks that, within the server, {@code users} depend only on each other and on {@code used}.
+   */
+  private void allowOnly(DescribedPredicate<JavaClass> users, DescribedPredicate<JavaClass> used) {
+    forbid(users, resideInAnyPackage(ROOT + "..").and(not(users.or(used))));
   }
 }
