@@ -44,7 +44,8 @@ import org.jspecify.annotations.Nullable;
  * is omitted. Reading rejects JSON nulls, duplicate or unknown fields, trailing content and values
  * of another type.
  *
- * <p>This class is slow to initialize, so commands that must start quickly use {@link Json}.
+ * <p>This class is slow to initialize, so commands that must start quickly use {@link
+ * io.capstan.util.JsonWriter}.
  */
 public final class JsonBinding<T extends Record> {
   private final Class<T> type;
