@@ -17,12 +17,15 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The client of release 2 and this build's client, on the CRDTs that release 2 stored. */
 @Tag("slow")
 @Tag("compatibility")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
+@EnabledOnOs(value = OS.LINUX, disabledReason = "builds releases with GNU tools")
 class Release2ClientIT {
   private static final String KEYSPACE = "carts";
 
