@@ -19,8 +19,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The admission and measurement that surround every request, single or packed: the in-flight
@@ -28,7 +30,8 @@ import java.util.function.Supplier;
  *
  * <p>Each method runs its {@code work} if the node has capacity, and otherwise responds with
  * OVERLOADED. The work must report errors in its response: if it throws or its stage fails, the
- * capacity is never released. Latency is measured from the arrival time, {@code beganNanos}.
+ * capacity is released, but nothing is recorded. Latency is measured from the arrival time, {@code
+ * beganNanos}.
  */
 public final class RequestAccounting {
   private final Supplier<ClusterState> cluster;
@@ -91,7 +94,7 @@ public final class RequestAccounting {
   }
 
   /** One request's share of the in-flight limits. It is its own callback, to save an allocation. */
-  private abstract class Charge<R> implements Function<R, R> {
+  private abstract class Charge<R> implements BiConsumer<R, @Nullable Throwable> {
     final OperationRequest request;
     final int operations;
     private final long bytes;
@@ -123,16 +126,28 @@ public final class RequestAccounting {
         record(refusal, now);
         return CompletableFuture.completedFuture(refusal);
       }
-      return work.apply(request).thenApply(this);
+      CompletionStage<R> response;
+      try {
+        response = work.apply(request);
+      } catch (Throwable failure) {
+        release(0, now);
+        throw failure;
+      }
+      return response.whenComplete(this);
     }
 
     @Override
-    public final R apply(R response) {
+    public final void accept(R response, @Nullable Throwable failure) {
       long now = ticker.nanos();
-      inFlight.leave(keyspace(), operations, bytes, successes(response), beganNanos, now);
-      countKeys(response);
-      record(response, now);
-      return response;
+      release(failure == null ? successes(response) : 0, now);
+      if (failure == null) {
+        countKeys(response);
+        record(response, now);
+      }
+    }
+
+    private void release(int successes, long nowNanos) {
+      inFlight.leave(keyspace(), operations, bytes, successes, beganNanos, nowNanos);
     }
 
     final String keyspace() {
