@@ -165,7 +165,14 @@ final class ConsoleProxy {
   }
 
   private static HttpRequest.Builder request(String scheme, HostPort address, String path) {
-    return HttpRequest.newBuilder(URI.create(scheme + "://" + address + path)).timeout(TIMEOUT);
+    URI uri = URI.create(scheme + "://" + address + path);
+    if (uri.getHost() == null) {
+      throw CapstanException.of(
+          Failure.INVALID_ARGUMENT,
+          "the playground cannot use the host name %s; configure an IP address, or a name of letters, digits, '-' and '.'"
+              .formatted(address.host()));
+    }
+    return HttpRequest.newBuilder(uri).timeout(TIMEOUT);
   }
 
   private CompletionStage<Reply> send(String target, HttpRequest.Builder request) {

@@ -76,6 +76,15 @@ class ConsoleProxyTest {
   }
 
   @Test
+  void aHostNameWithAnUnderscoreIsRejectedWithAdvice() {
+    String nodes = "--playground-nodes=n2=db_2.localhost:" + other.getAddress().getPort();
+    Playground named = new Playgrounds().with("--playground=true", nodes).open();
+    Reply reply = Playgrounds.send(named, Playgrounds.posted("/api/playground/nodes/n2", ROW));
+    assertEquals(400, reply.status());
+    assertTrue(reply.json().contains("an IP address"), reply.json());
+  }
+
+  @Test
   void linksAreCutAndHealedByWhoeverCan() {
     assertEquals(200, links("cut", "n2").status());
     assertEquals(200, links("pause", "n2").status());
