@@ -119,7 +119,7 @@ public final class HintDelivery implements AutoCloseable {
         (done, failure) -> {
           if (failure == null && warned.add(node)) {
             LOG.warn(
-                "Discarded the unreadable hints for {}; anti-entropy will deliver those" + " rows",
+                "Discarded the unreadable hints for {}; anti-entropy will deliver those rows",
                 node,
                 corruption);
           }

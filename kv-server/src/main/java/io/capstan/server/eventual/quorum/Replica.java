@@ -67,7 +67,7 @@ public interface Replica {
   CompletionStage<SliceSum> sum(int keyspaceIncarnation, int slice);
 
   /** Returns the Merkle tree digests of parts of a slice. */
-  default CompletionStage<MerkleResponse> tree(MerkleRequest parent) {
+  default CompletionStage<MerkleResponse> tree(MerkleRequest request) {
     return CompletableFuture.failedFuture(
         CapstanException.of(
             Failure.OPERATION_UNSUPPORTED, "this replica does not support Merkle trees"));

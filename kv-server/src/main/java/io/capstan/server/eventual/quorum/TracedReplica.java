@@ -54,11 +54,12 @@ public final class TracedReplica extends ForwardingReplica {
     return traced("scan", target -> target.page(request));
   }
 
-  private <T> CompletionStage<T> traced(String verb, Function<Replica, CompletionStage<T>> parent) {
+  private <T> CompletionStage<T> traced(
+      String verb, Function<Replica, CompletionStage<T>> request) {
     Span span = begin.apply(verb);
     CompletionStage<T> answer;
     try {
-      answer = parent.apply(replica.apply(span));
+      answer = request.apply(replica.apply(span));
     } catch (RuntimeException e) {
       answer = CompletableFuture.failedFuture(e);
     }

@@ -179,16 +179,16 @@ public final class RemoteReplica implements Replica {
   }
 
   @Override
-  public CompletionStage<MerkleResponse> tree(MerkleRequest parent) {
+  public CompletionStage<MerkleResponse> tree(MerkleRequest request) {
     var wanted =
         TreeParts.newBuilder()
-            .setSlice(parent.slice())
-            .setPartBits(parent.parts().bits())
-            .addAllParts(parent.parts().numbers().stream().boxed().toList())
-            .setBelow(parent.below())
-            .setSalt(parent.salt())
-            .setProof(parent.isProof());
-    return send(parent.keyspaceIncarnation(), ReplicaRequest.newBuilder().setTree(wanted))
+            .setSlice(request.slice())
+            .setPartBits(request.parts().bits())
+            .addAllParts(request.parts().numbers().stream().boxed().toList())
+            .setBelow(request.below())
+            .setSalt(request.salt())
+            .setProof(request.isProof());
+    return send(request.keyspaceIncarnation(), ReplicaRequest.newBuilder().setTree(wanted))
         .thenApply(ReplicaAnswer::getTree)
         .thenApply(answer -> new MerkleResponse(answer.getLeafBits(), sums(answer)));
   }

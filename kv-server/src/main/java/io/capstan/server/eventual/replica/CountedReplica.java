@@ -81,8 +81,8 @@ public final class CountedReplica extends ForwardingReplica {
   }
 
   @Override
-  public CompletionStage<MerkleResponse> tree(MerkleRequest parent) {
-    return readIfComplete(() -> super.tree(parent));
+  public CompletionStage<MerkleResponse> tree(MerkleRequest request) {
+    return readIfComplete(() -> super.tree(request));
   }
 
   @Override

@@ -97,23 +97,16 @@ public final class ShardHousekeeping {
 
   /** Writes consecutive ticks, because each entry deletes only a limited number of expired rows. */
   private void tickUntilCaughtUp(LocalShard local) {
-    Futures.onCompletion(
+    Futures.onCompletionAsync(
         local.log().tick(deadline()),
+        runtime.replies(),
         (position, failure) -> {
-          if (failure == null) {
-            runtime.replies().execute(() -> afterTick(local));
+          if (failure == null && local.applier().hasExpiryBacklog()) {
+            tickUntilCaughtUp(local);
           } else {
             local.ticking().set(false);
           }
         });
-  }
-
-  private void afterTick(LocalShard local) {
-    if (local.applier().hasExpiryBacklog()) {
-      tickUntilCaughtUp(local);
-    } else {
-      local.ticking().set(false);
-    }
   }
 
   private long deadline() {

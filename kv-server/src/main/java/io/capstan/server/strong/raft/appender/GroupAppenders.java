@@ -166,8 +166,7 @@ public final class GroupAppenders {
   /** Passes a result to an appender on the loop, unless the appender has stopped by then. */
   <T> void onCompletion(
       FollowerAppender appender, CompletableFuture<T> result, Consumer<T> action) {
-    Futures.onCompletion(
-        result, (value, failure) -> loop.execute(() -> deliver(appender, result, action)));
+    Futures.onCompletionAsync(result, loop, (value, failure) -> deliver(appender, result, action));
   }
 
   private <T> void deliver(

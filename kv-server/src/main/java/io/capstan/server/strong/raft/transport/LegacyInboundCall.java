@@ -52,7 +52,7 @@ final class LegacyInboundCall extends ServerCall.Listener<ByteString> {
     try {
       CompletableFuture<ByteString> reply = handle(RaftMethod.of(kind), request);
       replies.add(reply);
-      Futures.onCompletion(reply, (body, failure) -> loop.execute(() -> sendReplies(failure)));
+      Futures.onCompletionAsync(reply, loop, (body, failure) -> sendReplies(failure));
     } catch (IOException e) {
       end(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
     }
