@@ -98,7 +98,7 @@ public final class LeaderCalls implements ShardCalls {
   @Override
   public CompletionStage<WriteOutcome> call(int shard, Command command, long deadlineNanos) {
     Call call = new Call(shard, command, deadlineNanos);
-    call.attempt(leaders.likely(shard));
+    call.attempt(leaders.firstForCommand(shard));
     return call.result;
   }
 
@@ -284,13 +284,11 @@ public final class LeaderCalls implements ShardCalls {
         }
         CapstanException cause = CapstanException.from(failure);
         holders.remove(node);
+        askOthersFirst();
         if (Attempts.REPEATABLE_WRITE.decide(Policy.SHARD_COMMAND, cause.failure())
             != Decision.RETRY) {
           result.completeExceptionally(cause);
-          return;
-        }
-        askOthersFirst();
-        if (isCurrent) {
+        } else if (isCurrent) {
           String hint = cause.error().getTryNode();
           retry(cause, hint.isEmpty() || holders.contains(hint) ? pauseMillis() : RETRY_MILLIS);
         }

@@ -112,6 +112,28 @@ final class LeaderCallsTest {
     assertEquals("n3", calls.cache().likely(0));
   }
 
+  @Test
+  void aSlowCommandDoesNotDivertClientRequestsFromTheLeader() throws InterruptedException {
+    calls.cache().confirm(0, "n2");
+    var unused = call();
+    assertEquals("n2", sent.take().node());
+    time.advance(Duration.ofSeconds(1));
+    assertNotEquals("n2", sent.take().node());
+
+    assertEquals("n2", calls.cache().likely(0));
+  }
+
+  @Test
+  void aNodeThatGaveAFinalRefusalIsNotAskedFirstAgain() throws InterruptedException {
+    var call = call();
+    Sent refused = sent.take();
+    refused.reply().completeExceptionally(CapstanException.of(Failure.WRONG_CLUSTER, "scripted"));
+    assertEquals(Failure.WRONG_CLUSTER, Await.code(call));
+
+    var unused = call();
+    assertNotEquals(refused.node(), sent.take().node());
+  }
+
   private CompletionStage<?> call() {
     return calls.call(0, PREPARE, time.in(Duration.ofSeconds(20)));
   }
