@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
+import io.capstan.error.GrpcErrors;
 import io.capstan.ring.SliceRanges;
 import io.capstan.server.testing.Await;
 import io.capstan.server.testing.ThreeNodes;
@@ -37,6 +38,7 @@ import io.capstan.v1.Scan;
 import io.capstan.v1.ScanResult;
 import io.capstan.v1.SliceRange;
 import io.grpc.CallOptions;
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -274,9 +276,24 @@ class RelayTest {
   private static void reshard(int shards) {
     var request = ChangeShardsRequest.newBuilder();
     request.getRebalanceBuilder().setShards(shards);
-    admin.changeShards(request.build());
+    Await.untilPollingSlowly(
+        "the change is accepted",
+        () -> cluster().getMigrationsCount() == 0 && tryChange(request.build()));
     Await.untilPollingSlowly(
         "the migrations have finished", () -> cluster().getMigrationsCount() == 0);
+  }
+
+  /** Returns false after a transient failure, such as a metadata election after a restart. */
+  private static boolean tryChange(ChangeShardsRequest request) {
+    try {
+      admin.changeShards(request);
+      return true;
+    } catch (StatusRuntimeException e) {
+      if (!GrpcErrors.fromStatus(e).failure().retryable()) {
+        throw e;
+      }
+      return false;
+    }
   }
 
   /** Sends an operation over a pipeline to the initial shard's node. */
