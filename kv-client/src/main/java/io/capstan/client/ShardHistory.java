@@ -189,7 +189,6 @@ public final class ShardHistory implements HistoryOperations {
   }
 
   private <T> CompletionStage<T> submit(Operation operation, Function<Outcome, T> result) {
-
     try {
       Limits.checkFrame(operation.getSerializedSize());
     } catch (CapstanException e) {

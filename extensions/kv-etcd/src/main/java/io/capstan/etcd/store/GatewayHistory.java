@@ -143,7 +143,6 @@ public final class GatewayHistory implements HistoryOperations {
   }
 
   private CompletionStage<HistoryResult> write(Operation operation) {
-
     return submit(
         coordinates && store.supports(Feature.IDEMPOTENCY_KEYS)
             ? withIdempotencyKey()
@@ -161,7 +160,6 @@ public final class GatewayHistory implements HistoryOperations {
   }
 
   private CompletionStage<HistoryResult> read(Operation operation) {
-
     if (header.getLevel() == Level.LEVEL_STRONG || !store.stores.hasReplica()) {
       return submit(header, operation, Outcome::getHistoryRead);
     }

@@ -124,6 +124,16 @@ public final class MetadataGroup {
     return submit(noOp).thenApply(answer -> new ClusterState(answer.getMetadata()));
   }
 
+  /** Reads the latest state, and fails if the cluster does not have the feature yet. */
+  public CompletionStage<ClusterState> latestWith(Feature feature) {
+    return latest()
+        .thenApply(
+            state -> {
+              state.require(feature);
+              return state;
+            });
+  }
+
   private CompletionStage<MetadataResult> awaitEpoch(MetadataResult done) {
     long epoch = done.getMetadata().getEpoch();
     return timers

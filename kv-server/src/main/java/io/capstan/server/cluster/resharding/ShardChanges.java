@@ -82,13 +82,7 @@ public final class ShardChanges {
   }
 
   private CompletionStage<ClusterState> latest() {
-    return metadata
-        .latest()
-        .thenApply(
-            state -> {
-              state.require(Feature.RESHARDING);
-              return state;
-            });
+    return metadata.latestWith(Feature.RESHARDING);
   }
 
   private CompletionStage<ChangeShardsResponse> attempt(

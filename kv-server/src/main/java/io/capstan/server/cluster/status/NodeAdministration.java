@@ -7,7 +7,7 @@ import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.upgrade.Upgrade;
 import io.capstan.server.core.VersionFloor;
 import io.capstan.server.eventual.slice.EventualInspection;
-import io.capstan.server.frontend.grpc.AdminService;
+import io.capstan.server.frontend.grpc.LocalAdministration;
 import io.capstan.server.strong.shard.LocalShards;
 import io.capstan.server.strong.shard.ShardCommands;
 import io.capstan.server.strong.shard.ShardRestore;
@@ -26,7 +26,7 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /** The administrative operations on a node's own replicas. Thread-safe. */
-public final class NodeAdministration implements AdminService.LocalAdministration {
+public final class NodeAdministration implements LocalAdministration {
   private final MembershipView view;
   private final LocalShards shards;
   private final ShardCommands commands;

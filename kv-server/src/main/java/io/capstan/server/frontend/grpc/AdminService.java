@@ -3,8 +3,6 @@ package io.capstan.server.frontend.grpc;
 import com.google.protobuf.TextFormat;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.limits.Limits;
-import io.capstan.log.v1.MetadataCommand;
 import io.capstan.protocol.Feature;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MemberChanges;
@@ -42,7 +40,6 @@ import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.GetTimeRequest;
 import io.capstan.v1.GetTimeResponse;
 import io.capstan.v1.Keyspace;
-import io.capstan.v1.Level;
 import io.capstan.v1.ListConflictsRequest;
 import io.capstan.v1.ListConflictsResponse;
 import io.capstan.v1.ListUsersRequest;
@@ -68,16 +65,12 @@ import io.capstan.v1.RotateTokenRequest;
 import io.capstan.v1.SetReplicationRequest;
 import io.capstan.v1.SetUserRequest;
 import io.capstan.v1.SetUserResponse;
-import io.capstan.v1.ShardDigest;
-import io.capstan.v1.SliceDigest;
 import io.grpc.stub.StreamObserver;
-import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /** The gRPC service for cluster status and administration. Thread-safe; calls run on workers. */
 public final class AdminService extends AdminGrpc.AdminImplBase {
@@ -97,53 +90,11 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     }
   }
 
-  /** The operations on the local node's replicas. */
-  public interface LocalAdministration {
-    /** Returns the wall-clock time that this node would give a log entry. */
-    long clockMillis();
-
-    /**
-     * Returns one future per local shard, which yields the shard's digest once the mark with this
-     * nonce is applied. The caller should cancel futures that it no longer needs.
-     */
-    List<CompletableFuture<ShardDigest>> digest(long nonce);
-
-    /** Writes a digest mark to every shard that this node leads, and returns their ids. */
-    CompletionStage<List<Integer>> mark(long nonce);
-
-    /** Returns true if raising versions above this one would put them ahead of the clock. */
-    boolean isAheadOfClock(long version);
-
-    /** Raises versions in those given shards that this node leads, and returns their ids. */
-    CompletionStage<List<Integer>> raiseVersions(
-        Collection<Integer> shards, Keyspace keyspace, long above);
-
-    /** Resets shard time in those given shards that this node leads, and returns their ids. */
-    CompletionStage<List<Integer>> resetTime(Collection<Integer> shards);
-
-    /** Starts replacing a shard's local replica with a snapshot, and returns the sender's id. */
-    String rebuild(int shard);
-
-    /** Starts compacting a keyspace or, for null, all local data. */
-    Compaction compact(@Nullable Keyspace keyspace);
-
-    /** Enables the formats that earlier releases cannot read. */
-    CompletionStage<Void> finishUpgrade(Collection<String> without);
-
-    /** Returns the current digests of the slices that this node holds. */
-    CompletionStage<List<SliceDigest>> slices();
-
-    /** Returns a page of this node's conflict journal for an EVENTUAL keyspace. */
-    ListConflictsResponse conflicts(int keyspaceIncarnation, ListConflictsRequest request);
-
-    /** Returns a page of the changes that this node has merged in an EVENTUAL keyspace. */
-    CompletionStage<ReadMergesResponse> merges(int keyspaceIncarnation, ReadMergesRequest request);
-  }
-
   private final ClusterDiscovery discovery;
   private final DigestStreams digests;
   private final Supplier<ClusterState> cluster;
   private final MetadataGroup metadata;
+  private final KeyspaceChanges keyspaces;
   private final MemberChanges members;
   private final ShardChanges shardChanges;
   private final LocalNode local;
@@ -168,6 +119,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     this.digests = new DigestStreams(admin, access, workers);
     this.cluster = cluster;
     this.metadata = metadata;
+    this.keyspaces = new KeyspaceChanges(metadata);
     this.members = members;
     this.shardChanges = shardChanges;
     this.local = local;
@@ -210,22 +162,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     onWorker(
         Need.admin("create keyspace " + request.getName())
             .withDetails(AuditDetails.fields(request)),
-        () -> {
-          Proposals.checkCreate(request);
-          if (request.getMode() == Mode.MODE_UNSPECIFIED
-              || request.getMode() == Mode.UNRECOGNIZED) {
-            throw CapstanException.of(
-                Failure.INVALID_ARGUMENT, "a keyspace needs a mode: STRONG or EVENTUAL");
-          }
-          checkOptions(
-              request.getOptions().getDefaultLevel(), request.getOptions().getMaxValueBytes());
-          MetadataCommand create = MetadataCommand.newBuilder().setCreateKeyspace(request).build();
-          return metadata
-              .propose(create)
-              .thenApply(
-                  done ->
-                      CreateKeyspaceResponse.newBuilder().setKeyspace(done.getKeyspace()).build());
-        },
+        () -> keyspaces.create(request),
         answer);
   }
 
@@ -235,22 +172,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     onWorker(
         new Need(Role.ROLE_ADMIN, request.getName(), "alter keyspace " + request.getName())
             .withDetails(AuditDetails.fields(request)),
-        () -> {
-          if (request.equals(
-              AlterKeyspaceRequest.newBuilder().setName(request.getName()).build())) {
-            throw CapstanException.of(
-                Failure.INVALID_ARGUMENT,
-                "nothing to alter; specify at least one option to change");
-          }
-          checkOptions(request.getDefaultLevel(), request.getMaxValueBytes());
-          Limits.checkConflicts(request.getConflictJournal());
-          MetadataCommand alter = MetadataCommand.newBuilder().setAlterKeyspace(request).build();
-          return metadata
-              .propose(alter)
-              .thenApply(
-                  done ->
-                      AlterKeyspaceResponse.newBuilder().setKeyspace(done.getKeyspace()).build());
-        },
+        () -> keyspaces.alter(request),
         answer);
   }
 
@@ -273,16 +195,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     onWorker(
         Need.admin("replace keyspace " + request.getName())
             .withDetails(AuditDetails.fields(request)),
-        () -> {
-          Limits.checkKeyspaceName(request.getName());
-          MetadataCommand replace =
-              MetadataCommand.newBuilder().setReplaceKeyspace(request).build();
-          return latestWith(Feature.KEYSPACE_REPLACEMENT)
-              .thenCompose(state -> metadata.propose(replace))
-              .thenApply(
-                  done ->
-                      ReplaceKeyspaceResponse.newBuilder().setKeyspace(done.getKeyspace()).build());
-        },
+        () -> keyspaces.replace(request),
         answer);
   }
 
@@ -297,7 +210,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     onWorker(
         need.withDetails("above=" + request.getAbove()),
         () ->
-            latestWith(Feature.VERSION_FLOORS)
+            metadata
+                .latestWith(Feature.VERSION_FLOORS)
                 .thenApply(state -> requireKnownShards(request, state))
                 .thenCompose(
                     state ->
@@ -324,21 +238,11 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     onWorker(
         Need.admin("reset shard time").withDetails(AuditDetails.fields(request)),
         () ->
-            latestWith(Feature.TIME_RESET)
+            metadata
+                .latestWith(Feature.TIME_RESET)
                 .thenCompose(state -> admin.resetTime(request.getShardsList()))
                 .thenApply(AdminService::adjusted),
         answer);
-  }
-
-  /** Returns the latest cluster state; fails if the cluster does not have the feature yet. */
-  private CompletionStage<ClusterState> latestWith(Feature feature) {
-    return metadata
-        .latest()
-        .thenApply(
-            state -> {
-              state.require(feature);
-              return state;
-            });
   }
 
   private static AdjustedShards adjusted(List<Integer> shards) {
@@ -517,20 +421,6 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
           "keyspace '%s' has no conflict journal; enable one with kv keyspace alter %s --conflict-journal 10000"
               .formatted(keyspace.getName(), keyspace.getName()));
     }
-  }
-
-  private static void checkOptions(Level level, int maxValueBytes) {
-    if (level == Level.UNRECOGNIZED || level == Level.LEVEL_BOUNDED) {
-      throw CapstanException.of(
-          Failure.INVALID_ARGUMENT,
-          "default_level must be STRONG, SESSION or EVENTUAL (BOUNDED needs a bound with each"
-              + " request)");
-    }
-    if (maxValueBytes < 0) {
-      throw CapstanException.of(
-          Failure.INVALID_ARGUMENT, "max_value_bytes is above 2^31; 0 means the cluster's limit");
-    }
-    Limits.checkValue(maxValueBytes);
   }
 
   private <R> void onWorker(

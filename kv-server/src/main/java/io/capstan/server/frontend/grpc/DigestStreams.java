@@ -18,7 +18,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 
 /** The handler of Digest, which streams the digests of the local replicas. Thread-safe. */
-record DigestStreams(AdminService.LocalAdministration local, Access access, Executor workers) {
+record DigestStreams(LocalAdministration local, Access access, Executor workers) {
   void open(DigestRequest request, StreamObserver<DigestResponse> answer) {
     var stream = (ServerCallStreamObserver<DigestResponse>) answer;
     CompletableFuture<Void> ended = new CompletableFuture<>();

@@ -96,8 +96,7 @@ class AdminServiceTest {
         work::add);
   }
 
-  private final class TwoShards
-      implements AdminService.LocalNode, AdminService.LocalAdministration {
+  private final class TwoShards implements AdminService.LocalNode, LocalAdministration {
     @Override
     public long clockMillis() {
       return 0;
