@@ -71,7 +71,7 @@ public enum Feature {
   ATOMIC_GRANT_REVOCATION(
       9,
       "revoking grants atomically",
-      "Dropping a keyspace revokes its grants in separate steps, which can [undo a concurrent change](security.md) to a user."),
+      "Dropping a keyspace revokes its grants in separate steps, which can [undo a concurrent change](#precautions) to a user."),
   LEADER_AGE(
       9,
       "the leader's age in shard log entries",
@@ -83,7 +83,7 @@ public enum Feature {
   CRDT_STATES(
       9,
       "an atomic update of a CRDT",
-      "Siblings, sets, maps and counters work [as in release 2](../guide/data-types.md#clients-of-release-2), and counters cannot be deleted."),
+      "Siblings, sets, maps and counters work [as in release 2](#crdt-clients-of-release-2), and counters cannot be deleted."),
   PARTIAL_TOMBSTONE_GC(
       9,
       "tombstone GC of some slices",
@@ -108,7 +108,7 @@ public enum Feature {
   SHARED_CHECKPOINTS(
       10,
       "sharing checkpoints while a node is down",
-      "If no node holds all shards, [release 2's `kv backup create`](backup.md#earlier-tools) needs all nodes after a write across shards."),
+      "If no node holds all shards, [release 2's `kv backup create`](#earlier-backup-tools) needs all nodes after a write across shards."),
   UNSETTLED_SCAN_TIMES(
       10,
       "a session token that records unsettled rows of scans",
