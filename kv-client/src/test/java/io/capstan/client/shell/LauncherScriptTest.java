@@ -142,6 +142,15 @@ final class LauncherScriptTest {
     assertEquals("build", run("cat builds"));
   }
 
+  /** A leftover lock would block every command once another process has its id. */
+  @Test
+  void anInterruptedBuildReleasesItsLock() throws Exception {
+    useCheckout(
+        "until [ -f deploy/target/kv-build.log ]; do sleep 0.1; done; kill $(readlink deploy/target/.kv-build-owner)");
+    run("! ./kv version >/dev/null 2>&1");
+    assertFalse(Files.isSymbolicLink(home.resolve("deploy/target/.kv-build-owner")));
+  }
+
   @Test
   void aFailedBuildShowsItsErrors() throws Exception {
     useCheckout("echo '[INFO] Scanning'; echo '[ERROR] cannot find symbol'; exit 1");
