@@ -54,7 +54,7 @@ public record ListenConfig(
           ValueTypes.integer(1, PORT_MAX),
           "7500",
           "port for Raft traffic, used only by other nodes",
-          "the Raft library needs a port of its own");
+          "separate from the data port, so that other traffic cannot delay heartbeats");
 
   static final Setting<Integer> ADMIN_PORT =
       Setting.of(
