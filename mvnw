@@ -1,5 +1,5 @@
 #!/bin/sh
-# Runs the Maven release this project is built with, whatever the machine's own is.
+# Runs the Maven release that this project is built with, whichever release is installed.
 #
 # The release is kept under ~/.m2/wrapper (MAVEN_USER_HOME moves it). When it is missing it is
 # fetched once: from MVNW_REPOURL (the base URL of a Maven repository) when that is set, otherwise by
@@ -33,11 +33,16 @@ fetch() {
     fail "Maven $version is not here yet. Install any Maven 3.6 or newer, or set MVNW_REPOURL to the base URL of a Maven repository, and run this again."
   fi
   chmod +x "$scratch/apache-maven-$version/bin/mvn"
-  # Two first runs at once: whoever renames second finds the first one's copy in place.
+  # If two first runs race, the second finds the first one's copy in place.
   mv "$scratch/apache-maven-$version" "$home" 2>/dev/null || [ -x "$home/bin/mvn" ] || fail "cannot write $home"
   rm -rf "$scratch"
   trap - EXIT
 }
 
 [ -x "$home/bin/mvn" ] || fetch
+# Huge pages speed up javac and the tests, where Linux grants them on request.
+if grep -qsF '[madvise]' /sys/kernel/mm/transparent_hugepage/enabled; then
+  export MAVEN_OPTS="-XX:+UseTransparentHugePages ${MAVEN_OPTS-}"
+  set -- -Dtest.jvm.extra=-XX:+UseTransparentHugePages "$@"
+fi
 exec "$home/bin/mvn" "$@"

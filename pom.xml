@@ -90,10 +90,11 @@
          to benefit from the C2 compiler. -->
     <test.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx1g -Djava.awt.headless=true --enable-native-access=ALL-UNNAMED ${test.jvm.extra}</test.jvm>
     <test.jvm.extra/>
-    <!-- Test classes that run at the same time, each in a JVM of its own. -->
-    <test.forks>3</test.forks>
+    <!-- The number of JVMs that run a module's test classes. Each must load and warm up the server,
+         so only the largest modules use several. -->
+    <test.forks>1</test.forks>
     <!-- The same for end-to-end tests, each of which has several servers. -->
-    <test.e2e-forks>1</test.e2e-forks>
+    <test.e2e-forks>2</test.e2e-forks>
     <!-- Tests with this tag do not run; .ci/full runs those that are slow. -->
     <test.left-out>slow</test.left-out>
     <!-- Only tests with this tag run; empty: all that are not left out. -->

@@ -13,6 +13,10 @@
   <artifactId>jepsen-lite</artifactId>
   <name>Capstan jepsen-lite</name>
 
+  <properties>
+    <test.forks>2</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.capstan</groupId>

@@ -13,6 +13,10 @@
   <artifactId>kv-server</artifactId>
   <name>Capstan server</name>
 
+  <properties>
+    <test.forks>3</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.capstan</groupId>

@@ -18,8 +18,6 @@
   <properties>
     <!-- Thousands of runs, one after the other: the optimizing compiler pays here. -->
     <test.jvm>-XX:+UseParallelGC -Xmx1g -Djava.awt.headless=true</test.jvm>
-    <!-- A second JVM would repeat that compilation, and the long series use all cores. -->
-    <test.forks>1</test.forks>
   </properties>
 
   <dependencies>
