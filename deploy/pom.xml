@@ -60,7 +60,7 @@
         <artifactId>maven-clean-plugin</artifactId>
         <executions>
           <execution>
-            <!-- Every jar in lib is loaded, so none may remain from an earlier build. -->
+            <!-- Every jar here goes to dist/lib and is loaded, so none may be from an earlier build. -->
             <id>stale-jars</id>
             <phase>prepare-package</phase>
             <goals>
@@ -70,7 +70,7 @@
               <excludeDefaultDirectories>true</excludeDefaultDirectories>
               <filesets>
                 <fileset>
-                  <directory>${project.build.directory}/dist/lib</directory>
+                  <directory>${project.build.directory}/jars</directory>
                 </fileset>
               </filesets>
             </configuration>
@@ -81,7 +81,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
-          <outputDirectory>${project.build.directory}/dist/lib</outputDirectory>
+          <outputDirectory>${project.build.directory}/jars</outputDirectory>
           <!-- The launcher compares the jar's timestamp with the sources' to detect a stale build. -->
           <forceCreation>true</forceCreation>
           <archive>
@@ -100,7 +100,6 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <!-- Precedes kv.jar, whose presence tells the launcher that the build is complete. -->
             <id>lib</id>
             <phase>prepare-package</phase>
             <goals>
@@ -108,7 +107,7 @@
             </goals>
             <configuration>
               <includeScope>runtime</includeScope>
-              <outputDirectory>${project.build.directory}/dist/lib</outputDirectory>
+              <outputDirectory>${project.build.directory}/jars</outputDirectory>
             </configuration>
           </execution>
           <execution>
@@ -119,7 +118,7 @@
             </goals>
             <configuration>
               <includeScope>provided</includeScope>
-              <outputDirectory>${project.build.directory}/dist/lib/s3</outputDirectory>
+              <outputDirectory>${project.build.directory}/jars/s3</outputDirectory>
               <!-- Every jar there is loaded, so a new version must replace the old file. -->
               <stripVersion>true</stripVersion>
             </configuration>
@@ -141,6 +140,20 @@
               <skip>false</skip>
               <executable>${project.basedir}/release/revision</executable>
               <outputFile>${project.build.outputDirectory}/META-INF/capstan/revision.properties</outputFile>
+            </configuration>
+          </execution>
+          <execution>
+            <id>update-lib</id>
+            <phase>package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <skip>false</skip>
+              <executable>${project.basedir}/release/update-lib</executable>
+              <arguments>
+                <argument>${project.build.directory}</argument>
+              </arguments>
             </configuration>
           </execution>
           <execution>
