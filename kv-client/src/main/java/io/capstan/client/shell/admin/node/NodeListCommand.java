@@ -57,10 +57,7 @@ final class NodeListCommand implements Callable<Integer> {
       members.all().forEach(this::printJson);
       return Exit.OK.code();
     }
-    var table =
-        new Table(
-            "NODE", "ADDRESS", "ZONE", "WEIGHT", "SHARDS", "SLICES", "DUTY", "RELEASE", "COMMIT",
-            "STATE");
+    var table = new Table("NODE", "ADDRESS", "ZONE", "WEIGHT", "SHARDS", "SLICES", "DUTY", "STATE");
     for (Member member : members.all()) {
       Node node = member.node();
       table.row(
@@ -71,13 +68,23 @@ final class NodeListCommand implements Callable<Integer> {
           member.shards(),
           member.slices(),
           member.duty(),
-          member.report().release(),
-          member.report().commit(),
           member.report().state());
     }
     table.print(terminal.out());
     terminal.out().println(members.moves());
+    printReleases(members.all());
     return Exit.OK.code();
+  }
+
+  /** Prints the nodes of each build to standard error, because scripts parse standard output. */
+  private void printReleases(List<Member> members) {
+    Map<String, List<String>> builds = new TreeMap<>();
+    for (Member member : members) {
+      String build =
+          "release " + member.report().release() + ", commit " + member.report().commit();
+      builds.computeIfAbsent(build, key -> new ArrayList<>()).add(member.node().getId());
+    }
+    builds.forEach((build, nodes) -> terminal.say(build + ": " + String.join(", ", nodes)));
   }
 
   private void printJson(Member member) {

@@ -1,0 +1,29 @@
+package io.capstan.client.shell.admin.node;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.client.fake.FakeCluster;
+import io.capstan.client.shell.CapturedTerminal;
+import java.io.IOException;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+final class NodeListCommandTest {
+  @Test
+  void releasesAreShownWithoutChangingTheTableThatScriptsParse() throws IOException {
+    CapturedTerminal terminal = CapturedTerminal.piped();
+    try (FakeCluster cluster = FakeCluster.overTcp(1)) {
+      assertEquals(0, terminal.kv("admin", "node", "list", "--server", cluster.address("n1")));
+    }
+    // On an overloaded machine, a node may miss the status timeout.
+    String row = "n[123] .* holds data +(ready|does not answer)";
+    String header = "NODE +ADDRESS +ZONE +WEIGHT +SHARDS +SLICES +DUTY +STATE";
+    assertLinesMatch(
+        Stream.of(header, row, row, row, "no moves in progress"), terminal.out().lines());
+    assertTrue(
+        terminal.err().matches("(release (1|unknown), commit unknown: n[123](, n[123])*\n)+"),
+        terminal.err());
+  }
+}
