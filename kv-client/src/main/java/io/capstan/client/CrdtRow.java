@@ -19,7 +19,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * The protocol operations on one CRDT, each of which is a single request (protocols.md Q10).
+ * The protocol operations on one CRDT, each of which is a single request (crdts.md Q10).
  * Applications use the types in {@code io.capstan.client.merge}, which are built on these. Stages
  * fail like those of {@link AsyncKeyspace}. Immutable.
  */

@@ -5,9 +5,7 @@ import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import java.time.InstantSource;
 
-/**
- * The state that one client keeps about its own updates to CRDTs (protocols.md Q10). Thread-safe.
- */
+/** The state that one client keeps about its own updates to CRDTs (crdts.md Q10). Thread-safe. */
 record CrdtWriter(EntryIds ids, RunningTotals totals) {
   /** The number of CRDTs of each kind that a client remembers. Others get a new writer identity. */
   static final int REMEMBERED_MAX = 65_536;

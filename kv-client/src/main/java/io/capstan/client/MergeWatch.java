@@ -26,7 +26,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * One subscriber's watch of an EVENTUAL keyspace (protocols.md Q12). It reads the merge feed of
+ * One subscriber's watch of an EVENTUAL keyspace (conflicts.md Q12). It reads the merge feed of
  * every replica and delivers a change unless the same or a later version of the key was already
  * delivered. No change is permanently missed as long as each slice has a replica whose feed was
  * read without a gap.

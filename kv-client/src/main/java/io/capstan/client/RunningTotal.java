@@ -14,7 +14,7 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * One writer's total for a counter. Replicas fold a total once its lease has ended, so the writer
- * then starts over under a new identity (protocols.md Q10). Not thread-safe.
+ * then starts over under a new identity (crdts.md Q10). Not thread-safe.
  */
 final class RunningTotal {
   private static final long MARGIN_MILLIS_MAX = 60_000;

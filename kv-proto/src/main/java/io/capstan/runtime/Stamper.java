@@ -7,7 +7,7 @@ import java.util.random.RandomGenerator;
 /**
  * A generator of one writer's stamps (hybrid logical clock timestamps). Stamps are unique. Each is
  * later than every stamp that {@link #next(long)} has issued or {@link #seen} has recorded, unless
- * the clock is reset after a {@linkplain #rejected rejection} (protocols.md Q1). Thread-safe.
+ * the clock is reset after a {@linkplain #rejected rejection} (quorums.md Q1). Thread-safe.
  */
 public final class Stamper {
   /**

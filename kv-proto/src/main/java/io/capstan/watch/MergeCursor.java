@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A watch's progress through the merge feeds of an EVENTUAL keyspace (protocols.md Q12): the feeds
+ * A watch's progress through the merge feeds of an EVENTUAL keyspace (conflicts.md Q12): the feeds
  * that it has read without a gap, and the versions that it has recently delivered. Not thread-safe.
  */
 public final class MergeCursor {

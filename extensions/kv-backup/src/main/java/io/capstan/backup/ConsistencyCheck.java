@@ -16,8 +16,8 @@ import java.util.stream.Collectors;
 
 /**
  * The conditions under which the STRONG checkpoints of one pass hold every batch and transaction
- * completely or not at all (protocols.md R24). Each method throws {@link PassFailedException} if
- * its condition is violated.
+ * completely or not at all (protocols/transactions.md R24). Each method throws {@link
+ * PassFailedException} if its condition is violated.
  *
  * @param cluster the metadata that the backup's manifest records
  */

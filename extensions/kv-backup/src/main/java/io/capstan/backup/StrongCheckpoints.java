@@ -30,8 +30,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * One pass's checkpoints of all STRONG shards, taken while transactions are paused (protocols.md
- * R24). Not thread-safe.
+ * One pass's checkpoints of all STRONG shards, taken while transactions are paused
+ * (protocols/transactions.md R24). Not thread-safe.
  */
 final class StrongCheckpoints implements AutoCloseable {
   private final Admin admin;

@@ -21,8 +21,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * The siblings, set elements or map fields of one key (protocols.md Q10). Each read or update is
- * one request, unless the cluster predates atomic CRDTs and needs {@link Parts}. Immutable.
+ * The siblings, set elements or map fields of one key (crdts.md Q10). Each read or update is one
+ * request, unless the cluster predates atomic CRDTs and needs {@link Parts}. Immutable.
  */
 record Entries(AsyncKeyspace rows, CrdtKey key) {
   Entries(AsyncKeyspace rows, byte[] key, PartKey.Kind kind) {

@@ -26,9 +26,9 @@ import java.util.stream.IntStream;
 
 /**
  * The storage of a CRDT as several rows, called parts, for clusters that have not finished the
- * upgrade from release 2 (protocols.md Q10). Each write adds a new part and then deletes the parts
- * that its writer has seen. Unseen parts are therefore never deleted, and a crash between the two
- * steps leaves both old and new parts. Immutable.
+ * upgrade from release 2 (crdts.md Q10). Each write adds a new part and then deletes the parts that
+ * its writer has seen. Unseen parts are therefore never deleted, and a crash between the two steps
+ * leaves both old and new parts. Immutable.
  */
 record Parts(AsyncKeyspace rows) {
   private static final int DELETE_BATCH_SIZE = 64;

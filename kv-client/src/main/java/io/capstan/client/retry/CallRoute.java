@@ -44,7 +44,7 @@ final class CallRoute {
   /**
    * Returns the call's target, which is resolved again after {@link #resetTarget}, a split or a
    * merge. A write then gives up its request id. If it may have been applied, it keeps both its id
-   * and its target instead (protocols.md R21).
+   * and its target instead (sharding.md R21).
    *
    * @throws io.capstan.error.CapstanException if the request cannot be routed
    */

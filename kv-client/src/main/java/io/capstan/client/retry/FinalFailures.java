@@ -4,7 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.v1.Node;
 
-/** Pure functions that decide which error a failed call reports (protocols.md R7). */
+/** Pure functions that decide which error a failed call reports (writes.md R7). */
 final class FinalFailures {
   private FinalFailures() {}
 

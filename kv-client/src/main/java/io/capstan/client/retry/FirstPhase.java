@@ -8,7 +8,7 @@ import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 
 /**
- * The first phase of a write to a linearizable register (protocols.md Q8), which reads the row's
+ * The first phase of a write to a linearizable register (quorums.md Q8), which reads the row's
  * latest stamp from a majority. The response advances the session, so the write's stamp is later.
  */
 final class FirstPhase {

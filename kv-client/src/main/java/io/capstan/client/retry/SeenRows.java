@@ -18,7 +18,7 @@ import java.util.Optional;
 
 /**
  * Tracks which version of each row a session has seen, for conflict detection in keyspaces with a
- * conflict journal (protocols.md Q11).
+ * conflict journal (conflicts.md Q11).
  */
 final class SeenRows {
   private SeenRows() {}

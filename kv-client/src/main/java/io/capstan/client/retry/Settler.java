@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Settles a session's unsettled rows with background majority reads, so that the session can drop
- * their stamps (protocols.md Q7). Thread-safe.
+ * their stamps (quorums.md Q7). Thread-safe.
  *
  * <p>Rows seen at quorum ONE are numerous, and are settled only to make room for new ones. A row
  * that a majority read could not repair in time is settled at once, because the session's scans

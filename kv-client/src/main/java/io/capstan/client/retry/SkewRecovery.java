@@ -6,7 +6,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 
 /**
- * The recovery of one write from a stamp that is in the future (protocols.md Q1). Confined to its
+ * The recovery of one write from a stamp that is in the future (quorums.md Q1). Confined to its
  * call.
  *
  * <p>A node also responds with CLOCK_SKEW if its own clock is wrong. A stamp therefore counts as

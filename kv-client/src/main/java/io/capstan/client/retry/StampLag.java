@@ -4,7 +4,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * The time by which a client's stamps trail the cluster's clock. A TTL in an EVENTUAL keyspace
- * counts from the stamp, so it is extended by that time (protocols.md Q1). Thread-safe.
+ * counts from the stamp, so it is extended by that time (quorums.md Q1). Thread-safe.
  */
 public interface StampLag {
   boolean isKnown();

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A write fails definitely only if no attempt can have been applied. Once an attempt has lost
  * its response, or failed indefinitely, {@link #mayHaveHappened} stays true, because a later
- * rejection says nothing about that attempt (protocols.md R7). It is also true while an overdue
+ * rejection says nothing about that attempt (writes.md R7). It is also true while an overdue
  * attempt is open.
  */
 final class WriteState {
@@ -84,7 +84,7 @@ final class WriteState {
 
   /**
    * Returns true for a batch of which no attempt may commit across shards. Its rows are never in
-   * doubt (protocols.md R23).
+   * doubt (protocols/transactions.md R23).
    */
   boolean isSingleShard() {
     return singleShard;

@@ -7,7 +7,8 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * The rows of a session's transactions whose outcome is unknown. The session has no floors for such
- * a transaction, so only STRONG reads are certain to see all of it or none (protocols.md R23).
+ * a transaction, so only STRONG reads are certain to see all of it or none
+ * (protocols/transactions.md R23).
  *
  * <p>Rows are counted by hash bucket, which bounds the memory if outcomes are never resolved.
  * Thread-safe.

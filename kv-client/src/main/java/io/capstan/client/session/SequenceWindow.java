@@ -2,7 +2,7 @@ package io.capstan.client.session;
 
 /**
  * The sliding window of a session's outstanding sequence numbers. It spans at most {@code size}
- * numbers from the first incomplete one (protocols.md R6). Guarded by its owner's lock.
+ * numbers from the first incomplete one (writes.md R6). Guarded by its owner's lock.
  */
 final class SequenceWindow {
   private final boolean[] released;

@@ -7,7 +7,7 @@ import java.time.InstantSource;
 
 /**
  * Generates the stamps (HLC timestamps) of a client's writes in EVENTUAL keyspaces. Each is later
- * than every stamp that the write's session has seen (protocols.md Q1, Q7). Thread-safe.
+ * than every stamp that the write's session has seen (quorums.md Q1, Q7). Thread-safe.
  */
 public final class Stamps {
   private final Stamper stamper;

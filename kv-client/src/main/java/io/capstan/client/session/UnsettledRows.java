@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The stamps of rows that a session has seen and that may not be on a majority of their replicas
- * (protocols.md Q7). They stay in this process, so there can be many more than fit in a token. A
- * full table evicts from the keyspace with the most rows, and the evicted stamps bind only that
+ * (quorums.md Q7). They stay in this process, so there can be many more than fit in a token. A full
+ * table evicts from the keyspace with the most rows, and the evicted stamps bind only that
  * keyspace. Callers must synchronize on the instance, except for {@link #latestStamp}.
  */
 final class UnsettledRows {

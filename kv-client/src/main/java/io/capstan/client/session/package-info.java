@@ -1,6 +1,6 @@
 /**
- * Client session state: the per-shard request ids that make writes safe to retry (protocols.md R6),
- * and the floors, or minimum versions, that SESSION reads must reflect (protocols.md Q7).
+ * Client session state: the per-shard request ids that make writes safe to retry (writes.md R6),
+ * and the floors, or minimum versions, that SESSION reads must reflect (quorums.md Q7).
  */
 @NullMarked
 package io.capstan.client.session;

@@ -53,8 +53,7 @@ import org.slf4j.LoggerFactory;
  * operation and returns its outcome.
  *
  * <p>An operation that belongs on another node is rejected with that node's id, never forwarded.
- * The outcome says whether a write succeeded, definitely failed or is indeterminate (protocols.md
- * R7).
+ * The outcome says whether a write succeeded, definitely failed or is indeterminate (writes.md R7).
  *
  * <p>Thread-safe. {@link #execute} may read from disk.
  */

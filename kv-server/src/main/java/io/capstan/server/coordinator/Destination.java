@@ -64,7 +64,7 @@ public record Destination(
     return new Destination(keyspace, shard.getReplicasList(), shard, needsLeader, header);
   }
 
-  /** Addresses a request to the shard to which its rows have migrated (protocols.md R21). */
+  /** Addresses a request to the shard to which its rows have migrated (sharding.md R21). */
   private static OperationHeader redirect(
       Keyspace keyspace, OperationRequest request, ShardAddress address) {
     var header =

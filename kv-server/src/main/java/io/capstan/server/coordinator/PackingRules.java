@@ -16,8 +16,8 @@ import io.capstan.v1.PackedPuts;
 import java.util.Set;
 
 /**
- * The requests and keyspaces for which packed gets and puts may bypass the single path
- * (protocols.md Q13, Q14).
+ * The requests and keyspaces for which packed gets and puts may bypass the single path (quorums.md
+ * Q13, Q14).
  *
  * <p>The packed paths implement only plain reads and last-write-wins puts, and would silently
  * ignore any other feature. These rules therefore list what is allowed: a new field of the header,

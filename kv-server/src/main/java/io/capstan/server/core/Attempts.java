@@ -8,8 +8,8 @@ import java.util.Set;
  * request, refuses it, or reports an unknown outcome. Callers choose the nodes, pauses and time
  * limits. Immutable.
  *
- * <p>Two rules hold under every policy (protocols.md R7). A write that may have taken effect is
- * sent again only if it is repeatable. Its outcome stays unknown unless a later attempt returns the
+ * <p>Two rules hold under every policy (writes.md R7). A write that may have taken effect is sent
+ * again only if it is repeatable. Its outcome stays unknown unless a later attempt returns the
  * error that the shard recorded for it.
  */
 public enum Attempts {

@@ -19,7 +19,7 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /**
- * The deduplication table for writes with an idempotency key (protocols.md R19). Only each
+ * The deduplication table for writes with an idempotency key (idempotency.md R19). Only each
  * keyspace's earliest expiry is held in memory. Confined to the apply thread.
  *
  * <p>The on-disk key layout must never change:

@@ -17,8 +17,8 @@ import java.util.TreeMap;
  *
  * <p>The window starts at the first incomplete sequence number reported by the client and spans
  * {@link Limits#SESSION_WINDOW} numbers. Outcomes below the window are discarded and requests
- * beyond it are rejected, which bounds the number of stored outcomes (protocols.md R6; compare Lee
- * et al., "Implementing Linearizability at Large Scale and Low Latency", SOSP 2015, section 4).
+ * beyond it are rejected, which bounds the number of stored outcomes (writes.md R6; compare Lee et
+ * al., "Implementing Linearizability at Large Scale and Low Latency", SOSP 2015, section 4).
  */
 public final class SessionState {
   private static final String ADMINISTRATOR = "admin";

@@ -16,8 +16,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The deduplication table of one shard: the client sessions registered in its log (protocols.md
- * R6). Confined to the apply thread.
+ * The deduplication table of one shard: the client sessions registered in its log (writes.md R6).
+ * Confined to the apply thread.
  *
  * <p>A session expires when it has been idle too long, measured in shard time rather than by a
  * local clock. When the table is full, the least recently used session that the {@link Eviction}

@@ -18,7 +18,8 @@ import java.util.function.Supplier;
 
 /**
  * All sessions of a shard: those that it opened, and those that arrived with migrated slices, in
- * one {@link SessionTable} per opening shard (protocols.md R6, R12). Confined to the apply thread.
+ * one {@link SessionTable} per opening shard (writes.md R6, sharding.md R12). Confined to the apply
+ * thread.
  */
 final class ShardSessions {
   private static final WriteOutcome INCOMPLETE =

@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Commands are applied sequentially, as if each were a separate entry. Writes, batches and range
  * deletes are deduplicated. The session lookup precedes the keyspace check, so a retry of a write
- * applied before a drop gets its original outcome (protocols.md R6, R8). Looking up the outcome of
- * an unapplied write fences its request id. All other commands are safe to repeat.
+ * applied before a drop gets its original outcome (writes.md R6, state-machine.md R8). Looking up
+ * the outcome of an unapplied write fences its request id. All other commands are safe to repeat.
  *
  * <p>The state is undefined after an exception.
  */

@@ -4,7 +4,7 @@ import io.capstan.log.v1.AppliedRecord;
 import io.capstan.log.v1.ShardEntry;
 
 /**
- * The replicated clock of a shard (protocols.md R9), in milliseconds. Immutable.
+ * The replicated clock of a shard (state-machine.md R9), in milliseconds. Immutable.
  *
  * <p>Rows expire by shard time, and leases by lease time. Both are monotonic, so nothing that has
  * expired reappears, however the wall clocks change.

@@ -23,8 +23,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * A shard's side of the commit protocol (protocols.md R22): its intents, and the decisions of the
- * attempts whose primary it is. All records are mirrored in memory. Confined to the apply thread.
+ * A shard's side of the commit protocol (protocols/transactions.md R22): its intents, and the
+ * decisions of the attempts whose primary it is. All records are mirrored in memory. Confined to
+ * the apply thread.
  */
 public final class TransactionTable {
   /** The records that changed. An empty value is a deletion. */

@@ -4,8 +4,8 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 
 /**
- * The number from which versions and revisions continue after a restore or a recovery (protocols.md
- * R17). Stateless.
+ * The number from which versions and revisions continue after a restore or a recovery
+ * (protocols/membership.md R17). Stateless.
  *
  * <p>The old cluster may have kept running after its backup, and may have been restored before, so
  * no fixed gap above the backup is safe. The floor is instead the time in microseconds since 1970.

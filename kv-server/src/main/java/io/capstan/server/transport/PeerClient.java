@@ -38,25 +38,25 @@ public interface PeerClient extends AutoCloseable {
   /** Performs the handshake with the node at {@code host:port} and returns its identity. */
   CompletionStage<HelloResponse> hello(String address);
 
-  /** Asks a member for the terms of its replicas (protocols.md R1). */
+  /** Asks a member for the terms of its replicas (reads.md R1). */
   CompletionStage<TermCheckResponse> termCheck(String nodeId, TermCheckRequest request);
 
-  /** Asks a member for the log index at which a follower is up to date (protocols.md R10). */
+  /** Asks a member for the log index at which a follower is up to date (reads.md R10). */
   CompletionStage<FreshnessResponse> freshness(String nodeId, FreshnessRequest request);
 
-  /** Reads a member's wall clock (protocols.md Q1), in milliseconds since the epoch. */
+  /** Reads a member's wall clock (quorums.md Q1), in milliseconds since the epoch. */
   CompletionStage<Long> clock(String nodeId);
 
   /** Fetches a member's status, with a one-second timeout for interactive use. */
   CompletionStage<GetNodeStatusResponse> nodeStatus(String nodeId, GetNodeStatusRequest request);
 
-  /** Reads a page of a member's merge feed (protocols.md Q12). */
+  /** Reads a page of a member's merge feed (conflicts.md Q12). */
   CompletionStage<ReadMergesResponse> readMerges(String nodeId, ReadMergesRequest request);
 
-  /** Fetches a chunk of a member's snapshot of a STRONG shard (protocols.md R14). */
+  /** Fetches a chunk of a member's snapshot of a STRONG shard (raft-log.md R14). */
   CompletionStage<CopyShardResponse> copyShard(String nodeId, CopyShardRequest request);
 
-  /** Fetches a snapshot of a member's metadata replica (protocols.md R14). */
+  /** Fetches a snapshot of a member's metadata replica (raft-log.md R14). */
   CompletionStage<CopyMetadataResponse> copyMetadata(String nodeId, CopyMetadataRequest request);
 
   /** Fetches the digest of a member's STRONG shard replica at a mark. */
@@ -64,12 +64,15 @@ public interface PeerClient extends AutoCloseable {
 
   /**
    * Asks a member for the highest indexes that it knows this node's Raft logs to have reached
-   * (protocols.md R4). Skips the handshake, which the member may reject until it has verified this
+   * (elections.md R4). Skips the handshake, which the member may reject until it has verified this
    * node.
    */
   CompletionStage<KnownEntriesResponse> knownEntries(String nodeId, KnownEntriesRequest request);
 
-  /** Sends a member one step in the creation of a backup's checkpoints (protocols.md R24). */
+  /**
+   * Sends a member one step in the creation of a backup's checkpoints (protocols/transactions.md
+   * R24).
+   */
   CompletionStage<BeginCheckpointResponse> shareCheckpoint(
       String nodeId, ShareCheckpointRequest request);
 

@@ -17,7 +17,7 @@ import java.util.concurrent.CompletionStage;
  * receipt still claims that the term was checked.
  *
  * <p>Violates linearizability: a partitioned or paused leader returns rows that its successor has
- * overwritten (protocols.md R1).
+ * overwritten (reads.md R1).
  */
 public final class LocalStrongReads implements BrokenMode {
   @Override

@@ -11,7 +11,7 @@ import java.io.UncheckedIOException;
  * The fault {@code migrate-without-outcomes}, which makes a split or merge copy the source's
  * sessions without the outcomes of their writes.
  *
- * <p>Violates the guarantee that a write is applied once per request id (protocols.md R12). The
+ * <p>Violates the guarantee that a write is applied once per request id (sharding.md R12). The
  * target applies a write again if the source's response to it was lost.
  */
 public final class MigrateWithoutOutcomes implements BrokenMode {

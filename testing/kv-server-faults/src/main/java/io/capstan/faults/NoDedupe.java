@@ -14,7 +14,7 @@ import java.util.function.LongPredicate;
  * duplicate frames are served twice. Writes in EVENTUAL keyspaces are unaffected, because a retry
  * is the same row with the same stamp.
  *
- * <p>Violates the guarantee that a write is applied once per request id (protocols.md R6). An
+ * <p>Violates the guarantee that a write is applied once per request id (writes.md R6). An
  * increment whose response was lost counts twice, a successful compare-and-set fails on retry, and
  * a retried put overwrites a later write.
  */

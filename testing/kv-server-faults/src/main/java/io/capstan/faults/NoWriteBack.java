@@ -17,7 +17,7 @@ import java.util.concurrent.CompletionStage;
  * of the first R replicas without writing it back. Reads with a session floor are unaffected.
  *
  * <p>Violates the guarantee that a read of a linearizable register is at least as recent as any
- * earlier read (protocols.md Q8). While a write is in flight, one reader may see the new row and a
+ * earlier read (quorums.md Q8). While a write is in flight, one reader may see the new row and a
  * later reader the old one.
  */
 public final class NoWriteBack implements BrokenMode {

@@ -10,7 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * The fault {@code source-keeps-serving}, which makes the source of a split or merge serve the
  * migrated keys until it deletes them. The freeze is postponed until just before the release.
  *
- * <p>Violates the rule that at most one shard serves a slice (protocols.md R12). Writes that reach
+ * <p>Violates the rule that at most one shard serves a slice (sharding.md R12). Writes that reach
  * the source after the last copy are acknowledged and then lost.
  */
 public final class SourceKeepsServing implements BrokenMode {

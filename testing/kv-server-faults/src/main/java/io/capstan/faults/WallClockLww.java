@@ -21,7 +21,7 @@ import java.util.concurrent.CompletionStage;
  *
  * <p>Violates read-your-writes, monotonic writes and writes-follow-reads in EVENTUAL keyspaces, and
  * the guarantee that a write wins over every acknowledged write that its writer has seen
- * (protocols.md Q1). A write through a node with a slow clock is acknowledged and lost.
+ * (quorums.md Q1). A write through a node with a slow clock is acknowledged and lost.
  */
 public final class WallClockLww implements BrokenMode {
   @Override

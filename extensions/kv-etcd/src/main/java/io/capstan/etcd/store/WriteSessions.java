@@ -25,7 +25,7 @@ import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 
 /**
- * The deduplication sessions of this node's etcd users (protocols.md R6). etcd clients do not retry
+ * The deduplication sessions of this node's etcd users (writes.md R6). etcd clients do not retry
  * writes, so each write gets a request id, with which the gateway can repeat it at the next leader.
  * Unlike an idempotency key, an id costs no record of its own. Thread-safe.
  */

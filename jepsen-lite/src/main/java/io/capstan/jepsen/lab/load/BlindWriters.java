@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
 
 /**
  * Clients on one side of a partition that write unique values to a few keys at a fixed rate. Each
- * write uses a new session, so no writer has seen the row that it replaces (protocols.md Q11). Not
+ * write uses a new session, so no writer has seen the row that it replaces (conflicts.md Q11). Not
  * thread-safe.
  */
 public final class BlindWriters implements AutoCloseable {

@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * The clock by which a replica discards expired values (protocols.md Q4). Discarding cannot be
+ * The clock by which a replica discards expired values (tombstones.md Q4). Discarding cannot be
  * undone, so a time counts only after both this node and another one have passed it. One wrong
  * clock therefore never discards a live value. Thread-safe.
  */

@@ -112,7 +112,7 @@ public final class ClusterState {
 
   /**
    * Returns the serialized token of a session that has seen one log up to the given index, with the
-   * floors of the shard's former owners (protocols.md R12).
+   * floors of the shard's former owners (sharding.md R12).
    */
   public ByteString sessionAt(long lineage, long index, List<LogFloor> floors) {
     Seen last = lastSeen.get(lineage);
@@ -387,7 +387,7 @@ public final class ClusterState {
     return keyspace;
   }
 
-  /** Returns the tombstone GC cutoffs of an EVENTUAL keyspace (protocols.md Q4). */
+  /** Returns the tombstone GC cutoffs of an EVENTUAL keyspace (tombstones.md Q4). */
   public PurgeHorizon purgeHorizon(int keyspaceIncarnation) {
     return horizons.getOrDefault(keyspaceIncarnation, PurgeHorizon.NONE);
   }

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * The discovery step of cluster bootstrap. Each initial member calls all the others until every one
  * has reported its disk incarnation.
  *
- * <p>Raft peers are identified by node and disk incarnation (protocols.md R4), so no group can be
+ * <p>Raft peers are identified by node and disk incarnation (elections.md R4), so no group can be
  * opened until all incarnations are known. A member whose cluster has already formed responds with
  * the member list, from which a restarting initial member learns whether the cluster still knows it
  * by the same disk.

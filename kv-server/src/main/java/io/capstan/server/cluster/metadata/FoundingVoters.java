@@ -9,7 +9,8 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * The configuration with which every replica of a new shard must start (protocols.md R16). Pure.
+ * The configuration with which every replica of a new shard must start (protocols/membership.md
+ * R16). Pure.
  *
  * <p>Until a shard's first move, that configuration is its replica list. A rejoin shortens the
  * list, and replicas that started from the shorter list could form a second majority. The rejoin

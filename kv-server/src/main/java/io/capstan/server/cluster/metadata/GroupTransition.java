@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  * voters, and the resulting state names the next voters. The leader reconfigures the group toward
  * them, and a later report completes the move. A leader reports only while no configuration change
  * is in flight, and reports from earlier leaders are rejected. A node that is neither a current nor
- * a next replica is therefore not a voter and cannot become one (protocols.md R16).
+ * a next replica is therefore not a voter and cannot become one (protocols/membership.md R16).
  */
 final class GroupTransition {
   private GroupTransition() {}

@@ -6,7 +6,7 @@ import io.capstan.v1.Node;
 import java.util.Collection;
 
 /**
- * Pure checks of a node's claimed identity against the known members (protocols.md R4).
+ * Pure checks of a node's claimed identity against the known members (elections.md R4).
  *
  * <p>A node ID is bound to one disk, because a node that returned with another disk would vote
  * without remembering its earlier promises.

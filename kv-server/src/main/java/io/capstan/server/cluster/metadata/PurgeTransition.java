@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The metadata transition that advances the tombstone GC cutoff of EVENTUAL keyspaces (protocols.md
- * Q4). Pure, like {@link MetadataTransition}.
+ * The metadata transition that advances the tombstone GC cutoff of EVENTUAL keyspaces
+ * (tombstones.md Q4). Pure, like {@link MetadataTransition}.
  */
 final class PurgeTransition {
   private PurgeTransition() {}

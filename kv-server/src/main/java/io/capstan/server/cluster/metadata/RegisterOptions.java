@@ -7,7 +7,7 @@ import io.capstan.v1.Quorum;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Pure validation of the options of a keyspace with linearizable registers (protocols.md Q8). */
+/** Pure validation of the options of a keyspace with linearizable registers (quorums.md Q8). */
 final class RegisterOptions {
   private RegisterOptions() {}
 

@@ -11,11 +11,11 @@ import io.capstan.v1.Shard;
 import java.util.List;
 
 /**
- * The metadata transitions that bring a member back with an empty disk (protocols.md R4). Pure.
+ * The metadata transitions that bring a member back with an empty disk (elections.md R4). Pure.
  *
  * <p>The member gets a new incarnation, which makes it a new Raft peer. It is removed from each of
  * its groups and planned back in, so the leaders replace the lost voter as in any move. It keeps
- * its slices, but does not count toward quorums until it has rebuilt their rows (protocols.md Q5).
+ * its slices, but does not count toward quorums until it has rebuilt their rows (repair.md Q5).
  */
 public final class RejoinTransition {
   private RejoinTransition() {}

@@ -22,7 +22,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * The metadata transitions of splits and merges (protocols.md R12). The metadata only orders the
+ * The metadata transitions of splits and merges (sharding.md R12). The metadata only orders the
  * migrations and routes requests; the shards' logs decide which slices each shard serves.
  */
 public final class ShardTransition {

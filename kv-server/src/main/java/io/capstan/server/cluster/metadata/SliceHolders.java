@@ -4,8 +4,8 @@ import io.capstan.v1.Slice;
 import java.util.List;
 
 /**
- * The holders of a slice of the EVENTUAL keyspaces, including during a move (protocols.md Q6). A
- * move has three steps: writes start to require a quorum of both the current and the next replicas,
+ * The holders of a slice of the EVENTUAL keyspaces, including during a move (repair.md Q6). A move
+ * has three steps: writes start to require a quorum of both the current and the next replicas,
  * reads switch to the next replicas, and the next replicas become the current ones. Immutable.
  */
 public record SliceHolders(Slice placed) {

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The metadata transitions that move slices of EVENTUAL keyspaces between nodes (protocols.md Q6).
+ * The metadata transitions that move slices of EVENTUAL keyspaces between nodes (repair.md Q6).
  * Pure, like {@link MetadataTransition}.
  */
 final class SliceTransition {

@@ -11,7 +11,7 @@ import java.util.Optional;
 
 /**
  * A metadata snapshot received from another node, staged in a file until it replaces the local
- * replica (protocols.md R14). The file is kept until the log resumes from it, so a crash at any
+ * replica (raft-log.md R14). The file is kept until the log resumes from it, so a crash at any
  * point either leaves the old replica or causes the snapshot to be installed again. Thread-safe.
  */
 public final class StagedMetadataSnapshot {

@@ -34,9 +34,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The driver of membership changes for the Raft groups that this node leads (protocols.md R16). It
- * reports the current voters to the metadata group and reconfigures the group toward the voters
- * named in the response.
+ * The driver of membership changes for the Raft groups that this node leads
+ * (protocols/membership.md R16). It reports the current voters to the metadata group and
+ * reconfigures the group toward the voters named in the response.
  *
  * <p>The next leader resumes an unfinished move, so moves survive crashes. A node receives at most
  * one replica at a time. Thread-safe.

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * The conditions under which a moving slice may take its next step (protocols.md Q6). Pure.
+ * The conditions under which a moving slice may take its next step (repair.md Q6). Pure.
  *
  * @param keyspaces the EVENTUAL keyspaces, of which the most demanding one decides
  */

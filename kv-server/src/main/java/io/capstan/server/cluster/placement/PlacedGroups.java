@@ -21,10 +21,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The reconciler of this node's Raft groups with the placement in the metadata (protocols.md R16).
- * It opens a metadata replica that is moving to this node, removes replicas of any group that have
- * moved away or was merged into another, and connects to the groups' voters. {@code LocalShards}
- * opens the shards.
+ * The reconciler of this node's Raft groups with the placement in the metadata
+ * (protocols/membership.md R16). It opens a metadata replica that is moving to this node, removes
+ * replicas of any group that have moved away or was merged into another, and connects to the
+ * groups' voters. {@code LocalShards} opens the shards.
  *
  * <p>The local membership view may be stale, and a voting replica must never be removed. The latest
  * metadata is therefore read through the log twice: before closing the replica, because a majority

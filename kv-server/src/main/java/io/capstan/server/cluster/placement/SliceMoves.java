@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The task that starts and finishes slice moves of EVENTUAL keyspaces, on the leader of the
- * metadata group (protocols.md Q6). The receiving node performs the steps in between; see {@link
+ * metadata group (repair.md Q6). The receiving node performs the steps in between; see {@link
  * SliceTransfers}.
  *
  * <p>Slices move in batches, because every metadata change makes all nodes sync their disks and all

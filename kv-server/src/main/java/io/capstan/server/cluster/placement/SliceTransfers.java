@@ -10,7 +10,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The task that fetches the rows of slices moving to this node, consolidates slices that lose
- * replicas, and deletes the rows of slices that have moved away (protocols.md Q5, Q6).
+ * replicas, and deletes the rows of slices that have moved away (repair.md Q5, Q6).
  *
  * <p>Deletion runs before fetching, on the same thread, so a node that gets back a slice it has
  * just given up starts from the other replicas' rows. Thread-safe.

@@ -25,7 +25,8 @@ import java.util.random.RandomGenerator;
 
 /**
  * The creation of checkpoints on several nodes during one pause of transactions, so that any of
- * them can be combined in a backup (protocols.md R24). Never blocks; each instance runs once.
+ * them can be combined in a backup (protocols/transactions.md R24). Never blocks; each instance
+ * runs once.
  */
 final class CheckpointRound {
   /** The delivery of a step to a member, which may be this node. */

@@ -21,8 +21,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * The delivery of a backup's pause to the leaders of all shards (protocols.md R24). Thread-safe;
- * never blocks.
+ * The delivery of a backup's pause to the leaders of all shards (protocols/transactions.md R24).
+ * Thread-safe; never blocks.
  */
 public final class ClusterPauses implements BackupService.Pauses {
   private static final int MILLIS_MAX = 5000;

@@ -35,7 +35,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The adapter that gives consistent checkpoints to release 2's backup tool, which does not pause
- * transactions (protocols.md R24). Other callers' requests go straight to the store. Thread-safe.
+ * transactions (protocols/transactions.md R24). Other callers' requests go straight to the store.
+ * Thread-safe.
  *
  * <p>That tool copies one node after another, and its requests have only the metadata epoch in
  * common. The first node that it asks ends this epoch, claims it, and runs its only {@link

@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * This node's checkpoints from {@link CheckpointRound}s, which it keeps until release 2's backup
- * tool asks for them (protocols.md R24). Thread-safe; methods may block.
+ * tool asks for them (protocols/transactions.md R24). Thread-safe; methods may block.
  */
 final class SharedCheckpoints {
   /** Covers the two minutes that the tool waits for a node that does not respond, twice. */

@@ -36,7 +36,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 
 /**
- * Reads of siblings, sets, maps and counters (protocols.md Q10). Thread-safe.
+ * Reads of siblings, sets, maps and counters (crdts.md Q10). Thread-safe.
  *
  * <p>A later update of a CRDT does not imply the earlier ones, so a stamp cannot prove that a
  * replica has what a session has seen. A SESSION read therefore needs a majority, or all replicas

@@ -31,8 +31,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Quorum reads of a CRDT's state row and part rows. A read from a majority writes back what fewer
- * than a majority had, so that later majority reads include it (protocols.md Q7, Q10). Requests for
- * one CRDT share the reads of its state, which can be large. Thread-safe.
+ * than a majority had, so that later majority reads include it (quorums.md Q7, crdts.md Q10).
+ * Requests for one CRDT share the reads of its state, which can be large. Thread-safe.
  */
 final class CrdtSnapshots {
   private static final CompletionStage<Boolean> NOW = CompletableFuture.completedFuture(true);

@@ -7,7 +7,7 @@ import io.capstan.v1.OutcomeHeader;
 import io.capstan.version.Stamp;
 import java.util.Optional;
 
-/** The session token fragments in responses about a CRDT (protocols.md Q7). */
+/** The session token fragments in responses about a CRDT (quorums.md Q7). */
 final class CrdtTokens {
   private CrdtTokens() {}
 

@@ -25,7 +25,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Updates of siblings, sets, maps and counters (protocols.md Q10). An update is one small state row
+ * Updates of siblings, sets, maps and counters (crdts.md Q10). An update is one small state row
  * that each replica merges into its own. Thread-safe.
  */
 final class CrdtWrites {

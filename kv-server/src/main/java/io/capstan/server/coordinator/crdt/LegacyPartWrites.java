@@ -34,7 +34,7 @@ import java.util.function.Function;
 /**
  * Puts and deletes of part rows, which come from clients of release 2, range deletions and
  * restores. Scans present a CRDT's state as parts, so a write to such a part must change the state
- * (protocols.md Q10). No limit of CRDTs applies. Thread-safe.
+ * (crdts.md Q10). No limit of CRDTs applies. Thread-safe.
  */
 final class LegacyPartWrites {
   private final EventualWrites writes;

@@ -18,7 +18,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
- * Additions to a counter that count once per request id (protocols.md Q10). Each is a row whose key
+ * Additions to a counter that count once per request id (crdts.md Q10). Each is a row whose key
  * contains the id, so a repetition overwrites it. Before the row is folded into the counter, every
  * replica gets a permanent marker, which later repetitions find. Thread-safe.
  */

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The guard against excessive clock skew. A stamp from the future would override every write until
  * that time, and one from the past would lose to earlier writes. Each write is checked once, before
- * it is sent to any replica (protocols.md Q1). Thread-safe.
+ * it is sent to any replica (quorums.md Q1). Thread-safe.
  *
  * <p>A node trusts its clock only while it agrees with most other nodes. Otherwise the node does
  * not issue stamps, accept stamps or evaluate row expiry. Replicas need no clock: they use a

@@ -10,7 +10,7 @@ import java.util.function.LongFunction;
 
 /**
  * A source of write stamps that checks for clock skew. It uses the client's stamp, which stays the
- * same across retries, or issues one if the client sent none (protocols.md Q1). Thread-safe.
+ * same across retries, or issues one if the client sent none (quorums.md Q1). Thread-safe.
  */
 public final class GuardedStamps implements WriteStamps {
   private final ClockSkew skew;

@@ -26,8 +26,8 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Packed gets in EVENTUAL keyspaces (protocols.md Q13). One request per replica reads all keys, and
- * a key is served if its read quorum agrees on the row. Any key that needs more, such as a read
+ * Packed gets in EVENTUAL keyspaces (quorums.md Q13). One request per replica reads all keys, and a
+ * key is served if its read quorum agrees on the row. Any key that needs more, such as a read
  * repair, is deferred to {@link EventualReads}. Thread-safe.
  */
 public final class PackedEventualGets {

@@ -27,7 +27,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Packed puts in EVENTUAL keyspaces (protocols.md Q14). All rows share one quorum write, with one
+ * Packed puts in EVENTUAL keyspaces (quorums.md Q14). All rows share one quorum write, with one
  * request per replica. If any put needs more, all are deferred to {@link EventualWrites}.
  * Thread-safe.
  */

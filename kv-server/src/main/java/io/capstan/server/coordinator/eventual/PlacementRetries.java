@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Retries of EVENTUAL operations whose slice changed placement while they ran, which may have
- * invalidated their quorum (protocols.md Q6). Retrying is safe because writes are merged by stamp.
+ * invalidated their quorum (repair.md Q6). Retrying is safe because writes are merged by stamp.
  * Thread-safe.
  */
 public final class PlacementRetries {

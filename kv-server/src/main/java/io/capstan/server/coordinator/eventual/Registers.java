@@ -22,7 +22,7 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * The ABD protocol, which makes the rows of a keyspace linearizable registers without a leader
- * (protocols.md Q8; Attiya, Bar-Noy and Dolev, <em>Sharing Memory Robustly in Message-Passing
+ * (quorums.md Q8; Attiya, Bar-Noy and Dolev, <em>Sharing Memory Robustly in Message-Passing
  * Systems</em>, 1995; for multiple writers, Lynch and Shvartsman, <em>Robust Emulation of Shared
  * Memory Using Dynamic Quorum-Acknowledged Broadcasts</em>, 1997). Thread-safe.
  *

@@ -24,8 +24,8 @@ import java.util.function.Function;
 
 /**
  * A put or delete in an EVENTUAL keyspace whose client sent no stamp. The node derives the stamp
- * from the idempotency key (protocols.md Q15) or issues one, so that the write follows whatever its
- * session has seen of the row (Q1) and, in a register, every completed write (Q8).
+ * from the idempotency key (idempotency.md Q15) or issues one, so that the write follows whatever
+ * its session has seen of the row (Q1) and, in a register, every completed write (Q8).
  *
  * @param executor executes a read, or a write that has a stamp
  */

@@ -26,7 +26,7 @@ import java.util.function.IntFunction;
 
 /**
  * The execution of a request in the shards that hold its rows now, which may be several if it was
- * routed before a migration (protocols.md R21). Thread-safe; never blocks.
+ * routed before a migration (sharding.md R21). Thread-safe; never blocks.
  */
 final class Relay {
   /** The wait for other shards to register a session. One that has not reports it as expired. */

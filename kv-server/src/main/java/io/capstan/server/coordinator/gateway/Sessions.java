@@ -24,7 +24,7 @@ final class Sessions {
         || !state.supports(Feature.COMPACT_SESSION_TOKENS)) { // release 1 needs every exact floor
       return sent.mergeByKeyspace(seen);
     }
-    // Rows on a majority need no floor of their own, which keeps the token small (protocols.md Q7).
+    // Rows on a majority need no floor of their own, which keeps the token small (quorums.md Q7).
     Map<Integer, UnsettledFloors> floors = sent.unsettled();
     floors.replaceAll((keyspace, rows) -> without(keyspace, rows, seen, response.getCrdt()));
     return sent.withoutUnsettled()

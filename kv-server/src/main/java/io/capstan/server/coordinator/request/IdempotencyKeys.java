@@ -23,8 +23,8 @@ import java.util.stream.Stream;
 
 /**
  * Conversions of a caller's idempotency key to the identity of a write: a deduplication id in a
- * STRONG keyspace (protocols.md R19), or a stamp in an EVENTUAL one (Q15). A retry can reach a node
- * of another release, so the digests must never change.
+ * STRONG keyspace (idempotency.md R19), or a stamp in an EVENTUAL one (Q15). A retry can reach a
+ * node of another release, so the digests must never change.
  */
 public final class IdempotencyKeys {
   private static final int DIGEST_BYTES = 16;

@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The check that a replica served a read's slices throughout the read (protocols.md R12). Rows of
+ * The check that a replica served a read's slices throughout the read (sharding.md R12). Rows of
  * any other slice may be incomplete or outdated.
  *
  * @param routed the shard and slices to which the metadata routed the read

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The shard that a request in a STRONG keyspace names, and the shards that now hold its rows
- * (protocols.md R21). The two differ if the request was routed before a migration.
+ * (sharding.md R21). The two differ if the request was routed before a migration.
  *
  * @param named the shard whose session and floor the request carries
  * @param parts the current shards, each with the slices to send it in {@code header.slices}

@@ -58,8 +58,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Entries are applied concurrently, so a read may see data beyond its read point. The index for
  * the session token is therefore taken after the rows are read, and covers everything they show.
  *
- * <p>Only the log can expire a row (protocols.md R9). If a row has expired by the local clock but
- * not yet in the log, the leader appends a tick and the rows are read again.
+ * <p>Only the log can expire a row (state-machine.md R9). If a row has expired by the local clock
+ * but not yet in the log, the leader appends a tick and the rows are read again.
  */
 public final class StrongReads {
   private final String self;
@@ -307,7 +307,10 @@ public final class StrongReads {
       return locks.isFreeSince(stamp) ? response : null;
     }
 
-    /** Reads once the intents that the level must observe are resolved (protocols.md R23). */
+    /**
+     * Reads once the intents that the level must observe are resolved (protocols/transactions.md
+     * R23).
+     */
     private CompletionStage<OperationResponse> readPastIntents(ReadPoint point) {
       mayHaveWaited = true;
       if (Scans.isScan(request.operation()) && locks.blocks(claim())) {

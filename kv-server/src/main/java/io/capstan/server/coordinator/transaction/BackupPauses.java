@@ -23,7 +23,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The pauses that backups hold on the shards that this node leads (protocols.md R24). Thread-safe.
+ * The pauses that backups hold on the shards that this node leads (protocols/transactions.md R24).
+ * Thread-safe.
  */
 final class BackupPauses {
   private record Id(int shard, long pause) {}

@@ -17,8 +17,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
 
 /**
- * A read-only transaction without locks or log entries, which reads each shard twice (protocols.md
- * R23).
+ * A read-only transaction without locks or log entries, which reads each shard twice
+ * (protocols/transactions.md R23).
  */
 record OptimisticRead(Plan plan, ShardCalls shards, long deadlineNanos) {
   /** Returns the transaction's outcome, or a conflict if rows changed while they were read. */

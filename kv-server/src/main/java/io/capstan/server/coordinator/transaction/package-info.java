@@ -1,5 +1,6 @@
 /**
- * Transactions across shards (protocols.md R22 to R24): coordination, participation and recovery.
+ * Transactions across shards (protocols/transactions.md R22 to R24): coordination, participation
+ * and recovery.
  */
 @NullMarked
 package io.capstan.server.coordinator.transaction;

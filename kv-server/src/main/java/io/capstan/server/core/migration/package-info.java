@@ -1,4 +1,4 @@
-/** The protocol that migrates slices between shards, as pure state machines (protocols.md R12). */
+/** The protocol that migrates slices between shards, as pure state machines (sharding.md R12). */
 @NullMarked
 package io.capstan.server.core.migration;
 

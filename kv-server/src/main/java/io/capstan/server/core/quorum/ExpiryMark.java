@@ -5,7 +5,7 @@ import io.capstan.server.core.Row;
 import io.capstan.version.Stamp;
 
 /**
- * The tombstone that replaces an expired value, either to free its space (protocols.md Q4) or
+ * The tombstone that replaces an expired value, either to free its space (tombstones.md Q4) or
  * because a reader found a register expired (Q8). Unlike the tombstone of a client's delete, it has
  * a nonzero expiry. Its stamp immediately follows the value's, so it supersedes no other write.
  */

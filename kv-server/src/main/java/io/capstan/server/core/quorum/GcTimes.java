@@ -3,7 +3,10 @@ package io.capstan.server.core.quorum;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.crdt.CrdtRows;
 
-/** The times from which a row needs the attention of garbage collection (protocols.md Q4, Q10). */
+/**
+ * The times from which a row needs the attention of garbage collection (tombstones.md Q4, crdts.md
+ * Q10).
+ */
 public final class GcTimes {
   private GcTimes() {}
 

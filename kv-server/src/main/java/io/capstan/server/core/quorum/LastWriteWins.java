@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * so replicas that receive the same rows converge regardless of order and duplication.
  *
  * <p>Two different rows with the same stamp indicate a faulty writer. The greater row then wins on
- * every replica, and the merge reports {@link Fate#CONFLICT} (protocols.md Q1).
+ * every replica, and the merge reports {@link Fate#CONFLICT} (quorums.md Q1).
  *
  * <p>The state rows of CRDTs are the exception: neither wins, and {@link CrdtRows} combines them.
  */

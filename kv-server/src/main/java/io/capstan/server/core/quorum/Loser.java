@@ -3,7 +3,7 @@ package io.capstan.server.core.quorum;
 import io.capstan.server.core.Row;
 import java.util.Optional;
 
-/** Detection of the write lost when {@link LastWriteWins} merges two rows (protocols.md Q11). */
+/** Detection of the write lost when {@link LastWriteWins} merges two rows (conflicts.md Q11). */
 public final class Loser {
   private Loser() {}
 

@@ -9,7 +9,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The tombstone GC cutoff of each slice of one keyspace (protocols.md Q4). Immutable.
+ * The tombstone GC cutoff of each slice of one keyspace (tombstones.md Q4). Immutable.
  *
  * @param allMillis the cutoff that every slice has reached
  * @param ahead the cutoffs that are later than {@code allMillis}, by slice

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state machine of a quorum read of one key. It merges the responses of R replicas, or more if
- * needed to reach the session's floor (protocols.md Q7). Stale replicas get a read repair, even if
+ * needed to reach the session's floor (quorums.md Q7). Stale replicas get a read repair, even if
  * they respond late (DeCandia et al., <em>Dynamo</em>, section 5). Not thread-safe.
  *
  * <p>Reporting that a row is absent requires the same quorum as returning one.

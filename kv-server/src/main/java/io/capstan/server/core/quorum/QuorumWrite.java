@@ -17,7 +17,7 @@ import java.util.Set;
  * quorums). Not thread-safe.
  *
  * <p>The write completes exactly once. With fewer than W acknowledgments its outcome is unknown; it
- * fails definitely only if nothing was sent (protocols.md Q2). Replicas that do not acknowledge in
+ * fails definitely only if nothing was sent (quorums.md Q2). Replicas that do not acknowledge in
  * time get the row through hinted handoff.
  */
 public final class QuorumWrite {

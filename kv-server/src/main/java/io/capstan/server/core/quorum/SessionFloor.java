@@ -6,7 +6,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The oldest version of a key that a SESSION read in an EVENTUAL keyspace may return (protocols.md
+ * The oldest version of a key that a SESSION read in an EVENTUAL keyspace may return (quorums.md
  * Q7).
  *
  * @param exact the stamp that the session has seen for this key
@@ -19,7 +19,7 @@ public record SessionFloor(Optional<Stamp> exact, Optional<Stamp> evicted) {
 
   /**
    * Returns the floor without stamps older than the tombstone GC horizon. All replicas have the
-   * rows written before that time, or have since removed them (protocols.md Q4).
+   * rows written before that time, or have since removed them (tombstones.md Q4).
    */
   public SessionFloor since(long millis) {
     return new SessionFloor(

@@ -35,8 +35,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Automatic repair of a corrupt store file (protocols.md Q9). The store is replaced with a copy of
- * its readable rows, and {@link Rebuild} restores the rest from other replicas.
+ * Automatic repair of a corrupt store file (repair.md Q9). The store is replaced with a copy of its
+ * readable rows, and {@link Rebuild} restores the rest from other replicas.
  *
  * <p>The node does not count toward quorums in the meantime, so the repair starts only if all other
  * replicas of all its slices are readable. If two nodes start at the same time, at least one backs

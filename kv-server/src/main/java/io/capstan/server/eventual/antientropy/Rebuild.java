@@ -36,9 +36,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The recovery of rows that this node has lost, after which it counts toward quorums again
- * (protocols.md Q5). Each slice is merged with enough other replicas that one of them has every
- * write that this node acknowledged. The rebuild starts only after all requests from before the
- * loss have ended.
+ * (repair.md Q5). Each slice is merged with enough other replicas that one of them has every write
+ * that this node acknowledged. The rebuild starts only after all requests from before the loss have
+ * ended.
  *
  * <p>Merging adds missing rows on both sides, so the loss does not spread to other replicas.
  * Thread-safe.

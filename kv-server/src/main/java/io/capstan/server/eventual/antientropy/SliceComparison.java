@@ -370,7 +370,7 @@ public final class SliceComparison {
   /**
    * Copies a key's current row, which may no longer exist if its keyspace was dropped. If the
    * target rejects the row as too old, most replicas have purged it, so it is deleted at the source
-   * too (protocols.md Q4).
+   * too (tombstones.md Q4).
    *
    * @return whether anything changed
    */

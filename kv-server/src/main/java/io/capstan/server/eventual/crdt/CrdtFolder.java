@@ -35,7 +35,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * The garbage collection of CRDTs, called folding (protocols.md Q10). Once replicas accept no more
+ * The garbage collection of CRDTs, called folding (crdts.md Q10). Once replicas accept no more
  * updates from before the GC horizon, one replica reads a CRDT from all of them, and writes back a
  * state that summarizes those updates. Every step writes to all replicas and can be repeated.
  * Thread-safe; never blocks.

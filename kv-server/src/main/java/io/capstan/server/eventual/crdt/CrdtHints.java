@@ -18,7 +18,7 @@ import java.util.function.ToLongFunction;
 /**
  * Hinted handoff for CRDTs. A hint only names the row, and delivery sends the recent part of this
  * node's state. A stored update could otherwise surface long after its time, inside a hint with a
- * recent stamp, which folding must rule out (protocols.md Q10).
+ * recent stamp, which folding must rule out (crdts.md Q10).
  *
  * @param horizons returns the GC horizon of a row's slice
  */

@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Pages of a keyspace with siblings, which scans present as part rows only (protocols.md Q10). */
+/** Pages of a keyspace with siblings, which scans present as part rows only (crdts.md Q10). */
 public final class PartPages {
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The removal of old updates from the CRDTs of a slice that this node is giving up or receiving.
  * Such a node may have missed GC rounds. Replicas reject its old rows, but a merge would give an
- * old state a recent stamp, and so restore what they have forgotten (protocols.md Q10). Blocks the
+ * old state a recent stamp, and so restore what they have forgotten (crdts.md Q10). Blocks the
  * caller.
  *
  * @param source a current replica, whose old updates take the place of this node's, or null if this

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The journal of writes that lost a last-write-wins merge on this node without having been seen by
- * the winning writer (protocols.md Q11). It is stored with the rows and updated in the same batch.
+ * the winning writer (conflicts.md Q11). It is stored with the rows and updated in the same batch.
  *
  * <p>Only the original write carries the version that its writer had seen. Recently seen versions
  * are remembered, because such a version may arrive after that write, or arrive again. Once one is

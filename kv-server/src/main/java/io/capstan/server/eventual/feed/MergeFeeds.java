@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The change feeds that serve watches on EVENTUAL keyspaces (protocols.md Q12). A keyspace has a
+ * The change feeds that serve watches on EVENTUAL keyspaces (conflicts.md Q12). A keyspace has a
  * feed only while it is being watched. Thread-safe.
  */
 public final class MergeFeeds {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The key of a hint that is stored per version rather than per user key, so that no hint replaces
- * another and the target's conflict journal sees every write (protocols.md Q11). On disk it is the
+ * another and the target's conflict journal sees every write (conflicts.md Q11). On disk it is the
  * version key followed by the fields of the seen version.
  *
  * @param seen the version that the writer had seen, or null

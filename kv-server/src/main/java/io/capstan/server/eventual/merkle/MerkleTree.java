@@ -7,9 +7,9 @@ import java.util.List;
 
 /**
  * The Merkle tree of one slice of a keyspace (Merkle, <em>A Digital Signature Based on a
- * Conventional Encryption Function</em>, 1987; protocols.md Q9). A leaf is the sum of its rows'
- * hashes and an inner node is the sum of its leaves, so updates take constant time and their order
- * does not matter.
+ * Conventional Encryption Function</em>, 1987; repair.md Q9). A leaf is the sum of its rows' hashes
+ * and an inner node is the sum of its leaves, so updates take constant time and their order does
+ * not matter.
  *
  * <p>Only the leaves are stored. The tree has its maximum depth during the initial scan, after
  * which {@link #fit} shrinks it to suit the row count. Thread-safe.

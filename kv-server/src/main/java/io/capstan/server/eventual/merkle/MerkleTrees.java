@@ -26,11 +26,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The in-memory Merkle trees of this node's slices (protocols.md Q9). A tree is built by scanning
- * its slice on first use, and {@code ReplicaWriter} then keeps it up to date. Each slice is
- * rescanned once a day, which serves as a scrub for silent corruption. Thread-safe. The lock is
- * held while a batch is written, so a tree under construction receives exactly the batches that
- * follow its snapshot.
+ * The in-memory Merkle trees of this node's slices (repair.md Q9). A tree is built by scanning its
+ * slice on first use, and {@code ReplicaWriter} then keeps it up to date. Each slice is rescanned
+ * once a day, which serves as a scrub for silent corruption. Thread-safe. The lock is held while a
+ * batch is written, so a tree under construction receives exactly the batches that follow its
+ * snapshot.
  */
 public final class MerkleTrees {
   private static final Logger LOG = LoggerFactory.getLogger(MerkleTrees.class);

@@ -5,7 +5,7 @@ import java.security.MessageDigest;
 
 /**
  * An order-independent digest of a slice's rows. Replicas with the same rows have the same digest
- * (protocols.md Q9).
+ * (repair.md Q9).
  *
  * @param rows the number of rows
  * @param high the sum of the first 64-bit words of the row hashes, modulo 2^64

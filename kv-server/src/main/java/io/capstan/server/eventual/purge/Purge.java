@@ -38,7 +38,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The local side of tombstone GC (protocols.md Q4). It removes tombstones and expired rows once a
+ * The local side of tombstone GC (tombstones.md Q4). It removes tombstones and expired rows once a
  * round has established that no replica needs them. Until then, it replaces expired values with
  * {@link ExpiryMark}s, which needs no round. The same pass folds CRDTs. Thread-safe.
  */

@@ -30,7 +30,7 @@ import java.util.random.RandomGenerator;
 
 /**
  * The tombstone GC check that all replicas of a slice have the same rows up to a time, once they
- * have stopped accepting rows that old (protocols.md Q4). Equal Merkle trees prove this. Where the
+ * have stopped accepting rows that old (tombstones.md Q4). Equal Merkle trees prove this. Where the
  * trees differ, for example because of in-flight writes, the rows are compared individually.
  * Confined to one thread, which it blocks.
  *

@@ -16,7 +16,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/** A replica's handler of the steps of a tombstone GC round (protocols.md Q4). Thread-safe. */
+/** A replica's handler of the steps of a tombstone GC round (tombstones.md Q4). Thread-safe. */
 public final class PurgeParticipant {
   private final ClosedStamps closed;
   private final BooleanSupplier lacksRows;

@@ -44,7 +44,7 @@ import java.util.concurrent.CompletionStage;
  * The handler for other coordinators' requests to this node's replicas.
  *
  * <p>Requests are fenced by keyspace incarnation and by slice placement, because a caller with an
- * outdated placement may no longer form a valid quorum (protocols.md Q6). Thread-safe.
+ * outdated placement may no longer form a valid quorum (repair.md Q6). Thread-safe.
  */
 public final class ReplicaRequests {
   private final Replica localReplica;

@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The per-slice tombstone GC watermarks, below which this node's replicas reject new rows
- * (protocols.md Q4).
+ * (tombstones.md Q4).
  *
  * <p>A slice is <em>closed</em> up to a time while a GC round verifies that all replicas have the
  * same rows up to that time, and <em>purged</em> up to it once the round succeeds. Tombstones from

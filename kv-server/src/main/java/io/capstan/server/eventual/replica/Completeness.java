@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A record of whether this node has lost acknowledged rows of EVENTUAL keyspaces. While a loss is
- * recorded, the node does not count toward any quorum (protocols.md Q5).
+ * recorded, the node does not count toward any quorum (repair.md Q5).
  *
  * <p>A loss is persisted in a file next to the rows, with its id on the first line and its
  * description on the second. Thread-safe.

@@ -24,7 +24,7 @@ import java.util.function.Supplier;
 
 /**
  * The view of the local replica used by all coordinators, which keeps it out of quorums while it
- * may be missing rows (protocols.md Q5). In that state it rejects reads, and stores writes but
+ * may be missing rows (repair.md Q5). In that state it rejects reads, and stores writes but
  * responds with {@link Failure#NOT_CAUGHT_UP}, which coordinators treat as no response.
  * Thread-safe.
  */

@@ -103,7 +103,7 @@ public final class LocalReplica implements Replica {
 
   /**
    * Returns a view that accepts rows older than the purge time, for copying rows that this node
-   * lost or never had from a complete replica (protocols.md Q4).
+   * lost or never had from a complete replica (tombstones.md Q4).
    */
   public LocalReplica takingOldRows() {
     return new LocalReplica(

@@ -98,7 +98,7 @@ public final class RepairingReplica extends ForwardingReplica {
   }
 
   /**
-   * Decides on a row older than the purge time by polling the other replicas (protocols.md Q4). If
+   * Decides on a row older than the purge time by polling the other replicas (tombstones.md Q4). If
    * at least half of the replicas have the row or a newer one, this replica must have lost it and
    * stores their latest row. If a majority lacks it, it was purged and is rejected. Incomplete
    * replicas, including this one, do not vote.

@@ -10,7 +10,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A counter and warning for different rows with the same stamp, which only a faulty writer produces
- * (protocols.md Q1). Thread-safe.
+ * (quorums.md Q1). Thread-safe.
  */
 final class StampConflicts {
   private static final Logger LOG = LoggerFactory.getLogger(StampConflicts.class);

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 
 /**
  * The rows that are readable but not yet synced. A read of such a row waits for the sync, because a
- * majority that has returned a row must still have it after a power loss (protocols.md Q7, Q8).
+ * majority that has returned a row must still have it after a power loss (quorums.md Q7, Q8).
  *
  * <p>Thread safety: only {@link ReplicaWriter}'s thread begins and ends batches; any thread may
  * query.

@@ -123,7 +123,7 @@ public record EventualSlices(String self, MembershipView view) {
   /**
    * Returns the replica set in which every quorum has the writes that this node acknowledged.
    * During a move this is not the set of all holders, because a node that still awaits the slice
-   * lacks rows (protocols.md Q6).
+   * lacks rows (repair.md Q6).
    */
   private List<String> completeReplicas(SliceHolders holders) {
     List<String> read = holders.read();
@@ -141,8 +141,8 @@ public record EventualSlices(String self, MembershipView view) {
 
   /**
    * Returns how many other replicas must be read to see every write that was stored by a majority,
-   * or by the keyspace's default write quorum if that is smaller (protocols.md Q5). Writes that
-   * only this node had are lost.
+   * or by the keyspace's default write quorum if that is smaller (repair.md Q5). Writes that only
+   * this node had are lost.
    */
   public static int needed(Keyspace keyspace, int replicas) {
     Quorum defaultQuorum = keyspace.getOptions().getWriteQuorum();

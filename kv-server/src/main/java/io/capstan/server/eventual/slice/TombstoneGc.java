@@ -38,7 +38,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The coordinator of tombstone GC for EVENTUAL keyspaces (protocols.md Q4). A round first closes
+ * The coordinator of tombstone GC for EVENTUAL keyspaces (tombstones.md Q4). A round first closes
  * stamps: the replicas stop accepting rows older than a cutoff. For each slice whose replicas then
  * have the same rows up to the cutoff, the cluster decides that those tombstones can be removed
  * everywhere. The round has no effect on the other slices. Confined to one thread, which it blocks.

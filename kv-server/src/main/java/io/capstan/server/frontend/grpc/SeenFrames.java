@@ -5,7 +5,7 @@ import java.util.concurrent.atomic.LongAdder;
 /**
  * The replay window of one stream, which ensures that no frame is processed twice.
  *
- * <p>A client assumes that a rejected write had no effect (protocols.md R7). That holds only if a
+ * <p>A client assumes that a rejected write had no effect (writes.md R7). That holds only if a
  * duplicate of the frame cannot succeed after the cause of the rejection has passed. Frames may
  * arrive out of order within a sliding window, as in IPsec (RFC 4303, section 3.4.3).
  *

@@ -30,7 +30,7 @@ import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 
 /**
- * The changes of an EVENTUAL keyspace, read from the merge feed of every replica (protocols.md
+ * The changes of an EVENTUAL keyspace, read from the merge feed of every replica (conflicts.md
  * Q12). The state changes only while the feed opens and while a page is consumed.
  */
 final class EventualFeed implements ChangeFeed {

@@ -34,11 +34,9 @@ public record RaftConfig(
 
   /** The method by which a STRONG read confirms that no newer write has been acknowledged. */
   public enum ReadMode {
-    /**
-     * A majority confirms the leader's term (protocols.md R1). Needs no log entry, flush or clock.
-     */
+    /** A majority confirms the leader's term (reads.md R1). Needs no log entry, flush or clock. */
     TERM_CHECK,
-    /** The read waits for the next log entry to be applied (protocols.md R2). */
+    /** The read waits for the next log entry to be applied (reads.md R2). */
     BARRIER
   }
 

@@ -16,7 +16,7 @@ import java.util.zip.CRC32C;
  *
  * <p>The disk incarnation distinguishes successive disks of a node. A node that has lost its disk
  * returns with a new incarnation, and is not expected to remember the old one's votes or
- * acknowledgments (protocols.md R4).
+ * acknowledgments (elections.md R4).
  *
  * <p>The file is UTF-8 text with one {@code name=value} pair per line. The last line holds the
  * CRC-32C of the preceding bytes as 8 hexadecimal digits.
@@ -55,7 +55,7 @@ public record Identity(String clusterId, String nodeId, String incarnation, int 
     return Feature.CLUSTER_FORMAT.isIn(metadataFormat) ? FORMAT_OF_RELEASE_3 : FORMAT;
   }
 
-  /** Returns the ID of this node's replicas in Raft groups (protocols.md R4). */
+  /** Returns the ID of this node's replicas in Raft groups (elections.md R4). */
   public String peerId() {
     return nodeId + "." + incarnation;
   }

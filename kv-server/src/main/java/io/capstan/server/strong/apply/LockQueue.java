@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A replica's intents, and the requests that wait for them (protocols.md R22, R23).
+ * A replica's intents, and the requests that wait for them (protocols/transactions.md R22, R23).
  *
  * <p>An intent is listed from before its entry's rows are visible until after its own writes are.
  * Reads rely on that. Writes are checked again when they are applied, and queue here only for

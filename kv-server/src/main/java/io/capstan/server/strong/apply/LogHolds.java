@@ -7,9 +7,9 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Log retention holds for replicas that are installing a snapshot from this node (protocols.md
- * R14). Without a hold, the log could be purged during the transfer and the replica would
- * immediately need another snapshot.
+ * Log retention holds for replicas that are installing a snapshot from this node (raft-log.md R14).
+ * Without a hold, the log could be purged during the transfer and the replica would immediately
+ * need another snapshot.
  *
  * <p>A hold starts at the snapshot's index and advances with the replica until it has caught up. It
  * has no time limit while the replica makes progress. Thread-safe.

@@ -103,12 +103,12 @@ public interface RowReader {
 
   HistoryReader history();
 
-  /** Returns the intents that a read may have to wait for (protocols.md R23). */
+  /** Returns the intents that a read may have to wait for (protocols/transactions.md R23). */
   PendingTransactions transactions();
 
   /**
    * Returns the slices that the replica serves, or null if those are still its initial ones. The
-   * caller must check them before and after reading (protocols.md R12).
+   * caller must check them before and after reading (sharding.md R12).
    */
   @Nullable OwnershipRecord ownership();
 }

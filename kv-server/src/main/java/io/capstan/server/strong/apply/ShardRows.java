@@ -35,9 +35,9 @@ import org.jspecify.annotations.Nullable;
  * the required freshness before reading.
  *
  * <p>Reads of a dropped keyspace fail with KEYSPACE_GONE and never report rows as absent
- * (protocols.md R8). Rows that have expired by the shard time of the read's snapshot are treated as
- * absent even if they are still on disk (R9). Other rows are returned with their expiry in
- * wall-clock time. Thread-safe, including while {@link ShardApplier} writes.
+ * (state-machine.md R8). Rows that have expired by the shard time of the read's snapshot are
+ * treated as absent even if they are still on disk (R9). Other rows are returned with their expiry
+ * in wall-clock time. Thread-safe, including while {@link ShardApplier} writes.
  */
 public final class ShardRows implements RowReader, HistoryReader {
   private static final int SCAN_STEP_ROWS_MAX = 1000;

@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.function.Supplier;
 
-/** The wall clock used by STRONG shards (protocols.md R9). Thread-safe. */
+/** The wall clock used by STRONG shards (state-machine.md R9). Thread-safe. */
 public interface ShardClock {
   /** Returns a clock that trusts its source, and stamps entries as release 2 does. */
   static ShardClock unchecked(InstantSource source) {

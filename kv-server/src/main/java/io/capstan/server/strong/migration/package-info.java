@@ -1,4 +1,4 @@
-/** The driver of slice migrations between STRONG shards (protocols.md R12). */
+/** The driver of slice migrations between STRONG shards (sharding.md R12). */
 @NullMarked
 package io.capstan.server.strong.migration;
 

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * A replica's applied index and the requests waiting for it to advance.
  *
  * <p>A restarted replica may be behind its state from before the restart. No wait completes until
- * it has reapplied those entries (protocols.md R13).
+ * it has reapplied those entries (reads.md R13).
  *
  * <p>There is no polling. Waiters are ordered by index and complete when their entry is applied,
  * their deadline passes or the replica stops. Their futures complete on {@link

@@ -42,7 +42,7 @@ public final class Candidacy {
 
   /**
    * Starts an election if the replica is a follower in the given term and no append is in progress.
-   * Ratis requires the same conditions, and protocols.md R3 relies on them.
+   * Ratis requires the same conditions, and elections.md R3 relies on them.
    *
    * @return whether an election was started
    * @throws IllegalStateException if this version of Ratis does not support it

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A guard that lets an election change the replica's term, vote and role only under the division's
- * lock, and only while it is the replica's current election (protocols.md R3).
+ * lock, and only while it is the replica's current election (elections.md R3).
  *
  * <p>An election in Ratis 3.3.0 locks its own adapter of the division, which excludes no other
  * thread. The guard is a proxy of that adapter, whose interface is not public. Thread-safe.

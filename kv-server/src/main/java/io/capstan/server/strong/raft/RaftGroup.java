@@ -455,7 +455,7 @@ public final class RaftGroup implements EntryLog {
   }
 
   /**
-   * Returns this leader's state, read in the order required by protocols.md R1.
+   * Returns this leader's state, read in the order required by reads.md R1.
    *
    * @throws CapstanException the {@link #refusal}, or UNAVAILABLE if the term changes during the
    *     call

@@ -7,7 +7,7 @@ import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cap on the durable log index while truncations are pending (protocols.md R5).
+ * A cap on the durable log index while truncations are pending (raft-log.md R5).
  *
  * <p>Ratis 3.3.0 lowers its flush index only when its log thread performs the truncation. With a
  * stalled disk, that can be long after new entries were accepted at the same indexes, and until

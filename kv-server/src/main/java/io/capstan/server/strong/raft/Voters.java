@@ -26,8 +26,8 @@ import org.apache.ratis.protocol.exceptions.ReconfigurationTimeoutException;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * The leader's operations for inspecting and changing a Raft group's voters (protocols.md R16).
- * Peers are identified by {@link RaftPeerSpec#peerId}.
+ * The leader's operations for inspecting and changing a Raft group's voters
+ * (protocols/membership.md R16). Peers are identified by {@link RaftPeerSpec#peerId}.
  *
  * <p>Each change adds or removes exactly one voter (Ongaro's dissertation, section 4.1). Ratis
  * offers joint consensus for larger changes, but a new Ratis leader drops the old set of voters

@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The probe that maintains the staleness bounds of this node's replicas (protocols.md R10).
+ * The probe that maintains the staleness bounds of this node's replicas (reads.md R10).
  *
  * <p>A replica is probed as soon as its bound is in demand ({@link FreshnessDemand}), and then at a
  * fixed interval until the demand ends. Each round sends each leader one request for all of its

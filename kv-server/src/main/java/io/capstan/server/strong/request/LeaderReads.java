@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
  * Linearizable reads at the leader of a shard.
  *
  * <p>A read waits for a round of leadership confirmation (a "term check", a variant of ReadIndex;
- * protocols.md R1) that began after the read arrived. One round is in flight at a time. It covers
- * every read queued before it began, and the next round starts once a majority has responded. If a
- * round times out while this replica still considers itself the leader, its reads are retried once
+ * reads.md R1) that began after the read arrived. One round is in flight at a time. It covers every
+ * read queued before it began, and the next round starts once a majority has responded. If a round
+ * times out while this replica still considers itself the leader, its reads are retried once
  * through the log (R2), within their deadlines.
  *
  * <p>A round first contacts only the majority that confirmed the previous round. Thread-safe; never
@@ -89,8 +89,8 @@ public final class LeaderReads {
   }
 
   /**
-   * Performs {@link #confirm} through a log entry, which carries this node's clock (protocols.md
-   * R9).
+   * Performs {@link #confirm} through a log entry, which carries this node's clock
+   * (state-machine.md R9).
    */
   CompletionStage<ReadPoint> confirmThroughLog(long deadlineNanos) {
     Read read = new Read(deadlineNanos, new CompletableFuture<>());

@@ -46,8 +46,8 @@ public interface ShardLog {
   }
 
   /**
-   * Advances shard time to the leader's clock, so that rows due by then expire (protocols.md R9).
-   * Piggybacks on the next entry if there is one.
+   * Advances shard time to the leader's clock, so that rows due by then expire (state-machine.md
+   * R9). Piggybacks on the next entry if there is one.
    *
    * @return a read point after the tick; failures are always definite, and NOT_CAUGHT_UP if this
    *     replica is not the leader

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A decorator that coalesces the term checks started by one task into one request per node. The
- * shared request is sent after each of its rounds began, which is all that protocols.md R1
- * requires. Thread-safe; never blocks.
+ * shared request is sent after each of its rounds began, which is all that reads.md R1 requires.
+ * Thread-safe; never blocks.
  */
 public final class SharedTermChecks implements PeerTerms {
   private final PeerTerms peers;

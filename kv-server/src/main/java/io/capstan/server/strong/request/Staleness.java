@@ -7,7 +7,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An upper bound on the staleness of a replica's rows (protocols.md R10).
+ * An upper bound on the staleness of a replica's rows (reads.md R10).
  *
  * <p>A {@link Mark} is taken before the leader is probed, and is proved once the replica has
  * applied the leader's commit index. From then on the rows are at least as recent as the mark. The

@@ -52,7 +52,7 @@ public final class StrongShard implements ShardLog, AutoCloseable {
 
   /**
    * Starts a shard on a Raft group whose entries are {@code ShardEntry}s. The replica serves no
-   * local reads until it has caught up with its state from before the restart (protocols.md R13).
+   * local reads until it has caught up with its state from before the restart (reads.md R13).
    */
   public static StrongShard start(
       RaftGroup group,

@@ -6,7 +6,7 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * The side-effect-free vote counting for one leadership confirmation (protocols.md R1).
+ * The side-effect-free vote counting for one leadership confirmation (reads.md R1).
  *
  * <p>The leader of term t may serve a read if, after the read arrived, a majority of the voters was
  * still in exactly term t. A later leader needs votes from a majority, which intersects this one,

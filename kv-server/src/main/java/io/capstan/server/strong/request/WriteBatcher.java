@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>An entry is a {@link ShardEntry}. A command can be refused (it definitely had no effect) only
  * while it is queued. Once its entry is submitted, anything other than the entry's result makes it
- * OUTCOME_UNKNOWN (protocols.md R7).
+ * OUTCOME_UNKNOWN (writes.md R7).
  *
  * <p>The worker that queued a request or completed an entry submits the next entry when its task
  * ends. Submissions can block, so they go through {@link ShardScheduler#submits}. They run one at a
@@ -84,7 +84,7 @@ public final class WriteBatcher implements AutoCloseable {
   }
 
   /**
-   * Attaches a read barrier to the next entry (protocols.md R2).
+   * Attaches a read barrier to the next entry (reads.md R2).
    *
    * @return the entry's position once it is applied locally, which proves that this replica was the
    *     leader after the call. Failures are always definite, because a read has no effect

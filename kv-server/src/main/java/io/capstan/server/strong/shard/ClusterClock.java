@@ -12,9 +12,9 @@ import java.time.InstantSource;
 import java.util.function.Supplier;
 
 /**
- * The wall clock that a majority of the nodes agrees on (protocols.md R9). It reads the local clock
- * if that is close to the majority's time, and the majority's time otherwise. A single skewed clock
- * therefore neither moves shard time nor blocks writes. Thread-safe.
+ * The wall clock that a majority of the nodes agrees on (state-machine.md R9). It reads the local
+ * clock if that is close to the majority's time, and the majority's time otherwise. A single skewed
+ * clock therefore neither moves shard time nor blocks writes. Thread-safe.
  */
 public final class ClusterClock implements ShardClock {
   private static final long TOLERANCE_MILLIS = 500;

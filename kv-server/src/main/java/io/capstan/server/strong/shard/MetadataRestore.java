@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Snapshot installation for the local metadata replica. When the replica cannot catch up from the
- * log, this class fetches the state from another node and restarts the replica from it
- * (protocols.md R14).
+ * log, this class fetches the state from another node and restarts the replica from it (raft-log.md
+ * R14).
  *
  * <p>Thread safety: {@link #begin} is called by one thread at a time.
  */

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The task that truncates the Raft logs, within the limits set by the local row store and by other
- * nodes (protocols.md R14). Confined to one thread.
+ * nodes (raft-log.md R14). Confined to one thread.
  */
 public final class RaftLogTruncation implements PurgeLimits, LogHolds.Progress {
   private static final Logger LOG = LoggerFactory.getLogger(RaftLogTruncation.class);

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The periodic consistency check of STRONG shards, which compares replica digests taken at the same
- * log entry (protocols.md R15). A replica that differs from the majority or cannot be read is
+ * log entry (raft-log.md R15). A replica that differs from the majority or cannot be read is
  * replaced with a snapshot.
  *
  * <p>The leader periodically writes a mark. Each replica computes its digest at the mark, fetches

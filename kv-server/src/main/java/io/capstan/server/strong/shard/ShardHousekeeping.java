@@ -32,8 +32,8 @@ public final class ShardHousekeeping {
   }
 
   /**
-   * Writes any missing keyspace drops to the log of every shard that this node leads (protocols.md
-   * R8). Called periodically, so skipped or failed drops are retried.
+   * Writes any missing keyspace drops to the log of every shard that this node leads
+   * (state-machine.md R8). Called periodically, so skipped or failed drops are retried.
    */
   public void replicateDrops(ClusterState state) {
     shards.forEach(
@@ -80,8 +80,8 @@ public final class ShardHousekeeping {
 
   /**
    * Writes a tick to each shard that this node leads if a row may have expired and no other entry
-   * has advanced shard time (protocols.md R9). Called periodically by one thread. Each shard has at
-   * most one tick in flight.
+   * has advanced shard time (state-machine.md R9). Called periodically by one thread. Each shard
+   * has at most one tick in flight.
    */
   public void tick() {
     long now = runtime.shardClock().millis();

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The receiving side of snapshot transfers for STRONG shards. When a replica cannot catch up from
  * the log, this class fetches a snapshot from another node and restarts the replica from it
- * (protocols.md R14).
+ * (raft-log.md R14).
  *
  * <p>The replica keeps voting during the transfer, and stops briefly while the snapshot is
  * installed. Thread-safe.

@@ -19,7 +19,7 @@ import java.util.Optional;
 
 /**
  * The staging area for STRONG shard snapshots received from other nodes. Each snapshot has its own
- * directory until it replaces the local rows (protocols.md R14).
+ * directory until it replaces the local rows (raft-log.md R14).
  *
  * <p>A snapshot is valid once its {@code COMPLETE} file exists, which records the last included log
  * entry. The snapshot is kept until the shard's log resumes from it, so a crash at any point either

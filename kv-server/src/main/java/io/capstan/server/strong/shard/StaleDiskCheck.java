@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The startup check for a stale disk. It asks peers what they know about this node's Raft logs, so
- * that the node does not resume from an older copy of its data directory (protocols.md R4).
+ * that the node does not resume from an older copy of its data directory (elections.md R4).
  */
 public final class StaleDiskCheck {
   private StaleDiskCheck() {}

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>An entry commits once a majority has it, so only the fastest followers need it immediately.
  * The others are <em>spare</em>: unless they serve reads, they receive entries in periodic batches,
- * or as soon as a faster follower is late (protocols.md R20).
+ * or as soon as a faster follower is late (transport.md R20).
  */
 public final class GroupAppenders {
   private static final Logger LOG = LoggerFactory.getLogger(GroupAppenders.class);

@@ -19,7 +19,7 @@ import org.apache.ratis.server.protocol.TermIndex;
 
 /**
  * The handler of vote requests that Ratis 3.3.0 decides incorrectly during a membership change
- * (protocols.md R16). All other requests pass through to Ratis.
+ * (protocols/membership.md R16). All other requests pass through to Ratis.
  *
  * <p>In Raft, a server answers vote requests without consulting its configuration (Ongaro's
  * dissertation, section 4.1). Ratis rejects a candidate that is not yet in the replica's

@@ -21,8 +21,8 @@ import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * The part of a replica's log that a candidate must have to get the replica's vote (protocols.md
- * R16).
+ * The part of a replica's log that a candidate must have to get the replica's vote
+ * (protocols/membership.md R16).
  *
  * <p>For a full voter, that is the whole log. A replica that is being added or removed cannot stand
  * for election in Ratis, so it would block every election if its log were the longest. It ignores

@@ -91,7 +91,7 @@ final class RatisProperties {
     // during a sync, even a failed one, and unsafe flush for all entries.
     RaftServerConfigKeys.Log.setAsyncFlushEnabled(properties, false);
     RaftServerConfigKeys.Log.setUnsafeFlushEnabled(properties, false);
-    // If enabled, an append could return before its entries are in the log (protocols.md R3).
+    // If enabled, an append could return before its entries are in the log (elections.md R3).
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
   }
 

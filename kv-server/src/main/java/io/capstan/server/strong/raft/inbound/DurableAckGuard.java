@@ -12,7 +12,7 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
  * resends the entries.
  *
  * <p>Ratis also reports a commit index that covers such entries. Peers remember that index and,
- * after a crash, would conclude that the node's disk was rolled back (protocols.md R4), so it is
+ * after a crash, would conclude that the node's disk was rolled back (elections.md R4), so it is
  * capped here.
  */
 final class DurableAckGuard {

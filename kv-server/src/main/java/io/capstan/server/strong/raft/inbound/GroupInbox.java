@@ -13,7 +13,7 @@ import java.util.function.Supplier;
  *
  * @param entries runs appends with entries, and snapshot notifications, in arrival order
  * @param heartbeats runs empty appends, which must not wait behind a full log queue
- * @param turn lets the replica process requests of one term at a time (protocols.md R3). Ratis
+ * @param turn lets the replica process requests of one term at a time (elections.md R3). Ratis
  *     3.3.0 accepts entries under the division's lock but appends them after releasing it, so votes
  *     for another leader, and that leader's requests, must wait until the entries are in the log
  * @param slots bounds the requests, and so the threads and memory, that a blocked replica holds

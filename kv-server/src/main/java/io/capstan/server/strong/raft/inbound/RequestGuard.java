@@ -16,8 +16,8 @@ final class RequestGuard {
 
   /**
    * Rejects a request for a different voter, which had this address before its disk was lost or it
-   * was recovered as a separate cluster (protocols.md R4, R17). Ratis checks only the group id, and
-   * a re-formed cluster has the same group ids.
+   * was recovered as a separate cluster (elections.md R4, protocols/membership.md R17). Ratis
+   * checks only the group id, and a re-formed cluster has the same group ids.
    */
   static void requireAddressee(RaftPeerId self, RaftRpcRequestProto header) {
     if (!header.getReplyId().equals(self.toByteString())) {

@@ -84,7 +84,7 @@ public record RaftDirectory(Path root, long clusterFingerprint) {
 
   /**
    * Deletes a group except for its term, vote and last log index. If the node rejoins the group, it
-   * must not vote again in the same term (protocols.md R4).
+   * must not vote again in the same term (elections.md R4).
    */
   public void leave(long lineage) throws IOException {
     Path ended = group(lineage).resolve(ENDED);

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * <p>A segment consists of a header, records, and zeros from preallocation. Each record is a varint
  * length, the entry, and a 4-byte CRC-32C of both. A process killed during a write leaves a partial
  * record followed by zeros. That record was never fsynced and so never acknowledged, and it is
- * truncated (protocols.md R5). Ratis would report it as corruption. Not thread-safe.
+ * truncated (raft-log.md R5). Ratis would report it as corruption. Not thread-safe.
  */
 final class SegmentTail {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentTail.class);
