@@ -10,14 +10,14 @@ import io.capstan.jepsen.history.HistoryReader;
 import io.capstan.testing.ModuleRules;
 import org.junit.jupiter.api.Test;
 
-/** Which package of the harness may know which. */
+/** Dependency rules between the packages of the harness. */
 final class JepsenArchitectureTest extends ModuleRules {
   private static final String[] PURE = {
     "io.capstan.jepsen.checker..", "io.capstan.jepsen.workload..", "io.capstan.jepsen.history..",
   };
 
   @Test
-  void checkersAndWorkloadsKnowNoClockThreadOrFileAndDrawNothingThemselves() {
+  void checkersAndWorkloadsUseNoClockThreadIoOrOwnRandomness() {
     noClasses()
         .that()
         .resideInAnyPackage("io.capstan.jepsen.checker..", "io.capstan.jepsen.workload..")
@@ -48,7 +48,7 @@ final class JepsenArchitectureTest extends ModuleRules {
   }
 
   @Test
-  void theyKnowNothingOfTheHarnessAroundThem() {
+  void purePackagesDoNotDependOnTheHarness() {
     noClasses()
         .that()
         .resideInAnyPackage(PURE)
@@ -68,7 +68,7 @@ final class JepsenArchitectureTest extends ModuleRules {
   }
 
   @Test
-  void checkersDoNotKnowTheWorkloads() {
+  void checkersDoNotDependOnWorkloads() {
     noClasses()
         .that()
         .resideInAPackage("io.capstan.jepsen.checker..")

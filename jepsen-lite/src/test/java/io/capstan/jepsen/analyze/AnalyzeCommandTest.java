@@ -48,7 +48,7 @@ class AnalyzeCommandTest {
   }
 
   @Test
-  void anInvalidHistoryExitsWith1AndShowsWhatIsInConflict() throws IOException {
+  void anInvalidHistoryExitsWith1AndShowsTheConflictingOperations() throws IOException {
     assertEquals(1, analyze(INVALID));
     assertTrue(text(out).contains("fails at event 6, which ends at line 6"), text(out));
     assertTrue(text(out).contains("process 1 cas [2 3] -> ok [event 5 to 6]"), text(out));
@@ -56,7 +56,7 @@ class AnalyzeCommandTest {
   }
 
   @Test
-  void jsonTellsTheSame() throws IOException {
+  void jsonOutputHasTheVerdictAndTheFailingLine() throws IOException {
     assertEquals(1, analyze(INVALID, "--json", "--model", "cas-register", "--format", "edn"));
     assertTrue(text(out).contains("\"verdict\":\"INVALID\""), text(out));
     assertTrue(text(out).contains("\"failing_line\":6"), text(out));
@@ -69,7 +69,7 @@ class AnalyzeCommandTest {
     assertTrue(text(out).endsWith("UNKNOWN\n"), text(out));
   }
 
-  /** Unknown additions of different powers of two, and a sum that is none of theirs. */
+  /** Returns indeterminate additions of distinct powers of two, and a read of an impossible sum. */
   private static String hard(int count) {
     StringBuilder history = new StringBuilder();
     for (int i = 0; i < count; i++) {
@@ -81,14 +81,14 @@ class AnalyzeCommandTest {
   }
 
   @Test
-  void whatIsFirstInRegistersMayBeTold() throws IOException {
+  void theInitialOptionSetsTheInitialRegisterValue() throws IOException {
     String read = "{:process 0 :type :invoke :f :read}{:process 0 :type :ok :f :read :value 7}";
     assertEquals(1, analyze(read));
     assertEquals(0, analyze(read, "--initial", "7"));
   }
 
   @Test
-  void whatIsWrongIsToldWithItsPlaceAndExitsWith2() throws IOException {
+  void badInputExitsWith2AndReportsItsPosition() throws IOException {
     assertEquals(2, analyze(VALID + "{:process 1 :type :inv"));
     assertTrue(text(err).contains("line 5, column 23: unexpected end of input in"), text(err));
     assertEquals(2, analyze(VALID + "{:process 7 :type :ok :f :read :value 1}"));

@@ -20,7 +20,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code kv jepsen analyze} of what {@code kv jepsen run} has left. */
+/** Tests {@code kv jepsen analyze} on the output of {@code kv jepsen run}. */
 class AnalyzeRunTest {
   private static final StoredRun STALE = StoredRuns.run(Flaw.STALE);
 
@@ -37,7 +37,7 @@ class AnalyzeRunTest {
   }
 
   @Test
-  void aRunIsSummedUpAsItWasWhenItEnded() throws IOException {
+  void analyzingAStoredRunPrintsItsOriginalSummary() throws IOException {
     RunDirectory run = stored(STALE);
     ByteArrayOutputStream expected = new ByteArrayOutputStream();
     try (PrintStream out = new PrintStream(expected, true, StandardCharsets.UTF_8)) {
@@ -50,7 +50,7 @@ class AnalyzeRunTest {
   }
 
   @Test
-  void jsonIsWhatTheRunHasLeft() throws IOException {
+  void jsonOutputEqualsTheStoredJsonReport() throws IOException {
     RunDirectory run = stored(STALE);
     Report.write(STALE.result(bounds()), "kv jepsen replay " + run.plan(), run.root());
     assertEquals(1, kv.run("jepsen", "analyze", run.root(), "--json"));
@@ -58,14 +58,14 @@ class AnalyzeRunTest {
   }
 
   @Test
-  void tooLittleIsUnknown() throws IOException {
+  void aRunWithInsufficientEvidenceIsUnknown() throws IOException {
     RunDirectory run = stored(StoredRuns.run(Flaw.NONE));
     assertEquals(4, kv.run("jepsen", "analyze", run.root()));
     assertTrue(kv.out().contains("the fault kill had no observed effect"), kv::out);
   }
 
   @Test
-  void aHistoryByItselfIsJudgedLaneByLane() throws IOException {
+  void aStandaloneHistoryGetsAVerdictPerLane() throws IOException {
     Path alone = Files.move(stored(STALE).history(), parent.resolve("alone.jsonl"));
     assertEquals(1, kv.run("jepsen", "analyze", alone));
     assertTrue(kv.out().contains("lane strong: INVALID ("), kv::out);
@@ -77,7 +77,7 @@ class AnalyzeRunTest {
   }
 
   @Test
-  void aRunThatDidNotEndIsRefusedAndItsHistoryIsNot() throws IOException {
+  void anUnfinishedRunIsRefusedButItsHistoryCanBeAnalyzed() throws IOException {
     RunDirectory run = stored(STALE);
     Files.delete(run.facts());
     assertEquals(2, kv.run("jepsen", "analyze", run.root()));
@@ -88,7 +88,7 @@ class AnalyzeRunTest {
   }
 
   @Test
-  void filesThatAreCutOffAreRefusedWithNameAndPlace() throws IOException {
+  void truncatedFilesAreRefusedWithNameAndPosition() throws IOException {
     RunDirectory run = stored(STALE);
     for (Path file : new Path[] {run.plan(), run.facts(), run.history()}) {
       String whole = Files.readString(file);
@@ -102,7 +102,7 @@ class AnalyzeRunTest {
   }
 
   @Test
-  void whatIsNoRunIsRefused() throws IOException {
+  void anInvalidRunDirectoryOrAModelOptionIsRefused() throws IOException {
     assertEquals(2, kv.run("jepsen", "analyze", parent));
     assertTrue(kv.err().contains("plan.json: no such file"), kv::err);
     assertEquals(2, kv.run("jepsen", "analyze", parent.resolve("missing")));

@@ -73,7 +73,7 @@ class AnalyzeTransactionsTest {
         "0 | {0 11, 1 -1} | --allow-negative-balances | constant total",
         "2 | {0 :many} | --json | map of accounts to integers",
       })
-  void aBankKeepsItsTotal(int exit, String balances, String option, String message)
+  void theBankModelChecksTotalsAndBalances(int exit, String balances, String option, String message)
       throws IOException {
     String history =
         "{:type :ok :f :read :value {0 5, 1 5}} {:type :ok :f :read :value " + balances + "}";
@@ -88,7 +88,7 @@ class AnalyzeTransactionsTest {
     "--model=bank, not supported by the bank model",
     "--model=rw-register, not supported by the register models"
   })
-  void anOptionThatDoesNotFitIsRefused(String option, String message) throws IOException {
+  void anInapplicableOptionIsRefused(String option, String message) throws IOException {
     assertEquals(2, analyze(STALE_READ, option));
     assertTrue(shell.err().contains(message), shell.err());
   }

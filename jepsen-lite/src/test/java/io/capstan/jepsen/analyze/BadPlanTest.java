@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Plans that cannot be carried out; no node of them is ever started. */
+/** Tests invalid plans, which are refused before any node starts. */
 class BadPlanTest {
   private static final String PLAN =
       """
@@ -53,10 +53,11 @@ class BadPlanTest {
         "\"capstan\"     | \"oracle\"        | unknown target \"oracle\"; expected one of [capstan",
         "\"kill\"        | \"partition-ring\"| partition-ring needs more than 3 nodes",
       })
-  void whatThereIsNotIsToldWithWhatThereIs(String from, String to, String told) throws IOException {
+  void anInvalidPlanValueIsRefusedWithAnExplanation(String from, String to, String message)
+      throws IOException {
     assertTrue(PLAN.contains(from));
     assertEquals(2, replay(PLAN.replace(from, to)));
-    assertTrue(kv.err().contains(told), kv::err);
+    assertTrue(kv.err().contains(message), kv::err);
     assertNoRun(parent.resolve("runs"));
   }
 
@@ -72,17 +73,18 @@ class BadPlanTest {
     "docker, clock-jump",
     "docker, disk-full",
   })
-  void whatABackendCannotDoIsRefusedByItsNameAlone(String backend, String fault)
+  void aFaultThatTheBackendDoesNotSupportIsRefused(String backend, String fault)
       throws IOException {
     String plan = PLAN.replace("proxy", backend).replace("\"kill\"", "\"" + fault + "\"");
     assertEquals(2, replay(plan));
-    String told = "the back-end " + backend + " cannot inject " + fault + "; --backend proxy can";
-    assertTrue(kv.err().contains(told), kv::err);
+    String message =
+        "the back-end " + backend + " cannot inject " + fault + "; --backend proxy can";
+    assertTrue(kv.err().contains(message), kv::err);
     assertNoRun(parent.resolve("runs"));
   }
 
   @Test
-  void moreRequestsThanCanBeJudgedAreRefused() {
+  void aPlanOverTheRequestLimitIsRefused() {
     Path runs = parent.resolve("runs");
     assertEquals(2, kv.run("jepsen", "run", "--out", runs, "--rate", 100_000, "--seconds", 1));
     assertTrue(kv.err().contains("are more than the " + Plan.REQUESTS_MAX), kv::err);
@@ -98,7 +100,7 @@ class BadPlanTest {
   }
 
   @Test
-  void aPlanThatIsCutOffIsRefusedWithNameAndPlace() throws IOException {
+  void aTruncatedPlanIsRefusedWithNameAndPosition() throws IOException {
     assertEquals(2, replay(PLAN.substring(0, PLAN.indexOf("\"seed\""))));
     assertTrue(kv.err().contains("plan.json: line 2, column "), kv::err);
     assertFalse(Files.exists(parent.resolve("runs")));
@@ -107,7 +109,7 @@ class BadPlanTest {
   }
 
   @Test
-  void aSeedStandsForThePlanOfItsNewestRun() throws IOException {
+  void replayBySeedUsesThePlanOfTheStoredRun() throws IOException {
     Path run = parent.resolve("runs").resolve("20260102-030405-capstan-register-seed7");
     Files.createDirectories(run);
     Files.writeString(run.resolve("plan.json"), PLAN.replace("\"n1\"", "\"n9\""));
@@ -119,18 +121,17 @@ class BadPlanTest {
   }
 
   @Test
-  void anOutThatIsAFileIsRefused() throws IOException {
+  void anOutputPathThatIsAFileIsRefused() throws IOException {
     Path file = Files.writeString(parent.resolve("file"), "precious");
     assertEquals(2, kv.run("jepsen", "run", "--out", file, "--seconds", 1));
     assertTrue(kv.err().contains("--out is " + file + ", which is a file"), kv::err);
     assertEquals("precious", Files.readString(file));
   }
 
-  /** What unshare(1) says to whom the kernel gives no namespace, here said by a stand-in. */
+  /** A stub script imitates unshare(1) when the kernel denies it a namespace. */
   @Test
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc")
-  void aBackendThatIsNotAvailableIsRefusedWithWhatTheSystemSaid()
-      throws IOException, InterruptedException {
+  void anUnavailableBackendIsRefusedWithTheSystemError() throws IOException, InterruptedException {
     Path unshare = Files.writeString(parent.resolve("unshare"), "#!/bin/sh\necho not permitted\n");
     assertTrue(unshare.toFile().setExecutable(true));
     ServerJvm jvm = ServerJvm.ofThisProcess();
@@ -139,10 +140,10 @@ class BadPlanTest {
     ProcessBuilder builder = new ProcessBuilder(jvm.command(Kv.class.getName(), words));
     builder.environment().putAll(Map.of("PATH", parent.toString()));
     Process process = builder.redirectErrorStream(true).start();
-    String said = new String(process.getInputStream().readAllBytes(), UTF_8);
-    assertEquals(2, process.waitFor(), said);
-    assertTrue(said.contains("unshare --net"), said);
-    assertTrue(said.contains("not permitted"), said);
+    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+    assertEquals(2, process.waitFor(), output);
+    assertTrue(output.contains("unshare --net"), output);
+    assertTrue(output.contains("not permitted"), output);
     assertNoRun(runs);
   }
 }

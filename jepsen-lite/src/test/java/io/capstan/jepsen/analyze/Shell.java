@@ -10,12 +10,12 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.util.Map;
 
-/** Runs {@code kv} in this process, and keeps what it prints. */
+/** Runs {@code kv} in this process and captures its output. */
 public final class Shell {
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
   private final ByteArrayOutputStream err = new ByteArrayOutputStream();
 
-  /** The exit code. */
+  /** Runs a command and returns its exit code. */
   public int run(Object... words) {
     out.reset();
     err.reset();
@@ -33,12 +33,12 @@ public final class Shell {
         line);
   }
 
-  /** What the last one printed. */
+  /** Returns the standard output of the last command. */
   public String out() {
     return out.toString(UTF_8);
   }
 
-  /** What the last one said beside that. */
+  /** Returns the standard error of the last command. */
   public String err() {
     return err.toString(UTF_8);
   }

@@ -23,7 +23,7 @@ class ShrinkCommandTest {
   }
 
   @Test
-  void aHandfulOfOperationsIsLeftThatBreaksThePromiseToo() throws IOException {
+  void shrinkWritesASmallWitnessThatIsStillInvalid() throws IOException {
     RunDirectory run = stored(Flaw.STALE);
     assertEquals(1, kv.run("jepsen", "shrink", run.root()));
     assertTrue(kv.out().startsWith("lane strong: linearizable is INVALID because of"), kv::out);
@@ -35,7 +35,7 @@ class ShrinkCommandTest {
   }
 
   @Test
-  void everyOperationThatIsLeftSaysWhoWhenWhereAndWhatItWasTold() throws IOException {
+  void theWitnessTableShowsTimesProcessNodeRequestAndResult() throws IOException {
     assertEquals(1, kv.run("jepsen", "shrink", stored(Flaw.LOST).root()));
     String[] lines = kv.out().split("\n", -1);
     assertEquals(
@@ -47,7 +47,7 @@ class ShrinkCommandTest {
   }
 
   @Test
-  void nothingIsOverwritten() throws IOException {
+  void anExistingWitnessIsNotOverwritten() throws IOException {
     RunDirectory run = stored(Flaw.STALE);
     assertEquals(1, kv.run("jepsen", "shrink", run.root()));
     String first = Files.readString(run.root().resolve("witness.jsonl"));
@@ -57,7 +57,7 @@ class ShrinkCommandTest {
   }
 
   @Test
-  void thePromiseMayBeChosen() throws IOException {
+  void optionsSelectTheGuaranteeAndLaneToShrink() throws IOException {
     RunDirectory run = stored(Flaw.LOST);
     assertEquals(
         1,
@@ -79,7 +79,7 @@ class ShrinkCommandTest {
   }
 
   @Test
-  void whatIsNoRunIsRefused() throws IOException {
+  void anInvalidDirectoryOrRunCountIsRefused() throws IOException {
     Path missing = parent.resolve("missing");
     assertEquals(2, kv.run("jepsen", "shrink", missing));
     assertTrue(kv.err().contains(missing + " does not exist"), kv::err);

@@ -16,7 +16,7 @@ class CheckersTest {
   private final Recorder recorder = new Recorder(() -> 0);
   private int processes;
 
-  private Event did(String operation, String value, Event.Type... ends) {
+  private Event recordOperation(String operation, String value, Event.Type... ends) {
     Event invoke = recorder.invoke(processes++, operation, "k", value);
     for (Event.Type end : ends) {
       recorder.end(invoke, end, null);
@@ -35,20 +35,20 @@ class CheckersTest {
     "16, INVALID",
     "19, INVALID",
   })
-  void aCounterLiesBetweenWhatIsCertainAndWhatIsPossible(long value, Verdict.Kind kind) {
-    did("increment", "1", Event.Type.OK);
-    did("increment", "2", Event.Type.INFO, Event.Type.OK); // learnt by a retry
-    did("increment", "4", Event.Type.INFO);
-    did("increment", "8");
-    did("increment", "16", Event.Type.FAIL);
+  void aCounterMustLieBetweenTheAcknowledgedAndThePossibleSum(long value, Verdict.Kind kind) {
+    recordOperation("increment", "1", Event.Type.OK);
+    recordOperation("increment", "2", Event.Type.INFO, Event.Type.OK); // resolved by a retry
+    recordOperation("increment", "4", Event.Type.INFO);
+    recordOperation("increment", "8");
+    recordOperation("increment", "16", Event.Type.FAIL);
     CounterChecker counter = CounterChecker.of(Operation.of(recorder.events()), "k");
     assertEquals(new CounterChecker(5, 3, 12), counter);
     assertEquals(kind, counter.check(value).kind());
   }
 
   @Test
-  void aCounterThatNobodyIncrementedProvesNothing() {
-    did("increment", "1", Event.Type.OK);
+  void aCounterWithoutIncrementsIsUnknown() {
+    recordOperation("increment", "1", Event.Type.OK);
     assertEquals(
         Verdict.Kind.UNKNOWN,
         CounterChecker.of(Operation.of(recorder.events()), "other").check(0).kind());
@@ -56,28 +56,28 @@ class CheckersTest {
 
   @ParameterizedTest
   @CsvSource({
-    "a, VALID", // what is unknown may be missing
+    "a, VALID", // an indeterminate add may be missing
     "a b, VALID",
-    "a c, INVALID", // refused, and there all the same
+    "a c, INVALID", // failed, but present
     "b, INVALID", // acknowledged, and lost
     "a x, INVALID", // never added
   })
-  void aSetHoldsWhatIsCertainAndNothingImpossible(String found, Verdict.Kind kind) {
-    did("add", "a", Event.Type.OK);
-    did("add", "b", Event.Type.INFO);
-    did("add", "c", Event.Type.FAIL);
+  void aSetMustHoldAcknowledgedAddsAndNoFailedOrUnsentOnes(String found, Verdict.Kind kind) {
+    recordOperation("add", "a", Event.Type.OK);
+    recordOperation("add", "b", Event.Type.INFO);
+    recordOperation("add", "c", Event.Type.FAIL);
     Verdict verdict =
         SetChecker.of(Operation.of(recorder.events())).check(Set.of(found.split(" ", -1)));
     assertEquals(kind, verdict.kind(), verdict.reason());
   }
 
   @Test
-  void aSetThatNobodyAddedToProvesNothing() {
+  void aSetWithoutAddsIsUnknown() {
     assertEquals(Verdict.Kind.UNKNOWN, SetChecker.of(List.of()).check(Set.of()).kind());
   }
 
   @Test
-  void aHistoryThatCannotBeIsRefused() {
+  void aMalformedHistoryIsRefused() {
     Event invoke = new Event(Event.Type.INVOKE, 0, 0, "", "", "add", "", "a");
     List<Event> endOnly = List.of(invoke.end(Event.Type.OK, 1, null));
     assertThrows(IllegalArgumentException.class, () -> Operation.of(endOnly));

@@ -8,16 +8,16 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Histories as tests write them: events divided by semicolons, each of process, {@code i} or the
- * end's type, operation, key, value, and then, if they matter, node and milliseconds. A missing
- * time is a millisecond after the event before.
+ * A compact history notation for tests. Events are separated by semicolons. Each has a process,
+ * {@code i} (invoke) or a completion type, an operation, a key, a value, and optionally a node and
+ * a time in milliseconds. The default time is 1 ms after the previous event.
  */
 public final class HistoryText {
   private static final long NANOS_PER_MILLI = 1_000_000;
 
   private HistoryText() {}
 
-  /** Reads the text of a test. */
+  /** Parses a history. */
   public static History of(String text) {
     List<Event> events = new ArrayList<>();
     long millis = 0;

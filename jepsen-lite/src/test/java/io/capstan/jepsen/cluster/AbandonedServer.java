@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** A program that starts a process, says which, and waits to be killed. */
+/** A program that starts a child process, prints its PID, and waits to be killed. */
 final class AbandonedServer {
   private AbandonedServer() {}
 
@@ -21,7 +21,7 @@ final class AbandonedServer {
     server.start();
     Await.system()
         .until(
-            () -> "the server tells its id",
+            () -> "the server prints its PID",
             Duration.ofSeconds(30),
             () -> server.console().endsWith("\n"));
     if (arguments.length > 1) {

@@ -25,7 +25,7 @@ public record Connections(Path process) {
   private static final String ESTABLISHED = "01";
 
   /** Returns true if the process has an established connection to a port of 127.0.0.1. */
-  public boolean leadTo(int port) {
+  public boolean isConnectedTo(int port) {
     try {
       Set<String> own = sockets();
       String remote =

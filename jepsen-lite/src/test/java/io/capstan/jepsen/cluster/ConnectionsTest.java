@@ -19,19 +19,19 @@ class ConnectionsTest {
       new Connections(Path.of("/proc", Long.toString(ProcessHandle.current().pid())));
 
   @Test
-  void aProcessIsConnectedToWhomItHasCalledUntilItHangsUp() throws IOException {
+  void aConnectionIsListedUntilItIsClosed() throws IOException {
     try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      assertFalse(own.leadTo(server.getLocalPort()));
+      assertFalse(own.isConnectedTo(server.getLocalPort()));
       try (Socket unused = new Socket(InetAddress.getLoopbackAddress(), server.getLocalPort())) {
-        assertTrue(own.leadTo(server.getLocalPort()));
-        assertFalse(own.leadTo(1));
+        assertTrue(own.isConnectedTo(server.getLocalPort()));
+        assertFalse(own.isConnectedTo(1));
       }
-      assertFalse(own.leadTo(server.getLocalPort()));
+      assertFalse(own.isConnectedTo(server.getLocalPort()));
     }
   }
 
   @Test
-  void aProcessThatIsGoneHasNone() {
-    assertFalse(new Connections(Path.of("/proc/none")).leadTo(1));
+  void aMissingProcessHasNoConnections() {
+    assertFalse(new Connections(Path.of("/proc/none")).isConnectedTo(1));
   }
 }

@@ -11,10 +11,10 @@ import org.junit.jupiter.api.Test;
 class FreePortsTest {
   private static final int CLUSTERS = 700;
   private static final int NODES = 3;
-  private static final int NOT_AGAIN = 2_000;
+  private static final int NO_REUSE_WINDOW = 2_000;
 
   @Test
-  void ofHundredsOfClustersInOneProcessNoneGetsThePortsOfTheLastOnes() {
+  void recentlyAllocatedPortsAreNotReused() {
     Deque<Integer> last = new ArrayDeque<>();
     for (int cluster = 0; cluster < CLUSTERS; cluster++) {
       FreePorts ports = new FreePorts(Randoms.system());
@@ -24,7 +24,7 @@ class FreePortsTest {
         last.add(three.raft());
         last.add(three.admin());
       }
-      while (last.size() > NOT_AGAIN) {
+      while (last.size() > NO_REUSE_WINDOW) {
         last.remove();
       }
       assertEquals(last.size(), new HashSet<>(last).size());

@@ -21,14 +21,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class LocalProcessTest {
-  private static final Duration SOON = Duration.ofMinutes(3);
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final List<String> LONG = List.of("sleep", "600");
 
   @TempDir private Path directory = Path.of("");
 
   @ParameterizedTest
   @ValueSource(strings = {"running", "paused"})
-  void aServerEndsWithAHarnessThatIsKilled(String state) throws IOException {
+  void aServerExitsWhenItsHarnessIsKilled(String state) throws IOException {
     List<String> arguments =
         state.equals("paused") ? List.of("" + directory, state) : List.of("" + directory);
     Path errors = directory.resolve("harness.err");
@@ -41,7 +41,7 @@ class LocalProcessTest {
     assertTrue(id != null && runs(id), id + ": " + Files.readString(errors));
 
     var unused = harness.destroyForcibly();
-    Await.system().until(() -> "process " + id + " ends", SOON, () -> !runs(id));
+    Await.system().until(() -> "process " + id + " ends", TIMEOUT, () -> !runs(id));
   }
 
   private static boolean runs(String id) {
@@ -49,7 +49,7 @@ class LocalProcessTest {
   }
 
   @Test
-  void nothingIsStartedAnyMoreOnceAGroupIsClosed() {
+  void aClosedGroupKillsItsMembersAndRefusesNewStarts() {
     LocalProcess server = new LocalProcess(AbandonedServer.plan(directory), LONG);
     ProcessGroup group = new ProcessGroup();
     ServerProcess member = group.add(server);
@@ -64,7 +64,7 @@ class LocalProcessTest {
   }
 
   @Test
-  void whoIsKilledWithItsGroupCanBeStartedAgain() {
+  void aMemberCanBeRestartedAfterKillAll() {
     ProcessGroup group = new ProcessGroup();
     ServerProcess member = group.add(new LocalProcess(AbandonedServer.plan(directory), LONG));
     group.startAll();
@@ -75,7 +75,7 @@ class LocalProcessTest {
   }
 
   @Test
-  void noWatchdogIsLeftBehindByAServerThatHasEnded() {
+  void theWatchdogExitsWithItsServer() {
     LocalProcess server = new LocalProcess(AbandonedServer.plan(directory), LONG);
     Set<ProcessHandle> before = children();
     server.start();
@@ -85,8 +85,8 @@ class LocalProcessTest {
     server.kill();
     Await.system()
         .until(
-            () -> "all end of " + started,
-            SOON,
+            () -> "these processes exit: " + started,
+            TIMEOUT,
             () -> started.stream().noneMatch(ProcessHandle::isAlive));
   }
 

@@ -18,7 +18,7 @@ class ServerJvmTest {
   @TempDir private Path directory = Path.of("");
 
   @Test
-  void serversThatReadAnArchiveOfClassesHaveNoDirectoryOnTheirClassPath() throws IOException {
+  void serversWithACdsArchiveHaveNoDirectoryOnTheClassPath() throws IOException {
     Path classes = Files.createDirectory(directory.resolve("classes"));
     Path server = Files.createFile(directory.resolve("server.jar"));
     Path faults = Files.createFile(directory.resolve("faults.jar"));

@@ -1,4 +1,4 @@
-/** Tests of what runs servers. */
+/** Tests of server process management. */
 @NullUnmarked
 package io.capstan.jepsen.cluster;
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The image that {@code deploy/docker/build} made, as Testcontainers runs it. */
+/** Runs the image built by {@code deploy/docker/build} with Testcontainers. */
 @ExtendWith(Containers.class)
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("slow")
@@ -23,7 +23,7 @@ class CapstanContainerIT {
   private static final byte[] KEY = "greeting".getBytes(UTF_8);
 
   @Test
-  void anOrdinaryClientUsesItByItsSeeds() {
+  void aClientReadsAndWritesThroughTheContainersSeeds() {
     try (CapstanContainer container = new CapstanContainer("capstan:latest")) {
       container.start();
       try (CapstanClient client = client(container)) {

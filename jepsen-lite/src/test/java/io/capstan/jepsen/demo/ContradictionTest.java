@@ -21,10 +21,10 @@ class ContradictionTest {
   private static final Link LINK = new Link("n1", "n2");
 
   @Test
-  void fewerReplicasServeFewerQuestions() {
-    for (DemoRequest question : DemoRequest.values()) {
-      assertTrue(Stage.TOGETHER.serves(question), question::toString);
-      assertEquals(question != DemoRequest.PUT_ALL, Stage.OTHERS.serves(question));
+  void eachSideServesOnlyRequestsThatItHasEnoughReplicasFor() {
+    for (DemoRequest request : DemoRequest.values()) {
+      assertTrue(Stage.TOGETHER.serves(request), request::toString);
+      assertEquals(request != DemoRequest.PUT_ALL, Stage.OTHERS.serves(request));
     }
     assertEquals(
         Set.of(
@@ -38,113 +38,118 @@ class ContradictionTest {
   }
 
   @Test
-  void whatIsServedOrNotAsItShouldIsNoContradiction() {
-    none(read(Stage.CUT_OFF, DemoRequest.STRONG_GET_SESSION, "$100", "n1"));
-    none(failed(Stage.CUT_OFF, DemoRequest.STRONG_PUT, Failure.OUTCOME_UNKNOWN));
-    none(failed(Stage.CUT_OFF, DemoRequest.STRONG_GET_STRONG, Failure.UNAVAILABLE));
-    none(read(Stage.OTHERS, DemoRequest.STRONG_GET_EVENTUAL, "$100", "n2"));
+  void expectedSuccessesAndFailuresAreNotContradictions() {
+    assertNoContradiction(read(Stage.CUT_OFF, DemoRequest.STRONG_GET_SESSION, "$100", "n1"));
+    assertNoContradiction(failed(Stage.CUT_OFF, DemoRequest.STRONG_PUT, Failure.OUTCOME_UNKNOWN));
+    assertNoContradiction(
+        failed(Stage.CUT_OFF, DemoRequest.STRONG_GET_STRONG, Failure.UNAVAILABLE));
+    assertNoContradiction(read(Stage.OTHERS, DemoRequest.STRONG_GET_EVENTUAL, "$100", "n2"));
   }
 
   @Test
   void anAnswerWithoutEnoughReplicasIsAContradiction() {
-    one(
+    assertContradiction(
         "accounts get at level STRONG from zone-1 should have failed, but was served",
         read(Stage.CUT_OFF, DemoRequest.STRONG_GET_STRONG, "$100", "n1"));
   }
 
   @Test
   void noAnswerWithEnoughReplicasIsAContradiction() {
-    one(
+    assertContradiction(
         "carts put at quorum MAJORITY from zone-2 should have been served, but was not: unknown",
         failed(Stage.OTHERS, DemoRequest.PUT_MAJORITY, Failure.OUTCOME_UNKNOWN));
   }
 
   @Test
   void aFailureThatNoPartitionExplainsIsAContradiction() {
-    one(
+    assertContradiction(
         "accounts get at level STRONG from zone-1 should have failed for lack of replicas, but failed with CORRUPT_ROW",
         failed(Stage.CUT_OFF, DemoRequest.STRONG_GET_STRONG, Failure.CORRUPT_ROW));
   }
 
   @Test
-  void aReceiptThatNamesANodeBeyondTheCutIsAContradiction() {
-    one(
+  void aReceiptNamingANodeAcrossThePartitionIsAContradiction() {
+    assertContradiction(
         "carts get at quorum ONE from zone-1 should not have involved n2, but its receipt says it did",
         read(Stage.CUT_OFF, DemoRequest.GET_ONE, "bread", "n2"));
   }
 
   @Test
-  void aReadThatIsOlderThanItMayBeIsAContradiction() {
-    one(
+  void anUnexpectedlyStaleReadIsAContradiction() {
+    assertContradiction(
         "accounts get at level SESSION from zone-2 should have returned '$300', but returned '$100'",
         read(Stage.OTHERS, DemoRequest.STRONG_GET_SESSION, "$100", "n2"));
-    one(
+    assertContradiction(
         "carts get at quorum ONE from zone-1 should have returned 'cheese', but returned 'bread'",
         read(Stage.HEALED, DemoRequest.GET_ONE, "bread", "n1"));
   }
 
   @Test
-  void linksOnWhichCanariesArriveWereNotCut() {
-    none(ClusterObservation.linksCut(List.of(LINK), List.of(), TIME));
-    one(
+  void aLinkThatIsNotCutOrDoesNotHealIsAContradiction() {
+    assertNoContradiction(ClusterObservation.linksCut(List.of(LINK), List.of(), TIME));
+    assertContradiction(
         "the links n1->n2 should have been cut, but canaries still arrive on n1->n2",
         ClusterObservation.linksCut(List.of(LINK), List.of(LINK), TIME));
-    one(
+    assertContradiction(
         "the links n1->n2 should have healed within 3.0 ms",
         ClusterObservation.healing(List.of(LINK), List.of(LINK), TIME));
   }
 
   @Test
-  void aLeaderThatWasCutOffLeadsNoMore() {
-    none(ClusterObservation.successor("n1", read(Stage.OTHERS, DemoRequest.STRONG_PUT, "", "n2")));
-    one(
+  void anIsolatedLeaderWithoutASuccessorIsAContradiction() {
+    assertNoContradiction(
+        ClusterObservation.successor("n1", read(Stage.OTHERS, DemoRequest.STRONG_PUT, "", "n2")));
+    assertContradiction(
         "a node other than n1 should have become leader, but n1 served the put to accounts",
         ClusterObservation.successor("n1", read(Stage.OTHERS, DemoRequest.STRONG_PUT, "", "n1")));
-    one(
+    assertContradiction(
         "a node other than n1 should have become leader, but nobody served the put to accounts",
         ClusterObservation.successor(
             "n1", failed(Stage.OTHERS, DemoRequest.STRONG_PUT, Failure.UNAVAILABLE)));
   }
 
   @Test
-  void sidesThatShowTheSameWereNotApart() {
+  void equalReadsOnBothSidesAreAContradiction() {
     RequestObservation here = read(Stage.CUT_OFF, DemoRequest.GET_ONE, "bread", "n1");
-    none(
+    assertNoContradiction(
         ClusterObservation.difference(
             here, read(Stage.OTHERS, DemoRequest.GET_ONE, "cheese", "n2")));
     assertTrue(ClusterObservation.difference(here, here).contradiction().isPresent());
   }
 
   @Test
-  void whatWasRefusedNeverHappensAndWhatIsUnknownMay() {
+  void anIndeterminatePutMayTakeEffectButARefusedOneMayNot() {
     RequestObservation unknown =
         failed(Stage.CUT_OFF, DemoRequest.STRONG_PUT, Failure.OUTCOME_UNKNOWN);
     RequestObservation refused = failed(Stage.CUT_OFF, DemoRequest.STRONG_PUT, Failure.UNAVAILABLE);
-    none(ClusterObservation.fate(unknown, served("$200", "n2", DemoRequest.STRONG_GET_STRONG)));
-    none(ClusterObservation.fate(unknown, served("$100", "n2", DemoRequest.STRONG_GET_STRONG)));
-    none(ClusterObservation.fate(refused, served("$100", "n2", DemoRequest.STRONG_GET_STRONG)));
-    one(
+    assertNoContradiction(
+        ClusterObservation.fate(unknown, served("$200", "n2", DemoRequest.STRONG_GET_STRONG)));
+    assertNoContradiction(
+        ClusterObservation.fate(unknown, served("$100", "n2", DemoRequest.STRONG_GET_STRONG)));
+    assertNoContradiction(
+        ClusterObservation.fate(refused, served("$100", "n2", DemoRequest.STRONG_GET_STRONG)));
+    assertContradiction(
         "after the put of '$200', which ended as refused, the row should not be $200",
         ClusterObservation.fate(refused, served("$200", "n2", DemoRequest.STRONG_GET_STRONG)));
-    one(
+    assertContradiction(
         "after the put of '$200', which ended as unknown, the row should not be (not served)",
         ClusterObservation.fate(unknown, new Result.Failed(Failure.UNAVAILABLE, "silence")));
   }
 
   @Test
-  void replicasThatStayDifferentAndARunThatIsNotValidAreContradictions() {
-    none(ClusterObservation.equality(true, TIME));
-    one(
+  void divergentReplicasAndAnUnknownVerdictAreContradictions() {
+    assertNoContradiction(ClusterObservation.equality(true, TIME));
+    assertContradiction(
         "the replicas should have converged within 3.0 ms",
         ClusterObservation.equality(false, TIME));
-    none(ClusterObservation.card("VALID", "all kept", "report.html"));
-    one(
+    assertNoContradiction(ClusterObservation.card("VALID", "all kept", "report.html"));
+    assertContradiction(
         "the run should have been VALID, but is UNKNOWN: too few",
         ClusterObservation.card("UNKNOWN", "too few", "report.html"));
   }
 
   @Test
-  void nothingIsExplainedThatWasNotObserved() {
+  void onlyObservedBehaviorIsExplained() {
     RequestObservation unknown =
         failed(Stage.CUT_OFF, DemoRequest.STRONG_PUT, Failure.OUTCOME_UNKNOWN);
     RequestObservation refused = failed(Stage.CUT_OFF, DemoRequest.STRONG_PUT, Failure.UNAVAILABLE);
@@ -154,11 +159,11 @@ class ContradictionTest {
     assertEquals(List.of(), Explanations.of(Stage.CUT_OFF, new Summary(List.of(unknown, failure))));
   }
 
-  private static void none(Observation seen) {
+  private static void assertNoContradiction(Observation seen) {
     assertEquals(Optional.empty(), seen.contradiction());
   }
 
-  private static void one(String what, Observation seen) {
+  private static void assertContradiction(String what, Observation seen) {
     assertEquals(Optional.of(what), seen.contradiction());
   }
 }

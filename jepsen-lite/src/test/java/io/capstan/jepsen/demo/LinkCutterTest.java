@@ -3,7 +3,7 @@ package io.capstan.jepsen.demo;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.capstan.jepsen.nemesis.FakeNetwork;
-import io.capstan.jepsen.nemesis.ToldNode;
+import io.capstan.jepsen.nemesis.RecordingNode;
 import io.capstan.jepsen.network.Link;
 import java.io.IOException;
 import java.net.URI;
@@ -35,7 +35,7 @@ class LinkCutterTest {
 
   @BeforeEach
   void serve() {
-    cutter.serve(network, IDS.stream().map(id -> new ToldNode(id, done)).toList());
+    cutter.serve(network, IDS.stream().map(id -> new RecordingNode(id, done)).toList());
   }
 
   @AfterEach
@@ -44,7 +44,7 @@ class LinkCutterTest {
   }
 
   @Test
-  void aNodeIsCutOffFromAllOthersUntilTheHealing() throws Exception {
+  void cutIsolatesANodeUntilHeal() throws Exception {
     assertEquals("{\"cut\":[\"n2\"],\"paused\":[]}", post("/cut/n2").body());
     network.beat(1);
     assertEquals(Set.of(new Link("n1", "n3"), new Link("n3", "n1")), network.canaries().keySet());
@@ -54,21 +54,21 @@ class LinkCutterTest {
   }
 
   @Test
-  void aNodeIsPausedAndGoesOn() throws Exception {
+  void aNodeIsPausedAndResumed() throws Exception {
     post("/pause/n3");
     post("/resume/n3");
     assertEquals(List.of("pause n3", "resume n3"), done);
   }
 
   @Test
-  void whatCannotBeDoneIsNotFound() throws Exception {
+  void anUnknownNodeOrActionReturns404() throws Exception {
     for (String path : new String[] {"/cut/n9", "/cut", "/kill/n1", "/"}) {
       assertEquals(404, post(path).statusCode(), path);
     }
   }
 
   @Test
-  void aPageInABrowserCutsNothingItself() throws Exception {
+  void aCrossOriginRequestIsForbidden() throws Exception {
     HttpRequest cut = request("/cut/n2").header("Origin", "http://other.example").build();
     assertEquals(403, client.send(cut, BodyHandlers.ofString()).statusCode());
     network.beat(1);

@@ -37,7 +37,7 @@ class AutomaticGrowthIT {
     admin(cluster, "node add n4 n5 n6");
     Lab.AWAIT.until(
         () -> "there are six shards: " + admin(cluster, "shard policy"),
-        Lab.LONGEST,
+        Lab.TIMEOUT,
         () -> {
           workload.call();
           ClusterView view = Lab.get(client.admin().latestCluster());
@@ -57,7 +57,7 @@ class AutomaticGrowthIT {
   static void awaitStatus(ProcessCluster cluster, String text) {
     Lab.AWAIT.until(
         () -> text + " is in: " + admin(cluster, "shard policy"),
-        Lab.LONGEST,
+        Lab.TIMEOUT,
         () -> admin(cluster, "shard policy").contains(text));
   }
 

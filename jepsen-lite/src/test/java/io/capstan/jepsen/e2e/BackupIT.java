@@ -55,7 +55,7 @@ class BackupIT {
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void whatWasAcknowledgedBeforeABackupIsInTheRestoredCluster() throws Exception {
+  void writesAcknowledgedBeforeABackupAreRestored() throws Exception {
     ProcessCluster cluster = lab.cluster(3, Map.of());
     CapstanClient client = lab.client(cluster.addresses());
     for (String name : KEYSPACES) {
@@ -67,11 +67,11 @@ class BackupIT {
     writeRowsWithHistory(client);
     List<Writes> writes =
         KEYSPACES.stream().map(name -> lab.writes(client.keyspaceAsync(name), 16)).toList();
-    AtomicBoolean goOn = new AtomicBoolean(true);
-    CompletableFuture<Void> load = write(writes, goOn);
+    AtomicBoolean keepRunning = new AtomicBoolean(true);
+    CompletableFuture<Void> load = write(writes, keepRunning);
     Lab.AWAIT.until(
         () -> "both keyspaces have rows",
-        Lab.LONGEST,
+        Lab.TIMEOUT,
         () -> writes.stream().allMatch(each -> each.acknowledged() > 500));
 
     Path backups = lab.directory("backups");
@@ -79,14 +79,14 @@ class BackupIT {
     List<Set<String>> before = writes.stream().map(BackupIT::acknowledged).toList();
     run(0, "backup", "create", backups, "--server", cluster.addresses().get(0), "--json");
     assertTrue(number("new_bytes") < number("bytes"), kv::out);
-    goOn.set(false);
+    keepRunning.set(false);
     get(load);
     cluster.killAll();
 
-    ProcessCluster heir = lab.planned("heir", 5, Map.of());
-    heir.start();
-    run(0, "backup", "restore", backups, "--server", heir.addresses().get(0));
-    CapstanClient reader = lab.client(heir.addresses());
+    ProcessCluster restored = lab.planned("heir", 5, Map.of());
+    restored.start();
+    run(0, "backup", "restore", backups, "--server", restored.addresses().get(0));
+    CapstanClient reader = lab.client(restored.addresses());
     for (int i = 0; i < KEYSPACES.size(); i++) {
       Map<String, Row> rows =
           Rows.pages(reader.keyspaceAsync(KEYSPACES.get(i))).stream()
@@ -111,13 +111,13 @@ class BackupIT {
             .toList());
     CapstanClient late =
         lab.client(
-            CapstanClient.builder().seeds(heir.addresses()).session(client.session().token()));
+            CapstanClient.builder().seeds(restored.addresses()).session(client.session().token()));
     assertEquals(
         Failure.TOKEN_FOREIGN, Lab.failure(late.keyspaceAsync("strong").get(DELETED)).failure());
     measured(
         "backup: %d and %d rows acknowledged before it, all restored to five nodes",
         before.get(0).size(), before.get(1).size());
-    refusesADamagedOne(backups, heir);
+    assertCorruptBackupIsRefused(backups, restored);
   }
 
   private static void writeRowsWithHistory(CapstanClient client) {
@@ -140,7 +140,8 @@ class BackupIT {
     assertTrue(get(shard.transact(puts.build())).getTransaction().getSucceeded());
   }
 
-  private void refusesADamagedOne(Path backups, ProcessCluster heir) throws IOException {
+  private void assertCorruptBackupIsRefused(Path backups, ProcessCluster restored)
+      throws IOException {
     Path victim = largestFileOfTheLatest(backups);
     byte[] bytes = Files.readAllBytes(victim);
     bytes[bytes.length / 2]++;
@@ -152,7 +153,7 @@ class BackupIT {
         "restore",
         backups,
         "--server",
-        heir.addresses().get(0),
+        restored.addresses().get(0),
         "-k",
         "strong",
         "--as",
@@ -161,7 +162,7 @@ class BackupIT {
     assertTrue(kv.err().contains(victim.getFileName().toString()), kv::err);
     assertTrue(kv.err().contains("is corrupt"), kv::err);
     assertTrue(
-        get(lab.client(heir.addresses()).cluster()).keyspace("again").isEmpty(),
+        get(lab.client(restored.addresses()).cluster()).keyspace("again").isEmpty(),
         "nothing was restored");
   }
 
@@ -179,18 +180,18 @@ class BackupIT {
         .orElseThrow();
   }
 
-  private CompletableFuture<Void> write(List<Writes> writes, AtomicBoolean goOn) {
+  private CompletableFuture<Void> write(List<Writes> writes, AtomicBoolean keepRunning) {
     ExecutorService threads = Threads.fixed("writer", writes.size());
     lab.closing(threads::shutdownNow);
     return CompletableFuture.allOf(
         writes.stream()
-            .map(each -> CompletableFuture.runAsync(() -> add(each, goOn), threads))
+            .map(each -> CompletableFuture.runAsync(() -> add(each, keepRunning), threads))
             .toArray(CompletableFuture<?>[]::new));
   }
 
-  private static void add(Writes writes, AtomicBoolean goOn) {
+  private static void add(Writes writes, AtomicBoolean keepRunning) {
     try {
-      writes.add(goOn::get);
+      writes.add(keepRunning::get);
       writes.awaitAll();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -113,7 +113,7 @@ class CachedReadsIT {
     RequestOptions local = RequestOptions.DEFAULT.withLevel(Level.EVENTUAL).withReceipt(true);
     for (String node : nodes) {
       try (CapstanClient client =
-          Lab.patientBuilder().seeds(cluster.node(node).address()).prefer(node).build()) {
+          Lab.clientBuilder().seeds(cluster.node(node).address()).prefer(node).build()) {
         compare(client.keyspaceAsync("raft").with(local), node);
         compare(client.keyspaceAsync("quorum").with(local.withQuorum(Quorum.ONE)), node);
       }
@@ -124,11 +124,11 @@ class CachedReadsIT {
     String where = keyspace.name() + " on " + node;
     Lab.AWAIT.until(
         () -> "the scan of " + where + " matches the model",
-        Lab.LONGEST,
+        Lab.TIMEOUT,
         () -> scanMatches(keyspace, node));
     Lab.AWAIT.until(
         () -> "no get of " + where + " is hedged",
-        Lab.LONGEST,
+        Lab.TIMEOUT,
         () -> checkGets(keyspace, node) == KEYS);
   }
 

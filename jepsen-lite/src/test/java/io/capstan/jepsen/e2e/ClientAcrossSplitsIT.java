@@ -101,7 +101,7 @@ class ClientAcrossSplitsIT {
     assertFalse(get(deletion.nextStep()).isDone());
     shards.merge(0, added);
     Lab.AWAIT.until(
-        () -> "the range is empty", Lab.PATIENT, () -> get(deletion.nextStep()).isDone());
+        () -> "the range is empty", Lab.LONG_DEADLINE, () -> get(deletion.nextStep()).isDone());
     assertEquals(KEYS.size(), deletion.deleted());
     assertEquals(List.of(), keys("strong"));
   }
@@ -112,7 +112,7 @@ class ClientAcrossSplitsIT {
     get(client.admin().createPinnedKeyspace("pinned", false, OPTIONS));
     LossyChannels channels = lab.closing(new LossyChannels());
     Keyspace rows =
-        lab.client(Lab.patientBuilder().seeds(cluster.addresses()).clientChannels(channels))
+        lab.client(Lab.clientBuilder().seeds(cluster.addresses()).clientChannels(channels))
             .keyspace(name);
     for (Runnable change :
         List.<Runnable>of(() -> shards.split(0), () -> shards.merge(0, 1), () -> shards.split(0))) {
@@ -120,7 +120,7 @@ class ClientAcrossSplitsIT {
       UnknownWrite applied = unknown(rows, channels, ResponseFrame.class);
       Lab.AWAIT.until(
           () -> "the write is applied",
-          Lab.PATIENT,
+          Lab.LONG_DEADLINE,
           () -> rows.increment(MOVING, 0).value().value() > before);
       UnknownWrite fenced = unknown(rows, channels, RequestFrame.class);
       UnknownWrite retried = unknown(rows, channels, RequestFrame.class);
@@ -154,10 +154,10 @@ class ClientAcrossSplitsIT {
     ShardHistory history = get(client.keyspaceAsync("locks").historyOfAll(MOVING));
     var lock = new WaitQueue(history, ByteString.copyFrom(MOVING));
     long lease = 1;
-    get(history.grant(lease, Lab.LONGEST));
+    get(history.grant(lease, Lab.TIMEOUT));
     get(lock.awaitTurn(lease, ByteString.EMPTY));
     for (Runnable change : List.<Runnable>of(() -> shards.split(0), () -> shards.merge(0, 1))) {
-      get(history.grant(lease + 1, Lab.LONGEST));
+      get(history.grant(lease + 1, Lab.TIMEOUT));
       var waiting = lock.awaitTurn(lease + 1, ByteString.EMPTY);
       change.run();
       get(history.keepAlive(lease));
@@ -205,7 +205,7 @@ class ClientAcrossSplitsIT {
       int added = shards.startSplit(0);
       Lab.AWAIT.until(
           () -> "the split has progressed",
-          Lab.PATIENT,
+          Lab.LONG_DEADLINE,
           () ->
               !switched
                   || get(client.cluster()).shards().stream()

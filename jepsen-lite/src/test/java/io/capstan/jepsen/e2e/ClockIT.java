@@ -1,7 +1,7 @@
 package io.capstan.jepsen.e2e;
 
 import static io.capstan.jepsen.e2e.Lab.AWAIT;
-import static io.capstan.jepsen.e2e.Lab.LONGEST;
+import static io.capstan.jepsen.e2e.Lab.TIMEOUT;
 import static io.capstan.jepsen.e2e.Lab.measured;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.toMap;
@@ -50,14 +50,14 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * The wall clock of one node, the one that leads the STRONG shard, jumps by 10 s in either
- * direction and back again, while writers go from node to node in keyspaces of both modes.
+ * Steps the wall clock of the STRONG shard's leader by 10 s in each direction and back, while
+ * writers use all nodes and keyspaces of both modes.
  */
 @Tag("slow")
 @Tag("consistency")
 class ClockIT {
   private static final String CLOCK_FILE = "clock";
-  private static final Duration OFF = Duration.ofSeconds(10);
+  private static final Duration SKEW = Duration.ofSeconds(10);
   private static final int STEPS_PER_PHASE = 60;
   private static final Set<Failure> TRANSIENT =
       Set.of(Failure.UNAVAILABLE, Failure.OUTCOME_UNKNOWN, Failure.DEADLINE_EXCEEDED);
@@ -65,98 +65,97 @@ class ClockIT {
   @RegisterExtension final Lab lab = new Lab();
 
   private final HttpClient http = HttpClient.newHttpClient();
-  private final List<Wanderer> writers = new ArrayList<>();
+  private final List<RoamingWriter> writers = new ArrayList<>();
   private final List<CompletableFuture<Void>> running = new ArrayList<>();
   private ProcessCluster cluster;
   private CapstanClient client;
-  private ServerProcess odd;
-  private ServerProcess even;
+  private ServerProcess skewed;
+  private ServerProcess healthy;
 
   @BeforeEach
   void start() {
     cluster = lab.cluster(3, Map.of("faults", "clock=" + CLOCK_FILE));
-    odd = Lab.leader(cluster, 0);
-    even = cluster.othersThan(odd.id()).get(0);
+    skewed = Lab.leader(cluster, 0);
+    healthy = cluster.othersThan(skewed.id()).get(0);
     client = lab.client(cluster.addresses());
   }
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void writesBesideAClockThatIsOffAreRefusedOrOrderedRightAndNoneIsLost() throws IOException {
-    withAClockOffInEitherDirectionWritesAreRefusedOrOrderedRightAndNoneIsLost();
-    aNodeThatStartsWithAClockThatIsOffTakesNoWritesFromTheBeginning();
+  void writesUnderClockSkewAreRefusedOrOrderedAndNeverLost() throws IOException {
+    checkWritesUnderSkewInBothDirections();
+    checkStartupWithSkewedClockRefusesWrites();
   }
 
-  private void withAClockOffInEitherDirectionWritesAreRefusedOrOrderedRightAndNoneIsLost()
-      throws IOException {
+  private void checkWritesUnderSkewInBothDirections() throws IOException {
     beginToWrite();
     awaitSteps();
-    jump(OFF);
+    jump(SKEW);
     awaitSteps();
-    assertThatOnlyTheOddNodeRefuses(OFF);
-    assertThatTheOddNodeJudgesNoExpiry();
+    assertOnlySkewedNodeRefusesWrites(SKEW);
+    assertSkewedNodeRefusesTtlReads();
     var unused = strong().put(bytes("lasting"), bytes("v"), Duration.ofMinutes(10));
     unused = strong().put(bytes("expired"), bytes("v"), Duration.ofSeconds(1));
     awaitNoStrongRow("expired");
     jump(Duration.ZERO);
-    assertAccepted(odd, put("single"));
+    assertAccepted(skewed, put("single"));
     awaitSteps();
-    jump(OFF.negated());
+    jump(SKEW.negated());
     awaitSteps();
-    assertThatOnlyTheOddNodeRefuses(OFF.negated());
-    assertThatTheOddNodeJudgesNoExpiry();
+    assertOnlySkewedNodeRefusesWrites(SKEW.negated());
+    assertSkewedNodeRefusesTtlReads();
     jump(Duration.ZERO);
     awaitSteps();
     endWriting();
-    assertThatEveryNodeHasWhatWasAcknowledged();
+    assertEveryNodeHasAcknowledgedWrites();
     assertTrue(strong().get(bytes("expired")).value().isEmpty());
     assertTrue(strong().get(bytes("lasting")).value().isPresent());
   }
 
-  private void aNodeThatStartsWithAClockThatIsOffTakesNoWritesFromTheBeginning()
-      throws IOException {
-    odd.kill();
-    OffsetClock.set(odd.plan().directory().resolve(CLOCK_FILE), OFF);
-    odd.start();
+  private void checkStartupWithSkewedClockRefusesWrites() throws IOException {
+    skewed.kill();
+    OffsetClock.set(skewed.plan().directory().resolve(CLOCK_FILE), SKEW);
+    skewed.start();
     List<Optional<Failure>> answers = new ArrayList<>();
     AWAIT.until(
-        () -> "the odd node has refused for its clock: " + answers,
-        LONGEST,
+        () -> "the skewed node refuses with CLOCK_SKEW: " + answers,
+        TIMEOUT,
         () -> {
-          answers.add(refusal(odd, put("early")));
+          answers.add(refusal(skewed, put("early")));
           return answers.contains(Optional.of(Failure.CLOCK_SKEW));
         });
     assertFalse(answers.contains(Optional.<Failure>empty()), answers::toString);
     cluster.awaitReady();
-    assertAccepted(even, put("early"));
-    awaitSkew(OFF);
+    assertAccepted(healthy, put("early"));
+    awaitSkew(SKEW);
     jump(Duration.ZERO);
-    assertAccepted(odd, put("early"));
+    assertAccepted(skewed, put("early"));
   }
 
   // The clock.
 
   private void jump(Duration to) throws IOException {
-    OffsetClock.set(odd.plan().directory().resolve(CLOCK_FILE), to);
+    OffsetClock.set(skewed.plan().directory().resolve(CLOCK_FILE), to);
     long millis = awaitSkew(to).toMillis();
     measured(
         "clock of %s set %d ms off: its metric shows it after %d ms; the others' show %d and %d ms",
-        odd.id(),
+        skewed.id(),
         to.toMillis(),
         millis,
-        skewMillis(cluster.othersThan(odd.id()).get(0)),
-        skewMillis(cluster.othersThan(odd.id()).get(1)));
+        skewMillis(cluster.othersThan(skewed.id()).get(0)),
+        skewMillis(cluster.othersThan(skewed.id()).get(1)));
   }
 
-  /** All nodes' metrics say whose clock is off, and by how much. */
+  /** Waits until the skew metric shows the offset on the skewed node, and none on the others. */
   private Duration awaitSkew(Duration of) {
     return AWAIT.until(
-        () -> "only %s is %s off".formatted(odd.id(), of),
-        LONGEST,
+        () -> "only %s is %s off".formatted(skewed.id(), of),
+        TIMEOUT,
         () ->
             cluster.nodes().stream()
                 .allMatch(
-                    node -> Math.abs(skewMillis(node) - (node == odd ? of.toMillis() : 0)) < 1000));
+                    node ->
+                        Math.abs(skewMillis(node) - (node == skewed ? of.toMillis() : 0)) < 1000));
   }
 
   private long skewMillis(ServerProcess node) {
@@ -182,14 +181,14 @@ class ClockIT {
     return NodeCalls.put("eventual", key, "v");
   }
 
-  /** A stamp of a client whose clock is off too. */
+  /** Returns the stamp of a client whose clock has the given offset. */
   private static ByteString stamp(Duration off) {
     Stamper stamper = new Stamper(Randoms.system());
     long millis = Clocks.system().millis() + off.toMillis();
     return ByteString.copyFrom(stamper.next(millis).toBytes());
   }
 
-  /** What a node refuses a write with; empty: it is done. */
+  /** Sends the put and returns its failure, or empty if it succeeded. */
   private Optional<Failure> refusal(ServerProcess node, PutRequest put) {
     try (NodeCalls calls = NodeCalls.to(cluster, node)) {
       var unused = calls.data().put(put);
@@ -205,7 +204,7 @@ class ClockIT {
   private void assertAccepted(ServerProcess node, PutRequest put) {
     AWAIT.until(
         () -> node.id() + " accepts a write",
-        LONGEST,
+        TIMEOUT,
         () -> {
           Optional<Failure> refusal = refusal(node, put);
           assertTrue(refusal.stream().allMatch(TRANSIENT::contains), refusal::toString);
@@ -213,29 +212,29 @@ class ClockIT {
         });
   }
 
-  private void assertThatOnlyTheOddNodeRefuses(Duration off) {
+  private void assertOnlySkewedNodeRefusesWrites(Duration off) {
     Optional<Failure> skew = Optional.of(Failure.CLOCK_SKEW);
     PutRequest.Builder put = put("single").toBuilder();
-    assertEquals(skew, refusal(odd, put.build()));
-    assertAccepted(even, put.build());
-    // A client on the odd node's machine.
+    assertEquals(skew, refusal(skewed, put.build()));
+    assertAccepted(healthy, put.build());
+    // This client has the same skew as the node.
     put.getHeaderBuilder().setStamp(stamp(off));
-    assertEquals(skew, refusal(odd, put.build()));
-    // A client whose clock is right goes elsewhere.
+    assertEquals(skew, refusal(skewed, put.build()));
+    // A client with a correct clock fails over to another node.
     Keyspace rows =
-        through(odd).keyspace("eventual").with(RequestOptions.DEFAULT.withReceipt(true));
+        through(skewed).keyspace("eventual").with(RequestOptions.DEFAULT.withReceipt(true));
     var receipt = rows.put(bytes("single"), bytes("v")).receipt().orElseThrow();
-    assertNotEquals(odd.id(), receipt.served().getServedBy());
-    assertEquals("v", Places.unstamped(calls(odd)).get("single").orElseThrow());
+    assertNotEquals(skewed.id(), receipt.served().getServedBy());
+    assertEquals("v", Endpoints.unstamped(calls(skewed)).get("single").orElseThrow());
   }
 
-  /** The odd node does not say that a row has expired, or has not, by its own clock. */
-  private void assertThatTheOddNodeJudgesNoExpiry() {
+  /** The skewed node must not use its own clock to decide whether a row has expired. */
+  private void assertSkewedNodeRefusesTtlReads() {
     PutRequest.Builder put = put("brief").toBuilder();
-    put.getPutBuilder().setTtlMillis(OFF.toMillis() / 2);
-    assertAccepted(even, put.build());
+    put.getPutBuilder().setTtlMillis(SKEW.toMillis() / 2);
+    assertAccepted(healthy, put.build());
     CapstanException refusal =
-        assertThrows(CapstanException.class, () -> Places.unstamped(calls(odd)).get("brief"));
+        assertThrows(CapstanException.class, () -> Endpoints.unstamped(calls(skewed)).get("brief"));
     assertEquals(Failure.CLOCK_SKEW, refusal.failure());
   }
 
@@ -247,13 +246,13 @@ class ClockIT {
 
   private void awaitNoStrongRow(String key) {
     AWAIT.until(
-        () -> key + " has expired", LONGEST, () -> strong().get(bytes(key)).value().isEmpty());
+        () -> key + " has expired", TIMEOUT, () -> strong().get(bytes(key)).value().isEmpty());
   }
 
   // Writers.
 
   private CapstanClient through(ServerProcess node) {
-    return lab.client(Lab.patientBuilder().seeds(cluster.addresses()).prefer(node.id()));
+    return lab.client(Lab.clientBuilder().seeds(cluster.addresses()).prefer(node.id()));
   }
 
   private NodeCalls calls(ServerProcess node) {
@@ -262,32 +261,32 @@ class ClockIT {
 
   private void beginToWrite() {
     List<CapstanClient> clients = cluster.nodes().stream().map(this::through).toList();
-    List<List<Wanderer.Place>> places =
+    List<List<RoamingWriter.Endpoint>> endpoints =
         List.of(
-            cluster.nodes().stream().map(node -> Places.unstamped(calls(node))).toList(),
-            cluster.nodes().stream().map(node -> Places.unstamped(calls(node))).toList(),
+            cluster.nodes().stream().map(node -> Endpoints.unstamped(calls(node))).toList(),
+            cluster.nodes().stream().map(node -> Endpoints.unstamped(calls(node))).toList(),
             clients.stream()
-                .map(to -> Places.client(to.keyspace("eventual"), Level.SESSION))
+                .map(to -> Endpoints.client(to.keyspace("eventual"), Level.SESSION))
                 .toList(),
             clients.stream()
-                .map(to -> Places.client(to.keyspace("strong"), Level.STRONG))
+                .map(to -> Endpoints.client(to.keyspace("strong"), Level.STRONG))
                 .toList());
-    ExecutorService threads = Threads.fixed("writer", places.size());
+    ExecutorService threads = Threads.fixed("writer", endpoints.size());
     lab.closing(threads::shutdownNow);
-    for (int i = 0; i < places.size(); i++) {
-      Wanderer writer = new Wanderer("w" + i, places.get(i), i);
+    for (int i = 0; i < endpoints.size(); i++) {
+      RoamingWriter writer = new RoamingWriter("w" + i, endpoints.get(i), i);
       writers.add(writer);
       running.add(CompletableFuture.runAsync(writer, threads));
     }
   }
 
-  /** Waits until each writer has been told of some more writes. */
+  /** Waits until each writer has {@link #STEPS_PER_PHASE} more acknowledged writes. */
   private void awaitSteps() {
-    Map<Wanderer, Integer> before =
-        writers.stream().collect(toMap(writer -> writer, Wanderer::acknowledged));
+    Map<RoamingWriter, Integer> before =
+        writers.stream().collect(toMap(writer -> writer, RoamingWriter::acknowledged));
     AWAIT.until(
-        () -> "writers go on: " + writers,
-        LONGEST,
+        () -> "the writers make progress: " + writers,
+        TIMEOUT,
         () -> {
           running.stream().filter(CompletableFuture::isDone).forEach(CompletableFuture::join);
           return before.entrySet().stream()
@@ -296,21 +295,21 @@ class ClockIT {
   }
 
   private void endWriting() {
-    writers.forEach(Wanderer::end);
+    writers.forEach(RoamingWriter::end);
     running.forEach(Lab::get);
     measured("clock: %s", writers);
   }
 
-  private void assertThatEveryNodeHasWhatWasAcknowledged() {
+  private void assertEveryNodeHasAcknowledgedWrites() {
     for (ServerProcess node : cluster.nodes()) {
-      Wanderer.Place eventual = Places.unstamped(calls(node));
-      for (Wanderer writer : writers.subList(0, 3)) {
+      RoamingWriter.Endpoint eventual = Endpoints.unstamped(calls(node));
+      for (RoamingWriter writer : writers.subList(0, 3)) {
         writer
             .expected()
             .forEach((key, value) -> assertEquals(value, eventual.get(key), node.id() + key));
       }
     }
-    Wanderer.Place strong = Places.client(strong(), Level.STRONG);
+    RoamingWriter.Endpoint strong = Endpoints.client(strong(), Level.STRONG);
     writers.get(3).expected().forEach((key, value) -> assertEquals(value, strong.get(key), key));
     Lab.awaitAgreement(client);
   }

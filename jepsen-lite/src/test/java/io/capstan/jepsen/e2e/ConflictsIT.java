@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What writers of an EVENTUAL keyspace lose to each other, on real processes. */
+/** Tests the conflict journal of an EVENTUAL keyspace on real processes. */
 @Tag("slow")
 @Tag("consistency")
 @Order(SharedCluster.CLASS_ORDER)
@@ -29,7 +29,7 @@ class ConflictsIT {
 
   @Test
   @Timeout(value = 5, unit = TimeUnit.MINUTES)
-  void whatWasLostUnseenIsListedAndRestoredAndWhatANodeMissedIsNoConflict() {
+  void lostWritesAreListedAndRestoredButMissedWritesAreNotConflicts() {
     ProcessCluster cluster = lab.sharedCluster();
     Lab.createKeyspace(cluster, KEYSPACE, Mode.MODE_EVENTUAL);
     CapstanClient one = lab.client(cluster.addresses());
@@ -61,12 +61,12 @@ class ConflictsIT {
     await(one, List.of("lamp"));
   }
 
-  /** A node notes no conflict before it has heard of the journal. */
+  /** A node records no conflicts until it learns that the journal is enabled. */
   private static void awaitJournal(ProcessCluster cluster, ServerProcess node) {
     try (NodeCalls calls = NodeCalls.to(cluster, node)) {
       Lab.AWAIT.until(
           () -> node.id() + " knows of the journal",
-          Lab.LONGEST,
+          Lab.TIMEOUT,
           () ->
               calls.cluster().getKeyspacesList().stream()
                   .filter(keyspace -> keyspace.getName().equals(KEYSPACE))
@@ -94,11 +94,14 @@ class ConflictsIT {
         .toList();
   }
 
-  /** What a node took by comparison is a conflict until the writes come that it had missed. */
+  /**
+   * Polls, because a row repaired by anti-entropy counts as a conflict until the node receives the
+   * writes that it missed.
+   */
   private static void await(CapstanClient client, List<String> expected) {
     Lab.AWAIT.until(
         () -> expected + " are lost, not " + lost(client),
-        Lab.LONGEST,
+        Lab.TIMEOUT,
         () -> lost(client).equals(expected));
   }
 }

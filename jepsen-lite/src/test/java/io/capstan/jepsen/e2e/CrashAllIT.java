@@ -47,14 +47,13 @@ class CrashAllIT {
   private static final int WRITES_BETWEEN = 400;
   private static final int IN_FLIGHT = 64;
 
-  /** What a JVM ends with that was asked to end, after its shutdown hooks. */
+  /** The exit code of a JVM after SIGTERM. */
   private static final int SIGTERM_EXIT = 143;
 
   @RegisterExtension final Lab lab = new Lab();
 
   @Test
-  void killingAllNodesAtOnceLosesNoAcknowledgedWriteAndADigestFindsAFlippedRow()
-      throws InterruptedException {
+  void aFullCrashLosesNoAcknowledgedWriteAndDigestsDetectABitFlip() throws InterruptedException {
     ProcessCluster cluster = lab.cluster(3, TWO_SHARDS);
     CapstanClient client = lab.client(cluster.addresses());
     crashRepeatedly(cluster, client, 5);
@@ -81,14 +80,16 @@ class CrashAllIT {
     assertEqualReplicas(client);
   }
 
-  /** Returns who still waits for what was in flight when the nodes were killed, and then ends. */
+  /**
+   * Kills all nodes under load. Returns the writer thread, which may still await in-flight writes.
+   */
   private static Thread crashUnderLoad(ProcessCluster cluster, Writes writes) {
     int target = writes.acknowledged() + WRITES_BETWEEN;
     AtomicBoolean killed = new AtomicBoolean();
     Thread writer = Threads.start("writer", () -> write(writes, () -> !killed.get()));
     Lab.AWAIT.until(
         () -> "there is load, and writes are in flight",
-        Lab.LONGEST,
+        Lab.TIMEOUT,
         () -> writes.acknowledged() >= target && writes.inFlight() > 0);
     cluster.killAll();
     killed.set(true);
@@ -96,9 +97,9 @@ class CrashAllIT {
     return writer;
   }
 
-  private static void write(Writes writes, BooleanSupplier goOn) {
+  private static void write(Writes writes, BooleanSupplier keepRunning) {
     try {
-      writes.add(goOn);
+      writes.add(keepRunning);
     } catch (InterruptedException e) {
       throw new AssertionError(e);
     }
@@ -122,10 +123,10 @@ class CrashAllIT {
         });
   }
 
-  /** By shard and node. */
+  /** Returns the digests by shard and node. */
   private static Map<Integer, Map<String, String>> hashes(CapstanClient client) {
     Map<Integer, Map<String, String>> hashes = new TreeMap<>();
-    // A digest is refused while a shard is between two leaders.
+    // A digest is refused during a leader election.
     List<NodeDigest> digests =
         Retried.get("a digest is made", () -> client.admin().digest().toCompletableFuture().join());
     for (NodeDigest digest : digests) {
@@ -150,7 +151,9 @@ class CrashAllIT {
     measured("digest: equal on 3 replicas after the crashes, one flipped row makes it differ");
   }
 
-  /** Changes the value of one row in a node's files, well-formed; returns the row's shard. */
+  /**
+   * Flips a bit of one row's value on disk, keeping its encoding valid. Returns the row's shard.
+   */
   private static int flipFirstRow(ServerProcess stopped) {
     try (RocksRowStore store =
             RocksRowStore.open(stopped.plan().data().resolve("strong"), RocksOptions.STRONG);

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** {@code kv demo} as a person runs it. */
+/** Runs {@code kv demo} as a separate process. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("slow")
 @Tag("tools")
@@ -33,7 +33,7 @@ class DemoIT {
   private final HttpClient http = HttpClient.newHttpClient();
 
   @Test
-  void theTourShowsWhatItPromises() throws Exception {
+  void theDemoPrintsTheExpectedResultOfEveryStep() throws Exception {
     Path runs = lab.directory("runs");
     Run run = demo("--out", runs.toString());
     assertEquals(0, run.code(), run::toString);
@@ -83,7 +83,7 @@ class DemoIT {
   }
 
   @Test
-  void withoutAPartitionItSaysWhatDidNotHappen() throws Exception {
+  void withoutAPartitionTheDemoReportsUnexpectedResults() throws Exception {
     Run run = demo("--no-partition", "--out", lab.directory("runs").toString());
     assertEquals(3, run.code(), run::toString);
     run.has(
@@ -97,31 +97,31 @@ class DemoIT {
     assertNothingIsLeft();
   }
 
-  /** By SIGTERM here: Ctrl-C comes to the same hook. */
+  /** Sends SIGTERM, which runs the same shutdown hook as Ctrl-C. */
   @Test
-  void whenItIsEndedNothingIsLeft() throws Exception {
+  void terminatingTheDemoLeavesNoNodesOrFiles() throws Exception {
     Path out = output();
     Process demo = start(out);
     Lab.AWAIT.until(
         () -> "links are cut: " + read(out),
-        Lab.LONGEST,
+        Lab.TIMEOUT,
         () -> read(out).contains("are cut: canaries stopped"));
     List<ProcessHandle> nodes = demo.descendants().filter(DemoIT::isServer).toList();
     assertEquals(3, nodes.size());
     demo.destroy();
-    assertTrue(demo.waitFor(1, TimeUnit.MINUTES), "it ends");
+    assertTrue(demo.waitFor(1, TimeUnit.MINUTES), "the demo did not exit");
     assertFalse(read(out).contains("unexpected result"), () -> read(out));
-    assertTrue(nodes.stream().noneMatch(ProcessHandle::isAlive), "no node runs on");
+    assertTrue(nodes.stream().noneMatch(ProcessHandle::isAlive), "a node is still running");
     assertNothingIsLeft();
   }
 
   @Test
-  void aNodeIsCutOffFromTheConsoleOfAnotherOneAndHealed() throws Exception {
+  void theConsoleIsolatesAndReconnectsAnotherNode() throws Exception {
     Path out = output();
     Process demo = start(out, "--console");
     Lab.AWAIT.until(
         () -> "the consoles are open: " + read(out),
-        Lab.LONGEST,
+        Lab.TIMEOUT,
         () -> read(out).contains("Ctrl-C"));
     String console = read(out).lines().filter(line -> line.contains("n1 ")).findFirst().get();
     URI playground = URI.create(console.replaceAll(".* ", "") + "api/playground");
@@ -135,20 +135,20 @@ class DemoIT {
     assertTrue(post(playground, "/nodes/n2", get).contains("'value':'minority'"));
     Lab.AWAIT.until(
         () -> "n3 has the row of its side",
-        Lab.LONGEST,
+        Lab.TIMEOUT,
         () -> post(playground, "/nodes/n3", get).contains("'value':'majority'"));
 
     post(playground, "/links", "{'action':'heal'}");
     Lab.AWAIT.until(
         () -> "n2 has the later row",
-        Lab.LONGEST,
+        Lab.TIMEOUT,
         () -> post(playground, "/nodes/n2", get).contains("'value':'majority'"));
     demo.destroy();
-    assertTrue(demo.waitFor(1, TimeUnit.MINUTES), "it ends");
+    assertTrue(demo.waitFor(1, TimeUnit.MINUTES), "the demo did not exit");
     assertNothingIsLeft();
   }
 
-  /** With apostrophes for quotation marks, both ways. */
+  /** Posts JSON. The argument and the result use apostrophes in place of quotation marks. */
   private String post(URI playground, String path, String json) {
     HttpRequest request =
         HttpRequest.newBuilder(URI.create(playground + path))
@@ -162,7 +162,7 @@ class DemoIT {
         .replace('"', '\'');
   }
 
-  /** The others watch over servers. */
+  /** Distinguishes servers from their watchdog processes. */
   private static boolean isServer(ProcessHandle process) {
     return process.info().command().orElse("").endsWith("java");
   }
@@ -179,7 +179,7 @@ class DemoIT {
     return Files.createDirectories(lab.directory("tmp")).toAbsolutePath();
   }
 
-  /** What a command printed on both streams, and how it ended. */
+  /** The exit code, combined output and duration of a command. */
   private record Run(int code, String text, long millis) {
     /** Lists unexpected results first, because test reports show only the first line. */
     @Override

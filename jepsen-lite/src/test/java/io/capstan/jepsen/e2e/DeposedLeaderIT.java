@@ -30,8 +30,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * A leader that does not know that it was deposed: its process stood still while another was
- * elected. {@code -Dcapstan.rounds=100} makes the slow test longer.
+ * Tests reads from a leader that was suspended (SIGSTOP) while its successor was elected. {@code
+ * -Dcapstan.rounds=100} lengthens the slow test.
  */
 @Order(SharedCluster.CLASS_ORDER)
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
@@ -42,21 +42,20 @@ class DeposedLeaderIT {
   private static final int READS = 40;
   private static final String KEY = "register";
 
-  /** What a node may say instead of a value; anything else would hide a read that fails always. */
+  /** The expected refusals. Allowing others could hide a read that always fails. */
   private static final Set<Failure> REFUSALS = Set.of(Failure.NOT_LEADER, Failure.UNAVAILABLE);
 
   @RegisterExtension final Lab lab = new Lab();
 
   @Test
-  void aLeaderThatWakesUpDeposedNeverAnswersAStrongReadWithAnOldValue()
-      throws InterruptedException, ExecutionException {
+  void aDeposedLeaderNeverServesAStaleStrongRead() throws InterruptedException, ExecutionException {
     deposeLeaders(FEW_ROUNDS);
   }
 
   @Test
   @Tag("slow")
   @Tag("consistency")
-  void noneOfManyDeposedLeadersAnswersAStrongReadWithAnOldValue()
+  void aDeposedLeaderNeverServesAStaleStrongReadInManyRounds()
       throws InterruptedException, ExecutionException {
     deposeLeaders(MANY_ROUNDS);
   }
@@ -83,7 +82,7 @@ class DeposedLeaderIT {
     assertEquals(2 * READS * rounds, strong.reads());
     assertTrue(REFUSALS.containsAll(strong.refusals.keySet()), strong::toString);
     assertTrue(2 * seen.ledBefore > rounds, "most rounds paused a node that no longer led");
-    // The control: rows that the node has are old, and reads that do not ask others show it.
+    // The control: EVENTUAL reads show that the node's local rows are stale.
     assertTrue(seen.eventual.stale > 0, seen.eventual::toString);
   }
 
@@ -95,14 +94,14 @@ class DeposedLeaderIT {
     List<ListenableFuture<GetResponse>> strongReads = new ArrayList<>();
     List<ListenableFuture<GetResponse>> eventualReads = new ArrayList<>();
     try (NodeCalls sleeper = NodeCalls.to(cluster, leader)) {
-      // Opens the connection, and makes the leader cache what it may of its leadership.
+      // Opens the connection, and lets the leader cache any leadership state.
       seen.ledBefore += strongRead(cluster, leader, old) == leader ? 1 : 0;
       send(sleeper, Level.LEVEL_EVENTUAL, new ArrayList<>());
       leader.pause();
       try {
         ServerProcess successor = write(cluster, cluster.othersThan(leader.id()), newest);
         strongRead(cluster, successor, newest);
-        send(sleeper, Level.LEVEL_STRONG, strongReads); // queued in the sleeping node's socket
+        send(sleeper, Level.LEVEL_STRONG, strongReads); // queued in the paused node's socket
         send(sleeper, Level.LEVEL_EVENTUAL, eventualReads);
       } finally {
         leader.resume();
@@ -120,13 +119,13 @@ class DeposedLeaderIT {
     }
   }
 
-  /** Reads at a node or at whom it names, until one answers: with this value. Returns who did. */
+  /** Follows leader hints until a read succeeds, checks its value, and returns the serving node. */
   private static ServerProcess strongRead(
       ProcessCluster cluster, ServerProcess first, String newest) {
     Deque<ServerProcess> asked = new ArrayDeque<>(List.of(first));
     Lab.AWAIT.until(
         () -> "a STRONG read is answered, at first by " + first.id(),
-        Lab.LONGEST,
+        Lab.TIMEOUT,
         () -> {
           try (NodeCalls calls = NodeCalls.to(cluster, asked.getLast())) {
             GetResponse answer = calls.data().get(NodeCalls.get(KEYSPACE, KEY, Level.LEVEL_STRONG));
@@ -143,12 +142,12 @@ class DeposedLeaderIT {
     return asked.getLast();
   }
 
-  /** Asks whoever leads until the write is acknowledged; returns who did that. */
+  /** Retries a write at the current leader, and returns the node that acknowledged it. */
   private static ServerProcess writeAtTheLeader(ProcessCluster cluster, String value) {
     List<ServerProcess> asked = new ArrayList<>();
     Lab.AWAIT.until(
         () -> "a leader acknowledges a write",
-        Lab.LONGEST,
+        Lab.TIMEOUT,
         () -> {
           asked.add(0, Lab.leader(cluster, 0));
           return acknowledges(cluster, asked.get(0), value);
@@ -156,13 +155,13 @@ class DeposedLeaderIT {
     return asked.get(0);
   }
 
-  /** Asks one node after the other until one has acknowledged the write; returns that one. */
+  /** Tries a write at each node in turn, and returns the node that acknowledged it. */
   private static ServerProcess write(
       ProcessCluster cluster, List<ServerProcess> nodes, String value) {
     List<ServerProcess> leader = new ArrayList<>();
     Lab.AWAIT.until(
         () -> "one of " + nodes.size() + " nodes acknowledges a write",
-        Lab.LONGEST,
+        Lab.TIMEOUT,
         () ->
             nodes.stream()
                 .filter(node -> acknowledges(cluster, node, value))
@@ -181,14 +180,14 @@ class DeposedLeaderIT {
     }
   }
 
-  /** What some rounds have shown. */
+  /** The accumulated results of all rounds. */
   private static final class Seen {
     private final Tally strong = new Tally();
     private final Tally eventual = new Tally();
     private int ledBefore;
   }
 
-  /** What became of the reads that the old leader was sent, over all rounds. */
+  /** The outcomes of the reads sent to the deposed leader, over all rounds. */
   private static final class Tally {
     private int fresh;
     private int stale;

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Three nodes, each in a container of Capstan's image, as {@code deploy/docker/build} made it. */
+/** Tests three nodes in containers of the image built by {@code deploy/docker/build}. */
 @ExtendWith(Containers.class)
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("slow")
@@ -57,7 +57,8 @@ class DockerPartitionIT {
   }
 
   @Test
-  void aLeaderThatIsCutOffServesNothingStrongAndItsSuccessorDoes() throws InterruptedException {
+  void anIsolatedLeaderRefusesStrongRequestsAndItsSuccessorServesThem()
+      throws InterruptedException {
     String leader = Lab.leader(cluster, 0).id();
     Set<String> others =
         cluster.othersThan(leader).stream().map(ServerProcess::id).collect(Collectors.toSet());
@@ -84,7 +85,7 @@ class DockerPartitionIT {
   }
 
   @Test
-  void aNodeIsPausedAndKilledAndStoppedAndKeepsWhatItHas() throws IOException {
+  void aNodeCatchesUpAfterPauseKillAndStop() throws IOException {
     ServerProcess node = cluster.node("n2");
     CapstanClient client = client(network.channels(), CapstanClient.builder());
     Side side = new Side(Set.of("n1", "n2", "n3"), client);

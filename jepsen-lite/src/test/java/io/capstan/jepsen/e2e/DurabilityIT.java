@@ -39,8 +39,7 @@ class DurabilityIT {
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void rowsSurviveAStopOfAllNodesAndWhoeverIsBackAloneShowsNothingOlder()
-      throws InterruptedException {
+  void rowsSurviveAFullRestartAndALoneNodeServesNoOlderState() throws InterruptedException {
     ProcessCluster cluster = lab.sharedCluster();
     Lab.createKeyspace(cluster, KEYSPACE, Mode.MODE_STRONG);
     CapstanClient client = lab.client(cluster.addresses());
@@ -52,7 +51,10 @@ class DurabilityIT {
 
     long began = System.nanoTime();
     cluster.nodes().parallelStream().forEach(ServerProcess::stop);
-    assertEquals(writes.acknowledged(), aloneAfterAStop(cluster).size(), "n1 has all alone");
+    assertEquals(
+        writes.acknowledged(),
+        restartN1AndScan(cluster).size(),
+        "rows on n1 while its peers are down");
     long stopped = System.nanoTime();
     cluster.start();
     long started = System.nanoTime();
@@ -61,37 +63,38 @@ class DurabilityIT {
         Rows.values(keyspace.with(RequestOptions.DEFAULT.withLevel(Level.STRONG)));
     Verdict verdict = SetChecker.of(Operation.of(writes.history())).check(new HashSet<>(values));
     assertTrue(verdict.isValid(), verdict.reason());
-    assertEquals(writes.acknowledged(), values.size(), "nothing failed, so all are there");
+    assertEquals(writes.acknowledged(), values.size(), "rows after the restart");
     measured(
         "graceful restart: %d rows kept; all stopped in %d ms, serving again after %d ms",
         values.size(),
         TimeUnit.NANOSECONDS.toMillis(stopped - began),
         TimeUnit.NANOSECONDS.toMillis(started - stopped));
-    aloneAfterACrash(cluster, keyspace);
+    assertLoneNodeRefusesReadsAfterCrash(cluster, keyspace);
   }
 
-  private List<String> aloneAfterAStop(ProcessCluster cluster) {
+  private List<String> restartN1AndScan(ProcessCluster cluster) {
     cluster.node("n1").start();
-    return Rows.values(besideTheFirst(cluster, Lab.LONGEST).with(EVENTUAL));
+    return Rows.values(keyspaceOnN1(cluster, Lab.TIMEOUT).with(EVENTUAL));
   }
 
-  /** Its last writes are in its log, and not yet in its rows. */
-  private void aloneAfterACrash(ProcessCluster cluster, AsyncKeyspace keyspace) {
+  /** After the crash, the node's last writes are in its Raft log but not yet in its row store. */
+  private void assertLoneNodeRefusesReadsAfterCrash(
+      ProcessCluster cluster, AsyncKeyspace keyspace) {
     Lab.get(keyspace.put(ORDER, "paid".getBytes(UTF_8)));
     Lab.awaitAgreement(lab.client(cluster.addresses()));
     cluster.killAll();
     cluster.node("n1").start();
-    AsyncKeyspace alone = besideTheFirst(cluster, Duration.ofSeconds(1));
+    AsyncKeyspace alone = keyspaceOnN1(cluster, Duration.ofSeconds(1));
     for (AsyncKeyspace reader : List.of(alone, alone.with(EVENTUAL))) {
       Lab.AWAIT.until(
-          () -> "n1 says that it had more",
-          Lab.LONGEST,
+          () -> "n1 refuses with NOT_CAUGHT_UP",
+          Lab.TIMEOUT,
           () -> Lab.failure(reader.get(ORDER)).failure() == Failure.NOT_CAUGHT_UP);
     }
   }
 
-  /** A new session. */
-  private AsyncKeyspace besideTheFirst(ProcessCluster cluster, Duration deadline) {
+  /** Returns the keyspace through a new client and session whose only seed is n1. */
+  private AsyncKeyspace keyspaceOnN1(ProcessCluster cluster, Duration deadline) {
     List<String> first = List.of(cluster.node("n1").address());
     return lab.client(CapstanClient.builder().seeds(first).deadline(deadline))
         .keyspaceAsync(KEYSPACE);

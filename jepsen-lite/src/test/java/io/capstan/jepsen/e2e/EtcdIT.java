@@ -58,11 +58,11 @@ class EtcdIT {
   /** How long a cut lasts after the new leader has begun to serve. */
   private static final Duration CUT = Duration.ofSeconds(3);
 
-  /** Serializable reads beside a node that is cut off must get staler than this. */
+  /** The staleness that serializable reads on an isolated node must exceed. */
   private static final Duration STALE = Duration.ofSeconds(2);
 
   /** The deadline of requests to a node that cannot answer. */
-  private static final Duration BRIEF = Duration.ofSeconds(2);
+  private static final Duration SHORT_DEADLINE = Duration.ofSeconds(2);
 
   private static final Disturbance SILENCE = new Disturbance.Cut();
 
@@ -103,42 +103,47 @@ class EtcdIT {
   void onlyLinearizableReadsAreLinearizableWhenLeadersAreIsolated() {
     Lane strong = lane("linearizable");
     Lane weak = lane("serializable");
-    try (Registers strongUse = new Registers(etcd, strong, ticker);
-        Registers weakUse = new Registers(etcd, weak, ticker)) {
+    try (Registers strongLoad = new Registers(etcd, strong, ticker);
+        Registers weakLoad = new Registers(etcd, weak, ticker)) {
       for (int cut = 0; cut < CUTS; cut++) {
-        isolateTheLeader(strongUse, weakUse);
+        isolateTheLeader(strongLoad, weakLoad);
       }
-      strongUse.await(OK_MIN);
-      weakUse.await(OK_MIN);
-      strongUse.stop();
-      weakUse.stop();
-      Verdict strongly = judged(strong, strongUse.history());
-      Verdict weakly = judged(weak, weakUse.history());
+      strongLoad.await(OK_MIN);
+      weakLoad.await(OK_MIN);
+      strongLoad.stop();
+      weakLoad.stop();
+      Verdict strongly = judged(strong, strongLoad.history());
+      Verdict weakly = judged(weak, weakLoad.history());
       assertEquals(Verdict.Kind.VALID, strongly.kind(), strongly::reason);
       assertEquals(Verdict.Kind.INVALID, weakly.kind(), weakly::reason);
-      // A follower is always a little behind; so much only when it is cut off.
-      Duration oldest = oldest(weakUse.history());
-      measured("etcd serializable: a read was out of date by %d ms", oldest.toMillis());
-      assertTrue(oldest.compareTo(STALE) > 0, oldest::toString);
-      assertEquals(Duration.ZERO, oldest(strongUse.history()));
+      // A follower always lags slightly, but only an isolated one lags this much.
+      Duration maxStaleness = maxStaleness(weakLoad.history());
+      measured("etcd serializable: a read was out of date by %d ms", maxStaleness.toMillis());
+      assertTrue(maxStaleness.compareTo(STALE) > 0, maxStaleness::toString);
+      assertEquals(Duration.ZERO, maxStaleness(strongLoad.history()));
     }
-    Lab.AWAIT.until(() -> "all nodes hold the same", Lab.LONGEST, etcd::isSettled);
+    Lab.AWAIT.until(() -> "all nodes converge", Lab.TIMEOUT, etcd::isSettled);
   }
 
-  /** Cuts until another leads and has served for a while, heals, and waits until all serve. */
-  private void isolateTheLeader(Registers use, Registers weakUse) {
+  /**
+   * Isolates the leader until a successor has served for a while, then heals and awaits all nodes.
+   */
+  private void isolateTheLeader(Registers strongLoad, Registers weakLoad) {
     String leader = awaitLeader("");
     List<String> others = ids().stream().filter(id -> !id.equals(leader)).toList();
     Set<Link> links = Link.around(leader, others);
-    use.awaitMore(100);
+    strongLoad.awaitMore(100);
     network.disturb(links, SILENCE);
     long cut = ticker.nanos();
     String next = awaitLeader(leader);
     long led = ticker.nanos();
-    use.awaitMore(100);
+    strongLoad.awaitMore(100);
     long served = ticker.nanos();
-    Lab.AWAIT.until(() -> "a long cut", Lab.LONGEST, () -> ticker.nanos() - served > CUT.toNanos());
-    weakUse.awaitMore(100);
+    Lab.AWAIT.until(
+        () -> "the partition has lasted long enough",
+        Lab.TIMEOUT,
+        () -> ticker.nanos() - served > CUT.toNanos());
+    weakLoad.awaitMore(100);
     assertTrue(links.stream().allMatch(link -> silentSince(link) - served < 0));
     network.heal();
     long healed = ticker.nanos();
@@ -155,8 +160,8 @@ class EtcdIT {
   private String awaitLeader(String otherThan) {
     List<String> leaders = new ArrayList<>();
     Lab.AWAIT.until(
-        () -> "another leads than \"" + otherThan + "\"",
-        Lab.LONGEST,
+        () -> "there is a leader other than \"" + otherThan + "\"",
+        Lab.TIMEOUT,
         () -> etcd.leader().filter(id -> !id.equals(otherThan)).map(leaders::add).isPresent());
     return leaders.get(0);
   }
@@ -187,48 +192,48 @@ class EtcdIT {
     return history.events().stream().filter(event -> event.type() == type).count();
   }
 
-  /** By how much the oldest answer was out of date. */
-  private static Duration oldest(History history) {
+  /** Returns the maximum staleness of any read. */
+  private static Duration maxStaleness(History history) {
     return Staleness.of(history).quantile(1);
   }
 
-  /** One after the other, since each leaves what the next one needs. */
+  /** The steps run in order because each depends on the state left by the previous one. */
   @Test
-  void requestsAreServedAsWhatTheyAreAndNodesAreLostAndStartAloneAndAllEnd() {
-    eachRequestIsServedAsWhatItIs();
-    aPausedNodeLeavesWritesOpenAndAKilledOneRefusesThem();
-    aNodeThatStartsAloneIsServingAsFarAsItCan();
+  void theEtcdTargetHandlesAllOperationsNodeFaultsAndShutdown() {
+    checkEveryOperation();
+    checkWritesToPausedAndKilledNode();
+    checkLoneNodeStartsWithoutLeader();
     closingLeavesNoProcess();
   }
 
-  private void eachRequestIsServedAsWhatItIs() {
+  private void checkEveryOperation() {
     for (Lane lane : etcd.lanes()) {
-      try (StoreClient client = api.client(lane, Lab.PATIENT, ticker)) {
+      try (StoreClient client = api.client(lane, Lab.LONG_DEADLINE, ticker)) {
         served(client, lane.name());
       }
     }
   }
 
   private static void served(StoreClient client, String key) {
-    assertEquals(null, told(client, "read", key, null));
-    told(client, "write", key, "größer");
-    assertEquals("größer", told(client, "read", key, null));
-    assertEquals("false", told(client, "cas", key, "[1 2]"));
-    told(client, "write", key, "1");
-    assertEquals(null, told(client, "cas", key, "[1 2]"));
-    assertEquals("2", told(client, "read", key, null));
-    assertEquals("44", told(client, "increment", key, "42"));
-    told(client, "delete", key, null);
-    assertEquals(null, told(client, "read", key, null));
-    assertEquals("false", told(client, "cas", key, "[1 2]"));
-    assertEquals("-1", told(client, "increment", key, "-1"));
-    assertEquals(null, told(client, "cas", key, "[-1 nil]"));
-    assertEquals(null, told(client, "append", key, "a"));
-    assertEquals(null, told(client, "add", key, "b"));
-    assertEquals("[a b]", told(client, "read", key, null));
+    assertEquals(null, resultOf(client, "read", key, null));
+    resultOf(client, "write", key, "größer");
+    assertEquals("größer", resultOf(client, "read", key, null));
+    assertEquals("false", resultOf(client, "cas", key, "[1 2]"));
+    resultOf(client, "write", key, "1");
+    assertEquals(null, resultOf(client, "cas", key, "[1 2]"));
+    assertEquals("2", resultOf(client, "read", key, null));
+    assertEquals("44", resultOf(client, "increment", key, "42"));
+    resultOf(client, "delete", key, null);
+    assertEquals(null, resultOf(client, "read", key, null));
+    assertEquals("false", resultOf(client, "cas", key, "[1 2]"));
+    assertEquals("-1", resultOf(client, "increment", key, "-1"));
+    assertEquals(null, resultOf(client, "cas", key, "[-1 nil]"));
+    assertEquals(null, resultOf(client, "append", key, "a"));
+    assertEquals(null, resultOf(client, "add", key, "b"));
+    assertEquals("[a b]", resultOf(client, "read", key, null));
   }
 
-  private static @Nullable String told(
+  private static @Nullable String resultOf(
       StoreClient client, String operation, String key, @Nullable String value) {
     Reply reply = acknowledged(client, new Request(operation, key, value, "n1"));
     assertEquals("n1", reply.servedBy());
@@ -240,7 +245,7 @@ class EtcdIT {
     List<Reply> replies = new ArrayList<>();
     Lab.AWAIT.until(
         () -> request + " is served: " + replies.get(0),
-        Lab.LONGEST,
+        Lab.TIMEOUT,
         () -> {
           replies.add(0, client.call(request));
           return replies.get(0).type() != Event.Type.FAIL;
@@ -249,21 +254,21 @@ class EtcdIT {
     return replies.get(0);
   }
 
-  private void aPausedNodeLeavesWritesOpenAndAKilledOneRefusesThem() {
+  private void checkWritesToPausedAndKilledNode() {
     String leader = awaitLeader("");
     ServerProcess follower =
         etcd.nodes().stream().filter(node -> !node.id().equals(leader)).findFirst().orElseThrow();
     Request write = new Request("write", "k", "v", follower.id());
     Request read = new Request("read", "k", null, follower.id());
-    try (StoreClient patient = api.client(lane("linearizable"), Lab.PATIENT, ticker);
-        StoreClient client = api.client(lane("linearizable"), BRIEF, ticker)) {
+    try (StoreClient patient = api.client(lane("linearizable"), Lab.LONG_DEADLINE, ticker);
+        StoreClient client = api.client(lane("linearizable"), SHORT_DEADLINE, ticker)) {
       acknowledged(patient, write);
       follower.pause();
       assertEquals(Event.Type.INFO, client.call(write).type());
       assertEquals(Event.Type.FAIL, client.call(read).type());
       assertNotEquals(follower.id(), awaitLeader(""));
       follower.kill();
-      assertEquals(Event.Type.FAIL, client.call(read).type()); // and finds the connection closed
+      assertEquals(Event.Type.FAIL, client.call(read).type()); // detects the closed connection
       assertEquals(Event.Type.FAIL, client.call(write).type());
       follower.start();
       etcd.awaitServing(follower);
@@ -271,7 +276,7 @@ class EtcdIT {
     }
   }
 
-  private void aNodeThatStartsAloneIsServingAsFarAsItCan() {
+  private void checkLoneNodeStartsWithoutLeader() {
     etcd.nodes().forEach(ServerProcess::kill);
     ServerProcess first = etcd.nodes().get(0);
     first.start();
@@ -284,8 +289,8 @@ class EtcdIT {
     etcd.close();
     network.close();
     Lab.AWAIT.until(
-        () -> "none is left of " + ProcessHandle.current().descendants().toList(),
-        Lab.LONGEST,
+        () -> "these processes exit: " + ProcessHandle.current().descendants().toList(),
+        Lab.TIMEOUT,
         () -> ProcessHandle.current().descendants().findAny().isEmpty());
   }
 

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** EVENTUAL keyspaces on real processes that die, stand still and come back. */
+/** Tests EVENTUAL keyspaces on real processes that are killed, paused and restarted. */
 @Order(SharedCluster.CLASS_ORDER)
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class EventualIT {
@@ -62,7 +62,7 @@ class EventualIT {
   @Test
   @Tag("slow")
   @Tag("consistency")
-  void aNodeThatDiedGetsAllItMissedAndAllReplicasAgree() {
+  void aKilledNodeCatchesUpAndAllReplicasConverge() {
     String keyspace = keyspace("missed");
     CapstanClient client = lab.client(cluster.addresses());
     AsyncKeyspace rows = client.keyspaceAsync(keyspace);
@@ -73,7 +73,7 @@ class EventualIT {
     victim.kill();
     int notServed = write(rows, written, ROWS / 2, ROWS);
     long ended = System.nanoTime();
-    aSessionThatHasSeenManyRowsReadsThemAllWithoutTheDeadNode(client, keyspace, written);
+    assertLargeSessionReadsWithNodeDown(client, keyspace, written);
     victim.start();
     cluster.awaitReady();
     long back = System.nanoTime();
@@ -82,7 +82,7 @@ class EventualIT {
 
     for (ServerProcess node : cluster.nodes()) {
       CapstanClient through =
-          lab.client(Lab.patientBuilder().seeds(node.address()).prefer(node.id()));
+          lab.client(Lab.clientBuilder().seeds(node.address()).prefer(node.id()));
       List<String> seen =
           Rows.values(
               Rows.pages(
@@ -103,7 +103,7 @@ class EventualIT {
         TimeUnit.NANOSECONDS.toMillis(agreed - back));
   }
 
-  private static void aSessionThatHasSeenManyRowsReadsThemAllWithoutTheDeadNode(
+  private static void assertLargeSessionReadsWithNodeDown(
       CapstanClient client, String keyspace, Map<String, String> written) {
     Keyspace rows = client.keyspace(keyspace);
     List<String> keys = List.copyOf(written.keySet());
@@ -118,7 +118,7 @@ class EventualIT {
     assertTrue(bytes < 500, () -> bytes + " bytes are too many for a cookie");
   }
 
-  /** With more keys than a client keeps stamps for. */
+  /** Uses more keys than a client keeps stamps for. */
   @Test
   @Tag("slow")
   @Tag("consistency")
@@ -140,7 +140,7 @@ class EventualIT {
     assertEquals(Optional.empty(), value(rows, "never written"));
   }
 
-  /** Writes rows until each is acknowledged; answers with how many had to be tried again. */
+  /** Writes the rows, retries each failed write, and returns the number of retries. */
   private static int write(AsyncKeyspace rows, Map<String, String> written, int from, int to) {
     Semaphore room = new Semaphore(IN_FLIGHT);
     List<CompletionStage<Boolean>> all = new ArrayList<>();
@@ -170,7 +170,7 @@ class EventualIT {
   @Test
   @Tag("slow")
   @Tag("consistency")
-  void registersAreLinearizableThroughAnyNodeWhileAMajorityIsThere() {
+  void registersAreLinearizableThroughAnyNodeWhileAMajorityIsUp() {
     CapstanClient client = lab.client(cluster.addresses());
     KeyspaceOptions defaults = KeyspaceOptions.getDefaultInstance();
     Keyspaces.ensure(
@@ -198,15 +198,15 @@ class EventualIT {
   }
 
   private Keyspace registers(String node) {
-    return lab.client(Lab.patientBuilder().seeds(cluster.addresses()).prefer(node))
+    return lab.client(Lab.clientBuilder().seeds(cluster.addresses()).prefer(node))
         .keyspace("registers")
         .with(RequestOptions.DEFAULT.withLevel(Level.STRONG).withReceipt(true));
   }
 
   @Test
-  void whereTheOthersStandStillOneReplicaServesAtOneAndAMajorityIsRefused() {
+  void aLoneReplicaServesQuorumOneButNotMajority() {
     String keyspace = keyspace("minority");
-    CapstanClient client = lab.client(Lab.patientBuilder().seeds(cluster.addresses()).prefer("n1"));
+    CapstanClient client = lab.client(Lab.clientBuilder().seeds(cluster.addresses()).prefer("n1"));
     Keyspace eventual = client.keyspace(keyspace);
     Keyspace one =
         eventual.with(
@@ -242,7 +242,7 @@ class EventualIT {
         TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - healed));
     for (ServerProcess node : cluster.nodes()) {
       Keyspace through =
-          lab.client(Lab.patientBuilder().seeds(node.address()).prefer(node.id()))
+          lab.client(Lab.clientBuilder().seeds(node.address()).prefer(node.id()))
               .keyspace(keyspace)
               .with(RequestOptions.DEFAULT.withQuorum(Quorum.ONE).withLevel(Level.EVENTUAL));
       assertEquals(Optional.of("2"), value(through, "during"), node.id());
@@ -250,12 +250,12 @@ class EventualIT {
   }
 
   @Test
-  void aWriteBehindALaterStampIsToldSoUntilItsClientHasSeenThatStamp() {
+  void aWriteIsSupersededUntilItsClientHasReadTheLaterStamp() {
     String keyspace = keyspace("stamps");
-    // Both clocks stand still, or a slow first request would use up the difference.
+    // Both clocks are frozen so that a slow first request cannot consume the offset.
     Instant now = Instant.now();
-    Keyspace ahead = eventual(Lab.patientBuilder().clock(() -> now.plusSeconds(4)), keyspace);
-    Keyspace right = eventual(Lab.patientBuilder().clock(() -> now), keyspace);
+    Keyspace ahead = eventual(Lab.clientBuilder().clock(() -> now.plusSeconds(4)), keyspace);
+    Keyspace right = eventual(Lab.clientBuilder().clock(() -> now), keyspace);
 
     assertFalse(ahead.put(bytes("k"), bytes("ahead")).value().superseded());
     assertTrue(right.put(bytes("k"), bytes("behind")).value().superseded());

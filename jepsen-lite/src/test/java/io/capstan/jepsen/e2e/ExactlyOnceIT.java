@@ -42,8 +42,7 @@ class ExactlyOnceIT {
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void everyIncrementCountsOnceThoughEachIsDeliveredTwiceAndTheLeaderDies()
-      throws InterruptedException {
+  void incrementsApplyOnceDespiteDuplicatesAndLeaderFailover() throws InterruptedException {
     ProcessCluster cluster = lab.sharedCluster();
     Lab.createKeyspace(cluster, KEYSPACE, Mode.MODE_STRONG);
     DuplicatingProxies proxies = lab.closing(new DuplicatingProxies(cluster.addresses()));
@@ -53,7 +52,7 @@ class ExactlyOnceIT {
     Failover failover = new Failover(cluster, proxies, lab.client(cluster.addresses()), writes);
 
     failover.start();
-    writes.increment(COUNTER, failover::goesOn);
+    writes.increment(COUNTER, failover::needsMoreLoad);
     writes.awaitAll();
 
     Keyspace direct =
@@ -68,7 +67,7 @@ class ExactlyOnceIT {
 
     settle(writes);
     long settled = CounterChecker.of(Operation.of(writes.history()), COUNTER).acknowledged();
-    assertEquals(settled, value(direct), "acknowledged in the end, and the counter");
+    assertEquals(settled, value(direct), "the counter must equal the acknowledged increments");
     assertTrue(proxies.doubled() > 0, "nothing went through the proxies");
     assertTrue(
         failover.inFlightAtTheKill() >= IN_FLIGHT_AT_THE_KILL_MIN,
@@ -100,8 +99,8 @@ class ExactlyOnceIT {
   }
 
   /**
-   * Kills the leader under load, and looks when another one serves. The leader's last answers are
-   * lost, so that its successor is asked for increments that have happened already.
+   * Kills the leader under load and measures the failover time. The leader's last responses are
+   * dropped, so its successor receives retries of increments that were already applied.
    */
   private static final class Failover {
     private final ProcessCluster cluster;
@@ -125,7 +124,7 @@ class ExactlyOnceIT {
       thread.start();
     }
 
-    boolean goesOn() {
+    boolean needsMoreLoad() {
       return writes.acknowledged() < enough.get() && (thread.isAlive() || millis.get() >= 0);
     }
 
@@ -135,17 +134,17 @@ class ExactlyOnceIT {
 
     void report() {
       measured("failover: %d ms from kill -9 of the leader to the next write", millis.get());
-      assertTrue(millis.get() >= 0, "nobody served after the kill");
+      assertTrue(millis.get() >= 0, "no write succeeded after the kill");
       assertTrue(millis.get() < FAILOVER_MAX.toMillis(), millis + " ms until a new leader served");
     }
 
     private void run() {
       Keyspace keyspace =
-          prober.keyspace(KEYSPACE).with(RequestOptions.DEFAULT.withDeadline(Lab.LONGEST));
+          prober.keyspace(KEYSPACE).with(RequestOptions.DEFAULT.withDeadline(Lab.TIMEOUT));
       byte[] key = "probe".getBytes(UTF_8);
       keyspace.put(key, key);
       Lab.AWAIT.until(
-          () -> "there is load", Lab.LONGEST, () -> writes.acknowledged() >= BEFORE_THE_KILL);
+          () -> "there is load", Lab.TIMEOUT, () -> writes.acknowledged() >= BEFORE_THE_KILL);
       // Not earlier: cold nodes may elect another leader when the load begins.
       var leader = Lab.leader(cluster, 0);
       long killed;
@@ -153,11 +152,11 @@ class ExactlyOnceIT {
       try {
         // A fast failover alone would leave no outcome unknown.
         Lab.AWAIT.until(
-            () -> "an increment has timed out", Lab.LONGEST, () -> !writes.unknown().isEmpty());
-        keyspace.put(key, key); // follows the increments that wait for the log
+            () -> "an increment has timed out", Lab.TIMEOUT, () -> !writes.unknown().isEmpty());
+        keyspace.put(key, key); // is ordered after the pending increments
         Lab.AWAIT.until(
             () -> "enough increments are in flight",
-            Lab.LONGEST,
+            Lab.TIMEOUT,
             () -> {
               inFlight.set(writes.inFlight());
               return inFlight.get() >= IN_FLIGHT_AT_THE_KILL_MIN;

@@ -29,8 +29,8 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * A leader whose syncs the C library refuses, by libfiu(3): a look from outside at what the
- * harness's own fault {@code fsync-fails} shows.
+ * Fails a leader's fsync calls in the C library with libfiu(3), as an independent check of the
+ * harness's {@code fsync-fails} fault.
  */
 @Tag("slow")
 @Tag("storage")
@@ -42,7 +42,7 @@ class FailingSyncIT {
   @RegisterExtension final Lab lab = new Lab();
 
   @BeforeEach
-  void requireTheProgram() {
+  void requireFiuRun() {
     boolean there = Files.isExecutable(FailingSyncs.PROGRAM);
     if (!there) {
       assertNotEquals("true", System.getenv("KV_REQUIRE_FIU"), "there is no fiu-run");
@@ -53,7 +53,7 @@ class FailingSyncIT {
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void aLeaderWhoseSyncsFailIsLeftBehindAndNoAcknowledgedWriteIsLost() throws Exception {
+  void aLeaderWhoseFsyncFailsIsReplacedWithoutLosingWrites() throws Exception {
     FailingSyncs syncs = new FailingSyncs(Files.createTempDirectory("fiu"));
     ProcessCluster cluster = lab.planned(Lab.CLUSTER, 3, Map.of(), lab.closing(syncs));
     cluster.start();

@@ -27,7 +27,7 @@ final class FailingSyncs implements Network {
   private final Path pipes;
 
   /**
-   * @param pipes an empty directory of short name, which goes when this is closed
+   * @param pipes an empty directory with a short path, which is deleted on close
    */
   FailingSyncs(Path pipes) {
     this.pipes = pipes;
@@ -49,7 +49,7 @@ final class FailingSyncs implements Network {
     return pipes.resolve(node).toString();
   }
 
-  /** From now on every sync of the node ends with EIO. */
+  /** Makes all later syncs of the node fail with EIO. */
   void fail(String node) throws IOException, InterruptedException {
     Set<String> processes = processes(node);
     assertFalse(processes.isEmpty(), "no process of " + node + " listens to libfiu");
@@ -66,7 +66,7 @@ final class FailingSyncs implements Network {
     }
   }
 
-  /** Those that have made a pipe, and live. */
+  /** Returns the PIDs of the node's live processes that have a libfiu control pipe. */
   private Set<String> processes(String node) throws IOException {
     try (Stream<Path> files = Files.list(pipes)) {
       return files

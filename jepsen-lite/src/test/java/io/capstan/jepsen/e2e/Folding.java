@@ -30,7 +30,7 @@ final class Folding {
             ByteString.copyFromUtf8(requestId));
     Lab.AWAIT.until(
         () -> requestId + " is folded",
-        Lab.LONGEST,
+        Lab.TIMEOUT,
         () ->
             Lab.get(
                     rows.scanBeside(counter.getBytes(UTF_8), ScanRange.prefix(prefix.toByteArray()))

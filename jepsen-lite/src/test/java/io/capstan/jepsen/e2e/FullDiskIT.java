@@ -27,13 +27,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** All nodes of a cluster on one small disk that really gets full. */
+/** Runs all nodes of a cluster on one small file system, and fills it. */
 @Tag("slow")
 @Tag("storage")
 class FullDiskIT {
   private static final int DISK_MEBIBYTES = 256;
   private static final long LEFT_FOR_ROWS = 96L << 20;
-  private static final Duration PATIENT = Duration.ofSeconds(20);
+  private static final Duration LONG_DEADLINE = Duration.ofSeconds(20);
   private static final int PUTS_MAX = 2_000;
   private static final String VALUE_END = "x".repeat(64 << 10);
 
@@ -50,7 +50,7 @@ class FullDiskIT {
     SmallDisk disk = disk();
     ProcessCluster cluster = lab.cluster(3, Map.of("interval-disk-check", "100ms"));
     CapstanClient client =
-        lab.client(CapstanClient.builder().seeds(cluster.addresses()).deadline(PATIENT));
+        lab.client(CapstanClient.builder().seeds(cluster.addresses()).deadline(LONG_DEADLINE));
     Keyspace keyspace =
         client.keyspace("strong").with(RequestOptions.DEFAULT.withLevel(Level.STRONG));
 
@@ -58,14 +58,14 @@ class FullDiskIT {
     putUntilRefused(keyspace);
     long freeWhenRefused = disk.freeBytes();
     assertServes(client);
-    assertEquals(Failure.DISK_FULL, refusal(keyspace), "a put beside reads and deletes");
+    assertEquals(Failure.DISK_FULL, refusal(keyspace), "a put on the full disk");
 
     disk.fill(0);
     assertServes(client);
-    assertTrue(cluster.nodes().stream().allMatch(ServerProcess::isAlive), "a node has ended");
+    assertTrue(cluster.nodes().stream().allMatch(ServerProcess::isAlive), "a node has exited");
 
     disk.empty();
-    Lab.AWAIT.until(() -> "puts are served again", Lab.LONGEST, () -> putOne(keyspace));
+    Lab.AWAIT.until(() -> "puts are served again", Lab.TIMEOUT, () -> putOne(keyspace));
     assertServes(client);
     cluster.killAll();
     cluster.start();
@@ -78,23 +78,23 @@ class FullDiskIT {
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void aReplicaWhoseLogFoundNoRoomServesAgainByItselfWhenThereIsSome() throws IOException {
+  void aReplicaWhoseLogRanOutOfSpaceRecoversWhenSpaceIsFreed() throws IOException {
     SmallDisk disk = disk();
     ProcessCluster cluster = lab.cluster(1, Map.of());
     CapstanClient client =
-        lab.client(CapstanClient.builder().seeds(cluster.addresses()).deadline(PATIENT));
+        lab.client(CapstanClient.builder().seeds(cluster.addresses()).deadline(LONG_DEADLINE));
     Keyspace keyspace = client.keyspace("strong");
     Keyspace hasty = keyspace.with(RequestOptions.DEFAULT.withDeadline(Duration.ofSeconds(2)));
     assertTrue(putOne(keyspace));
     disk.fill(0);
-    Lab.AWAIT.until(() -> "a delete fails", Lab.LONGEST, () -> !deletesSome(hasty));
+    Lab.AWAIT.until(() -> "a delete fails", Lab.TIMEOUT, () -> !deletesSome(hasty));
     disk.empty();
-    Lab.AWAIT.until(() -> "deletes are served again", Lab.LONGEST, () -> deletesSome(hasty));
-    Lab.AWAIT.until(() -> "so are puts", Lab.LONGEST, () -> putOne(keyspace));
+    Lab.AWAIT.until(() -> "deletes are served again", Lab.TIMEOUT, () -> deletesSome(hasty));
+    Lab.AWAIT.until(() -> "puts are served again", Lab.TIMEOUT, () -> putOne(keyspace));
     assertServes(client);
   }
 
-  /** Deletes rows that are not there: their long keys fill the log. */
+  /** Deletes absent rows, whose long keys fill the log. Returns false if a delete fails. */
   private static boolean deletesSome(Keyspace keyspace) {
     try {
       for (int i = 0; i < 20; i++) {
@@ -122,7 +122,7 @@ class FullDiskIT {
     assertTrue(puts > 0, "the first put was refused");
   }
 
-  /** Puts one row more; false: refused for the disk. */
+  /** Puts one more row. Returns false if the put was refused with DISK_FULL. */
   private boolean putOne(Keyspace keyspace) {
     try {
       var unused = keyspace.put(key(puts), value(puts).getBytes(UTF_8));
@@ -139,13 +139,13 @@ class FullDiskIT {
     return assertThrows(CapstanException.class, () -> keyspace.put(key, key)).failure();
   }
 
-  /** All that was acknowledged is there, and the first row of it can be deleted. */
+  /** Deletes the first remaining row, and asserts that all other acknowledged rows are present. */
   private void assertServes(CapstanClient client) {
     Keyspace keyspace = client.keyspace("strong");
     var unused = keyspace.delete(key(deleted++));
     RequestOptions strong = RequestOptions.DEFAULT.withLevel(Level.STRONG);
     List<String> expected = IntStream.range(deleted, puts).mapToObj(FullDiskIT::value).toList();
-    // Compared by hand: a failure would print megabytes.
+    // Avoids assertEquals, whose failure message would print megabytes.
     List<String> found = Rows.values(client.keyspaceAsync("strong").with(strong));
     assertTrue(expected.equals(found), () -> found.size() + " rows, not " + expected.size());
   }

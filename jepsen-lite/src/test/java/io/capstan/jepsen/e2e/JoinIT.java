@@ -29,13 +29,13 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("slow")
 @Tag("membership")
 class JoinIT {
-  private static final Duration SOON = Duration.ofMinutes(3);
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   @RegisterExtension final Lab lab = new Lab();
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void aFourthNodeJoinsAndWhoeverIsNotWhoItSaysIsRefused() throws IOException {
+  void aFourthNodeJoinsAndNodesWithAWrongIdentityAreRefused() throws IOException {
     ProcessCluster cluster = lab.cluster(3, Map.of());
     ServerProcess fourth = cluster.add(cluster.joining("n4"));
     fourth.start();
@@ -49,16 +49,16 @@ class JoinIT {
     everyNodeKnows(cluster, Set.of("n1", "n2", "n3", "n4"));
     refusesDataWithAHint(cluster, fourth);
 
-    theNodeIdIsTaken(cluster, fourth);
-    theClusterIsAnotherOne(cluster);
-    theDiskWasReplaced(fourth);
-    theDiskWasReplaced(cluster.node("n3"));
+    assertDuplicateNodeIdIsRefused(cluster, fourth);
+    assertWrongClusterIdIsRefused(cluster);
+    assertReplacedDiskIsRefused(fourth);
+    assertReplacedDiskIsRefused(cluster.node("n3"));
     measured("join: a fourth node joined and came back; 4 impostors were refused");
   }
 
   @Test
   @Timeout(value = 2, unit = TimeUnit.MINUTES)
-  void aFirstMemberThatEndsIsNamedWhileAnotherIsWaitedFor() throws IOException {
+  void clusterStartupReportsTheInitialNodeThatExited() throws IOException {
     ProcessCluster cluster = lab.planned("taken", 2, Map.of());
     int port = cluster.node("n2").plan().ports().raft();
     try (ServerSocket unused = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
@@ -72,7 +72,7 @@ class JoinIT {
       try (NodeCalls calls = NodeCalls.to(cluster, node)) {
         Lab.AWAIT.until(
             () -> node.id() + " knows " + ids + ": " + calls.cluster(),
-            SOON,
+            TIMEOUT,
             () ->
                 ids.equals(
                     Set.copyOf(calls.cluster().getNodesList().stream().map(Node::getId).toList())));
@@ -94,20 +94,20 @@ class JoinIT {
 
   @Test
   @Timeout(value = 5, unit = TimeUnit.MINUTES)
-  void aNodeThatStartsBeforeItsSeedWaitsAndSaysForWhom() {
+  void aNodeStartedBeforeItsSeedLogsThatItWaitsAndThenJoins() {
     ProcessCluster cluster = lab.planned("late", 1, Map.of());
     ServerProcess early = cluster.add(cluster.joining("n2"));
     early.start();
     String waiting =
         "Waiting to join the cluster through [%s]".formatted(cluster.node("n1").address());
-    Lab.AWAIT.until(early::console, SOON, () -> early.console().contains(waiting));
+    Lab.AWAIT.until(early::console, TIMEOUT, () -> early.console().contains(waiting));
 
     cluster.start();
 
     everyNodeKnows(cluster, Set.of("n1", "n2"));
   }
 
-  private static void theNodeIdIsTaken(ProcessCluster cluster, ServerProcess owner) {
+  private static void assertDuplicateNodeIdIsRefused(ProcessCluster cluster, ServerProcess owner) {
     NodePlan elsewhere = cluster.joining("impostor");
     NodePlan plan =
         new NodePlan(owner.id(), elsewhere.ports(), elsewhere.directory(), elsewhere.settings());
@@ -118,19 +118,19 @@ class JoinIT {
             .formatted(owner.id(), owner.address(), plan.address()));
   }
 
-  private static void theClusterIsAnotherOne(ProcessCluster cluster) {
+  private static void assertWrongClusterIdIsRefused(ProcessCluster cluster) {
     NodePlan plan = cluster.joining("n9").with("cluster-id", "another");
     String console = endsWith(cluster.outsider(plan), "belongs to cluster \"");
     assertTrue(console.contains("\"another\"") && console.contains("\"e2e\""), console);
   }
 
-  private static void theDiskWasReplaced(ServerProcess node) throws IOException {
+  private static void assertReplacedDiskIsRefused(ServerProcess node) throws IOException {
     node.kill();
     Lab.delete(node.plan().data());
     endsWith(node, "DISK_REPLACED", "came back with disk", "kv admin node rejoin " + node.id());
   }
 
-  /** Starts a process that must refuse to go on, and returns all that it printed. */
+  /** Starts a process that must exit with the given messages, and returns its output. */
   private static String endsWith(ServerProcess process, String... messages) {
     process.start();
     int exitCode = process.awaitEnd();

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Order(SharedCluster.CLASS_ORDER)
 class KeyspacesIT {
   private static final String KEY = "key";
-  private static final Duration SOON = Duration.ofMinutes(3);
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final Set<Failure> BETWEEN_LEADERS =
       Set.of(Failure.NOT_LEADER, Failure.UNAVAILABLE, Failure.OUTCOME_UNKNOWN);
 
@@ -46,18 +46,18 @@ class KeyspacesIT {
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void keyspacesComeAndGoThroughAnyNodeAndTakeTheirRowsWithThem() {
+  void keyspacesAreCreatedAlteredAndDroppedThroughAnyNode() {
     ProcessCluster cluster = lab.sharedCluster();
     List<NodeCalls> nodes = calls(cluster);
     for (int round = 0; round < nodes.size(); round++) {
-      livesAndDies(cluster, nodes, round);
+      checkLifecycle(cluster, nodes, round);
     }
-    unknownNamesItsNeighbour(nodes);
+    assertMisspelledKeyspaceGetsSuggestion(nodes);
     measured("keyspaces: created, altered, described and dropped through each of 3 nodes");
   }
 
   /** Creates through one node, alters through the next, drops through the third. */
-  private static void livesAndDies(ProcessCluster cluster, List<NodeCalls> nodes, int round) {
+  private static void checkLifecycle(ProcessCluster cluster, List<NodeCalls> nodes, int round) {
     String name = "orders-" + round;
     NodeCalls first = nodes.get(round);
     NodeCalls second = nodes.get((round + 1) % 3);
@@ -83,7 +83,7 @@ class KeyspacesIT {
     assertEquals(
         Failure.KEYSPACE_GONE,
         refusalOfTheLeader(cluster, data -> data.get(stale(created))),
-        "whoever knew it, after the drop");
+        "a read of the dropped incarnation");
     Keyspace again = create(first, name);
     assertNotEquals(created.getIncarnation(), again.getIncarnation());
     nodes.forEach(node -> awaitDescription(node, name, Optional.of(again)));
@@ -94,17 +94,17 @@ class KeyspacesIT {
     assertEquals(
         Failure.KEYSPACE_GONE,
         refusalOfTheLeader(cluster, data -> data.get(stale(created))),
-        "whoever knew the first life of the name, in its second");
+        "a read of the old incarnation after the keyspace was recreated");
     drop(second, name);
     nodes.forEach(node -> awaitDescription(node, name, Optional.empty()));
   }
 
-  /** Calls whoever leads now, and again if that node turns out not to be able to serve. */
+  /** Calls the current leader, retrying across leader changes. */
   private static <T> T atTheLeader(ProcessCluster cluster, Function<KeyValueBlockingStub, T> call) {
     List<T> answers = new ArrayList<>();
     Lab.AWAIT.until(
         () -> "a leader answers",
-        SOON,
+        TIMEOUT,
         () -> {
           try (NodeCalls leader = NodeCalls.to(cluster, Lab.leader(cluster, 0))) {
             return answers.add(call.apply(leader.data()));
@@ -123,7 +123,7 @@ class KeyspacesIT {
     return NodeCalls.refusal(() -> atTheLeader(cluster, call)).failure();
   }
 
-  private static void unknownNamesItsNeighbour(List<NodeCalls> nodes) {
+  private static void assertMisspelledKeyspaceGetsSuggestion(List<NodeCalls> nodes) {
     for (NodeCalls node : nodes) {
       CapstanException refusal =
           NodeCalls.refusal(
@@ -153,7 +153,7 @@ class KeyspacesIT {
     var unused = node.admin().dropKeyspace(DropKeyspaceRequest.newBuilder().setName(name).build());
   }
 
-  /** A read by someone who knows this life of the keyspace. */
+  /** Returns a read that names the given incarnation of the keyspace. */
   private static GetRequest stale(Keyspace known) {
     GetRequest.Builder get = NodeCalls.get(known.getName(), KEY, Level.LEVEL_STRONG).toBuilder();
     get.getHeaderBuilder().setKeyspaceIncarnation(known.getIncarnation());
@@ -163,7 +163,7 @@ class KeyspacesIT {
   private static void awaitDescription(NodeCalls node, String name, Optional<Keyspace> wanted) {
     Lab.AWAIT.until(
         () -> "a node describes " + name + " as " + wanted + ": " + node.cluster(),
-        SOON,
+        TIMEOUT,
         () ->
             node.cluster().getKeyspacesList().stream()
                 .filter(keyspace -> keyspace.getName().equals(name))

@@ -51,15 +51,15 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * histories of the writes stay in {@code target/e2e}.
  */
 final class Lab implements BeforeEachCallback, AfterEachCallback {
-  /** For whatever must happen sooner or later. */
-  static final Duration LONGEST = Duration.ofMinutes(5);
+  /** The timeout for conditions that must eventually hold. */
+  static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   /** The deadline of a request that must succeed: it outlasts a stall and an election. */
-  static final Duration PATIENT = Duration.ofSeconds(30);
+  static final Duration LONG_DEADLINE = Duration.ofSeconds(30);
 
   static final Await AWAIT = Await.system();
 
-  /** The id of a cluster that has no other. */
+  /** The default cluster id. */
   static final String CLUSTER = "e2e";
 
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(15);
@@ -113,12 +113,12 @@ final class Lab implements BeforeEachCallback, AfterEachCallback {
     }
   }
 
-  /** Prints what a test has measured, for whoever reads the build's output. */
+  /** Prints a measurement to the build's output. */
   static void measured(String format, Object... arguments) {
     System.out.println("[measured] " + String.format(Locale.ROOT, format, arguments));
   }
 
-  /** Where a cluster's directories go. */
+  /** Returns the root directory of a cluster. */
   Path directory(String clusterId) {
     return directory.resolve(clusterId);
   }
@@ -137,12 +137,12 @@ final class Lab implements BeforeEachCallback, AfterEachCallback {
 
   /** Creates a keyspace with default options, and blocks until every node knows it. */
   static void createKeyspace(ProcessCluster cluster, String name, Mode mode) {
-    try (CapstanClient client = patientBuilder().seeds(cluster.addresses()).build()) {
+    try (CapstanClient client = clientBuilder().seeds(cluster.addresses()).build()) {
       KeyspaceOptions defaults = KeyspaceOptions.getDefaultInstance();
       Keyspaces.ensure(client, name, () -> client.admin().createKeyspace(name, mode, defaults));
     }
     try (var probe = new ClusterProbe(cluster, PROBE_TIMEOUT)) {
-      probe.awaitKeyspace(name, LONGEST);
+      probe.awaitKeyspace(name, TIMEOUT);
     }
   }
 
@@ -153,12 +153,12 @@ final class Lab implements BeforeEachCallback, AfterEachCallback {
     return cluster;
   }
 
-  /** A cluster that was not started. */
+  /** Creates a cluster without starting it. */
   ProcessCluster planned(String clusterId, int nodes, Map<String, String> settings) {
     return planned(clusterId, nodes, settings, closing(new LoopbackNetwork()));
   }
 
-  /** The same on a network that the test closes. */
+  /** Creates a cluster without starting it. The caller closes the network. */
   ProcessCluster planned(
       String clusterId, int nodes, Map<String, String> settings, Network network) {
     stopSharedCluster();
@@ -178,50 +178,50 @@ final class Lab implements BeforeEachCallback, AfterEachCallback {
     }
   }
 
-  /** Writes whose history is kept when the test fails. */
+  /** Creates a write workload whose history is saved if the test fails. */
   Writes writes(AsyncKeyspace keyspace, int inFlightMax) {
     Writes writes = new Writes(keyspace, inFlightMax);
     histories.add(writes);
     return writes;
   }
 
-  /** For a client whose requests must succeed. */
-  static CapstanClient.Builder patientBuilder() {
-    return CapstanClient.builder().deadline(PATIENT);
+  /** Returns a client builder with a deadline long enough for requests that must succeed. */
+  static CapstanClient.Builder clientBuilder() {
+    return CapstanClient.builder().deadline(LONG_DEADLINE);
   }
 
   CapstanClient client(List<String> seeds) {
-    return client(patientBuilder().seeds(seeds));
+    return client(clientBuilder().seeds(seeds));
   }
 
   CapstanClient client(CapstanClient.Builder builder) {
     return closing(builder.build());
   }
 
-  /** Closes a thing when the test ends, before what was registered earlier. */
+  /** Registers a resource to close when the test ends, in reverse order of registration. */
   <T extends AutoCloseable> T closing(T resource) {
     resources.addFirst(resource);
     return resource;
   }
 
-  /** The result of a stage that must succeed. */
+  /** Returns the result of a stage that must succeed. */
   static <T> T get(CompletionStage<T> stage) {
     try {
-      return stage.toCompletableFuture().get(LONGEST.toSeconds(), TimeUnit.SECONDS);
+      return stage.toCompletableFuture().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     } catch (InterruptedException | TimeoutException e) {
-      throw new AssertionError("no result within " + LONGEST, e);
+      throw new AssertionError("no result within " + TIMEOUT, e);
     } catch (ExecutionException e) {
       throw new AssertionError("failed: " + e.getCause(), e.getCause());
     }
   }
 
-  /** The failure of a stage that must fail. */
+  /** Returns the failure of a stage that must fail. */
   static CapstanException failure(CompletionStage<?> stage) {
     try {
-      Object result = stage.toCompletableFuture().get(LONGEST.toSeconds(), TimeUnit.SECONDS);
+      Object result = stage.toCompletableFuture().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
       return fail("did not fail but gave " + result);
     } catch (InterruptedException | TimeoutException e) {
-      throw new AssertionError("no result within " + LONGEST, e);
+      throw new AssertionError("no result within " + TIMEOUT, e);
     } catch (ExecutionException e) {
       if (e.getCause() instanceof CapstanException known) {
         return known;
@@ -230,24 +230,24 @@ final class Lab implements BeforeEachCallback, AfterEachCallback {
     }
   }
 
-  /** The node that leads a shard by its own account; waits until there is one. */
+  /** Blocks until a node reports that it leads the shard, and returns that node. */
   static ServerProcess leader(ProcessCluster cluster, int shard) {
     return leaderAmong(cluster, List.copyOf(cluster.nodes()), shard);
   }
 
-  /** The same, asking only some of the nodes; of two that claim it, the one of the later term. */
+  /** Like {@link #leader}, but asks only the given nodes. The claim with the highest term wins. */
   static ServerProcess leaderAmong(ProcessCluster cluster, List<ServerProcess> nodes, int shard) {
     String group = "shard " + shard + " among " + nodes.stream().map(ServerProcess::id).toList();
     try (var probe = new ClusterProbe(cluster, PROBE_TIMEOUT)) {
       return cluster.node(
-          ClusterProbe.awaitLeader(group, LONGEST, () -> probe.shardLeader(shard, nodes)));
+          ClusterProbe.awaitLeader(group, TIMEOUT, () -> probe.shardLeader(shard, nodes)));
     }
   }
 
   /**
-   * Makes a request until the same node leads shard 0 before and after it.
+   * Repeats a request until the same node leads shard 0 before and after it.
    *
-   * @param check is given that answer and the leader's id, once
+   * @param check called once with that response and the leader's id
    */
   static <T> T underOneLeader(
       ProcessCluster cluster, Supplier<T> request, BiConsumer<T, String> check) {
@@ -255,7 +255,7 @@ final class Lab implements BeforeEachCallback, AfterEachCallback {
     List<String> leaders = new ArrayList<>();
     AWAIT.until(
         () -> "one node leads throughout a request: " + leaders,
-        LONGEST,
+        TIMEOUT,
         () -> {
           leaders.add(0, leader(cluster, 0).id());
           answers.add(0, request.get());
@@ -268,7 +268,7 @@ final class Lab implements BeforeEachCallback, AfterEachCallback {
   /** Waits until all three replicas of every shard and every slice are equal. */
   static void awaitAgreement(CapstanClient client) {
     AtomicReference<String> seen = new AtomicReference<>("not asked yet");
-    AWAIT.until(() -> "all replicas are equal: " + seen.get(), LONGEST, () -> agree(client, seen));
+    AWAIT.until(() -> "all replicas are equal: " + seen.get(), TIMEOUT, () -> agree(client, seen));
   }
 
   private static boolean agree(CapstanClient client, AtomicReference<String> seen) {

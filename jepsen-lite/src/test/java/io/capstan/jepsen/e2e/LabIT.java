@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Tag("tools")
 class LabIT {
-  private static final Duration LONGEST = Lab.LONGEST;
+  private static final Duration TIMEOUT = Lab.TIMEOUT;
   private static final Pattern PROCESS =
       Pattern.compile("is running as process (\\d+), seeds 1\\.\\.3");
   private static final Pattern SEED = Pattern.compile("\"seed\":(\\d+),");
@@ -42,7 +42,7 @@ class LabIT {
   @TempDir private Path directory = Path.of("");
   private Path results = Path.of("");
 
-  /** The launcher takes it for a distribution, of which the one jar names the tests' classes. */
+  /** Creates a minimal distribution whose only jar refers to the test class path. */
   @BeforeEach
   void unpackDistribution() throws IOException {
     results = directory.resolve("results.jsonl");
@@ -74,19 +74,19 @@ class LabIT {
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void aKilledLabLosesTheSeedUnderWayAndResumesToOneLineASeed() throws Exception {
+  void aKilledLabResumesAndRecordsEachSeedOnce() throws Exception {
     long killed = start();
     awaitLines(1);
-    assertEquals(5, kv("lab", "checker").code(), "a second one at once");
+    assertEquals(5, kv("lab", "checker").code(), "a second concurrent lab");
     ProcessHandle.of(killed).orElseThrow().destroyForcibly();
-    Lab.AWAIT.until(() -> status(), LONGEST, () -> status().contains("ended early"));
+    Lab.AWAIT.until(() -> status(), TIMEOUT, () -> status().contains("ended early"));
     Files.writeString(results, "{\"lab\":\"che", StandardOpenOption.APPEND);
 
     long resumed = start("--resume");
     AutoCloseable unused = lab.closing(() -> kv("lab", "stop", "checker"));
     assertTrue(resumed != killed);
     awaitLines(3); // Polling the status starts a JVM each time, which slows the lab down.
-    Lab.AWAIT.until(() -> status(), LONGEST, () -> status().contains("finished"));
+    Lab.AWAIT.until(() -> status(), TIMEOUT, () -> status().contains("finished"));
     assertEquals(List.of(1L, 2L, 3L), seeds().stream().sorted().toList());
     assertEquals(0, kv("lab", "status").code());
   }
@@ -101,7 +101,7 @@ class LabIT {
   }
 
   private void awaitLines(int lines) {
-    Lab.AWAIT.until(() -> status(), LONGEST, () -> seeds().size() >= lines);
+    Lab.AWAIT.until(() -> status(), TIMEOUT, () -> seeds().size() >= lines);
   }
 
   private List<Long> seeds() {

@@ -27,7 +27,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What becomes of writes in flight is the same for every later leader, a copied one too. */
+/**
+ * Checks that all later leaders report the same outcomes for in-flight writes, including a leader
+ * restored from a snapshot.
+ */
 @Tag("slow")
 @Tag("consistency")
 class LeaderChangesIT {
@@ -36,7 +39,7 @@ class LeaderChangesIT {
   private static final Duration INCREMENT_DEADLINE = Duration.ofMillis(700);
   private static final byte[] LARGE = new byte[20_000];
 
-  /** So many rows are far more than a log keeps. */
+  /** Enough rows to far exceed the log's size limit. */
   private static final int LARGE_ROWS = 50;
 
   private static final Map<String, String> SHORT_LOGS =
@@ -50,15 +53,15 @@ class LeaderChangesIT {
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void incrementsInFlightCountOnceThroughThreeLeadersOneOfThemCopied() {
+  void inFlightIncrementsApplyOnceAcrossLeaderChangesAndASnapshot() {
     ProcessCluster cluster = lab.cluster(3, SHORT_LOGS);
     CapstanClient other = lab.client(cluster.addresses());
     AsyncKeyspace counters = lab.client(cluster.addresses()).keyspaceAsync("strong");
     assertEquals(1, get(counters.increment(COUNTER, 1)).value().value());
     ServerProcess first = Lab.leader(cluster, 0);
     ServerProcess second = cluster.othersThan(first.id()).get(0);
-    ServerProcess copied = cluster.othersThan(first.id()).get(1);
-    copied.kill();
+    ServerProcess lagging = cluster.othersThan(first.id()).get(1);
+    lagging.kill();
 
     second.pause();
     List<UnknownWrite> unknown = unanswered(counters);
@@ -73,13 +76,13 @@ class LeaderChangesIT {
     long happened = answers.stream().filter(answer -> !answer.equals("FENCED")).distinct().count();
     assertEquals(1 + happened, value(other));
 
-    cutLogs(cluster, other, List.of(first, second));
-    copied.start();
+    purgeLogs(cluster, other, List.of(first, second));
+    lagging.start();
     Lab.AWAIT.until(
-        () -> copied.id() + " gets a copy: " + copied.tail(20),
-        Lab.LONGEST,
-        () -> copied.console().contains("Installed a snapshot of shard 0 at"));
-    for (ServerProcess next : List.of(copied, first)) {
+        () -> lagging.id() + " installs a snapshot: " + lagging.tail(20),
+        Lab.TIMEOUT,
+        () -> lagging.console().contains("Installed a snapshot of shard 0 at"));
+    for (ServerProcess next : List.of(lagging, first)) {
       lead(cluster, next);
       assertEquals(answers, answers(other, unknown), () -> "by " + next.id());
       assertEquals(1 + happened, value(other));
@@ -87,7 +90,7 @@ class LeaderChangesIT {
     Lab.measured("leader changes: %d increments in flight, %s", IN_FLIGHT, answers);
   }
 
-  /** Increments that the leader alone has when their client gives up. */
+  /** Sends increments that reach only the leader and time out. */
   private static List<UnknownWrite> unanswered(AsyncKeyspace counters) {
     AsyncKeyspace hasty = counters.with(RequestOptions.DEFAULT.withDeadline(INCREMENT_DEADLINE));
     List<CompletionStage<?>> sent =
@@ -97,7 +100,7 @@ class LeaderChangesIT {
     return sent.stream().map(each -> UnknownWrite.of(failure(each)).orElseThrow()).toList();
   }
 
-  /** Restarts leaders until this node is one. */
+  /** Restarts leaders until the given node is elected. */
   private static void lead(ProcessCluster cluster, ServerProcess wanted) {
     cluster.nodes().stream()
         .filter(ServerProcess::isAlive)
@@ -121,11 +124,11 @@ class LeaderChangesIT {
 
   private static List<String> answers(CapstanClient client, List<UnknownWrite> writes) {
     return writes.stream()
-        .map(write -> answer(get(client.outcome(write.requestId(), Lab.LONGEST))))
+        .map(write -> answer(get(client.outcome(write.requestId(), Lab.TIMEOUT))))
         .toList();
   }
 
-  /** The sum that an increment led to, or why it did not happen. */
+  /** Returns the result of an increment, or the reason that it was not applied. */
   private static String answer(WriteOutcome outcome) {
     return outcome instanceof WriteOutcome.Done done
         ? "" + assertInstanceOf(WriteResult.Increment.class, done.result()).value()
@@ -139,15 +142,15 @@ class LeaderChangesIT {
     return Long.parseLong(new String(value, UTF_8));
   }
 
-  /** Writes until the nodes have thrown the beginning of their logs away. */
-  private static void cutLogs(
+  /** Writes large rows, and waits until the nodes have purged their logs. */
+  private static void purgeLogs(
       ProcessCluster cluster, CapstanClient client, List<ServerProcess> nodes) {
     for (int i = 0; i < LARGE_ROWS; i++) {
       var unused = get(client.keyspaceAsync("strong").put(("row " + i).getBytes(UTF_8), LARGE));
     }
     Lab.AWAIT.until(
         () -> "the logs are short again",
-        Lab.LONGEST,
+        Lab.TIMEOUT,
         () -> nodes.stream().allMatch(node -> logBytes(cluster, node) < LARGE_ROWS * 10_000));
   }
 

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A process that stood still for so long that its Raft server was closed. */
+/** Tests a process that is paused for so long that its Raft server closes. */
 @Tag("slow")
 @Tag("consistency")
 class LongPauseIT {
@@ -26,7 +26,7 @@ class LongPauseIT {
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void aNodeThatWasPausedTakesPartAgainWithoutARestart() throws InterruptedException {
+  void aNodeRecoversFromALongPauseWithoutARestart() throws InterruptedException {
     ProcessCluster cluster = lab.cluster(3, Map.of("faults", "long-pause=" + TOO_LONG.toMillis()));
     CapstanClient client =
         lab.client(
@@ -34,13 +34,13 @@ class LongPauseIT {
     put(client, "before");
     ServerProcess leader = Lab.leader(cluster, 0);
     leader.pause();
-    // The pause itself is what is tested.
+    // This real delay is the fault under test.
     var unused = new CountDownLatch(1).await(PAUSE.toMillis(), TimeUnit.MILLISECONDS);
     put(client, "meanwhile");
     leader.resume();
     Lab.AWAIT.until(
         () -> leader.id() + " finds its Raft server closed: " + leader.console(),
-        Lab.LONGEST,
+        Lab.TIMEOUT,
         () -> leader.console().contains("longer than the close-threshold"));
     put(client, "after");
     Lab.awaitAgreement(client);

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Whole messages between three nodes, and between a client and nodes, go astray. */
+/** Injects message faults between three nodes, and between a client and the nodes. */
 @Tag("slow")
 @Tag("network")
 class MessageFaultsIT {
@@ -61,12 +61,11 @@ class MessageFaultsIT {
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void everyIncrementCountsOnceThoughMessagesAreLostDoubledReorderedAndLate()
-      throws InterruptedException {
+  void incrementsApplyOnceUnderLossDuplicationReorderingAndDelay() throws InterruptedException {
     ProxyNetwork network = network(1);
     ProcessCluster cluster = cluster(network);
-    CapstanClient everywhere = client(cluster, network.channels(), Lab.LONGEST);
-    // Beside the leader a client's own messages would pass no link.
+    CapstanClient everywhere = client(cluster, network.channels(), Lab.TIMEOUT);
+    // A client colocated with the leader would bypass the faulty links.
     String beside = cluster.othersThan(Lab.leader(cluster, 0).id()).get(0).id();
     CapstanClient client = client(cluster, network.channelsBeside(beside), DEADLINE);
     Writes writes = lab.writes(client.keyspaceAsync("strong"), IN_FLIGHT);
@@ -98,7 +97,7 @@ class MessageFaultsIT {
     assertEquals(
         CounterChecker.of(Operation.of(writes.history()), COUNTER).acknowledged(),
         value(direct),
-        "acknowledged in the end, and the counter");
+        "the counter must equal the acknowledged increments");
     Lab.awaitAgreement(everywhere);
     measured(
         "messages astray: %d increments acknowledged in %d ms, %d unknown, %d messages hit",
@@ -107,10 +106,10 @@ class MessageFaultsIT {
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void entriesWhoseAnswersAreLostAreSentAgain() {
+  void putsSucceedAndReplicasConvergeUnderMessageLoss() {
     ProxyNetwork network = network(2);
     ProcessCluster cluster = cluster(network);
-    CapstanClient client = client(cluster, network.channels(), Lab.LONGEST);
+    CapstanClient client = client(cluster, network.channels(), Lab.TIMEOUT);
     Keyspace keyspace = client.keyspace("strong");
     network.disturb(network.links(), new Loss(0.1));
     long slowest = 0;

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Replicas of STRONG shards go to other nodes, while clients write. */
+/** Moves replicas to other nodes while clients write. */
 @Tag("slow")
 @Tag("membership")
 class MovesIT {
@@ -52,15 +52,15 @@ class MovesIT {
     Writes rows = lab.writes(client.keyspaceAsync("eventual"), 4);
     ExecutorService threads = Threads.fixed("writer", 2);
     lab.closing(threads::shutdownNow);
-    AtomicBoolean goOn = new AtomicBoolean(true);
+    AtomicBoolean keepRunning = new AtomicBoolean(true);
     CompletableFuture<Void> load =
         CompletableFuture.allOf(
             CompletableFuture.runAsync(
-                () -> write(() -> increments.increment(HITS, goOn::get)), threads),
-            CompletableFuture.runAsync(() -> write(() -> rows.add(goOn::get)), threads));
+                () -> write(() -> increments.increment(HITS, keepRunning::get)), threads),
+            CompletableFuture.runAsync(() -> write(() -> rows.add(keepRunning::get)), threads));
 
     cluster.node("n3").kill();
-    awaitHolders(client, Set.of("n1", "n2", "n4")); // a spare takes its place by itself
+    awaitHolders(client, Set.of("n1", "n2", "n4")); // the spare replaces n3 automatically
     Members members = new Members(client);
     members.remove("n3");
     int afterTheFirst = increments.acknowledged();
@@ -72,12 +72,12 @@ class MovesIT {
     awaitHolders(client, Set.of("n2", "n4", "n5"));
     members.remove("n1");
 
-    goOn.set(false);
+    keepRunning.set(false);
     get(load);
     increments.awaitAll();
     rows.awaitAll();
     increments.retryUnknown();
-    assertTrue(increments.acknowledged() > afterTheFirst, "writes go on");
+    assertTrue(increments.acknowledged() > afterTheFirst, "writes made no progress");
     long number = number(keyspace);
     int done = increments.acknowledged();
     assertTrue(
@@ -119,7 +119,7 @@ class MovesIT {
   private static void awaitHolders(CapstanClient client, Set<String> nodes) {
     Lab.AWAIT.until(
         () -> "all groups are held by " + nodes + ": " + get(client.cluster()).toProto(),
-        Lab.LONGEST,
+        Lab.TIMEOUT,
         () -> {
           GetClusterResponse now = get(client.cluster()).toProto();
           return groups(now).allMatch(group -> isHeldBy(group, nodes))

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Three nodes, each in a network namespace, and their leader cut off by the kernel. */
+/** Runs three nodes in network namespaces, and isolates the leader in the kernel. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("slow")
 @Tag("network")
@@ -57,26 +57,26 @@ class NetnsPartitionIT {
   }
 
   @Test
-  void theOthersElectAnotherLeaderAndAllAgreeAfterTheHealing() {
+  void theMajorityElectsANewLeaderAndReplicasConvergeAfterHealing() {
     ServerProcess leader = Lab.leader(cluster, 0);
     List<ServerProcess> others = cluster.othersThan(leader.id());
     CapstanClient client = lab.client(cluster.addresses());
     new Side(Set.of("n1", "n2", "n3"), client).putStrong("before", "cut");
-    assertTrue(answers(others.get(0), leader, Lab.LONGEST));
+    assertTrue(answers(others.get(0), leader, Lab.TIMEOUT));
 
     cutOff(leader, others);
     long cut = ticker.nanos();
     ServerProcess next = Lab.leaderAmong(cluster, others, 0);
     long elected = ticker.nanos();
     assertNotEquals(leader.id(), next.id());
-    assertFalse(answers(others.get(0), leader, Side.BRIEF));
-    assertTrue(answers(leader, leader, Lab.LONGEST));
-    assertTrue(answers(others.get(0), others.get(1), Lab.LONGEST));
+    assertFalse(answers(others.get(0), leader, Side.SHORT_DEADLINE));
+    assertTrue(answers(leader, leader, Lab.TIMEOUT));
+    assertTrue(answers(others.get(0), others.get(1), Lab.TIMEOUT));
 
     network.heal();
     long healed = ticker.nanos();
     Lab.awaitAgreement(client);
-    assertTrue(answers(others.get(0), leader, Lab.LONGEST));
+    assertTrue(answers(others.get(0), leader, Lab.TIMEOUT));
     measured(
         "netns: another led %d ms after the cut; all replicas agreed %d ms after the healing",
         millis(elected - cut), millis(ticker.nanos() - healed));
@@ -87,7 +87,7 @@ class NetnsPartitionIT {
     network.disturb(Link.around(leader.id(), ids), new Disturbance.Cut());
   }
 
-  /** Whether a client that stands beside a node is answered by another. */
+  /** Returns true if a client colocated with one node gets a response from the other. */
   private boolean answers(ServerProcess beside, ServerProcess other, Duration deadline) {
     ManagedChannel channel = lab.closing(network.channelsBeside(beside.id())).open(other.address());
     try {

@@ -24,7 +24,7 @@ import io.grpc.StatusRuntimeException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.function.Executable;
 
-/** The services of one node as they are: no routing, no retry. */
+/** Raw gRPC stubs for one node, without routing or retries. */
 record NodeCalls(ManagedChannel channel) implements AutoCloseable {
   private static final long SECONDS_MAX = 15;
 
@@ -73,7 +73,7 @@ record NodeCalls(ManagedChannel channel) implements AutoCloseable {
         .build();
   }
 
-  /** What a call was refused with. */
+  /** Returns the exception of a call that must fail. */
   static CapstanException refusal(Executable call) {
     return GrpcErrors.fromStatus(assertThrows(StatusRuntimeException.class, call));
   }

@@ -21,21 +21,21 @@ import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * What a cluster stored, in one small file: a gzip of slices of its files, each with the file's
- * name, its length and its bytes as {@link DataOutputStream} writes them. Slices of files that are
- * nearly alike, as replicas are, stand side by side, which makes it half as long as a zip.
+ * A compact archive of a cluster's files: a gzip stream of file slices, each with the file's name,
+ * a length and the bytes in {@link DataOutputStream} format. Slices of similar files, such as
+ * replicas, are adjacent, which makes the archive half the size of a zip.
  */
 final class PackedDirectory {
   private static final int SLICE = 4096;
 
-  /** Written anew by each node that starts, and full of paths of the machine that wrote them. */
+  /** Files that a node recreates at startup, and that contain machine-specific paths. */
   private static final Set<String> LEFT_OUT = Set.of("LOG", "LOCK", "pid", "in_use.lock", "logs");
 
   private static final Set<String> PACKED = Set.of("data", "backup", "state");
 
   private PackedDirectory() {}
 
-  /** Makes the files below a directory. */
+  /** Extracts the archive into a directory. */
   static void unpack(InputStream packed, Path directory) throws IOException {
     try (DataInputStream in =
         new DataInputStream(new BufferedInputStream(new GZIPInputStream(packed)))) {
@@ -95,8 +95,8 @@ final class PackedDirectory {
     for (Path file : files) {
       String name = directory.relativize(file).toString();
       String below = name.substring(name.indexOf('/'));
-      byte[] bytes = withoutRoom(below, Files.readAllBytes(file));
-      // The log's segments of one replica may be closed, and open with another one.
+      byte[] bytes = withoutPadding(below, Files.readAllBytes(file));
+      // A log segment may be closed on one replica and open on another.
       String alike = bytes.length > SLICE ? below.replaceFirst("/log_.*", "/log") : below;
       String group = groupByContent.computeIfAbsent(ByteBuffer.wrap(bytes), content -> alike);
       all = Stream.concat(all, slices(group, name, bytes));
@@ -117,8 +117,10 @@ final class PackedDirectory {
     return Arrays.copyOfRange(bytes, at, Math.min(bytes.length, at + SLICE));
   }
 
-  /** An open segment of a Raft log ends with zeros, room for what comes; some may be a record's. */
-  private static byte[] withoutRoom(String name, byte[] bytes) {
+  /**
+   * Trims the preallocated zeros of an open Raft log segment, except those that may end a record.
+   */
+  private static byte[] withoutPadding(String name, byte[] bytes) {
     int end = bytes.length;
     while (name.contains("log_inprogress") && end > 0 && bytes[end - 1] == 0) {
       end--;

@@ -37,14 +37,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * One of three nodes, what is cut around it, and clients on either side: what each side serves
- * meanwhile, what the receipts say of it, and what is there after the healing.
+ * A scenario that partitions one of three nodes, with a client on each side. Checks the requests
+ * that each side serves, their receipts, and the data after healing.
  */
 final class Partition {
-  /** A cut lasts no less. */
+  /** The minimum duration of a partition. */
   private static final int CUT_SECONDS = Integer.getInteger("capstan.cut.seconds", 0);
 
-  /** Silence of canaries that is no accident. */
+  /** The time without canaries after which a link counts as cut. */
   private static final long SILENCE_NANOS =
       TimeUnit.MILLISECONDS.toNanos(10 * FaultyNetwork.CANARY_MILLIS);
 
@@ -54,10 +54,12 @@ final class Partition {
   private static final String REGISTER = "register";
   private static final Set<String> ALL = Set.of("n1", "n2", "n3");
 
-  /** What a node may say instead of a value; anything else would hide a read that fails always. */
+  /** The expected refusals. Allowing others could hide a read that always fails. */
   private static final Set<Failure> REFUSALS = Set.of(Failure.NOT_LEADER, Failure.UNAVAILABLE);
 
-  /** What is promised: all replicas agree, and all are served, so soon after the healing. */
+  /**
+   * The guaranteed time after healing within which replicas converge and all clients are served.
+   */
   private static final Duration AGREEMENT_MAX = Duration.ofSeconds(60);
 
   private final String name;
@@ -74,13 +76,13 @@ final class Partition {
   private long firstMissed;
 
   /**
-   * Does nothing yet.
+   * Creates the scenario without running it.
    *
-   * @param name begins the keys of this one's rows, so that several partitions share a cluster
-   * @param rows all that the cluster has in the EVENTUAL keyspace; this one's are added
-   * @param everywhere reaches every node, whatever is cut
-   * @param alone beside the one node
-   * @param links between that node and the others
+   * @param name the key prefix, which lets several scenarios share a cluster
+   * @param rows the expected rows of the EVENTUAL keyspace, to which this scenario adds its own
+   * @param everywhere a client that reaches every node despite the partition
+   * @param alone the side of the isolated node
+   * @param links the links to cut between that node and the others
    */
   Partition(
       String name,
@@ -104,52 +106,57 @@ final class Partition {
   }
 
   /**
-   * Cuts, looks at both sides, heals, and looks again.
+   * Cuts the links, checks both sides, heals the links, and checks again.
    *
-   * @param deaf whether nothing reaches the node, so that it has what it had before
+   * @param inboundCut true if the node's inbound links are cut, so that it receives no updates
    */
-  void check(boolean deaf) throws InterruptedException {
+  void check(boolean inboundCut) throws InterruptedException {
     writeBefore();
     network.disturb(links, new Disturbance.Cut());
     long cut = System.nanoTime();
-    CompletionStage<?> early = alone.putStrongAsync(key("early"), "alone", Side.BRIEF);
+    CompletionStage<?> early = alone.putStrongAsync(key("early"), "alone", Side.SHORT_DEADLINE);
     CompletionStage<Long> served =
         majority
-            .putStrongAsync(REGISTER, "there", Lab.LONGEST)
+            .putStrongAsync(REGISTER, "there", Lab.TIMEOUT)
             .thenApply(done -> System.nanoTime());
-    Lab.AWAIT.until(this::canaries, Lab.LONGEST, () -> isSilent(cut));
+    Lab.AWAIT.until(this::canaries, Lab.TIMEOUT, () -> isSilent(cut));
     Map<Link, Long> lastArrivals = lastArrivals();
     firstMissed = Lab.get(served);
     strongOnlyInTheMajority();
-    // What is not served is waited for until its deadline: that passes beside the rest.
+    // These requests block until their deadlines, so they run concurrently with the other checks.
     CompletableFuture<Map<String, Failure>> writesAlone =
         CompletableFuture.supplyAsync(() -> strongWritesAlone(early));
     CompletableFuture<Void> readAlone =
         CompletableFuture.runAsync(() -> alone.getStrongIsNotServed(REGISTER, Level.STRONG));
     eventualOnBothSides();
     readAlone.join();
-    Map<String, Failure> unsure = writesAlone.join();
-    weakerReadsAlone(deaf);
+    Map<String, Failure> unacknowledged = writesAlone.join();
+    checkWeakReadsOnIsolatedNode(inboundCut);
     awaitAge(cut);
     assertEquals(lastArrivals, lastArrivals(), "a canary crossed a link that was cut");
 
     long agreed = heal();
-    assertWhatIsLeft(unsure);
+    assertFinalState(unacknowledged);
     measured(
         "partition %s: STRONG served by the others %d ms after the cut; alone %d reads refused %s,"
             + " writes %s; all replicas agreed %d ms after the healing",
-        links, millis(firstMissed - cut), WRITES * READS_PER_WRITE, refusals, unsure, agreed);
+        links,
+        millis(firstMissed - cut),
+        WRITES * READS_PER_WRITE,
+        refusals,
+        unacknowledged,
+        agreed);
   }
 
   private static void awaitAge(long cut) {
     Lab.AWAIT.until(
-        () -> "a long cut",
-        Lab.LONGEST.plusSeconds(CUT_SECONDS),
+        () -> "the partition has lasted long enough",
+        Lab.TIMEOUT.plusSeconds(CUT_SECONDS),
         () -> System.nanoTime() - cut >= TimeUnit.SECONDS.toNanos(CUT_SECONDS));
   }
 
   private void writeBefore() {
-    // With sessions on both sides: who has none could not write for want of one.
+    // Opens sessions on both sides, so that no later write fails merely for lack of a session.
     for (Side side : List.of(alone, majority)) {
       Side before = new Side(ALL, side.client());
       before.putStrong(REGISTER, "before");
@@ -158,7 +165,7 @@ final class Partition {
     Lab.awaitAgreement(everywhere);
     try (NodeCalls node = NodeCalls.to(cluster, cutOff)) {
       // A replica has a staleness bound only once a read has needed one.
-      Lab.AWAIT.until(() -> "the replica has a bound", Lab.LONGEST, () -> hasBound(node));
+      Lab.AWAIT.until(() -> "the replica has a bound", Lab.TIMEOUT, () -> hasBound(node));
     }
   }
 
@@ -169,7 +176,7 @@ final class Partition {
   }
 
   private String canaries() {
-    return "the cut bites: " + network.canaries();
+    return "canaries stop on the cut links: " + network.canaries();
   }
 
   /** Returns true once every link that was cut has been silent for a while. */
@@ -188,7 +195,7 @@ final class Partition {
         .collect(Collectors.toMap(Map.Entry::getKey, canary -> canary.getValue().arrivedNanos()));
   }
 
-  /** Reads alone while the others write. */
+  /** Reads from the isolated node while the majority writes. */
   private void strongOnlyInTheMajority() throws InterruptedException {
     List<ListenableFuture<GetResponse>> reads = new ArrayList<>();
     try (NodeCalls node = NodeCalls.to(cluster, cutOff)) {
@@ -207,10 +214,10 @@ final class Partition {
   }
 
   private Map<String, Failure> strongWritesAlone(CompletionStage<?> early) {
-    Map<String, Failure> unsure = new TreeMap<>();
-    unsure.put(key("early"), Side.notServed(Lab.failure(early)));
-    unsure.put(key("late"), alone.putStrongIsNotServed(key("late"), "alone"));
-    return unsure;
+    Map<String, Failure> unacknowledged = new TreeMap<>();
+    unacknowledged.put(key("early"), Side.notServed(Lab.failure(early)));
+    unacknowledged.put(key("late"), alone.putStrongIsNotServed(key("late"), "alone"));
+    return unacknowledged;
   }
 
   private void eventualOnBothSides() {
@@ -246,23 +253,24 @@ final class Partition {
     rows.put(key, value);
   }
 
-  private void weakerReadsAlone(boolean deaf) {
+  private void checkWeakReadsOnIsolatedNode(boolean inboundCut) {
     String here = alone.getStrong(REGISTER, Level.EVENTUAL).orElseThrow();
-    assertTrue(!deaf || here.equals("before"), here);
-    assertTrue(alone.getStrong(REGISTER, Level.SESSION).isPresent(), "what it has seen itself");
+    assertTrue(!inboundCut || here.equals("before"), here);
+    assertTrue(
+        alone.getStrong(REGISTER, Level.SESSION).isPresent(), "a read of the session's own write");
     alone.client().session().merge(majority.client().session().token());
-    if (deaf) {
+    if (inboundCut) {
       alone.getStrongIsNotServed(REGISTER, Level.SESSION);
     }
-    boundedReadsAlone(deaf);
+    checkBoundedReadsOnIsolatedNode(inboundCut);
   }
 
-  private void boundedReadsAlone(boolean deaf) {
+  private void checkBoundedReadsOnIsolatedNode(boolean inboundCut) {
     try (NodeCalls node = NodeCalls.to(cluster, cutOff)) {
       CapstanException passed =
           NodeCalls.refusal(() -> node.data().get(bounded(Duration.ofMillis(500))));
       assertEquals(Failure.BOUND_NOT_MET, passed.failure());
-      if (deaf && !led) {
+      if (inboundCut && !led) {
         long missed = millis(System.nanoTime() - firstMissed);
         GetResponse answer = node.data().get(bounded(Duration.ofHours(1)));
         long bound = answer.getHeader().getReceipt().getStalenessBoundMillis();
@@ -283,11 +291,11 @@ final class Partition {
     return agreed.toMillis();
   }
 
-  private void assertWhatIsLeft(Map<String, Failure> unsure) {
+  private void assertFinalState(Map<String, Failure> unacknowledged) {
     for (Side side : List.of(alone, majority)) {
       assertEquals(rows, side.rows(), () -> "in the rows of " + side.nodes());
     }
-    unsure.forEach(
+    unacknowledged.forEach(
         (key, failure) -> {
           Optional<String> value = new Side(ALL, everywhere).getStrong(key);
           assertTrue(value.isEmpty() || !failure.definite(), key + " was refused");

@@ -21,9 +21,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * One of three nodes partitioned away, while its process and its clients go on; again and again in
- * the same cluster, which is whole in between. {@code -Dcapstan.cut.seconds=150} makes the cuts
- * long ones.
+ * Repeatedly partitions one of three running nodes, and heals the cluster in between. {@code
+ * -Dcapstan.cut.seconds=150} lengthens the partitions.
  */
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 @Tag("slow")
@@ -42,15 +41,15 @@ class PartitionIT {
   }
 
   @Test
-  void whoIsCutOffServesNothingStrongAndTheOthersDo() throws InterruptedException {
+  void onlyTheMajorityServesStrongRequestsWhenTheLeaderIsIsolated() throws InterruptedException {
     leaderCutOff();
   }
 
   @Test
-  void theSameHoldsForAFollowerAndForOneWayPartitions() throws InterruptedException {
+  void onlyTheMajorityServesStrongRequestsInFollowerAndOneWayCuts() throws InterruptedException {
     followerCutOff();
-    leaderThatNobodyHears();
-    leaderThatHearsNobody();
+    leaderOutboundCut();
+    leaderInboundCut();
   }
 
   private void leaderCutOff() throws InterruptedException {
@@ -63,12 +62,12 @@ class PartitionIT {
     partition("follower cut off", follower, Link.around(follower, others(follower))).check(true);
   }
 
-  private void leaderThatNobodyHears() throws InterruptedException {
+  private void leaderOutboundCut() throws InterruptedException {
     String leader = leader();
     partition("leader not heard", leader, Link.outOf(leader, others(leader))).check(false);
   }
 
-  private void leaderThatHearsNobody() throws InterruptedException {
+  private void leaderInboundCut() throws InterruptedException {
     String leader = leader();
     partition("leader deaf", leader, Link.into(leader, others(leader))).check(true);
   }
@@ -81,7 +80,7 @@ class PartitionIT {
     return cluster.othersThan(node).stream().map(ServerProcess::id).collect(Collectors.toSet());
   }
 
-  /** A client of the whole cluster, and one on either side. */
+  /** Creates a scenario with one client for the whole cluster and one on each side. */
   private Partition partition(String name, String cutOff, Set<Link> links) {
     Set<String> others = others(cutOff);
     return new Partition(

@@ -67,7 +67,7 @@ class ProxyBypassIT {
     cluster.start();
     CapstanClient client =
         lab.client(
-            Lab.patientBuilder().seeds(cluster.addresses()).clientChannels(cluster.channels()));
+            Lab.clientBuilder().seeds(cluster.addresses()).clientChannels(cluster.channels()));
     for (var keyspace : Lab.get(client.admin().latestCluster()).keyspaces()) {
       var unused = client.keyspace(keyspace.getName()).put(ROW, ROW);
     }
@@ -77,8 +77,9 @@ class ProxyBypassIT {
       var connections = new Connections(Path.of("/proc/" + ((LocalProcess) node).handle().pid()));
       for (ServerProcess peer : cluster.othersThan(node.id())) {
         assertFalse(
-            connections.leadTo(peer.plan().ports().client()), "client port of " + peer.id());
-        assertFalse(connections.leadTo(peer.plan().ports().raft()), "Raft port of " + peer.id());
+            connections.isConnectedTo(peer.plan().ports().client()), "client port of " + peer.id());
+        assertFalse(
+            connections.isConnectedTo(peer.plan().ports().raft()), "Raft port of " + peer.id());
       }
     }
   }

@@ -1,7 +1,7 @@
 package io.capstan.jepsen.e2e;
 
 import static io.capstan.jepsen.e2e.Lab.AWAIT;
-import static io.capstan.jepsen.e2e.Lab.LONGEST;
+import static io.capstan.jepsen.e2e.Lab.TIMEOUT;
 import static io.capstan.jepsen.e2e.Lab.measured;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -45,7 +45,7 @@ class ReceiptsIT {
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void aReceiptSaysWhatWasAskedAndGivenAndByWhomAtEveryLevelOnEveryNode() {
+  void receiptsReportLevelsNodeAndPathAtEveryLevelOnEveryNode() {
     ProcessCluster cluster = lab.sharedCluster();
     Lab.createKeyspace(cluster, KEYSPACE, Mode.MODE_STRONG);
     CapstanClient writer = lab.client(cluster.addresses());
@@ -60,7 +60,7 @@ class ReceiptsIT {
     for (ServerProcess node : cluster.nodes()) {
       Keyspace keyspace =
           lab.client(
-                  Lab.patientBuilder().seeds(cluster.addresses()).prefer(node.id()).session(token))
+                  Lab.clientBuilder().seeds(cluster.addresses()).prefer(node.id()).session(token))
               .keyspace(KEYSPACE);
       Lab.underOneLeader(
           cluster,
@@ -79,13 +79,13 @@ class ReceiptsIT {
     measured("receipts: 4 levels on 3 nodes tell the nodes, the leader and the paths apart");
   }
 
-  /** Of the preferred node; the client asks another one, too, when that one is slow. */
+  /** Retries until the preferred node serves the read, because the client hedges slow reads. */
   private static io.capstan.client.Receipt receiptOf(
       ServerProcess node, Keyspace keyspace, Level level, ByteString version) {
     List<io.capstan.client.Receipt> receipts = new ArrayList<>();
     AWAIT.until(
         () -> node.id() + " is the first to answer, and not as in " + receipts,
-        LONGEST,
+        TIMEOUT,
         () -> {
           receipts.add(0, receipt(keyspace, level, version));
           return receipts.get(0).served().getServedBy().equals(node.id());

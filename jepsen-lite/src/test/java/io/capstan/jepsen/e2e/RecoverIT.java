@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Two of three nodes are lost for good, and the cluster goes on from the third. */
+/** Recovers a cluster from one node after the other two are permanently lost. */
 @Tag("slow")
 @Tag("membership")
 class RecoverIT {
@@ -37,37 +37,37 @@ class RecoverIT {
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void theLastNodeHasWhatAllHadAndTheLostOnesDoNoHarm() throws Exception {
+  void recoveryFromOneNodeKeepsAllRowsEvenIfTheLostNodesReturn() throws Exception {
     ProcessCluster cluster = lab.cluster(3, Map.of());
     CapstanClient client = lab.client(cluster.addresses());
     for (String name : KEYSPACES) {
       write(client.keyspaceAsync(name), 0);
     }
-    Lab.awaitAgreement(client); // so that the third one has all
+    Lab.awaitAgreement(client); // ensures that the survivor has every row
     cluster.killAll();
 
-    ServerProcess left = cluster.node("n1");
-    run(0, "admin", "recover", left.plan().data());
+    ServerProcess survivor = cluster.node("n1");
+    run(0, "admin", "recover", survivor.plan().data());
     assertTrue(kv.err().contains("nothing was changed"), kv::err);
-    run(0, "admin", "recover", left.plan().data(), "--json");
+    run(0, "admin", "recover", survivor.plan().data(), "--json");
     assertTrue(kv.out().startsWith("{\"shard\":0,\"replica\":true,\"last_entry\":"), kv::out);
-    run(2, "admin", "recover", left.plan().data(), "--unsafe");
+    run(2, "admin", "recover", survivor.plan().data(), "--unsafe");
     assertTrue(kv.err().contains("writes that only n2, n3 had would be lost"), kv::err);
-    run(0, "admin", "recover", left.plan().data(), "--unsafe", "--yes");
+    run(0, "admin", "recover", survivor.plan().data(), "--unsafe", "--yes");
 
-    left.start();
+    survivor.start();
     cluster.awaitReady("n1");
-    CapstanClient heir = lab.client(List.of(left.address()));
-    List<Recovery> recoveries = get(heir.cluster()).toProto().getRecoveriesList();
+    CapstanClient recovered = lab.client(List.of(survivor.address()));
+    List<Recovery> recoveries = get(recovered.cluster()).toProto().getRecoveriesList();
     assertEquals(List.of("n1"), recoveries.stream().map(Recovery::getNode).toList());
     for (String name : KEYSPACES) {
-      assertHasRows(heir.keyspaceAsync(name), 0);
-      write(heir.keyspaceAsync(name), ROWS);
+      assertHasRows(recovered.keyspaceAsync(name), 0);
+      write(recovered.keyspaceAsync(name), ROWS);
     }
     CapstanClient late =
         lab.client(
             CapstanClient.builder()
-                .seeds(List.of(left.address()))
+                .seeds(List.of(survivor.address()))
                 .session(client.session().token()));
     assertEquals(
         Failure.TOKEN_FOREIGN,
@@ -77,20 +77,20 @@ class RecoverIT {
     cluster.node("n2").start();
     cluster.node("n3").start();
     for (String id : List.of("n4", "n5")) {
-      cluster.add(cluster.joining(id).with("join", left.address())).start();
+      cluster.add(cluster.joining(id).with("join", survivor.address())).start();
       cluster.awaitReady(id);
     }
-    Members members = new Members(heir);
+    Members members = new Members(recovered);
     members.add("n4");
     members.add("n5");
     members.awaitMoved();
     for (String name : KEYSPACES) {
-      assertHasRows(heir.keyspaceAsync(name), 0);
-      assertHasRows(heir.keyspaceAsync(name), ROWS);
+      assertHasRows(recovered.keyspaceAsync(name), 0);
+      assertHasRows(recovered.keyspaceAsync(name), ROWS);
     }
     cluster.node("n2").kill();
     cluster.node("n3").kill();
-    Lab.awaitAgreement(heir);
+    Lab.awaitAgreement(recovered);
     measured("recovery: %d rows of each keyspace from one node of three", ROWS);
   }
 

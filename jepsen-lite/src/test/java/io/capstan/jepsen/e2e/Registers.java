@@ -19,8 +19,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Clients beside every node of a store that read and write a few registers of one lane, each one
- * request after the other, and no value twice, until they are told to stop.
+ * Closed-loop clients, colocated with each node, that read and write a few registers of one lane
+ * until stopped. Written values are unique.
  */
 final class Registers implements AutoCloseable {
   private static final int CLIENTS_PER_NODE = 2;
@@ -36,7 +36,7 @@ final class Registers implements AutoCloseable {
   private final List<Thread> threads = new ArrayList<>();
   private volatile boolean stopping;
 
-  /** Starts at once. */
+  /** Starts the clients. */
   Registers(Target target, Lane lane, Ticker ticker) {
     this.target = target;
     this.lane = lane;
@@ -54,7 +54,8 @@ final class Registers implements AutoCloseable {
       int process = processes.incrementAndGet();
       while (!stopping) {
         Reply reply = one(client, process, request(node, random));
-        // What is open may happen at any later time, so its process asks nothing more.
+        // An indeterminate operation may take effect at any later time, so its process id is
+        // retired.
         process = reply.type() == Event.Type.INFO ? processes.incrementAndGet() : process;
       }
     }
@@ -78,20 +79,20 @@ final class Registers implements AutoCloseable {
     return reply;
   }
 
-  /** Waits until so many more requests were acknowledged. */
+  /** Waits until the given number of additional requests are acknowledged. */
   void awaitMore(int requests) {
     await(acknowledged.get() + requests);
   }
 
-  /** Waits until so many requests were acknowledged. */
+  /** Waits until the given total number of requests are acknowledged. */
   void await(int requests) {
     Lab.AWAIT.until(
         () -> requests + " requests are served on " + lane.name() + ", now " + acknowledged,
-        Lab.LONGEST,
+        Lab.TIMEOUT,
         () -> acknowledged.get() >= requests);
   }
 
-  /** Waits until every client has been answered for the last time. */
+  /** Stops the clients and waits for their in-flight requests. */
   void stop() {
     stopping = true;
     for (Thread thread : threads) {
@@ -104,7 +105,7 @@ final class Registers implements AutoCloseable {
     }
   }
 
-  /** What all clients were told so far. */
+  /** Returns the history recorded so far. */
   History history() {
     return History.recorded(recorder.events());
   }

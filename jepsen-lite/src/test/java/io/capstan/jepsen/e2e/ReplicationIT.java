@@ -60,7 +60,7 @@ class ReplicationIT {
   }
 
   @Test
-  void theFactorChangesBothWaysAndOutlivesTheSettings() {
+  void theReplicationFactorChangesBothWaysAndSurvivesARestart() {
     ProcessCluster cluster = lab.cluster(5, Map.of("strong-shards", "1", "replication", "3"));
     CapstanClient client = startLoad(cluster);
 
@@ -124,7 +124,7 @@ class ReplicationIT {
             () ->
                 "everything has %d replicas: %s"
                     .formatted(factor, get(client.cluster()).movesLeft()),
-            Lab.LONGEST,
+            Lab.TIMEOUT,
             () -> load.hasFailed() || hasReplicas(get(client.cluster()), factor));
     if (load.hasFailed()) {
       load.stop();

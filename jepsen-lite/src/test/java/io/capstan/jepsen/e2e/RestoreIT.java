@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What an operator relies on when a backup is needed. Single nodes suffice for that. */
+/** Tests backup and restore on single-node clusters. */
 @Tag("slow")
 @Tag("storage")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
@@ -67,7 +67,7 @@ class RestoreIT {
     run(0, "user", "token", "shop");
     var users = get(client.admin().exportUsers());
     String precious = backUp("--keep", 2);
-    startAnew();
+    recreateCluster();
 
     for (int night = 0; night < 3; night++) {
       backUp("--keep", 2);
@@ -138,7 +138,7 @@ class RestoreIT {
 
     run(0, "backup", "restore", backups, "--overwrite");
     assertCrdtsAreAsBackedUp("over the original");
-    startAnew();
+    recreateCluster();
     run(0, "backup", "restore", backups);
     assertCrdtsAreAsBackedUp("in an empty cluster");
     run(0, "backup", "restore", backups, "--overwrite");
@@ -183,7 +183,7 @@ class RestoreIT {
   }
 
   @Test
-  void versionsAndRevisionsNeverGoBackAndOldWatchersAreTold() throws IOException {
+  void versionsAndRevisionsNeverDecreaseAndOldWatchesFailAsCompacted() throws IOException {
     run(0, "keyspace", "create", "locks", "--history", "1h");
     nextRevision();
     String backup = backUp();
@@ -203,7 +203,7 @@ class RestoreIT {
         cluster.start();
         client = lab.client(cluster.addresses());
       } else {
-        startAnew();
+        recreateCluster();
         run(0, "backup", "restore", backups, backup);
       }
 
@@ -238,7 +238,7 @@ class RestoreIT {
   }
 
   @Test
-  void newDirectoriesAndBackupsAreForTheirOwnerAlone() throws IOException {
+  void newDirectoriesAndBackupsHaveOwnerOnlyPermissions() throws IOException {
     backUp();
     Path data = cluster.node("n1").plan().data();
 
@@ -255,7 +255,7 @@ class RestoreIT {
   }
 
   /** Replaces the cluster by an empty one with the same name and address. */
-  private void startAnew() throws IOException {
+  private void recreateCluster() throws IOException {
     cluster.killAll();
     Lab.delete(cluster.node("n1").plan().data());
     cluster.start();
@@ -273,7 +273,7 @@ class RestoreIT {
   private static void awaitNextSecond() {
     long second = Instant.now().getEpochSecond();
     Lab.AWAIT.until(
-        () -> "a second has passed", Lab.LONGEST, () -> Instant.now().getEpochSecond() > second);
+        () -> "a second has passed", Lab.TIMEOUT, () -> Instant.now().getEpochSecond() > second);
   }
 
   private ShardHistory locks() {

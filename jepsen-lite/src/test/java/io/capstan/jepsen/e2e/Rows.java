@@ -9,11 +9,11 @@ import io.capstan.client.Scanner;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What a keyspace of texts holds. */
+/** Full scans of a keyspace with text values. */
 final class Rows {
   private Rows() {}
 
-  /** All values, in the order of their keys. */
+  /** Returns all values in key order. */
   static List<String> values(AsyncKeyspace keyspace) {
     return values(pages(keyspace));
   }
@@ -25,7 +25,7 @@ final class Rows {
         .toList();
   }
 
-  /** A whole scan. */
+  /** Returns all pages of a full scan. */
   static List<ScanPage> pages(AsyncKeyspace keyspace) {
     Scanner scanner = keyspace.scan(ScanRange.all());
     List<ScanPage> pages = new ArrayList<>();

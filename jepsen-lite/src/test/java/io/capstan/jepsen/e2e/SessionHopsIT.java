@@ -47,7 +47,7 @@ class SessionHopsIT {
   private static final String EVENTUAL = "hops-eventual";
   private static final List<String> KEYSPACES = List.of(STRONG, EVENTUAL);
 
-  /** What a node that is away may cause. */
+  /** The failures expected while a node is down. */
   private static final Set<Failure> NOT_SERVED =
       Set.of(
           Failure.UNAVAILABLE,
@@ -57,7 +57,7 @@ class SessionHopsIT {
 
   @RegisterExtension final Lab lab = new Lab();
 
-  /** Floors of one session, and what became of its steps. */
+  /** A session's lower bound for each key, and the outcomes of its steps. */
   private static final class Walk {
     final Map<String, Long> floors = new HashMap<>();
     final Latencies latencies = new Latencies();
@@ -66,13 +66,15 @@ class SessionHopsIT {
     int notServed;
     long next;
 
-    /** One whose values are larger than those that another has left. */
+    /**
+     * @param next the first value to write, which must exceed those of earlier walks
+     */
     Walk(long next) {
       this.next = next;
     }
   }
 
-  /** How long reads took, by keyspace and level. */
+  /** Read latencies by keyspace and level. */
   private static final class Latencies {
     private final Map<String, List<Long>> nanos = new HashMap<>();
 
@@ -99,17 +101,17 @@ class SessionHopsIT {
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void aSessionSeesItsOwnWritesAndNothingOlderWhereverItGoesAlsoWhileNodesDieAndReturn() {
+  void sessionGuaranteesHoldAcrossNodesAndRestarts() {
     ProcessCluster cluster = lab.sharedCluster();
     Lab.createKeyspace(cluster, STRONG, Mode.MODE_STRONG);
     Lab.createKeyspace(cluster, EVENTUAL, Mode.MODE_EVENTUAL);
     Walk first = new Walk(1);
-    withoutFaultsAlmostEveryHopIsServed(cluster, first);
+    hopWithoutFaults(cluster, first);
     clients.clear();
-    whileNodesDieAndReturnAlmostEveryHopIsServed(cluster, new Walk(first.next));
+    hopDuringRestarts(cluster, new Walk(first.next));
   }
 
-  private void withoutFaultsAlmostEveryHopIsServed(ProcessCluster cluster, Walk walk) {
+  private void hopWithoutFaults(ProcessCluster cluster, Walk walk) {
     RandomGenerator random = Randoms.seeded(12);
     for (int hop = 0; hop < HOPS; hop++) {
       step(cluster, walk, random, "");
@@ -122,7 +124,7 @@ class SessionHopsIT {
     walk.latencies.print("both");
   }
 
-  private void whileNodesDieAndReturnAlmostEveryHopIsServed(ProcessCluster cluster, Walk walk) {
+  private void hopDuringRestarts(ProcessCluster cluster, Walk walk) {
     RandomGenerator random = Randoms.seeded(11);
     faults = true;
     int kills = 0;
@@ -148,11 +150,11 @@ class SessionHopsIT {
   private boolean faults;
   private final Map<String, CapstanClient> clients = new HashMap<>();
 
-  /** A client that goes to one node first, and takes over the walk's session. */
+  /** Returns a client that prefers the node and continues the walk's session. */
   private CapstanClient through(ProcessCluster cluster, Walk walk, String node) {
     CapstanClient client =
         clients.computeIfAbsent(
-            node, id -> lab.client(Lab.patientBuilder().seeds(cluster.addresses()).prefer(id)));
+            node, id -> lab.client(Lab.clientBuilder().seeds(cluster.addresses()).prefer(id)));
     client.session().merge(walk.token);
     return client;
   }
@@ -169,7 +171,7 @@ class SessionHopsIT {
       if (random.nextInt(2) == 0) {
         put(walk, rows, keyspace, key);
       } else {
-        // Levels alternate by chance in the walk without faults, so that both meet the same.
+        // Without faults the level is random, so both levels are timed under the same conditions.
         boolean eventual = !faults && random.nextBoolean();
         get(walk, rows, eventual ? Level.EVENTUAL : Level.SESSION, keyspace, key);
       }

@@ -70,7 +70,7 @@ class ShardTimeIT {
     String server = cluster.addresses().get(0);
     Lab.AWAIT.until(
         kv::out,
-        Lab.LONGEST,
+        Lab.TIMEOUT,
         () -> kv.run("admin", "clock", "--server", server) == 0 && kv.out().contains("31,53"));
 
     assertEquals(0, kv.run("admin", "clock", "--reset", "--server", server), kv::err);

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The shell as a person sees it: typed to, and read off a pseudo-terminal. */
+/** Drives the interactive shell through a pseudo-terminal. */
 @Tag("slow")
 @Tag("tools")
 @Order(SharedCluster.CLASS_ORDER)
@@ -34,10 +34,10 @@ class ShellIT {
 
   @BeforeAll
   static void requireTmux() {
-    if (Tmux.isThere()) {
+    if (Tmux.isInstalled()) {
       return;
     }
-    String message = "there is no tmux, so that nobody types; apt-get install -y tmux";
+    String message = "tmux is missing; apt-get install -y tmux";
     assertTrue(!"true".equals(System.getenv("CI")), message);
     System.out.println("[skipped] ShellIT: " + message);
     assumeTrue(false, message);
@@ -45,12 +45,12 @@ class ShellIT {
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void aPersonCompletesRepeatsWritesSeveralLinesAndSurvivesErrorsAndCtrlC() throws IOException {
+  void theShellHandlesCompletionHistoryMultilineInputErrorsAndCtrlC() throws IOException {
     ProcessCluster cluster = lab.sharedCluster();
     Tmux shell = shell(cluster);
     learnsTheLevel(shell);
     writesAValueOfTwoLines(shell);
-    goesOnAfterAnError(shell);
+    continuesAfterAnError(shell);
     completes(shell);
     repeatsALineOfTheHistory(shell);
     explains(shell);
@@ -58,7 +58,7 @@ class ShellIT {
 
     atPrompt(shell, "", "C-d");
     shell.until("the end of the shell", pane -> pane.endsWith("ended with 0"));
-    historyIsKeptButForSecrets();
+    assertHistoryIsSavedWithoutSecrets();
   }
 
   @Test
@@ -112,7 +112,7 @@ class ShellIT {
     shell.type(text, keys);
   }
 
-  /** On a busy machine the first prompt comes before the nodes have told of their keyspaces. */
+  /** On a busy machine the first prompt appears before the shell has fetched the keyspaces. */
   private static void learnsTheLevel(Tmux shell) throws IOException {
     shell.until("a prompt", pane -> pane.endsWith("*)>"));
     shell.type(" use strong", "Enter");
@@ -127,10 +127,10 @@ class ShellIT {
     shell.until("both lines", pane -> pane.contains("\nfirst\n  second\n("));
   }
 
-  private static void goesOnAfterAnError(Tmux shell) throws IOException {
+  private static void continuesAfterAnError(Tmux shell) throws IOException {
     atPrompt(shell, "gte poem", "Enter");
     shell.until(
-        "the error and what may be meant",
+        "the error and a suggestion",
         pane -> pane.contains("\nkv: unknown command 'gte'\n    did you mean 'get'?"));
     atPrompt(shell, " get secret", "Enter");
     shell.until("no row", pane -> pane.contains("\nkv: there is no row 'secret'\n"));
@@ -161,7 +161,7 @@ class ShellIT {
 
   private static void explains(Tmux shell) throws IOException {
     atPrompt(shell, "explain get poem", "Enter");
-    shell.until("who would be asked", pane -> pane.contains("\nreplicas  n"));
+    shell.until("the list of replicas", pane -> pane.contains("\nreplicas  n"));
   }
 
   private static void stopsACommandAndNotTheShell(Tmux shell, ProcessCluster cluster)
@@ -180,7 +180,7 @@ class ShellIT {
     shell.until("a version", pane -> pane.contains("\nversion "));
   }
 
-  private void historyIsKeptButForSecrets() throws IOException {
+  private void assertHistoryIsSavedWithoutSecrets() throws IOException {
     Path history = state().resolve("capstan").resolve("history");
     assertEquals(
         "rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(history)));

@@ -23,17 +23,17 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.function.Executable;
 
 /**
- * A client that stands on one side of a partition: it reaches what the node beside it reaches.
+ * A client on one side of a partition, with the connectivity of its colocated node.
  *
- * @param nodes the ids of the nodes of this side, for the receipts
- * @param client prefers the node that it stands beside
+ * @param nodes the ids of this side's nodes, against which receipts are checked
+ * @param client a client that prefers the colocated node
  */
 record Side(Set<String> nodes, CapstanClient client) {
-  /** How long what must not be served is waited for. */
-  static final Duration BRIEF = Duration.ofSeconds(1);
+  /** The deadline of requests that are expected to fail. */
+  static final Duration SHORT_DEADLINE = Duration.ofSeconds(1);
 
   private static final RequestOptions OPTIONS =
-      RequestOptions.DEFAULT.withReceipt(true).withDeadline(Lab.LONGEST);
+      RequestOptions.DEFAULT.withReceipt(true).withDeadline(Lab.TIMEOUT);
   private static final Set<Failure> NOT_SERVED =
       Set.of(
           Failure.UNAVAILABLE,
@@ -51,16 +51,16 @@ record Side(Set<String> nodes, CapstanClient client) {
         .with(OPTIONS.withLevel(Level.EVENTUAL).withQuorum(quorum).withDeadline(deadline));
   }
 
-  /** A STRONG keyspace serves a write on this side, and its receipt says so. */
+  /** Writes to the STRONG keyspace, and asserts that a leader on this side served the write. */
   void putStrong(String key, String value) {
-    Receipt receipt = receipt(strong(Level.STRONG, Lab.LONGEST).put(bytes(key), bytes(value)));
+    Receipt receipt = receipt(strong(Level.STRONG, Lab.TIMEOUT).put(bytes(key), bytes(value)));
     assertTrue(receipt.getByLeader(), receipt::toString);
     assertTrue(nodes.contains(receipt.getServedBy()), receipt::toString);
   }
 
-  /** A STRONG read is served on this side, and its receipt says by whom and with whom. */
+  /** Reads at level STRONG, and asserts that a majority on this side confirmed the read. */
   Optional<String> getStrong(String key) {
-    Answer<Optional<Value>> answer = strong(Level.STRONG, Lab.LONGEST).get(bytes(key));
+    Answer<Optional<Value>> answer = strong(Level.STRONG, Lab.TIMEOUT).get(bytes(key));
     Receipt receipt = receipt(answer);
     assertTrue(receipt.getLevelGiven() == io.capstan.v1.Level.LEVEL_STRONG, receipt::toString);
     assertTrue(receipt.getReplicasCount() >= 2, receipt::toString);
@@ -68,28 +68,28 @@ record Side(Set<String> nodes, CapstanClient client) {
     return text(answer);
   }
 
-  /** A read of the STRONG keyspace at a weaker level is served by this side's own rows. */
+  /** Reads the STRONG keyspace at a weaker level, and asserts that this side served the read. */
   Optional<String> getStrong(String key, Level weaker) {
-    Answer<Optional<Value>> answer = strong(weaker, Lab.LONGEST).get(bytes(key));
+    Answer<Optional<Value>> answer = strong(weaker, Lab.TIMEOUT).get(bytes(key));
     Receipt receipt = receipt(answer);
     assertTrue(receipt.getLevelGiven() == weaker.kind().proto(), receipt::toString);
     assertOnThisSide(receipt);
     return text(answer);
   }
 
-  /** An EVENTUAL keyspace serves a write on this side, and only this side is counted. */
+  /** Writes to the EVENTUAL keyspace, and asserts that only this side's replicas took part. */
   void put(String key, String value, Quorum quorum) {
-    assertOnThisSide(receipt(eventual(quorum, Lab.LONGEST).put(bytes(key), bytes(value))));
+    assertOnThisSide(receipt(eventual(quorum, Lab.TIMEOUT).put(bytes(key), bytes(value))));
   }
 
-  /** An EVENTUAL keyspace serves a read on this side, and only this side is counted. */
+  /** Reads the EVENTUAL keyspace, and asserts that only this side's replicas took part. */
   Optional<String> get(String key, Quorum quorum) {
-    Answer<Optional<Value>> answer = eventual(quorum, Lab.LONGEST).get(bytes(key));
+    Answer<Optional<Value>> answer = eventual(quorum, Lab.TIMEOUT).get(bytes(key));
     assertOnThisSide(receipt(answer));
     return text(answer);
   }
 
-  /** All rows of the EVENTUAL keyspace that the node of this side has. */
+  /** Returns all rows of the EVENTUAL keyspace on this side's node. */
   Map<String, String> rows() {
     return Rows.pages(
             client
@@ -100,7 +100,6 @@ record Side(Set<String> nodes, CapstanClient client) {
         .collect(Collectors.toMap(row -> text(row.key()), row -> text(row.value())));
   }
 
-  /** A STRONG write that is not waited for. */
   CompletionStage<?> putStrongAsync(String key, String value, Duration deadline) {
     return client
         .keyspaceAsync("strong")
@@ -108,31 +107,31 @@ record Side(Set<String> nodes, CapstanClient client) {
         .put(bytes(key), bytes(value));
   }
 
-  /** A STRONG write is refused, or its outcome unknown. */
+  /** Asserts that a STRONG write is refused or has an unknown outcome. */
   Failure putStrongIsNotServed(String key, String value) {
-    return notServed(() -> strong(Level.STRONG, BRIEF).put(bytes(key), bytes(value)));
+    return notServed(() -> strong(Level.STRONG, SHORT_DEADLINE).put(bytes(key), bytes(value)));
   }
 
-  /** A read of the STRONG keyspace is refused at this level. */
+  /** Asserts that a read of the STRONG keyspace fails at the given level. */
   void getStrongIsNotServed(String key, Level level) {
-    var unused = notServed(() -> strong(level, BRIEF).get(bytes(key)));
+    var unused = notServed(() -> strong(level, SHORT_DEADLINE).get(bytes(key)));
   }
 
-  /** More replicas than this side has are asked for in vain. */
+  /** Asserts that a put fails at a quorum that this side cannot reach. */
   void putIsNotServed(String key, String value, Quorum quorum) {
-    var unused = notServed(() -> eventual(quorum, BRIEF).put(bytes(key), bytes(value)));
+    var unused = notServed(() -> eventual(quorum, SHORT_DEADLINE).put(bytes(key), bytes(value)));
   }
 
-  /** More replicas than this side has are asked for in vain. */
+  /** Asserts that a get fails at a quorum that this side cannot reach. */
   void getIsNotServed(String key, Quorum quorum) {
-    var unused = notServed(() -> eventual(quorum, BRIEF).get(bytes(key)));
+    var unused = notServed(() -> eventual(quorum, SHORT_DEADLINE).get(bytes(key)));
   }
 
   private static Failure notServed(Executable request) {
     return notServed(assertThrows(CapstanException.class, request));
   }
 
-  /** That a failure is one of those that a partition may cause. */
+  /** Asserts that a partition can cause the failure, and returns its code. */
   static Failure notServed(CapstanException failure) {
     assertTrue(NOT_SERVED.contains(failure.failure()), failure::toString);
     return failure.failure();

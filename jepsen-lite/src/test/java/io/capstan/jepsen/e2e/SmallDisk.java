@@ -8,14 +8,14 @@ import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 
 /**
- * A file system in memory, mounted on a directory, that really gets full. Only root can make one.
+ * A small tmpfs that tests can fill. Mounting it requires root.
  *
- * @param root where it is mounted
+ * @param root the mount point
  */
 record SmallDisk(Path root) implements AutoCloseable {
   private static final byte[] CHUNK = new byte[64 << 10];
 
-  /** Empty when this process may not mount. */
+  /** Mounts the file system, or returns empty if this process is not permitted to. */
   static Optional<SmallDisk> mount(Path root, int mebibytes) throws IOException {
     Files.createDirectories(root);
     boolean mounted =
@@ -27,7 +27,7 @@ record SmallDisk(Path root) implements AutoCloseable {
     return Files.getFileStore(root).getUsableSpace();
   }
 
-  /** Makes a file grow until no more than this is free. */
+  /** Grows a filler file until at most {@code leftBytes} are free. */
   void fill(long leftBytes) throws IOException {
     try (OutputStream file =
         Files.newOutputStream(filler(), StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
@@ -37,12 +37,12 @@ record SmallDisk(Path root) implements AutoCloseable {
     }
   }
 
-  /** Removes that file. */
+  /** Deletes the filler file. */
   void empty() throws IOException {
     Files.delete(filler());
   }
 
-  /** Unmounts it, even while a process still uses it. */
+  /** Unmounts the file system, even if it is still in use. */
   @Override
   public void close() throws IOException {
     boolean unused = succeeds("umount", "-l", root.toString());

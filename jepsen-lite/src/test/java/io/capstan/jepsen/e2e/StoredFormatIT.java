@@ -48,7 +48,7 @@ class StoredFormatIT {
   /** The key that was written to {@code strong} and {@code eventual} while n3 was down. */
   private static final String MISSED = "while-n3-was-away";
 
-  /** Much more than its nodes write before they look whether their logs can be purged. */
+  /** Enough rows to far exceed the threshold at which nodes try to purge their logs. */
   private static final int LARGE_ROWS = 200;
 
   @RegisterExtension final Lab lab = new Lab();
@@ -61,7 +61,7 @@ class StoredFormatIT {
     CapstanClient client = lab.client(cluster.addresses());
     everyReplicaHas(StoredRelease1.ROWS, cluster, client);
 
-    itCanGoBackUntilTheUpgradeIsFinished(cluster, client);
+    checkDowngradeIsPossibleThenFinishUpgrade(cluster, client);
     aDeletedRowIsWrittenAgain(client);
     assertEquals(43, client.keyspace("strong").increment(bytes("visits"), 1).value().value());
   }
@@ -74,12 +74,12 @@ class StoredFormatIT {
     cluster.start();
     CapstanClient client = lab.client(cluster.addresses());
     Lab.awaitAgreement(client);
-    itCanGoBackUntilTheUpgradeIsFinished(cluster, client);
+    checkDowngradeIsPossibleThenFinishUpgrade(cluster, client);
 
-    itsRowsGoToANewNode(cluster, client);
+    replaceFirstNodeAndCheckRows(cluster, client);
     aDeletedRowIsWrittenAgain(client);
     assertEquals(43, client.keyspace("strong").increment(bytes("visits"), 1).value().value());
-    itsLogCanBePurged(cluster, client.keyspace("strong"));
+    purgeLogsAndCheckCrashRecovery(cluster, client.keyspace("strong"));
   }
 
   @Test
@@ -89,10 +89,10 @@ class StoredFormatIT {
     cluster.othersThan("n3").forEach(ServerProcess::start);
     cluster.awaitReady();
     CapstanClient client = lab.client(cluster.addresses());
-    Lab.AWAIT.until(() -> "the hints for n3 are found", Lab.LONGEST, () -> hints(client) > 0);
+    Lab.AWAIT.until(() -> "the hints for n3 are found", Lab.TIMEOUT, () -> hints(client) > 0);
     cluster.start();
     theSessionContinues(cluster, Files.readAllBytes(directory.resolve(StoredRelease2.SESSION)));
-    Lab.AWAIT.until(() -> "the hints are delivered", Lab.LONGEST, () -> hints(client) == 0);
+    Lab.AWAIT.until(() -> "the hints are delivered", Lab.TIMEOUT, () -> hints(client) == 0);
     everyReplicaHas(StoredRelease2.ROWS, cluster, client);
     Map<String, Map<String, String>> backedUp = rowsAtTheTimeOfTheBackup(client);
 
@@ -150,7 +150,10 @@ class StoredFormatIT {
     StoredRelease2.assertRegisters(client);
   }
 
-  /** Until then, release 2 can open the directories, and what it lacks is refused. */
+  /**
+   * Before the upgrade is finished, release 2 can open the directories and newer features are
+   * refused.
+   */
   private void theUpgradeIsFinished(
       ProcessCluster cluster, Path backup, Map<String, Map<String, String>> expected)
       throws IOException {
@@ -185,7 +188,7 @@ class StoredFormatIT {
     for (ServerProcess node : cluster.nodes()) {
       CapstanClient client =
           lab.client(
-              Lab.patientBuilder().seeds(cluster.addresses()).prefer(node.id()).session(token));
+              Lab.clientBuilder().seeds(cluster.addresses()).prefer(node.id()).session(token));
       assertEquals("logged", value(client.keyspace("strong"), MISSED), node.id());
       assertEquals("hinted", value(client.keyspace("eventual"), MISSED), node.id());
     }
@@ -197,7 +200,7 @@ class StoredFormatIT {
     Lab.awaitAgreement(client);
     for (ServerProcess node : cluster.nodes()) {
       CapstanClient through =
-          lab.client(Lab.patientBuilder().seeds(node.address()).prefer(node.id()));
+          lab.client(Lab.clientBuilder().seeds(node.address()).prefer(node.id()));
       for (StoredRows rows : stored) {
         rows.assertIn(ownReplica(through, rows.keyspace()), "on " + node.id());
       }
@@ -292,8 +295,8 @@ class StoredFormatIT {
     return all;
   }
 
-  /** Until then, the logs are not purged and nothing is written that release 1 cannot read. */
-  private static void itCanGoBackUntilTheUpgradeIsFinished(
+  /** Before the upgrade is finished, logs are not purged and release 1 can read all stored data. */
+  private static void checkDowngradeIsPossibleThenFinishUpgrade(
       ProcessCluster cluster, CapstanClient client) {
     Keyspace strong = client.keyspace("strong");
     for (int i = 0; i < LARGE_ROWS; i++) {
@@ -312,8 +315,7 @@ class StoredFormatIT {
     strong.delete(bytes("large"));
   }
 
-  /** The cluster takes a new node, and gives its first one up. */
-  private static void itsRowsGoToANewNode(ProcessCluster cluster, CapstanClient client) {
+  private static void replaceFirstNodeAndCheckRows(ProcessCluster cluster, CapstanClient client) {
     cluster.add(cluster.joining("n4")).start();
     cluster.awaitReady("n4");
     Members members = new Members(client);
@@ -324,12 +326,12 @@ class StoredFormatIT {
     Lab.awaitAgreement(client);
   }
 
-  /** Then the rows alone have what that commit wrote, and a crash of all nodes takes nothing. */
-  private static void itsLogCanBePurged(ProcessCluster cluster, Keyspace strong) {
+  /** After the purge, only the row store has release 1's data, which must survive a full crash. */
+  private static void purgeLogsAndCheckCrashRecovery(ProcessCluster cluster, Keyspace strong) {
     byte[] large = new byte[10_000];
     Lab.AWAIT.until(
         () -> "the logs still begin with their first entry",
-        Lab.LONGEST,
+        Lab.TIMEOUT,
         () -> {
           strong.put(bytes("large"), large);
           return cluster.nodes().stream().noneMatch(StoredFormatIT::hasFirstEntries);
@@ -339,7 +341,7 @@ class StoredFormatIT {
     assertEquals("logged", value(strong, "while-n3-was-away"));
   }
 
-  /** The log of the metadata is short, and stays. */
+  /** Allows for one initial segment, because the short metadata log is not purged. */
   private static boolean hasFirstEntries(ServerProcess node) {
     try (Stream<Path> files = Files.walk(node.plan().data().resolve("raft"))) {
       return files

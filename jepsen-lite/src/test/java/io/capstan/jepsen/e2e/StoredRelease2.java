@@ -174,7 +174,7 @@ final class StoredRelease2 {
     assertEquals(List.of(utf8("worker/a")), lease.getKeysList());
     assertEquals(250_000_000, lease.getGrantedTTL());
     Duration shift = Duration.between(WORKER.end(), before.plusSeconds(lease.getTTL())).abs();
-    assertTrue(shift.compareTo(Lab.LONGEST) < 0, () -> "the lease's end moved by " + shift);
+    assertTrue(shift.compareTo(Lab.TIMEOUT) < 0, () -> "the lease's end moved by " + shift);
   }
 
   static void assertCrdts(CapstanClient client) {

@@ -56,7 +56,7 @@ record StoredRows(String keyspace, String digest, List<Expiring> expiring) {
       Optional<Value> found = read(rows);
       if (found.isPresent()) {
         Duration shift = Duration.between(end, found.get().expiresAt().orElseThrow()).abs();
-        assertTrue(shift.compareTo(Lab.LONGEST) < 0, () -> key + ": the expiry moved by " + shift);
+        assertTrue(shift.compareTo(Lab.TIMEOUT) < 0, () -> key + ": the expiry moved by " + shift);
       }
     }
 
@@ -64,7 +64,7 @@ record StoredRows(String keyspace, String digest, List<Expiring> expiring) {
       Optional<Value> found = rows.get(bytes(key)).value();
       if (Instant.now().isAfter(end)) {
         Lab.AWAIT.until(
-            () -> key + " has expired", Lab.LONGEST, () -> rows.get(bytes(key)).value().isEmpty());
+            () -> key + " has expired", Lab.TIMEOUT, () -> rows.get(bytes(key)).value().isEmpty());
         return Optional.empty();
       }
       assertEquals(Optional.of(value), found.map(row -> text(row.bytes())), key);

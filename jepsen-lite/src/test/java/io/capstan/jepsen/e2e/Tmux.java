@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * A program in a pseudo-terminal of 100 columns and 50 lines, typed to and looked at through tmux.
+ * A program in a pseudo-terminal of 100 columns and 50 lines, driven through tmux.
  *
  * <p>Thread safety: confined to one thread.
  */
@@ -24,8 +24,7 @@ final class Tmux implements AutoCloseable {
     this.socket = socket;
   }
 
-  /** Whether this machine has tmux. */
-  static boolean isThere() {
+  static boolean isInstalled() {
     try {
       return run(List.of("tmux", "-V")).exit() == 0;
     } catch (IOException missing) {
@@ -60,7 +59,7 @@ final class Tmux implements AutoCloseable {
     }
   }
 
-  /** What the terminal shows, without empty lines at the end. */
+  /** Returns the terminal's contents without trailing blank lines. */
   String pane() {
     try {
       return tmux(List.of("capture-pane", "-p", "-t", SESSION)).stripTrailing();
@@ -69,7 +68,7 @@ final class Tmux implements AutoCloseable {
     }
   }
 
-  /** Whether the cursor stands where a line begins: no prompt is in front of it. */
+  /** Returns true if the cursor is in the first column, which means that no prompt is shown. */
   boolean cursorIsAtLineStart() {
     try {
       return tmux(List.of("display-message", "-p", "-t", SESSION, "#{cursor_x}"))
@@ -80,11 +79,11 @@ final class Tmux implements AutoCloseable {
     }
   }
 
-  /** Looks until the terminal shows what is wanted. */
+  /** Polls until the terminal's contents match. */
   void until(String what, Predicate<String> shown) {
     Duration unused =
         Lab.AWAIT.until(
-            () -> what + "; the terminal shows:\n" + pane(), Lab.LONGEST, () -> shown.test(pane()));
+            () -> what + "; the terminal shows:\n" + pane(), Lab.TIMEOUT, () -> shown.test(pane()));
   }
 
   @Override

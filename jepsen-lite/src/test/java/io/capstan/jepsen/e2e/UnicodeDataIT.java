@@ -42,7 +42,7 @@ class UnicodeDataIT {
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void everyLineOfALargeFileArrivesThoughANodeDiesAndReturnsMeanwhile()
+  void aBulkLoadLosesNoLineWhenTheLeaderIsKilledAndRestarted()
       throws IOException, InterruptedException {
     requireFile();
     List<String> lines = Files.readAllLines(FILE, UTF_8);
@@ -62,7 +62,7 @@ class UnicodeDataIT {
 
     SessionToken written = rewriteLast(cluster, lines);
     List<String> expected = lines.stream().sorted().toList();
-    // While the restarted node may still lag, only the token keeps its scan whole.
+    // The restarted node may still lag, so only the session token ensures a complete scan.
     var unused = withRows(expected, victim, scan(victim, written, Level.SESSION));
     Lab.awaitAgreement(client); // a node that lags would send a SESSION scan elsewhere
     for (ServerProcess node : cluster.nodes()) {
@@ -111,7 +111,7 @@ class UnicodeDataIT {
     ServerProcess leader = Lab.leader(cluster, 0);
     Lab.AWAIT.until(
         () -> "line " + LINES_BEFORE_THE_KILL + " has arrived",
-        Lab.LONGEST,
+        Lab.TIMEOUT,
         () -> keyspace.get(key).value().isPresent());
     leader.kill();
     return leader;
@@ -131,7 +131,7 @@ class UnicodeDataIT {
   /** Scans through one node: it is the client's only seed, and preferred. */
   private List<ScanPage> scan(ServerProcess node, SessionToken token, Level level) {
     CapstanClient client =
-        lab.client(Lab.patientBuilder().seeds(node.address()).prefer(node.id()).session(token));
+        lab.client(Lab.clientBuilder().seeds(node.address()).prefer(node.id()).session(token));
     return Rows.pages(
         client
             .keyspaceAsync(KEYSPACE)
@@ -152,7 +152,7 @@ class UnicodeDataIT {
             .flatMap(page -> page.receipts().stream())
             .map(receipt -> receipt.served().getServedBy())
             .collect(Collectors.toSet());
-    assertEquals(Set.of(servedBy), served, "who served the scan through " + through.id());
+    assertEquals(Set.of(servedBy), served, "nodes that served the scan through " + through.id());
   }
 
   private static byte[] key(String line) {

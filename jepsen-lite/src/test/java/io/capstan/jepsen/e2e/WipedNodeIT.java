@@ -31,7 +31,7 @@ class WipedNodeIT {
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void aNodeWhoseDiskWasWipedWhileAllWereDownIsNotLetInAndTheOthersServeAllThatWasAcknowledged()
+  void aNodeWipedDuringAFullOutageIsRefusedAndNoWriteIsLost()
       throws IOException, InterruptedException {
     ProcessCluster cluster = lab.cluster(3, Map.of());
     AsyncKeyspace keyspace = lab.client(cluster.addresses()).keyspaceAsync("strong");

@@ -19,16 +19,16 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes through a client, a number of them in flight at a time, with their history.
+ * A write workload with bounded concurrency that records its history.
  *
- * <p>Thread safety: the loops are for one thread at a time.
+ * <p>Thread safety: only one thread at a time may run a loop.
  */
 final class Writes {
   private static final int KEY_DIGITS = 7;
 
   private final AsyncKeyspace keyspace;
   private final int inFlightMax;
-  private final Semaphore places;
+  private final Semaphore permits;
   private final Recorder recorder = new Recorder(Ticker.system());
   private final AtomicInteger acknowledged = new AtomicInteger();
   private final Map<Event, UnknownWrite> unknown = new ConcurrentHashMap<>();
@@ -37,7 +37,7 @@ final class Writes {
   Writes(AsyncKeyspace keyspace, int inFlightMax) {
     this.keyspace = keyspace;
     this.inFlightMax = inFlightMax;
-    this.places = new Semaphore(inFlightMax);
+    this.permits = new Semaphore(inFlightMax);
   }
 
   List<Event> history() {
@@ -48,19 +48,19 @@ final class Writes {
     return acknowledged.get();
   }
 
-  /** What may have happened, by its request. */
+  /** Returns the writes with unknown outcomes, keyed by invocation. */
   Map<Event, UnknownWrite> unknown() {
     return unknown;
   }
 
   int inFlight() {
-    return inFlightMax - places.availablePermits();
+    return inFlightMax - permits.availablePermits();
   }
 
-  /** Puts one row after another, each with a key of its own that is its value too. */
-  void add(BooleanSupplier goOn) throws InterruptedException {
+  /** Repeatedly puts a row with a unique key, and a value equal to that key. */
+  void add(BooleanSupplier keepRunning) throws InterruptedException {
     loop(
-        goOn,
+        keepRunning,
         number -> {
           String value = ("%0" + KEY_DIGITS + "d").formatted(number);
           Event invoke = recorder.invoke(number, "add", value, value);
@@ -68,21 +68,21 @@ final class Writes {
         });
   }
 
-  /** Adds 1 to the number under a key, again and again. */
-  void increment(String key, BooleanSupplier goOn) throws InterruptedException {
+  /** Repeatedly increments the key by 1. */
+  void increment(String key, BooleanSupplier keepRunning) throws InterruptedException {
     loop(
-        goOn,
+        keepRunning,
         number -> {
           Event invoke = recorder.invoke(number, "increment", key, "1");
           follow(invoke, keyspace.increment(key.getBytes(UTF_8), 1));
         });
   }
 
-  /** Sends every unknown write again by its id; those that are unknown still stay so. */
+  /** Retries each unknown write once with its request id. Its outcome may remain unknown. */
   void retryUnknown() throws InterruptedException {
-    AsyncKeyspace patient = keyspace.with(keyspace.options().withDeadline(Lab.PATIENT));
+    AsyncKeyspace patient = keyspace.with(keyspace.options().withDeadline(Lab.LONG_DEADLINE));
     for (Map.Entry<Event, UnknownWrite> entry : List.copyOf(unknown.entrySet())) {
-      takePlace(1);
+      acquirePermits(1);
       unknown.remove(entry.getKey());
       follow(entry.getKey(), patient.retry(entry.getValue()));
     }
@@ -91,24 +91,24 @@ final class Writes {
 
   /** Waits until nothing is in flight; every request ends by its deadline. */
   void awaitAll() throws InterruptedException {
-    takePlace(inFlightMax);
-    places.release(inFlightMax);
+    acquirePermits(inFlightMax);
+    permits.release(inFlightMax);
   }
 
   private interface Numbered {
     void send(int number);
   }
 
-  private void loop(BooleanSupplier goOn, Numbered operation) throws InterruptedException {
-    while (goOn.getAsBoolean()) {
-      takePlace(1);
+  private void loop(BooleanSupplier keepRunning, Numbered operation) throws InterruptedException {
+    while (keepRunning.getAsBoolean()) {
+      acquirePermits(1);
       operation.send(next++);
     }
   }
 
-  private void takePlace(int count) throws InterruptedException {
-    if (!places.tryAcquire(count, Lab.LONGEST.toSeconds(), TimeUnit.SECONDS)) {
-      throw new AssertionError("requests in flight did not end within " + Lab.LONGEST);
+  private void acquirePermits(int count) throws InterruptedException {
+    if (!permits.tryAcquire(count, Lab.TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
+      throw new AssertionError("requests in flight did not end within " + Lab.TIMEOUT);
     }
   }
 
@@ -125,6 +125,6 @@ final class Writes {
       recorder.end(invoke, definite ? Event.Type.FAIL : Event.Type.INFO, null);
       UnknownWrite.of(failure).ifPresent(write -> unknown.put(invoke, write));
     }
-    places.release();
+    permits.release();
   }
 }

@@ -1,4 +1,4 @@
-/** The whole product: real processes, the real client, real faults. */
+/** End-to-end tests with real processes, clients and faults. */
 @NullMarked
 package io.capstan.jepsen.e2e;
 

@@ -57,7 +57,7 @@ class ForeignHistoriesTest {
       """;
 
   @Test
-  void everyFormatTellsTheSame() throws IOException {
+  void everyFormatParsesToTheSameEvents() throws IOException {
     Event invoke = new Event(Event.Type.INVOKE, 3, 0, "", "", "cas", "", "[3 0]");
     List<Event> expected = List.of(invoke, invoke.end(Event.Type.OK, 0, "[3 0]"));
     for (String text : List.of(LOG, STORED_TEXT, EDN_VECTOR, EDN_MAPS, JSON_ARRAY, JSON_LINES)) {
@@ -74,7 +74,7 @@ class ForeignHistoriesTest {
   }
 
   @Test
-  void stringsAreBareAndNilIsNothing() throws IOException {
+  void stringsAreUnquotedAndNilBecomesNull() throws IOException {
     String text =
         """
         {:process 0 :type :invoke :f :append :key "k 1" :value "x \\"9\\" y"}
@@ -88,7 +88,7 @@ class ForeignHistoriesTest {
   }
 
   @Test
-  void pairsThroughoutAreKeysAndValues() throws IOException {
+  void valuesThatAreAllPairsAreSplitIntoKeyAndValue() throws IOException {
     String text =
         """
         {:process 0 :type :invoke :f :write :value [7 1]}
@@ -105,7 +105,7 @@ class ForeignHistoriesTest {
   }
 
   @Test
-  void timesAreNanosecondsOrInUpperCaseMilliseconds() throws IOException {
+  void timesAreNanosecondsButMillisecondsInUpperCaseHistories() throws IOException {
     String edn = "{:type :invoke :process 0 :f :read :time 17}";
     String java = "{\"type\":\"INVOKE\",\"process\":0,\"f\":\"READ\",\"time\":1.651553371982E12}";
     assertEquals(17, read(edn).events().get(0).nanos());
@@ -113,7 +113,7 @@ class ForeignHistoriesTest {
   }
 
   @Test
-  void whatCrashedMayGoOnWithItsNumber() throws IOException {
+  void aProcessIdMayBeReusedAfterAnInfoEvent() throws IOException {
     String text = "jepsen.util - 1 :invoke :write 1\njepsen.util - 1 :info :write :timed-out\n";
     List<Operation> operations = read(text + text).operations();
     assertEquals(2, operations.size());
@@ -146,7 +146,7 @@ class ForeignHistoriesTest {
         "LOG|INFO  jepsen.util - 0 :ok :read 1\u00b6INFO  jep|2|1|not a Jepsen log line",
         "CAPSTAN|{\"type\":\"invoke\"|1|17|not JSON",
       })
-  void whatIsUnreadableIsNamedByItsPlace(
+  void aParseErrorReportsItsPosition(
       Format format, String text, long line, long column, String problem) {
     MalformedHistoryException refused =
         assertThrows(
@@ -156,7 +156,7 @@ class ForeignHistoriesTest {
   }
 
   @Test
-  void whatIsNestedWithoutEndIsRefused() {
+  void excessiveNestingIsRefused() {
     String text = "[".repeat(100_000);
     assertThrows(MalformedHistoryException.class, () -> read(text, Format.EDN));
     assertThrows(MalformedHistoryException.class, () -> read(text, Format.JSON));
@@ -170,7 +170,7 @@ class ForeignHistoriesTest {
         "0 :invoke :read nil/0 :ok :read 1/0 :ok :read 1|3|process 0 has a completion without an invocation",
         "0 :invoke :read nil/1 :invoke :read nil/0 :invoke :read nil|3|already has a request in flight",
       })
-  void whatCannotHaveHappenedIsNamedByItsPlace(String lines, long line, String problem)
+  void anImpossibleEventSequenceReportsItsLine(String lines, long line, String problem)
       throws IOException {
     History history = read("jepsen.util - " + lines.replace("/", "\njepsen.util - "));
     MalformedHistoryException refused =
@@ -189,7 +189,7 @@ class ForeignHistoriesTest {
   }
 
   @Test
-  void jepsensClockMayGoBackALittle() throws IOException {
+  void jepsenTimestampsMayGoBackByUpToOneSecond() throws IOException {
     String text =
         "{:process 0 :type :invoke :f :read :time %d}{:process 0 :type :ok :f :read :time 5}";
     assertEquals(1, read(text.formatted(1_000_000_005L)).operations().size());

@@ -18,7 +18,7 @@ class HistoryFileTest {
           + "\"operation\":\"put\",\"key\":\"k\",\"value\":\"v\"}";
 
   @Test
-  void whatWasWrittenIsReadBack() throws IOException {
+  void eventsRoundTrip() throws IOException {
     Event invoke =
         new Event(Event.Type.INVOKE, 3, 17, "n2", "SESSION", "put", "\"k\n\u00e9", "a\\b");
     List<Event> events =
@@ -31,7 +31,7 @@ class HistoryFileTest {
   }
 
   @Test
-  void anEventIsOneLineOfThisForm() throws IOException {
+  void anEventIsWrittenAsOneJsonLine() throws IOException {
     Event event = new Event(Event.Type.INVOKE, 1, 2, "n1", "STRONG", "put", "k", "v");
     assertEquals(GOOD + "\n", written(List.of(event)));
   }
@@ -57,7 +57,7 @@ class HistoryFileTest {
         "{} {}|more than one object",
         "{\"type\":\"okay\"}|type \"okay\" is not one of invoke, ok, fail, info",
       })
-  void aBadLineIsNamedByItsNumber(String line, String problem) {
+  void aMalformedLineIsReportedWithItsNumber(String line, String problem) {
     MalformedHistoryException refused =
         assertThrows(MalformedHistoryException.class, () -> read(GOOD + "\n" + line));
     assertTrue(refused.problem().startsWith(problem), refused.getMessage());

@@ -15,7 +15,7 @@ final class ApplicationHistoryTest {
   private static final String SEAT = "12A";
 
   @Test
-  void twoWhoHoldOneSeatAreNamedAndNobodyElse() {
+  void aMutexViolationListsOnlyTheTwoHolders() {
     ApplicationHistory seats = ApplicationHistory.ofMutexes();
     seats.invoke("acquire", "12B", "Cleo").ok();
     ApplicationHistory.Attempt ann = seats.invoke("acquire", SEAT, "Ann");
@@ -37,7 +37,7 @@ final class ApplicationHistoryTest {
   }
 
   @Test
-  void aSeatThatWasGivenBackCanBeTakenAgain() {
+  void aReleasedMutexCanBeAcquiredAgain() {
     ApplicationHistory seats = ApplicationHistory.ofMutexes();
     for (int i = 0; i < 20; i++) {
       seats.invoke("acquire", SEAT).ok();
@@ -47,7 +47,7 @@ final class ApplicationHistoryTest {
   }
 
   @Test
-  void ofManyOperationsOnlyTheStaleReadAndWhatItMissedAreShown() {
+  void aViolationListsOnlyTheStaleReadAndTheRelevantWrites() {
     ApplicationHistory profiles = ApplicationHistory.ofRegisters();
     for (int i = 0; i < 50; i++) {
       profiles.invoke("write", "ann", "[" + i).ok();
@@ -63,7 +63,7 @@ final class ApplicationHistoryTest {
   }
 
   @Test
-  void whatWasNeverAnsweredMayOrMayNotHaveHappened() {
+  void anUnansweredWriteMayOrMayNotTakeEffect() {
     for (String seen : Arrays.asList(null, "Ann")) {
       ApplicationHistory holders = ApplicationHistory.ofRegisters();
       ApplicationHistory.Attempt unused = holders.invoke("write", SEAT, "Ann");
@@ -74,7 +74,7 @@ final class ApplicationHistoryTest {
   }
 
   @Test
-  void aComparisonWithNothingSucceedsOnce() {
+  void aCompareAndSetFromAbsentMaySucceedOnlyOnce() {
     ApplicationHistory holders = ApplicationHistory.ofRegisters();
     assertTrue(holders.invoke("cas", SEAT, Arrays.asList(null, "Ann")).ok(true));
     holders.invoke("cas", SEAT, Arrays.asList(null, "Bob")).ok(false);
@@ -84,7 +84,7 @@ final class ApplicationHistoryTest {
   }
 
   @Test
-  void countersAndSetsAddUp() {
+  void lostCounterAndSetUpdatesAreInvalid() {
     ApplicationHistory stock = ApplicationHistory.ofCounters();
     stock.invoke("add", "book", 5).ok();
     assertEquals(4L, stock.invoke("increment", "book", -1).ok(4L));
@@ -101,7 +101,7 @@ final class ApplicationHistoryTest {
   }
 
   @Test
-  void nothingThatSucceededIsNoProof() {
+  void aHistoryWithoutSuccessesIsUnknown() {
     ApplicationHistory seats = ApplicationHistory.ofMutexes();
     seats.invoke("acquire", SEAT).fail();
     assertEquals(Verdict.Kind.UNKNOWN, seats.check().kind());
@@ -109,14 +109,14 @@ final class ApplicationHistoryTest {
   }
 
   @Test
-  void writesAloneProveNothing() {
+  void aHistoryWithOnlyWritesIsUnknown() {
     ApplicationHistory stock = ApplicationHistory.ofCounters();
     stock.invoke("add", "book", 5).ok();
     assertEquals(Verdict.Kind.UNKNOWN, stock.check().kind());
   }
 
   @Test
-  void whoFindsNothingHasFoundThatAllWasLost() {
+  void anEmptyReadAfterAnAcknowledgedAddIsInvalid() {
     ApplicationHistory stock = ApplicationHistory.ofCounters();
     stock.invoke("add", "book", 5).ok();
     stock.invoke("read", "book").ok(Optional.empty());
@@ -131,7 +131,7 @@ final class ApplicationHistoryTest {
   }
 
   @Test
-  void whatTheModelDoesNotKnowIsRefusedAtOnce() {
+  void unsupportedOperationsAndValuesAreRefusedImmediately() {
     ApplicationHistory stock = ApplicationHistory.ofCounters();
     assertThrows(IllegalArgumentException.class, () -> stock.invoke("book", "a"));
     assertThrows(IllegalArgumentException.class, () -> stock.invoke("add", "a", "five"));
@@ -144,7 +144,7 @@ final class ApplicationHistoryTest {
   }
 
   @Test
-  void settingsAreKeysAndValues() {
+  void aSettingIsSplitAtItsFirstEqualsSign() {
     assertEquals("2=3", Settings.of("strong-shards=4", "a=2=3").get("a"));
     assertThrows(IllegalArgumentException.class, () -> Settings.of("strong-shards"));
   }

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.condition.OS;
 @Tag("tools")
 class CapstanClusterDiskFaultsIT {
   @Test
-  void aWriteNeedsDisksThatSync(FaultyCluster cluster) {
+  void aWriteFailsWhileAllDisksHangAndSucceedsAfterHealing(FaultyCluster cluster) {
     cluster.createStrongKeyspace("bookings");
     try (CapstanClient client = client(cluster, "n1")) {
       put(client, "Cy");

@@ -32,7 +32,7 @@ import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
-/** The cluster of {@link CapstanCluster}, with clients that know its seeds and nothing else. */
+/** Tests {@link CapstanCluster} with ordinary clients that connect through its seeds. */
 @CapstanCluster
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -43,7 +43,7 @@ class CapstanClusterIT {
 
   @Test
   @Order(1)
-  void aLeaderThatIsCutOffHasASuccessorAndStillShowsWhatItHad(FaultyCluster cluster) {
+  void anIsolatedLeaderIsReplacedAndStillServesEventualReads(FaultyCluster cluster) {
     cluster.createStrongKeyspace("bookings");
     cluster.createStrongKeyspace("bookings");
     assertThrows(IllegalArgumentException.class, () -> cluster.leader("eventual"));
@@ -52,10 +52,10 @@ class CapstanClusterIT {
       put(client, "Ann");
       cluster.cutOff(old);
       put(client, "Bob");
-      // The client asks another node, too, when the preferred one is slow.
+      // Polls, because the client hedges to another node when the preferred one is slow.
       Await.system()
           .until(
-              () -> old + " shows what it had",
+              () -> old + " serves its stale value",
               Duration.ofMinutes(1),
               () -> get(client, Level.EVENTUAL).equals("Ann"));
       assertEquals("Bob", get(client, Level.STRONG));
@@ -97,7 +97,7 @@ class CapstanClusterIT {
     return new String(value.bytes(), UTF_8);
   }
 
-  /** Not found by the build, as a nested class. */
+  /** A deliberately failing test. It is nested so that the build does not discover it. */
   @CapstanCluster(nodes = 1, freshForEachTest = true, settings = "replication=1")
   static class Failing {
     @Test

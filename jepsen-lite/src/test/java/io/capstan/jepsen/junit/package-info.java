@@ -1,4 +1,4 @@
-/** The whole product: real processes, the real client, real faults. */
+/** Tests of the JUnit support. */
 @NullMarked
 package io.capstan.jepsen.junit;
 

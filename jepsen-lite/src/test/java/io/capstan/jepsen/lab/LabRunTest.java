@@ -32,7 +32,7 @@ class LabRunTest {
   }
 
   @Test
-  void eachSeedLeavesALine() {
+  void eachSeedAppendsAResultLine() {
     assertTrue(run(kit.lab(9), "c", SEEDS, false));
     List<ResultLine> lines = ResultsFile.read(files.results());
     assertEquals(List.of(1L, 2L, 3L, 4L), lines.stream().map(ResultLine::seed).toList());
@@ -45,7 +45,7 @@ class LabRunTest {
   }
 
   @Test
-  void resumingLeavesOutTheSeedsOfThisCommitOnly() {
+  void resumeSkipsOnlySeedsCompletedAtTheSameCommit() {
     run(kit.lab(9), "c", new Seeds(2, 3), false);
     run(kit.lab(9), "c", SEEDS, true);
     assertEquals(List.of(1L, 4L), kit.ran);
@@ -65,7 +65,7 @@ class LabRunTest {
   }
 
   @Test
-  void aSeedThatIsLeftOutStillCounts() {
+  void aFailedSeedStillFailsAResumedRun() {
     assertFalse(run(kit.lab(2), "c", SEEDS, false));
     assertFalse(run(kit.lab(9), "c", SEEDS, true));
     LabStatus standing = LabStatus.of(kit.lab(9), files).orElseThrow();
@@ -74,7 +74,7 @@ class LabRunTest {
   }
 
   @Test
-  void aSeedThatFailsLeavesALineAndTheNextRuns() {
+  void aSeedThatThrowsIsRecordedAsAnErrorAndTheRunContinues() {
     Lab lab =
         kit.lab(
             seed -> {
@@ -99,9 +99,9 @@ class LabRunTest {
     assertTrue(kit.err().contains("files kept in " + files.directory(2)), kit.err());
   }
 
-  /** As when a process is killed while it works at the third seed. */
+  /** Simulates a process that is killed during the third seed. */
   @Test
-  void aRunThatWasCutShortEndedEarly() {
+  void anInterruptedRunIsReportedAsEndedEarlyAndCanResume() {
     Lab dies =
         kit.lab(
             seed -> {

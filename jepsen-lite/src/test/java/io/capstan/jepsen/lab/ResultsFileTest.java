@@ -46,7 +46,7 @@ class ResultsFileTest {
   }
 
   @Test
-  void whatIsAppendedIsReadBack() throws IOException {
+  void appendedLinesAreReadBack() throws IOException {
     try (ResultsFile results = ResultsFile.open(file)) {
       results.append(kit.line(1));
       results.append(kit.line(2));
@@ -63,9 +63,9 @@ class ResultsFileTest {
         () -> kit.line(1).json());
   }
 
-  /** Wherever a writer was killed: the line before stays, and the next is whole. */
+  /** Tears the line at every offset. The previous line and the next append must stay intact. */
   @Test
-  void anUnfinishedLastLineDoesNotCountAndIsCutOff() throws IOException {
+  void aTornLastLineIsIgnoredAndTruncated() throws IOException {
     byte[] torn = (kit.line(2).json() + "\n").getBytes(StandardCharsets.UTF_8);
     for (int length = 0; length <= torn.length; length++) {
       write(kit.line(1).json() + "\n", Arrays.copyOf(torn, length));
@@ -91,7 +91,7 @@ class ResultsFileTest {
   }
 
   @Test
-  void aWholeLineThatIsNoResultIsRefusedWithItsNumber() throws IOException {
+  void aCompleteButInvalidLineIsRefusedWithItsNumber() throws IOException {
     write(kit.line(1).json() + "\n{\"lab\":\"a\",\"commit\":\"b\",\"seed\":2}\n", new byte[0]);
     CommandFailed refused = assertThrows(CommandFailed.class, () -> ResultsFile.read(file));
     assertEquals(
@@ -100,7 +100,7 @@ class ResultsFileTest {
   }
 
   @Test
-  void onlyOneAtATimeHasItOpen() throws IOException {
+  void aSecondWriterIsRefused() throws IOException {
     assertFalse(ResultsFile.isOpen(file));
     try (ResultsFile results = ResultsFile.open(file)) {
       assertTrue(ResultsFile.isOpen(file));

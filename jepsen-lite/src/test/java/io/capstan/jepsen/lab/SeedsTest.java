@@ -32,7 +32,7 @@ class SeedsTest {
         "5..4|'5..4' ends before it begins",
         "1..1000001|'1..1000001' contains 1000001 seeds; the maximum is 1000000",
       })
-  void anythingElseIsRefusedWithWhatIsWrong(String text, String message) {
+  void anInvalidRangeIsRefusedWithTheReason(String text, String message) {
     CommandFailed refused = assertThrows(CommandFailed.class, () -> Seeds.parse(text));
     assertEquals(message, refused.getMessage());
     assertEquals(Exit.USAGE, refused.exit());

@@ -15,8 +15,8 @@ class ClockActionTest {
   private static final Duration JUMP = Duration.ofSeconds(-10);
   private static final Duration DRIFT = Duration.ofMillis(500);
 
-  /** What the node says next, each once, before it goes by its clock. */
-  private final Deque<Optional<Duration>> said = new ArrayDeque<>();
+  /** Scripted offsets that the node reports, once each, before it reports its real offset. */
+  private final Deque<Optional<Duration>> reported = new ArrayDeque<>();
 
   private Duration offset = Duration.ZERO;
   private long nanos;
@@ -30,7 +30,7 @@ class ClockActionTest {
 
         @Override
         public Optional<Duration> observed() {
-          return said.isEmpty() ? Optional.of(offset) : said.remove();
+          return reported.isEmpty() ? Optional.of(offset) : reported.remove();
         }
       };
 
@@ -46,53 +46,53 @@ class ClockActionTest {
   }
 
   @Test
-  void aJumpBitesForAsLongAsTheNodeSaysThatItIsOff() {
+  void aJumpIsActiveWhileTheNodeReportsTheOffset() {
     ClockAction action = injected(JUMP, false);
-    said.add(Optional.of(Duration.ZERO));
+    reported.add(Optional.of(Duration.ZERO));
     assertEquals(OptionalLong.empty(), action.activeSince());
     nanos = 5;
     assertEquals(OptionalLong.of(5), action.activeSince());
     nanos = 9;
     assertEquals(OptionalLong.of(5), action.activeSince());
-    said.add(Optional.of(JUMP.negated()));
+    reported.add(Optional.of(JUMP.negated()));
     assertEquals(OptionalLong.empty(), action.activeSince());
-    said.add(Optional.of(JUMP.dividedBy(3)));
+    reported.add(Optional.of(JUMP.dividedBy(3)));
     assertEquals(OptionalLong.empty(), action.activeSince());
   }
 
   @Test
-  void aNodeThatWasOffAndDoesNotAnswerIsAskedAgain() {
+  void anUnansweredProbeOfASkewedNodeIsRetried() {
     ClockAction action = injected(JUMP, false);
-    said.add(Optional.empty());
+    reported.add(Optional.empty());
     assertEquals(OptionalLong.empty(), action.activeSince());
     assertTrue(action.activeSince().isPresent());
-    said.add(Optional.empty());
-    said.add(Optional.empty());
+    reported.add(Optional.empty());
+    reported.add(Optional.empty());
     assertTrue(action.activeSince().isPresent());
-    said.add(Optional.empty());
-    said.add(Optional.empty());
-    said.add(Optional.empty());
+    reported.add(Optional.empty());
+    reported.add(Optional.empty());
+    reported.add(Optional.empty());
     assertEquals(OptionalLong.empty(), action.activeSince());
   }
 
   @Test
-  void aDriftGoesOnAfterItHasBitten() {
+  void aDriftKeepsGrowingAfterItTakesEffect() {
     ClockAction action = injected(DRIFT, true);
     pass(Duration.ofSeconds(1), action);
     assertTrue(action.activeSince().isPresent());
     pass(Duration.ofSeconds(7), action);
     assertEquals(DRIFT.multipliedBy(8), offset);
     assertTrue(action.activeSince().isPresent());
-    said.add(Optional.of(DRIFT)); // it has stood still since
+    reported.add(Optional.of(DRIFT)); // the offset has stopped growing
     assertEquals(OptionalLong.empty(), action.activeSince());
   }
 
   @Test
-  void itHasHealedSinceTheNodeSaysThatItsClockIsRight() {
+  void theFaultIsHealedOnceTheNodeReportsNoOffset() {
     ClockAction action = injected(JUMP, false);
     nanos = 7;
     action.end();
-    said.add(Optional.of(JUMP));
+    reported.add(Optional.of(JUMP));
     assertEquals(OptionalLong.empty(), action.healedSince());
     assertEquals(OptionalLong.of(7), action.healedSince());
     assertEquals(Duration.ZERO, offset);

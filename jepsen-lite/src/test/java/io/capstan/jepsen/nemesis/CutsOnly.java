@@ -8,11 +8,11 @@ import io.capstan.jepsen.network.UnsupportedFaultException;
 import java.time.Duration;
 import java.util.List;
 
-/** What networks have in common that cut links and do nothing else to them. */
+/** Shared assertions for networks whose only supported fault is a cut. */
 public final class CutsOnly {
   private CutsOnly() {}
 
-  /** All that is no cut is refused. */
+  /** Asserts that delay, loss, duplication and reordering are refused. */
   public static void assertRefusesAllElse(FaultyNetwork network) {
     for (Disturbance how :
         List.of(

@@ -14,10 +14,10 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class DiskActionTest {
-  /** What happened to the node and its disk. */
+  /** The calls made to the node and its disk. */
   private final List<String> done = new ArrayList<>();
 
-  private final Set<Condition> met = EnumSet.noneOf(Condition.class);
+  private final Set<Condition> encountered = EnumSet.noneOf(Condition.class);
   private long nanos;
 
   private DiskAction action(Condition condition) {
@@ -34,7 +34,7 @@ class DiskActionTest {
 
       @Override
       public boolean wasEncountered(Condition condition) {
-        return met.contains(condition);
+        return encountered.contains(condition);
       }
     };
   }
@@ -84,30 +84,30 @@ class DiskActionTest {
   }
 
   @Test
-  void itBitesSinceTheNodeHasMetTheDiskSo() {
+  void theFaultIsActiveOnceTheNodeEncountersIt() {
     DiskAction action = action(Condition.FULL);
     action.inject();
-    met.add(Condition.WELL);
+    encountered.add(Condition.WELL);
     assertEquals(OptionalLong.empty(), action.activeSince());
     nanos = 5;
-    met.add(Condition.FULL);
+    encountered.add(Condition.FULL);
     assertEquals(OptionalLong.of(5), action.activeSince());
     nanos = 6;
     assertEquals(OptionalLong.of(5), action.activeSince());
   }
 
   @Test
-  void itBitesNoMoreWhenTheDiskIsNoLongerSo() {
+  void theFaultIsInactiveOnceTheConditionClears() {
     DiskAction action = action(Condition.SLOW);
     action.inject();
-    met.add(Condition.SLOW);
+    encountered.add(Condition.SLOW);
     assertEquals(OptionalLong.of(0), action.activeSince());
-    met.remove(Condition.SLOW);
+    encountered.remove(Condition.SLOW);
     assertEquals(OptionalLong.empty(), action.activeSince());
   }
 
   @Test
-  void aNodeWhoseDiskFailedIsStartedAnewOnceTheDiskIsWell() {
+  void aNodeIsRestartedAfterItsFailedDiskRecovers() {
     for (Condition failed : List.of(Condition.FULL, Condition.FSYNC_FAILS)) {
       done.clear();
       DiskAction action = action(failed);
@@ -118,7 +118,7 @@ class DiskActionTest {
   }
 
   @Test
-  void aNodeWhoseDiskWasSlowGoesOn() {
+  void aNodeIsNotRestartedAfterASlowDiskFault() {
     DiskAction action = action(Condition.SLOW);
     action.inject();
     action.end();
@@ -126,14 +126,14 @@ class DiskActionTest {
   }
 
   @Test
-  void itHasHealedSinceTheNodeHasMetTheDiskWell() {
+  void theFaultIsHealedOnceTheNodeUsesTheHealthyDisk() {
     DiskAction action = action(Condition.SLOW);
     action.inject();
-    met.add(Condition.SLOW);
+    encountered.add(Condition.SLOW);
     action.end();
     assertEquals(OptionalLong.empty(), action.healedSince());
     nanos = 9;
-    met.add(Condition.WELL);
+    encountered.add(Condition.WELL);
     assertEquals(OptionalLong.of(9), action.healedSince());
     assertTrue(action.nodes().contains("n1"));
   }

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Links between nodes that there are not; cuts them, and does nothing else to them. */
+/** An in-memory network whose only link fault is a cut. */
 public final class FakeNetwork implements FaultyNetwork {
   private final Set<Link> links = new HashSet<>();
   private final Set<Link> connected = new HashSet<>();
@@ -23,7 +23,7 @@ public final class FakeNetwork implements FaultyNetwork {
 
   private final Map<Link, Long> hit = new HashMap<>();
 
-  /** What was done to names. */
+  /** The log of name resolution faults. */
   private final List<String> done;
 
   public FakeNetwork(List<String> nodes) {
@@ -37,7 +37,7 @@ public final class FakeNetwork implements FaultyNetwork {
     }
   }
 
-  /** A canary arrives on every link that is open. */
+  /** Delivers a canary on every link that is not cut. */
   public void beat(long nanos) {
     for (Link link : links) {
       if (!cut.contains(link)) {
@@ -46,7 +46,7 @@ public final class FakeNetwork implements FaultyNetwork {
     }
   }
 
-  /** A message on a link is hit. */
+  /** Records that a fault affected one message on a link. */
   void hit(String from, String to) {
     hit.merge(new Link(from, to), 1L, Long::sum);
   }
@@ -105,12 +105,12 @@ public final class FakeNetwork implements FaultyNetwork {
 
   @Override
   public NodePlan attach(NodePlan plan) {
-    throw new AssertionError("no node is made");
+    throw new AssertionError("unexpected call");
   }
 
   @Override
   public ChannelFactory channels() {
-    throw new AssertionError("nobody connects");
+    throw new AssertionError("unexpected call");
   }
 
   @Override

@@ -9,15 +9,15 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 
-/** A store without nodes, whose leaders are told beforehand. */
+/** A target without nodes that reports a scripted sequence of leaders. */
 final class FakeTarget implements Target {
-  /** A look at which no node says that it leads. */
+  /** The script entry for a probe that finds no leader. */
   static final String NOBODY = "";
 
   private final Deque<String> leaders;
 
   /**
-   * @param leaders by the looks at them; the last one stays
+   * @param leaders the results of successive probes; the last one repeats
    */
   FakeTarget(String... leaders) {
     this.leaders = new ArrayDeque<>(List.of(leaders));
@@ -49,7 +49,7 @@ final class FakeTarget implements Target {
 
   @Override
   public StoreClient client(Lane lane) {
-    throw new AssertionError("nobody asks");
+    throw new AssertionError("unexpected call");
   }
 
   @Override

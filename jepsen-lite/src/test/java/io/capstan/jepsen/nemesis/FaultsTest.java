@@ -20,9 +20,9 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Faults of servers that were not started. */
+/** Tests fault validation without starting any server. */
 class FaultsTest {
-  private static final List<String> OF_DISKS = List.of("disk-full", "disk-slow", "fsync-fails");
+  private static final List<String> DISK_FAULTS = List.of("disk-full", "disk-slow", "fsync-fails");
 
   @TempDir Path directory;
 
@@ -54,11 +54,11 @@ class FaultsTest {
   }
 
   @Test
-  void whereServersCannotMisuseTheirDisksFaultsOfDisksAreRefused() {
+  void diskFaultsAreRefusedUnlessEnabledOnTheServers() {
     with(
         Map.of("faults", "clock=clock.millis"),
         faults -> {
-          for (String fault : OF_DISKS) {
+          for (String fault : DISK_FAULTS) {
             UnsupportedFaultException refusal =
                 assertThrows(
                     UnsupportedFaultException.class, () -> faults.require(fault, List.of()));
@@ -68,11 +68,11 @@ class FaultsTest {
   }
 
   @Test
-  void whereTheyCanAFaultHitsTheNodeThatIsNamed() {
+  void anEnabledDiskFaultTargetsTheNamedNode() {
     with(
         Map.of("faults", CapstanTarget.CLOCK_FAULT + "," + CapstanTarget.DISK_FAULT),
         faults -> {
-          for (String fault : OF_DISKS) {
+          for (String fault : DISK_FAULTS) {
             faults.require(fault, List.of("n2"));
             assertEquals(Set.of("n2"), faults.action(fault, List.of("n2")).nodes());
           }

@@ -17,13 +17,13 @@ class LinkActionTest {
         .activeSince();
   }
 
-  /** Followers have little to say to each other. */
+  /** The fault need not affect every link, because followers rarely exchange messages. */
   @Test
-  void aFaultOfMessagesBitesWhenWhatEachNodeSendsAndIsSentWasHit() {
+  void aMessageFaultIsActiveOnceItAffectsEveryNodeInBothDirections() {
     network.hit("n1", "n2");
     network.hit("n1", "n3");
     network.hit("n2", "n1");
-    assertEquals(OptionalLong.empty(), activeSince(), "nothing that n3 sends");
+    assertEquals(OptionalLong.empty(), activeSince(), "no message from n3 was affected yet");
     network.hit("n3", "n1");
     assertEquals(OptionalLong.of(7), activeSince());
   }

@@ -12,7 +12,7 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 class LogActionTest {
-  /** What happened to the nodes and the logs. */
+  /** The calls made to the nodes and the logs. */
   private final List<String> done = new ArrayList<>();
 
   private LogAction action(Optional<String> damage) {
@@ -32,15 +32,15 @@ class LogActionTest {
         };
     return new LogAction(
         () -> 5,
-        new ToldNode("n1", done),
-        List.of(new ToldNode("n2", done)),
+        new RecordingNode("n1", done),
+        List.of(new RecordingNode("n2", done)),
         logs,
         Duration.ZERO,
         node -> done.add("await " + node.id()));
   }
 
   @Test
-  void whatIsDamagedWasWrittenWhileTheOthersWereAwayAndAllStartTogether() {
+  void corruptionAffectsOnlyEntriesWrittenWhileThePeersWereDown() {
     Action action = action(Optional.of("log from byte 7 of 9 on"));
     action.inject();
     assertEquals(
@@ -55,7 +55,7 @@ class LogActionTest {
   }
 
   @Test
-  void whereThereWasNothingToDamageItDoesNotBite() {
+  void theFaultIsInactiveIfNothingWasCorrupted() {
     Action action = action(Optional.empty());
     action.inject();
     assertEquals(OptionalLong.empty(), action.activeSince());

@@ -10,7 +10,7 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 class LongPauseActionTest {
-  /** What happened to the node and its time. */
+  /** The calls made to the node and its clock. */
   private final List<String> done = new ArrayList<>();
 
   private boolean measured;
@@ -32,19 +32,19 @@ class LongPauseActionTest {
   private final Action action =
       new LongPauseAction(
           () -> nanos,
-          new ToldNode("n1", done),
+          new RecordingNode("n1", done),
           time,
           Duration.ZERO,
           node -> done.add("await " + node.id()));
 
   @Test
-  void timeIsSkippedWhileTheNodeStandsStill() {
+  void theClockAdvancesWhileTheNodeIsPaused() {
     action.inject();
     assertEquals(List.of("pause n1", "skip PT11M", "resume n1"), done);
   }
 
   @Test
-  void itBitesSinceTheNodeHasMeasuredItAndHasHealedWhenTheNodeServes() {
+  void thePauseIsActiveOnceDetectedAndHealedOnceTheNodeServes() {
     action.inject();
     assertEquals(OptionalLong.empty(), action.activeSince());
     measured = true;

@@ -8,9 +8,9 @@ import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** The name of n1 is lost, and n2 is started without it. */
+/** Restarts n2 while the host name of n1 does not resolve. */
 class NameActionTest {
-  /** What happened to the nodes and to names. */
+  /** The calls made to the nodes and the network. */
   private final List<String> done = new ArrayList<>();
 
   private final FakeNetwork network = new FakeNetwork(List.of("n1", "n2", "n3"), done);
@@ -20,20 +20,20 @@ class NameActionTest {
       new NameAction(
           () -> nanos,
           network,
-          new ToldNode("n1", done),
-          new ToldNode("n2", done),
-          List.of(new ToldNode("n3", done)),
+          new RecordingNode("n1", done),
+          new RecordingNode("n2", done),
+          List.of(new RecordingNode("n3", done)),
           node -> done.add("await " + node.id()));
 
   @Test
-  void theNameIsGoneBeforeTheOtherNodeStarts() {
+  void theNameIsRemovedBeforeThePeerRestarts() {
     action.inject();
     assertEquals(List.of("forget n1", "kill n2", "start n2", "await n2"), done);
     assertEquals(Set.of("n1"), action.nodes());
   }
 
   @Test
-  void itBitesWhileThatNodeIsConnectedToAllOthersAndNotToTheLostOne() {
+  void theFaultIsActiveWhileThePeerReachesAllButTheUnresolvableNode() {
     action.inject();
     assertEquals(OptionalLong.empty(), action.activeSince());
     network.connect("n2", "n3");
@@ -44,7 +44,7 @@ class NameActionTest {
   }
 
   @Test
-  void itHasHealedSinceThatNodeIsConnectedToTheLostOne() {
+  void theFaultIsHealedOnceThePeerReconnects() {
     action.end();
     assertEquals(OptionalLong.empty(), action.healedSince());
     network.connect("n2", "n1");

@@ -17,18 +17,20 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
-/** A second passes with each look at a fault, which is ended after ten. */
+/**
+ * Each poll of a fault advances the fake clock by one second. Faults are planned for ten seconds.
+ */
 class NemesisTest {
   private static final long SECOND = 1_000_000_000L;
   private static final long END = 10 * SECOND;
 
-  private final List<String> told = new ArrayList<>();
+  private final List<String> messages = new ArrayList<>();
   private final FakeNetwork network = new FakeNetwork(List.of("n1", "n2", "n3"));
   private long nanos;
 
   private Nemesis nemesis(FakeTarget target) {
     Faults faults = new Faults(network, target, () -> nanos, Randoms.seeded(1));
-    return new Nemesis(faults, target, () -> nanos, told::add);
+    return new Nemesis(faults, target, () -> nanos, messages::add);
   }
 
   private Injection run(Timed fault) {
@@ -93,7 +95,7 @@ class NemesisTest {
   }
 
   @Test
-  void aFaultThatBitesToItsEndAndHealsIsToldWithItsTimes() {
+  void injectionEffectEndAndHealingTimesAreReported() {
     Timed fault = new Timed(3 * SECOND, Timed.NEVER, 12 * SECOND);
     Injection injection = run(fault);
     assertEquals(0, injection.injectedNanos());
@@ -106,11 +108,11 @@ class NemesisTest {
             "fault: something",
             "fault took effect after 3000 ms: its word",
             "fault healed after 2000 ms"),
-        told);
+        messages);
   }
 
   @Test
-  void aFaultThatTakesLongToDoLastsForHalfItsTimeAtLeast() {
+  void aSlowlyInjectedFaultLastsAtLeastHalfItsPlannedTime() {
     Timed fault =
         new Timed(SECOND, Timed.NEVER, 0) {
           @Override
@@ -123,7 +125,7 @@ class NemesisTest {
   }
 
   @Test
-  void aFaultLastsUntilEnoughWasSeenOfItButNoMoreThanTwiceAsLong() {
+  void aFaultIsExtendedForEvidenceUpToTwiceItsLength() {
     assertEquals(END + 2 * SECOND, endsWhen(() -> nanos >= END + 2 * SECOND));
     assertEquals(2 * END, endsWhen(() -> false));
   }
@@ -137,7 +139,7 @@ class NemesisTest {
   }
 
   @Test
-  void whoLedBeforeAndWhoLedLastWhileItLastedIsTold() {
+  void theLeadersBeforeAndDuringAFaultAreRecorded() {
     Injection injection = run(new Timed(SECOND, Timed.NEVER, END));
     assertEquals(Optional.of("n1"), injection.leaderBefore());
     assertEquals(Optional.of("n1"), injection.leaderAfter());
@@ -150,7 +152,7 @@ class NemesisTest {
   }
 
   @Test
-  void aFaultOfTheLeaderLastsUntilAnotherNodeLeadsButNoMoreThanTwiceAsLong() {
+  void aLeaderFaultIsExtendedUntilFailoverUpToTwiceItsLength() {
     assertEquals(END, cutOffN1(END, "n1", "n2").endedNanos());
     Injection late = cutOffN1(END, "n1", "n1", "n2");
     assertEquals(END + SECOND, late.endedNanos());
@@ -164,7 +166,7 @@ class NemesisTest {
   }
 
   @Test
-  void theNodeThatIsCutOffHasLedWhenNoNodeAnswersAtThatMoment() {
+  void theIsolatedNodeCountsAsTheOldLeaderIfTheProbeFindsNone() {
     assertEquals(Optional.of("n1"), cutOffN1(END, FakeTarget.NOBODY, "n2").leaderBefore());
   }
 
@@ -183,27 +185,27 @@ class NemesisTest {
   }
 
   @Test
-  void aFaultThatWasNeverSeenToBiteHasNot() {
+  void aFaultThatWasNeverActiveHasNoEffectTime() {
     Injection injection = run(new Timed(Timed.NEVER, Timed.NEVER, END));
     assertEquals(OptionalLong.empty(), injection.bitNanos());
     assertTrue(injection.healedNanos().isPresent());
   }
 
   @Test
-  void aFaultThatBitAndDidNotHoldToItsEndHasNot() {
+  void aFaultThatBecameInactiveEarlyHasNoEffectTime() {
     Injection injection = run(new Timed(3 * SECOND, 9 * SECOND, END));
     assertEquals(OptionalLong.empty(), injection.bitNanos());
   }
 
   @Test
-  void aFaultThatDoesNotHealInHalfAMinuteHasNot() {
+  void aFaultThatHealsTooLateIsReportedAsNotHealed() {
     Injection injection = run(new Timed(3 * SECOND, Timed.NEVER, END + 60 * SECOND));
     assertEquals(OptionalLong.empty(), injection.healedNanos());
-    assertEquals("fault did not heal", told.get(told.size() - 1));
+    assertEquals("fault did not heal", messages.get(messages.size() - 1));
   }
 
   @Test
-  void aFaultThatTheNetworkCannotDoIsRefusedAndNothingIsWaitedFor() {
+  void anUnsupportedFaultIsRefusedImmediately() {
     Nemesis nemesis = nemesis(new FakeTarget("n1"));
     assertThrows(
         UnsupportedFaultException.class, () -> nemesis.run(0, "delay", List.of(), END, () -> true));
@@ -214,7 +216,7 @@ class NemesisTest {
   }
 
   @Test
-  void aCutBitesWhenAllItsLinksAreSilentAndHealsWhenTheyAreNot() {
+  void aCutIsActiveWhenCanariesStopAndHealedWhenTheyResume() {
     LinkAction cut =
         new LinkAction(
             network,

@@ -16,20 +16,20 @@ class TopologyTest {
   private final Topology five = new Topology(FIVE);
 
   @Test
-  void oneNodeIsCutOffBothWaysAndTheOthersStayTogether() {
+  void isolatingOneNodeCutsOnlyItsLinksInBothDirections() {
     assertEquals(Link.around("n1", List.of("n2", "n3", "n4", "n5")), five.one());
     assertEquals(
         List.of(Set.of("n2", "n3", "n4", "n5"), Set.of("n1")), Topology.sides(FIVE, five.one()));
   }
 
   @Test
-  void halvesAreTwoSidesTheLargerFirst() {
+  void halvesYieldsTwoSidesWithTheLargerFirst() {
     assertEquals(
         List.of(Set.of("n3", "n4", "n5"), Set.of("n1", "n2")), Topology.sides(FIVE, five.halves()));
   }
 
   @Test
-  void overABridgeAllReachEachOther() {
+  void aBridgeNodeConnectsBothHalves() {
     Set<Link> cut = five.bridge();
     assertEquals(List.of(Set.copyOf(FIVE)), Topology.sides(FIVE, cut));
     assertTrue(cut.stream().noneMatch(link -> link.from().equals("n5") || link.to().equals("n5")));
@@ -38,7 +38,7 @@ class TopologyTest {
   }
 
   @Test
-  void inARingEachReachesAMajorityAndNoTwoTheSame() {
+  void inARingEachNodeReachesADifferentMajority() {
     for (int nodes = 5; nodes <= 9; nodes++) {
       List<String> ids = IntStream.rangeClosed(1, nodes).mapToObj(n -> "n" + n).toList();
       Set<Link> cut = new Topology(ids).ring();
@@ -55,7 +55,7 @@ class TopologyTest {
   }
 
   @Test
-  void aLinkThatIsCutOneWayJoinsNoSides() {
+  void aOneWayCutSeparatesTwoSides() {
     List<String> two = List.of("n1", "n2");
     assertEquals(2, Topology.sides(two, Set.of(new Link("n1", "n2"))).size());
   }

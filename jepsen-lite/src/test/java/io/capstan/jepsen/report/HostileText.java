@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Puts one text wherever a result has texts. */
+/** Replaces every string in a result with the given text, to test escaping. */
 final class HostileText {
   private HostileText() {}
 

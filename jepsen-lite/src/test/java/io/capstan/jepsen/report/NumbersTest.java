@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class NumbersTest {
   @Test
-  void onlyAllIsAHundredPercentAndOnlyNoneIsZero() {
+  void percentagesAreNeverRoundedTo0Or100() {
     assertEquals("100 %", Numbers.percent(3000, 3000));
     assertEquals("99.9 %", Numbers.percent(99_999, 100_000));
     assertEquals("57.0 %", Numbers.percent(57, 100));
@@ -18,7 +18,7 @@ class NumbersTest {
   }
 
   @Test
-  void durationsHaveTheUnitThatSuitsThem() {
+  void theDurationFormatDependsOnTheMagnitude() {
     assertEquals("0 ms", Numbers.duration(Duration.ZERO));
     assertEquals("0.042 ms", Numbers.nanos(42_000));
     assertEquals("2.3 ms", Numbers.nanos(2_345_000));
@@ -28,21 +28,21 @@ class NumbersTest {
   }
 
   @Test
-  void numbersHaveNoDigitsThatTheyDoNotNeed() {
+  void trailingDecimalZerosAreOmitted() {
     assertEquals("10", Numbers.plain(10));
     assertEquals("0.25", Numbers.plain(0.25));
     assertEquals("0", Numbers.plain(0));
   }
 
   @Test
-  void whatATerminalObeysIsShownByItsNumber() {
+  void controlCharactersAreEscaped() {
     assertEquals("a\\u001b[31mb", Markup.visible("a\033[31mb"));
     assertEquals("\\u202eabc\\ud800", Markup.visible("\u202eabc\ud800"));
     assertEquals("ключ → 値 😀", Markup.visible("ключ → 値 😀"));
   }
 
   @Test
-  void theMiddleOfALongTextIsLeftOutAndItsLengthSaid() {
+  void longTextIsElidedInTheMiddleAndShowsItsLength() {
     String brief = PlainText.abbreviate("a".repeat(60) + "-".repeat(9880) + "z".repeat(60));
     assertEquals("a".repeat(60) + " … " + "z".repeat(60) + " (10,000 characters)", brief);
   }

@@ -31,13 +31,13 @@ class PageTest {
   }
 
   @Test
-  void aPageAsksForNothingFromAnywhere() {
+  void aPageLoadsNoExternalResources() {
     List<RunResult> runs =
         List.of(
             SampleRun.partition(),
             SampleRun.broken(),
-            SampleRun.tooLittle(),
-            SampleRun.calm(),
+            SampleRun.inconclusive(),
+            SampleRun.withoutFaults(),
             SampleRun.hostile(HOSTILE));
     for (RunResult run : runs) {
       ParsedPage page = parsed(run);
@@ -50,7 +50,7 @@ class PageTest {
   }
 
   @Test
-  void hostileTextIsShownAsText() {
+  void markupAndControlCharactersAreEscaped() {
     ParsedPage page = parsed(SampleRun.hostile(HOSTILE));
     String shown = Markup.visible(HOSTILE);
     assertTrue(shown.endsWith("& \\u202e\\u0007\\u001b[31m"), shown);
@@ -63,7 +63,7 @@ class PageTest {
   }
 
   @Test
-  void theCardHasTheNumbersOfTheRun() {
+  void theReportCardShowsTheRunsStatistics() {
     ParsedPage page = parsed(SmallRun.result());
     assertEquals(
         List.of(
@@ -87,7 +87,7 @@ class PageTest {
   }
 
   @Test
-  void theCardSaysOfEachGuaranteeHowItWentAndWhetherItIsPromised() {
+  void theReportCardShowsEachVerdictAndWhetherItIsPromised() {
     ParsedPage page = parsed(SmallRun.result());
     assertEquals(
         List.of("lane", "linearizable", "convergence", "no invention"), page.table("card").get(0));
@@ -105,7 +105,7 @@ class PageTest {
   }
 
   @Test
-  void whatOneLaneTellsAndAnotherDoesNotIsNotJudgedThere() {
+  void aGuaranteeWithoutAVerdictOnALaneIsShownAsNotChecked() {
     RunResult small = SmallRun.result();
     RunResult.LaneResult told = small.lanes().get(0);
     Judgement nothing = new Judgement(Map.of(), List.of(), Optional.empty());
@@ -136,14 +136,14 @@ class PageTest {
             .text()
             .contains("lane strong, linearizable: key k: a read missed 2"));
     assertTrue(
-        parsed(SampleRun.tooLittle())
+        parsed(SampleRun.inconclusive())
             .text()
             .contains(
                 "lane strong, insufficient evidence: the fault partition-leader had no observed effect"));
   }
 
   @Test
-  void theVerdictsAreCountedAndSayWhy() {
+  void theVerdictTableShowsCountsAndReasons() {
     assertEquals(
         List.of(
             "strong",
@@ -158,7 +158,7 @@ class PageTest {
   }
 
   @Test
-  void theOperationsInConflictAreListedFromTheBeginningOfTheRunOn() {
+  void conflictingOperationsHaveTimesRelativeToTheRunStart() {
     ParsedPage page = parsed(SmallRun.result());
     List<List<String>> rows = page.table("conflict");
     assertEquals(List.of("1", "0", "n1", "write 1", "ok", "0.000 s", "0.020 s", ""), rows.get(1));
@@ -167,7 +167,7 @@ class PageTest {
   }
 
   @Test
-  void noOperationInConflictIsLeftOutOfTheDrawings() {
+  void theChartsShowEveryConflictingOperation() {
     RunResult large = SampleRun.large();
     String text = page(large);
     ParsedPage page = new ParsedPage(text);
@@ -197,7 +197,7 @@ class PageTest {
   }
 
   @Test
-  void faultsAreShownFromInjectionToBiteToHealing() {
+  void faultsAreShownWithTheirEffectAndHealingTimes() {
     ParsedPage page = parsed(SampleRun.partition());
     List<String> row = page.table("faults").get(1);
     assertEquals(List.of("1 partition-leader", "n2 | n1 n3 n4 n5"), row.subList(0, 2));
@@ -209,30 +209,30 @@ class PageTest {
   }
 
   @Test
-  void aFaultThatDidNotBiteIsSaidAndNotShaded() {
-    ParsedPage page = parsed(SampleRun.tooLittle());
+  void aFaultWithoutEffectIsLabeledAndNotShaded() {
+    ParsedPage page = parsed(SampleRun.inconclusive());
     assertEquals("no effect observed", page.table("faults").get(1).get(3));
     assertEquals("recovery not observed", page.table("faults").get(1).get(5));
-    assertEquals(1, page.elements("rect", "active").size(), "the legend's alone");
+    assertEquals(1, page.elements("rect", "active").size(), "only the legend is shaded");
     assertTrue(page.text().contains(", no effect observed"));
   }
 
   @Test
-  void aRunWithoutFaultsSaysThatItSaysNothingOfFaults() {
-    ParsedPage page = parsed(SampleRun.calm());
+  void aRunWithoutFaultsHasANoteInsteadOfAFaultTable() {
+    ParsedPage page = parsed(SampleRun.withoutFaults());
     assertTrue(page.text().contains("No faults were injected"));
     assertEquals(List.of(), page.elements("table", "faults"));
   }
 
   @Test
-  void theSeedAndTheCommandToDoItAgainAreThere() {
+  void thePageShowsTheSeedAndTheReplayCommand() {
     String text = parsed(SmallRun.result()).text();
     assertTrue(text.contains("seed 77"));
     assertTrue(text.contains("kv jepsen replay 1"));
   }
 
   @Test
-  void theLanguageOfTheMachineChangesNothing() {
+  void thePageDoesNotDependOnTheDefaultLocale() {
     RunResult run = SampleRun.partition();
     String expected = page(run);
     Locale before = Locale.getDefault();

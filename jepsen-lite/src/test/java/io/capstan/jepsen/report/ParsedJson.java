@@ -9,7 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** JSON by paths such as {@code lanes.0.name}. */
+/** A JSON document whose values are addressed by paths such as {@code lanes.0.name}. */
 final class ParsedJson {
   private static final JsonFactory FACTORY = new JsonFactory();
 
@@ -38,7 +38,7 @@ final class ParsedJson {
     }
   }
 
-  /** The value as text; {@code null} when it is that. */
+  /** Returns the value as text. A JSON null becomes the string {@code "null"}. */
   String at(String path) {
     String found = leaves.get(path);
     if (found == null) {

@@ -13,7 +13,7 @@ import org.w3c.dom.NodeList;
 import org.xml.sax.InputSource;
 import org.xml.sax.SAXException;
 
-/** A page as a strict XML parser reads it. */
+/** An HTML page parsed as strict XML. */
 final class ParsedPage {
   private final Document document;
 
@@ -39,16 +39,14 @@ final class ParsedPage {
     return elements;
   }
 
-  /** Those with a class. */
+  /** Returns the elements with the given tag and CSS class. */
   List<Element> elements(String tag, String kind) {
     Predicate<Element> has =
         one -> List.of(one.getAttribute("class").split(" ", -1)).contains(kind);
     return elements(tag).stream().filter(has).toList();
   }
 
-  /**
-   * The texts of the cells in each row of the first table of a class; the first has the headings.
-   */
+  /** Returns the cell texts of the first table with the CSS class, by row, headings first. */
   List<List<String>> table(String kind) {
     List<List<String>> rows = new ArrayList<>();
     for (Element row : elements(elements("table", kind).get(0), "tr")) {

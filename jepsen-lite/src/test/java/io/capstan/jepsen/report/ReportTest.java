@@ -36,11 +36,12 @@ class ReportTest {
   }
 
   @Test
-  void nothingIsOverwritten() throws IOException {
+  void anExistingReportIsNotOverwritten() throws IOException {
     Report.write(SmallRun.result(), "", directory);
     String before = Files.readString(directory.resolve(Report.PAGE));
     assertThrows(
-        FileAlreadyExistsException.class, () -> Report.write(SampleRun.calm(), "", directory));
+        FileAlreadyExistsException.class,
+        () -> Report.write(SampleRun.withoutFaults(), "", directory));
     assertEquals(before, Files.readString(directory.resolve(Report.PAGE)));
   }
 
@@ -70,7 +71,7 @@ class ReportTest {
 
   @Test
   void theFaultsAreInTheJsonWithTheirTimes() throws IOException {
-    RunResult run = SampleRun.tooLittle();
+    RunResult run = SampleRun.inconclusive();
     ParsedJson json = json(run);
     assertEquals("unknown", json.at("verdict"));
     assertEquals("null", json.at("faults.0.bit_ms"));
@@ -80,7 +81,7 @@ class ReportTest {
   }
 
   @Test
-  void hostileTextIsKeptInTheJsonAndShownOnATerminalByItsNumbers() throws IOException {
+  void controlCharactersRoundTripInJsonAndAreEscapedInText() throws IOException {
     RunResult run = SampleRun.hostile(HOSTILE);
     ParsedJson json = json(run);
     assertEquals(HOSTILE, json.at("reason"));
@@ -97,7 +98,7 @@ class ReportTest {
   }
 
   @Test
-  void aLaneIsALineWithItsNumbers() {
+  void eachLaneHasOneLineOfStatistics() {
     String line =
         text(SmallRun.result(), false)
             .lines()
@@ -111,7 +112,7 @@ class ReportTest {
   }
 
   @Test
-  void coloursChangeNoColumn() {
+  void colorsDoNotAffectColumnAlignment() {
     RunResult run = SampleRun.partition();
     String coloured = text(run, true);
     assertTrue(coloured.contains("\033[32mVALID"));
@@ -119,7 +120,7 @@ class ReportTest {
   }
 
   @Test
-  void whatIsBrokenIsToldWithTheOperationsInConflict() {
+  void aViolationIsPrintedWithItsConflictingOperations() {
     String text = text(SmallRun.result(), false);
     assertTrue(text.contains("  INVALID linearizable: key k: a read missed 2"));
     assertTrue(text.contains("process 1 at n2, key k: read → 1 (ok), 0.200 s to 0.210 s"));

@@ -29,8 +29,8 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lane of a store that is made up: clients beside five nodes read and write registers, each node
- * has the rows it has heard of, and n2 is cut off for a time. Judged by the real checkers.
+ * A simulated lane whose history is checked by the real checkers. Clients of five nodes read and
+ * write registers, each node holds the rows replicated to it, and n2 is temporarily isolated.
  */
 final class SampleLane {
   static final List<String> NODES = List.of("n1", "n2", "n3", "n4", "n5");
@@ -56,9 +56,10 @@ final class SampleLane {
   private int values;
 
   /**
-   * Without a cut when it ends before it begins.
+   * Creates a lane. There is no partition if {@code healMillis} precedes {@code cutMillis}.
    *
-   * @param strong whether one node answers all and n2 none while it is cut off
+   * @param strong true if one replica serves all requests, and n2's clients fail while it is
+   *     isolated
    */
   SampleLane(long seed, Lane lane, boolean strong, double cutMillis, double healMillis) {
     this.random = new Random(seed);
@@ -90,7 +91,7 @@ final class SampleLane {
     return events.stream().sorted(Comparator.comparingLong(Event::nanos)).toList();
   }
 
-  /** When it ended; negative: its outcome is unknown. */
+  /** Simulates a request and returns its completion time, negated if its outcome is unknown. */
   private double ask(int process, String node, double at) {
     boolean away = node.equals(CUT_OFF) && at > cutMillis - 20 && at < healMillis;
     boolean election = at > cutMillis - 20 && at < Math.min(healMillis, cutMillis + 1500);

@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/** Runs that were made up, for reports to be made of. */
+/** Synthetic runs for testing reports. */
 final class SampleRun {
   static final Verdict ENOUGH = new Verdict(Verdict.Kind.VALID, "2,900 acknowledged operations");
 
@@ -49,7 +49,7 @@ final class SampleRun {
     return new Lane("eventual-one", "EVENTUAL keyspace", "ONE", promised, bound, false, true, true);
   }
 
-  /** A partition that a sound store survives: VALID. */
+  /** Returns a VALID run of a correct store under a partition. */
   static RunResult partition() {
     return of(
         List.of(
@@ -58,7 +58,7 @@ final class SampleRun {
         List.of(cut()));
   }
 
-  /** A store that promises what it does not keep: INVALID. */
+  /** Returns an INVALID run of a store that violates its guarantees. */
   static RunResult broken() {
     Lane lying = eventual().withPromised(STRONG);
     return of(
@@ -66,13 +66,13 @@ final class SampleRun {
         List.of(cut()));
   }
 
-  /** Too little happened, and the fault did not bite: UNKNOWN. */
-  static RunResult tooLittle() {
+  /** Returns an UNKNOWN run with too few operations and a fault that had no effect. */
+  static RunResult inconclusive() {
     Verdict little =
         new Verdict(
             Verdict.Kind.UNKNOWN, "the fault partition-leader had no observed effect; 9 reads");
     Injection done = cut();
-    Injection toothless =
+    Injection ineffective =
         new Injection(
             done.fault(),
             done.what(),
@@ -88,16 +88,16 @@ final class SampleRun {
             "no canary was missed");
     return of(
         List.of(new SampleLane(4, strong(), true, LENGTH, 0).run(60, LENGTH, little)),
-        List.of(toothless));
+        List.of(ineffective));
   }
 
-  /** Nothing was disturbed. */
-  static RunResult calm() {
+  /** Returns a run without faults. */
+  static RunResult withoutFaults() {
     return of(
         List.of(new SampleLane(5, strong(), true, LENGTH, 0).run(600, LENGTH, ENOUGH)), List.of());
   }
 
-  /** As many lanes and operations as a run has at most. */
+  /** Returns a run with the maximum number of lanes and operations. */
   static RunResult large() {
     List<RunResult.LaneResult> lanes = new ArrayList<>();
     for (int i = 0; i < 10; i++) {
@@ -107,7 +107,7 @@ final class SampleRun {
     return of(lanes, List.of(cut()));
   }
 
-  /** Whose every text is hostile. */
+  /** Returns a run in which every string is the given text. */
   static RunResult hostile(String text) {
     Lane lane =
         new Lane(text, text, text, STRONG, Optional.of(Duration.ofMillis(5)), true, true, true);

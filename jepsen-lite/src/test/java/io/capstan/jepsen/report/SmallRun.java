@@ -20,7 +20,9 @@ import java.util.Optional;
 
 /** A run so small that every number of its report can be worked out by hand. */
 final class SmallRun {
-  /** Seven operations from 100 ms to 600 ms; the read at 300 ms missed what was there since 200. */
+  /**
+   * Seven operations from 100 to 600 ms. The read at 300 ms misses the write completed at 200 ms.
+   */
   static final History HISTORY =
       HistoryText.of(
           "0 i write k 1 n1 100; 0 ok write k 1 n1 120; 0 i write k 2 n1 150;"

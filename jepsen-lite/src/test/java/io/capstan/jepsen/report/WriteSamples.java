@@ -6,7 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 
-/** Writes the reports of the sample runs into a directory, to be looked at. */
+/** Writes the reports of the sample runs to a directory for manual inspection. */
 final class WriteSamples {
   private WriteSamples() {}
 
@@ -15,8 +15,8 @@ final class WriteSamples {
         Map.of(
             "partition", SampleRun.partition(),
             "broken", SampleRun.broken(),
-            "unknown", SampleRun.tooLittle(),
-            "calm", SampleRun.calm(),
+            "unknown", SampleRun.inconclusive(),
+            "calm", SampleRun.withoutFaults(),
             "large", SampleRun.large(),
             "hostile",
                 SampleRun.hostile("<script>alert('x')</script> \u202e\"&amp; \u0007\033[31m"));

@@ -34,7 +34,7 @@ class ConclusivenessCheckTest {
           1,
           List.of(new Plan.Step(FAULT, Duration.ZERO, Duration.ofSeconds(1), List.of())));
 
-  /** Of one fault: bit at 100, ended at 500, healed at 600. */
+  /** A fault that took effect at 100, ended at 500 and healed at 600. */
   private static final Injection GOOD =
       injection(OptionalLong.of(100), OptionalLong.of(600), Optional.of("n1"), Optional.of("n2"));
 
@@ -94,12 +94,12 @@ class ConclusivenessCheckTest {
   }
 
   @Test
-  void aRunTellsWhenAllHappenedThatShould() {
+  void aRunWithAllRequiredEvidenceIsConclusive() {
     assertTrue(judge(GOOD, true, Event.Type.OK).isValid());
   }
 
   @Test
-  void aFaultThatWasNotSeenToBiteOrToHealTellsNothing() {
+  void aFaultNotObservedToTakeEffectOrHealIsInconclusive() {
     Optional<String> n1 = Optional.of("n1");
     Optional<String> n2 = Optional.of("n2");
     OptionalLong never = OptionalLong.empty();
@@ -112,7 +112,7 @@ class ConclusivenessCheckTest {
   }
 
   @Test
-  void aLeaderThatWasHitMustBeSeenAndAnotherAfterIt() {
+  void aLeaderFaultWithoutALeaderChangeIsInconclusive() {
     OptionalLong bit = OptionalLong.of(100);
     OptionalLong healed = OptionalLong.of(600);
     List<Optional<String>> leaders = List.of(Optional.empty(), Optional.of("n1"));
@@ -126,18 +126,18 @@ class ConclusivenessCheckTest {
   }
 
   @Test
-  void replicasThatWereNotSeenToBeEqualTellNothing() {
+  void aRunWithoutObservedConvergenceIsInconclusive() {
     assertUnknown("not observed to converge", judge(GOOD, false, Event.Type.OK));
   }
 
   @Test
-  void aLastReadThatNoTryGaveTellsNothing() {
+  void aFinalReadThatFailsEveryAttemptIsInconclusive() {
     assertUnknown("1 final read", judge(GOOD, true, Event.Type.FAIL, Event.Type.FAIL));
     assertTrue(judge(GOOD, true, Event.Type.FAIL, Event.Type.OK).isValid());
   }
 
   @Test
-  void whereOneReplicaAnswersALastReadThatAnotherNodeAnsweredTellsNothing() {
+  void aLocalFinalReadServedByAnotherNodeIsInconclusive() {
     assertUnknown("1 final read", judge(lane(true), GOOD, true, "n2", Event.Type.OK));
     assertUnknown("1 final read", judge(lane(true), GOOD, true, "", Event.Type.OK));
     assertTrue(judge(lane(false), GOOD, true, "n2", Event.Type.OK).isValid());

@@ -157,12 +157,12 @@ class FactsFileTest {
   }
 
   @Test
-  void whatWasWrittenIsReadAgain() throws IOException {
+  void factsRoundTrip() throws IOException {
     assertEquals(FACTS, FactsFile.read(new StringReader(written())));
   }
 
   @Test
-  void factsThatAreCutOffAnywhereAreRefusedWithTheirPlace() throws IOException {
+  void aFileTruncatedAtAnyOffsetIsRefusedWithAPosition() throws IOException {
     String text = written().strip();
     for (int length = 0; length < text.length(); length++) {
       assertTrue(refusal(text.substring(0, length)).startsWith("line "));
@@ -179,7 +179,7 @@ class FactsFileTest {
         "\"n1->n3\">\"n1\"",
         "\"version\" : \"Capstan test\">\"version\" : null",
       })
-  void whatIsWrongIsRefused(String change) throws IOException {
+  void anInvalidOrMissingFieldIsRefused(String change) throws IOException {
     String[] fromTo =
         change.contains("->n3") ? new String[] {"n1->n3", "n1"} : change.split(">", 2);
     assertTrue(written().contains(fromTo[0]), change);

@@ -20,8 +20,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 
 /**
- * A store in memory with three nodes and one lane, which does all at once and in one order, but for
- * what a test has changed.
+ * An in-memory store with three nodes and one lane. It is linearizable and responds immediately,
+ * unless a test overrides its behavior.
  */
 final class FakeStore implements Target {
   static final Lane LANE =
@@ -39,7 +39,7 @@ final class FakeStore implements Target {
           false,
           false);
 
-  /** A second's plan for this store, without faults. */
+  /** Returns a one-second plan without faults. */
   static Plan plan(int processes, int rate) {
     return new Plan(
         "fake",
@@ -58,34 +58,34 @@ final class FakeStore implements Target {
   final Set<String> lost = ConcurrentHashMap.newKeySet();
 
   /** Nodes that cannot be killed. */
-  final Set<String> stubborn = ConcurrentHashMap.newKeySet();
+  final Set<String> unkillable = ConcurrentHashMap.newKeySet();
 
-  /** Clients that were made and not closed. */
+  /** The number of open clients. */
   final AtomicInteger clients = new AtomicInteger();
 
   private final List<FakeNode> nodes =
       List.of(new FakeNode("n1"), new FakeNode("n2"), new FakeNode("n3"));
   private final Map<String, String> rows = new HashMap<>();
-  private volatile Client answers = this::honest;
-  private volatile Runnable beginning = () -> {};
+  private volatile Client answers = this::execute;
+  private volatile Runnable startAction = () -> {};
 
-  /** What answers a request. */
+  /** A request handler. */
   @FunctionalInterface
   interface Client {
     Reply call(Request request);
   }
 
-  /** Changes how requests are answered. */
+  /** Wraps the request handler. */
   void answering(UnaryOperator<Client> change) {
     answers = change.apply(answers);
   }
 
-  /** Does something when it is started. */
-  void beginningWith(Runnable action) {
-    beginning = action;
+  /** Sets an action to run when the store starts. */
+  void onStart(Runnable action) {
+    startAction = action;
   }
 
-  private synchronized Reply honest(Request request) {
+  private synchronized Reply execute(Request request) {
     String key = request.key();
     String value = String.valueOf(request.value());
     String operation = request.operation();
@@ -105,7 +105,7 @@ final class FakeStore implements Target {
 
   @Override
   public void start() {
-    beginning.run();
+    startAction.run();
     nodes.forEach(FakeNode::start);
   }
 
@@ -114,7 +114,7 @@ final class FakeStore implements Target {
     return nodes;
   }
 
-  /** How often each node was started, in order. */
+  /** Returns the start count of each node, in node order. */
   List<Integer> starts() {
     return new ArrayList<>(nodes.stream().map(node -> node.starts.get()).toList());
   }
@@ -193,7 +193,7 @@ final class FakeStore implements Target {
 
     @Override
     public void kill() {
-      if (stubborn.contains(id)) {
+      if (unkillable.contains(id)) {
         throw new IllegalStateException(id + " does not end");
       }
       alive = false;

@@ -40,25 +40,25 @@ class FaultPhasesTest {
   }
 
   @Test
-  void clientsBesideAFaultyNodeAreJudgedIfTheyCanFailOver() {
+  void clientsOfAFaultyNodeMustBeServedIfTheyCanFailOver() {
     assertEquals(ALL, served(NATIVE, "disk-hang", Set.of("n1"), List.of()));
     assertEquals(Set.of("n2", "n3"), served(PINNED, "disk-hang", Set.of("n1"), List.of()));
   }
 
   @Test
-  void onlyTheMajoritySideOfAPartitionIsJudged() {
+  void onlyTheMajoritySideOfAPartitionMustBeServed() {
     Set<String> majority = Set.of("n2", "n3");
     assertEquals(
         majority, served(NATIVE, "partition-one", Set.of(), List.of(majority, Set.of("n1"))));
   }
 
   @Test
-  void nobodyIsJudgedWithoutAHealthyMajority() {
+  void livenessIsNotRequiredWithoutAHealthyMajority() {
     assertEquals(Set.of(), served(NATIVE, "kill", Set.of("n1", "n2"), List.of()));
   }
 
   @Test
-  void droppedConnectionsExcuseNobody() {
+  void allClientsMustBeServedDespiteDroppedConnections() {
     assertEquals(ALL, served(PINNED, "connection-drop", Set.of(), List.of()));
   }
 

@@ -73,16 +73,16 @@ class HarnessTest {
     return run(plan, directory(plan));
   }
 
-  private String told() {
+  private String progressText() {
     return String.join("\n", progress);
   }
 
   @Test
-  void anHonestStoreUnderFaultsThatHealIsValid() throws IOException {
+  void aCorrectStoreUnderFaultsThatHealIsValid() throws IOException {
     RunResult result = run(plan("register", List.of(step("kill", 50, "n2"), step("pause", 300))));
     assertEquals(Verdict.Kind.VALID, result.verdict().kind(), result.verdict()::reason);
     assertEquals(0, store.clients.get());
-    assertTrue(told().contains(" took effect after "), this::told);
+    assertTrue(progressText().contains(" took effect after "), this::progressText);
   }
 
   @Test
@@ -99,11 +99,11 @@ class HarnessTest {
     Plan.Step kill = new Plan.Step("kill", Duration.ZERO, Duration.ofMillis(500), List.of("n2"));
     RunResult result = run(plan("register", List.of(kill)));
     assertEquals(result.plan().steps().size(), result.injections().size());
-    assertTrue(result.injections().size() > 1, this::told);
+    assertTrue(result.injections().size() > 1, this::progressText);
   }
 
   @Test
-  void aNodeThatDoesNotComeBackIsAFaultThatDidNotHealInARunThatGoesOn() throws IOException {
+  void aFailedRestartCountsAsAnUnhealedFaultAndTheRunContinues() throws IOException {
     store.lost.add("n2");
     Plan plan = plan("register", List.of(step("kill", 50, "n2"), step("kill", 300, "n3")));
     RunDirectory directory = directory(plan);
@@ -117,13 +117,15 @@ class HarnessTest {
     List<Boolean> healed =
         result.injections().stream().map(one -> one.healedNanos().isPresent()).toList();
     assertEquals(List.of(false, true), healed);
-    assertTrue(told().contains("kill could not be ended: n2 does not serve\n"), this::told);
+    assertTrue(
+        progressText().contains("kill could not be ended: n2 does not serve\n"),
+        this::progressText);
     assertTrue(directory.isComplete());
     assertTrue(Files.exists(directory.root().resolve(Report.PAGE)));
   }
 
   @Test
-  void whenOneNodeDoesNotComeBackTheOthersDo() throws IOException {
+  void aFailedRestartDoesNotPreventRestartingOtherNodes() throws IOException {
     store.lost.add("n1");
     RunResult result = run(plan("register", List.of(step("kill-all", 50))));
     assertEquals(Verdict.Kind.UNKNOWN, result.verdict().kind());
@@ -131,41 +133,42 @@ class HarnessTest {
   }
 
   @Test
-  void aNodeThatAnswersNobodyIsNotAskedTenTimesForEveryKey() throws IOException {
+  void finalReadsOnAFailingNodeAreRetriedForOnlyOneKey() throws IOException {
     store.answering(
-        honest ->
+        delegate ->
             request ->
-                request.node().equals("n2") ? Reply.fail("not served") : honest.call(request));
+                request.node().equals("n2") ? Reply.fail("not served") : delegate.call(request));
     Plan plan = plan("register", NO_FAULTS);
     List<Operation> operations = run(plan).lanes().get(0).operations();
     long keys = operations.stream().map(one -> one.invoke().key()).distinct().count();
-    long vain =
+    long failedReads =
         operations.stream()
             .filter(one -> one.invoke().process() >= plan.processes())
             .filter(one -> one.invoke().node().equals("n2"))
             .count();
     assertTrue(keys > 1);
-    assertEquals(keys - 1 + 10, vain);
+    assertEquals(keys - 1 + 10, failedReads);
   }
 
   @Test
-  void aFaultThatFailsWhenItIsDoneDidNotBite() throws IOException {
-    store.stubborn.add("n2");
+  void aFailedInjectionMakesTheRunUnknown() throws IOException {
+    store.unkillable.add("n2");
     RunResult result = run(plan("register", List.of(step("kill", 50, "n2"))));
     assertEquals(Verdict.Kind.UNKNOWN, result.verdict().kind());
     Injection injection = result.injections().get(0);
     assertTrue(injection.bitNanos().isEmpty());
-    assertTrue(told().contains("kill could not be injected: n2 does not end"), this::told);
+    assertTrue(
+        progressText().contains("kill could not be injected: n2 does not end"), this::progressText);
   }
 
   @Test
-  void aCounterThatReadsAWordIsInvalid() throws IOException {
+  void aNonNumericCounterReadIsInvalid() throws IOException {
     store.answering(
-        honest ->
+        delegate ->
             request ->
                 request.operation().equals("read")
                     ? Reply.ok("abc", "n1", "")
-                    : honest.call(request));
+                    : delegate.call(request));
     RunResult result = run(plan("counter", NO_FAULTS));
     assertEquals(Verdict.Kind.INVALID, result.verdict().kind());
     assertTrue(result.verdict().reason().contains("no invention"), result.verdict()::reason);
@@ -173,10 +176,10 @@ class HarnessTest {
   }
 
   @Test
-  void whatFailsWhileAPlanIsCarriedOutIsNoRefusalOfThePlan() throws IOException {
+  void anExceptionDuringARunIsNotReportedAsARefusedPlan() throws IOException {
     Plan plan = plan("register", NO_FAULTS);
     RunDirectory directory = directory(plan);
-    store.beginningWith(
+    store.onStart(
         () -> {
           throw new IllegalArgumentException("a bug");
         });
@@ -187,7 +190,7 @@ class HarnessTest {
   }
 
   @Test
-  void aRefusedPlanLeavesNoDirectoryAndLatestAsItWas() throws IOException {
+  void aRefusedPlanLeavesNoDirectoryAndKeepsTheLatestLink() throws IOException {
     Plan good = plan("register", NO_FAULTS);
     RunDirectory before = directory(good);
     RunResult unused = run(good, before);
@@ -200,7 +203,7 @@ class HarnessTest {
   }
 
   @Test
-  void morePlannedRequestsThanCanBeJudgedAreRefusedWithTheBound() throws IOException {
+  void aPlanOverTheRequestLimitIsRefusedWithTheLimit() throws IOException {
     Plan usual = plan("register", NO_FAULTS);
     Plan much =
         new Plan(
@@ -222,7 +225,7 @@ class HarnessTest {
   }
 
   @Test
-  void everyKeyIsReadOnceMoreFromEveryNodeWhenAllIsQuiet() throws IOException {
+  void finalReadsCoverEveryKeyOnEveryNode() throws IOException {
     Plan plan = plan("register", NO_FAULTS);
     RunResult result = run(plan);
     List<String> written =

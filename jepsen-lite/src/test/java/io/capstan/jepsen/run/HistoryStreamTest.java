@@ -57,9 +57,9 @@ class HistoryStreamTest {
                 () -> stored().equals(recorder.events()));
   }
 
-  /** As a run that is killed leaves them. */
+  /** A run that is killed must still leave its history on disk. */
   @Test
-  void whatIsRecordedIsStoredBeforeTheRunEnds() throws IOException {
+  void eventsAreFlushedBeforeTheRunEnds() throws IOException {
     try (HistoryStream unused = HistoryStream.open(file, recorder)) {
       ask("a");
       awaitStored();
@@ -71,7 +71,7 @@ class HistoryStreamTest {
   }
 
   @Test
-  void theEndStoresTheRest() throws IOException {
+  void closeFlushesTheRemainingEvents() throws IOException {
     try (HistoryStream unused = HistoryStream.open(file, recorder)) {
       ask("a");
       ask("b");
@@ -80,14 +80,14 @@ class HistoryStreamTest {
   }
 
   @Test
-  void nothingIsOverwritten() throws IOException {
+  void anExistingFileIsNotOverwritten() throws IOException {
     Files.createFile(file);
     assertThrows(
         FileAlreadyExistsException.class, () -> HistoryStream.open(file, recorder).close());
   }
 
   @Test
-  void aTornLastLineIsRefusedWithItsPlace() throws IOException {
+  void aTornLastLineIsRefusedWithItsPosition() throws IOException {
     try (HistoryStream unused = HistoryStream.open(file, recorder)) {
       ask("a");
       ask("b");

@@ -19,7 +19,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Of three nodes, and reads of a key that nobody wrote. */
+/** Tests how requests are assigned to periods, using three nodes and reads of an unwritten key. */
 class JudgeTest {
   private static final List<String> NODES = List.of("n1", "n2", "n3");
   private static final long QUIET = 1_000;
@@ -34,7 +34,7 @@ class JudgeTest {
     events.add(invoke.end(Event.Type.OK, nanos + 1, null));
   }
 
-  /** Done at 100, ended at 500. */
+  /** Returns a fault that was injected at 100 and ended at 500. */
   private static Injection fault(OptionalLong bit, List<Set<String>> sides) {
     return new Injection(
         "fault",
@@ -51,7 +51,7 @@ class JudgeTest {
         "");
   }
 
-  /** How many reads were served in each period. */
+  /** Returns the number of successful reads in each period. */
   private Map<String, Integer> served(Injection injection) {
     Run.Recorded recorded =
         new Run.Recorded(
@@ -72,7 +72,7 @@ class JudgeTest {
   }
 
   @Test
-  void whileAPartitionBitesARequestIsOfTheSideThatItsNodeIsOn() {
+  void duringAPartitionRequestsAreGroupedByTheirNodesSide() {
     read(200, "n3");
     read(300, "n1");
     read(499, "n3");
@@ -82,7 +82,7 @@ class JudgeTest {
   }
 
   @Test
-  void halvesHaveNoMajority() {
+  void aThreeWaySplitHasNoMajoritySide() {
     read(200, "n3");
     read(300, "n1");
     assertEquals(
@@ -91,7 +91,7 @@ class JudgeTest {
   }
 
   @Test
-  void aFaultThatCutsNoSideOffIsNoPartition() {
+  void aFaultThatIsolatesNoNodeIsNotAPartition() {
     read(200, "n3");
     assertEquals(Map.of("fault", 1), served(fault(OptionalLong.of(200), List.of())));
     assertEquals(
@@ -99,7 +99,7 @@ class JudgeTest {
   }
 
   @Test
-  void beforeItsBiteAndAfterItsEndAllIsHealthy() {
+  void requestsOutsideTheActiveIntervalCountAsHealthy() {
     read(199, "n3");
     read(500, "n3");
     assertEquals(
@@ -108,14 +108,14 @@ class JudgeTest {
   }
 
   @Test
-  void aFaultThatWasNotSeenToBiteCountsFromWhenItWasDone() {
+  void aFaultWithoutAnObservedEffectCountsFromItsInjection() {
     read(99, "n3");
     read(100, "n3");
     assertEquals(Map.of("fault", 1, "healthy", 1), served(fault(OptionalLong.empty(), List.of())));
   }
 
   @Test
-  void lastReadsAreOfNoPeriod() {
+  void finalReadsAreExcludedFromAllPeriods() {
     read(QUIET - 1, "n3");
     read(QUIET, "n3");
     assertEquals(Map.of("healthy", 1), served(fault(OptionalLong.of(200), List.of())));

@@ -52,15 +52,15 @@ class LoadTest {
   }
 
   @Test
-  void everyRequestIsRecordedWithItsEnd() throws InterruptedException {
+  void everyRequestIsRecordedWithItsCompletion() throws InterruptedException {
     CountDownLatch asked = new CountDownLatch(ENOUGH);
     List<Request> received = new CopyOnWriteArrayList<>();
     store.answering(
-        honest ->
+        delegate ->
             request -> {
               received.add(request);
               asked.countDown();
-              return honest.call(request);
+              return delegate.call(request);
             });
     runUntil(asked);
 
@@ -75,22 +75,21 @@ class LoadTest {
   }
 
   @Test
-  void aProcessWhoseRequestMayHaveHappenedAsksNoMoreAndItsClientGoesOnAsAnother()
-      throws InterruptedException {
+  void aClientGetsANewProcessIdAfterAnUnknownOutcome() throws InterruptedException {
     CountDownLatch asked = new CountDownLatch(ENOUGH);
     AtomicInteger calls = new AtomicInteger();
     store.answering(
-        honest ->
+        delegate ->
             request -> {
               asked.countDown();
               return calls.incrementAndGet() % 4 == 0
                   ? Reply.info("a time-out")
-                  : honest.call(request);
+                  : delegate.call(request);
             });
     runUntil(asked);
 
     List<Operation> unknown = operations().stream().filter(Operation::unknown).toList();
-    assertTrue(unknown.size() >= ENOUGH / 4, () -> unknown.size() + " of unknown end");
+    assertTrue(unknown.size() >= ENOUGH / 4, () -> unknown.size() + " unknown outcomes");
     for (Operation last : unknown) {
       assertTrue(
           operations().stream()
@@ -102,10 +101,10 @@ class LoadTest {
   }
 
   @Test
-  void aProcessThatWasRefusedGoesOn() throws InterruptedException {
+  void aClientKeepsItsProcessIdAfterADefiniteFailure() throws InterruptedException {
     CountDownLatch asked = new CountDownLatch(ENOUGH);
     store.answering(
-        honest ->
+        delegate ->
             request -> {
               asked.countDown();
               return Reply.fail("no");
@@ -116,15 +115,15 @@ class LoadTest {
   }
 
   @Test
-  void stopWaitsForTheRepliesToAll() throws Exception {
+  void stopWaitsForInFlightRequests() throws Exception {
     CountDownLatch asked = new CountDownLatch(CLIENTS);
     CountDownLatch answered = new CountDownLatch(1);
     store.answering(
-        honest ->
+        delegate ->
             request -> {
               asked.countDown();
               await(answered);
-              return honest.call(request);
+              return delegate.call(request);
             });
     startAll();
     assertTrue(asked.await(30, SECONDS));
@@ -152,18 +151,18 @@ class LoadTest {
   }
 
   @Test
-  void aClientThatFailsInAWayThatNoReplyHasIsTold() throws InterruptedException {
+  void stopReportsAClientThatThrew() throws InterruptedException {
     CountDownLatch asked = new CountDownLatch(1);
     IllegalArgumentException bug = new IllegalArgumentException("a bug");
     store.answering(
-        honest ->
+        delegate ->
             request -> {
               asked.countDown();
               throw bug;
             });
     startAll();
     assertTrue(asked.await(30, SECONDS));
-    IllegalStateException told = assertThrows(IllegalStateException.class, load::stop);
-    assertSame(bug, told.getCause());
+    IllegalStateException thrown = assertThrows(IllegalStateException.class, load::stop);
+    assertSame(bug, thrown.getCause());
   }
 }

@@ -10,13 +10,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Of a clock that goes on by ten microseconds whenever it is looked at. */
+/** Uses a clock that advances by ten microseconds on each read. */
 class PaceTest {
-  private static final long LOOK_NANOS = 10_000;
+  private static final long TICK_NANOS = 10_000;
   private static final int RATE = 50_000;
   private static final int PROCESSES = 2;
 
-  /** Between two requests of one of the processes. */
+  /** The mean interval between the requests of one process. */
   private static final long MEAN_NANOS = 1_000_000_000L * PROCESSES / RATE;
 
   private static final Plan PLAN = FakeStore.plan(PROCESSES, RATE);
@@ -24,48 +24,48 @@ class PaceTest {
   private long nanos;
 
   private Pace pace(long seed) {
-    return new Pace(() -> nanos += LOOK_NANOS, PLAN, Randoms.seeded(seed));
+    return new Pace(() -> nanos += TICK_NANOS, PLAN, Randoms.seeded(seed));
   }
 
-  /** The clock's times at which a process asks. */
-  private List<Long> moments(Pace pace, int count) {
-    List<Long> moments = new ArrayList<>();
+  /** Returns the times at which a process sends its requests. */
+  private List<Long> sendTimes(Pace pace, int count) {
+    List<Long> sendTimes = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       assertTrue(pace.await(() -> false));
-      moments.add(nanos);
+      sendTimes.add(nanos);
     }
-    return moments;
+    return sendTimes;
   }
 
   @Test
-  void eachProcessKeepsItsPartOfTheRate() {
+  void eachProcessSendsAtItsShareOfTheRate() {
     int count = 200;
-    double each = (double) moments(pace(1), count).get(count - 1) / count;
+    double each = (double) sendTimes(pace(1), count).get(count - 1) / count;
     assertEquals(MEAN_NANOS, each, MEAN_NANOS * 0.1);
   }
 
   @Test
-  void whatWasMissedIsNotMadeUpFor() {
+  void aStallCausesNoCatchUpBurst() {
     Pace pace = pace(1);
-    List<Long> unused = moments(pace, 10);
+    List<Long> unused = sendTimes(pace, 10);
     nanos += 1_000 * MEAN_NANOS;
     long before = nanos;
     int count = 50;
-    long took = moments(pace, count).get(count - 1) - before;
+    long took = sendTimes(pace, count).get(count - 1) - before;
     assertTrue(took > 0.8 * count * MEAN_NANOS, () -> count + " requests in " + took + " ns");
   }
 
   @Test
-  void theSeedSaysWhen() {
-    List<Long> once = moments(pace(7), 20);
+  void theSeedDeterminesTheSendTimes() {
+    List<Long> once = sendTimes(pace(7), 20);
     nanos = 0;
-    assertEquals(once, moments(pace(7), 20));
+    assertEquals(once, sendTimes(pace(7), 20));
     nanos = 0;
-    assertNotEquals(once, moments(pace(8), 20));
+    assertNotEquals(once, sendTimes(pace(8), 20));
   }
 
   @Test
-  void nobodyAsksWhenAllHasEnded() {
+  void awaitReturnsFalseOnceStopped() {
     assertFalse(pace(1).await(() -> true));
   }
 }

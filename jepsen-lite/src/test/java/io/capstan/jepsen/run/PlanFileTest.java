@@ -113,12 +113,12 @@ class PlanFileTest {
   }
 
   @Test
-  void whatWasWrittenIsReadAgain() throws IOException {
+  void aPlanRoundTrips() throws IOException {
     assertEquals(PLAN, PlanFile.read(new StringReader(written())));
   }
 
   @Test
-  void aPlanThatIsCutOffAnywhereIsRefusedWithItsPlace() throws IOException {
+  void aFileTruncatedAtAnyOffsetIsRefusedWithAPosition() throws IOException {
     String text = written().strip();
     for (int length = 0; length < text.length(); length++) {
       String cut = text.substring(0, length);
@@ -141,7 +141,7 @@ class PlanFileTest {
         "\"target\" : \"capstan\",>",
         "\"at_millis\" : 0,>",
       })
-  void whatIsWrongIsRefused(String change) throws IOException {
+  void anInvalidOrMissingFieldIsRefused(String change) throws IOException {
     String[] fromTo = change.split(">", 2);
     String text = written();
     assertTrue(text.contains(fromTo[0]), text);

@@ -25,7 +25,7 @@ class RunDirectoryTest {
           "capstan", "proxy", "register", List.of(), 3, 1, 1, Duration.ofSeconds(1), 4, List.of());
 
   @Test
-  void everyRunHasADirectoryOfItsOwnAndLatestLeadsToTheNewest(@TempDir Path parent)
+  void eachRunGetsItsOwnDirectoryAndLatestLinksToTheNewest(@TempDir Path parent)
       throws IOException {
     Instant now = Instant.parse("2026-01-02T03:04:05Z");
     RunDirectory one = RunDirectory.create(parent, PLAN, now);
@@ -43,7 +43,7 @@ class RunDirectoryTest {
   }
 
   @Test
-  void runsThatBeginAtOnceHaveDirectoriesOfTheirOwn(@TempDir Path parent) {
+  void concurrentRunsGetDistinctDirectories(@TempDir Path parent) {
     Instant now = Instant.parse("2026-01-02T03:04:05Z");
     Set<Path> made =
         IntStream.range(0, 32)
@@ -95,7 +95,7 @@ class RunDirectoryTest {
   }
 
   @Test
-  void whatIsShrunkOverwritesNothing(@TempDir Path root) throws IOException {
+  void witnessesAndShrunkPlansAreNotOverwritten(@TempDir Path root) throws IOException {
     RunDirectory directory = new RunDirectory(root);
     assertEquals(root.resolve("witness.jsonl"), directory.writeWitness(List.of()));
     assertEquals(root.resolve("witness-2.jsonl"), directory.writeWitness(List.of()));

@@ -33,14 +33,14 @@ class ScheduleShrinkTest {
   }
 
   @Test
-  void faultsThatAreNotNeededAreTakenAwayAndTheOthersShortened() {
+  void unneededFaultsAreRemovedAndTheRestShortened() {
     Shrunk shrunk = ScheduleShrink.of(STEPS, needs(1, 4), 100);
     assertEquals(List.of(step(1, 2), step(4, 2)), shrunk.steps());
     assertTrue(shrunk.ended());
   }
 
   @Test
-  void aFaultStaysAsLongAsItMustBe() {
+  void aFaultIsShortenedOnlyWhileTheFailureReproduces() {
     Predicate<List<Step>> fails =
         steps ->
             needs(3).test(steps)
@@ -50,21 +50,21 @@ class ScheduleShrinkTest {
   }
 
   @Test
-  void aRunThatFailsWithoutFaultsIsTheSmallest() {
+  void aFailureThatNeedsNoFaultsShrinksToAnEmptySchedule() {
     Shrunk shrunk = ScheduleShrink.of(STEPS, steps -> true, 100);
     assertEquals(List.of(), shrunk.steps());
     assertEquals(1, shrunk.runs());
   }
 
   @Test
-  void whatNeverFailsAgainStaysWhole() {
+  void theScheduleIsUnchangedIfTheFailureDoesNotReproduce() {
     Shrunk shrunk = ScheduleShrink.of(STEPS, steps -> false, 1000);
     assertEquals(STEPS, shrunk.steps());
     assertTrue(shrunk.ended());
   }
 
   @Test
-  void noMoreRunsAreMadeThanAllowedAndNoneTwice() {
+  void shrinkingRespectsTheRunLimitAndRepeatsNoSchedule() {
     List<List<Step>> made = new ArrayList<>();
     Predicate<List<Step>> fails =
         steps -> {

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class ScheduleTest {
   @Test
-  void faultsAreDoneInTurnAndNeverAtTheSameTime() {
+  void faultsAlternateAndNeverOverlap() {
     Duration length = Duration.ofMinutes(2);
     for (long seed = 0; seed < 100; seed++) {
       List<Plan.Step> steps = Schedule.of(List.of("a", "b"), length, Randoms.seeded(seed));
@@ -50,7 +50,7 @@ class ScheduleTest {
   }
 
   @Test
-  void thereIsAsMuchRoomAsAnyDrawFinds() {
+  void faultCapacityIsALowerBoundForEverySeed() {
     for (int seconds = 1; seconds < 200; seconds++) {
       Duration length = Duration.ofSeconds(seconds);
       int fewest = Integer.MAX_VALUE;

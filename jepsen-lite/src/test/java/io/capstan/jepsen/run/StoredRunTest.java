@@ -42,7 +42,7 @@ class StoredRunTest {
     }
   }
 
-  /** A workload that finds nothing, and takes 40 s for it. */
+  /** A workload whose check takes 40 s of fake time and returns no verdicts. */
   private static final class Slow implements Workload {
     private final AtomicLong clock;
     private final List<OptionalLong> ends = new ArrayList<>();
@@ -68,12 +68,12 @@ class StoredRunTest {
 
     @Override
     public Requests requests(int client, List<String> nodes, RandomGenerator random) {
-      throw new AssertionError("nobody asks");
+      throw new AssertionError("unexpected call");
     }
 
     @Override
     public List<Request> lastReads(List<Request> asked, List<String> nodes) {
-      throw new AssertionError("nobody asks");
+      throw new AssertionError("unexpected call");
     }
 
     @Override
@@ -85,7 +85,7 @@ class StoredRunTest {
   }
 
   @Test
-  void allLanesAreJudgedInOneTime() {
+  void theChecksOfAllLanesShareOneDeadline() {
     AtomicLong clock = new AtomicLong();
     Slow slow = new Slow(clock);
     StoredRun run = StoredRuns.run(Flaw.NONE);
@@ -99,8 +99,8 @@ class StoredRunTest {
 
   @ParameterizedTest
   @CsvSource({"NONE, UNKNOWN", "STALE, INVALID", "LOST, INVALID"})
-  void aStoredRunIsJudgedAsTheRunWas(Flaw flaw, Verdict.Kind verdict, @TempDir Path parent)
-      throws IOException {
+  void aStoredRunGetsTheSameResultAsTheOriginal(
+      Flaw flaw, Verdict.Kind verdict, @TempDir Path parent) throws IOException {
     StoredRun run = StoredRuns.run(flaw);
     StoredRun stored = read(StoredRuns.write(run, parent.resolve("run")));
 

@@ -26,7 +26,7 @@ import java.util.Set;
 
 /** Runs of a simulated store on two lanes under two faults, and their files. */
 public final class StoredRuns {
-  /** Later than any request but the last reads. */
+  /** The start of the quiescent phase, which contains only the final reads. */
   private static final long QUIET_NANOS = 1_000_000_000_000L;
 
   private static final int OPERATIONS = 300;
@@ -73,7 +73,7 @@ public final class StoredRuns {
 
   private StoredRuns() {}
 
-  /** A run whose lane {@code strong} has a flaw; the other is honest. */
+  /** Returns a run in which only the {@code strong} lane has the flaw. */
   public static StoredRun run(Flaw flaw) {
     List<Event> events = new ArrayList<>(events(STRONG, flaw, 0));
     events.addAll(events(EVENTUAL, Flaw.NONE, PROCESSES_PER_LANE));
@@ -157,7 +157,7 @@ public final class StoredRuns {
     return new Nemesis.Outcome(injection, List.of());
   }
 
-  /** Writes what a run leaves. */
+  /** Writes the run's plan, facts and history. */
   public static RunDirectory write(StoredRun run, Path root) throws IOException {
     RunDirectory directory = new RunDirectory(Files.createDirectories(root));
     directory.writePlan(directory.plan(), run.plan());

@@ -41,7 +41,7 @@ class ThroughputTest {
   }
 
   @Test
-  void aStoreThatServesTooLittleGetsAllTheTime() {
+  void aVerySlowStoreUsesTheMaximumWarmUpTime() {
     Throughput measured = untilOver(second -> 8);
     assertEquals(90, measured.samples().size());
     assertEquals(0, measured.sustainableRate());

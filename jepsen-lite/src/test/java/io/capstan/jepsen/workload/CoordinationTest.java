@@ -47,7 +47,7 @@ class CoordinationTest {
         "watch         | LINEARIZABLE     | INVALID | 1 0 1 publish 1 >; 1 2 3 publish 2 >; 2 4 5 read-watched > [2]",
         "watch         | NO_DUPLICATES    | INVALID | 1 0 1 publish 1 >; 2 4 5 read-watched > [1 1]",
       })
-  void historiesAreJudged(
+  void handwrittenHistoriesGetTheExpectedVerdicts(
       String workload, Guarantee guarantee, Verdict.Kind kind, String operations) {
     String key = workload.split("-", -1)[0] + "-k";
     List<Event> events = new ArrayList<>();
@@ -80,13 +80,13 @@ class CoordinationTest {
   }
 
   @Test
-  void aLeaseThatStaysWhileTheStoreServesDoesNotKeepItsTime() {
+  void aLeaseThatNeverExpiresOnAnAvailableStoreIsInvalid() {
     String reads =
         IntStream.rangeClosed(1, 11)
             .mapToObj(i -> "; 1 %d000 %1$d001 read-leased > 7".formatted(i))
             .collect(Collectors.joining());
 
-    historiesAreJudged(
+    handwrittenHistoriesGetTheExpectedVerdicts(
         "lease", Guarantee.LEASE_TIME, Verdict.Kind.INVALID, "1 0 1 grant 7 >" + reads);
   }
 

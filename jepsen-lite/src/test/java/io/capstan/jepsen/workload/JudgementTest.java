@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Judgements on simulated stores; failures name the seed. */
+/** Tests the verdicts of each workload on simulated stores. */
 class JudgementTest {
   private static final int OPERATIONS = 800;
   private static final int SEEDS = 3;
@@ -50,7 +50,7 @@ class JudgementTest {
 
   @ParameterizedTest
   @MethodSource("names")
-  void anHonestStoreIsValidInAllThatCanBeTold(String name) {
+  void aCorrectStoreSatisfiesEveryCheckedGuarantee(String name) {
     for (long seed = 0; seed < SEEDS; seed++) {
       Judgement judgement = judged(name, Flaw.NONE, seed);
       assertTrue(judgement.verdicts().containsKey(Guarantee.LINEARIZABLE));
@@ -107,7 +107,7 @@ class JudgementTest {
     "mixed, STALE_AT_SESSION, MONOTONIC_READS READ_YOUR_WRITES",
     "mixed, LOST, LINEARIZABLE NO_LOST_WRITES",
   })
-  void aFlawBreaksThePromisesThatItConcerns(String name, Flaw flaw, String broken) {
+  void eachFlawViolatesTheExpectedGuarantees(String name, Flaw flaw, String broken) {
     for (long seed = 0; seed < SEEDS; seed++) {
       Judgement judgement = judged(name, flaw, seed);
       for (String guarantee : broken.split(" ", -1)) {
@@ -117,7 +117,6 @@ class JudgementTest {
     }
   }
 
-  /** What is not concerned is not accused. */
   @ParameterizedTest
   @CsvSource({
     "register, STALE, NO_INVENTION",
@@ -133,7 +132,7 @@ class JudgementTest {
     "append, BEHIND, CONSISTENT_PREFIX NO_DUPLICATES NO_INVENTION",
     "set, TWICE, LINEARIZABLE",
   })
-  void aFlawLeavesOtherPromisesAlone(String name, Flaw flaw, String kept) {
+  void aFlawDoesNotViolateUnrelatedGuarantees(String name, Flaw flaw, String kept) {
     Judgement judgement = judged(name, flaw, 1);
     for (String guarantee : kept.split(" ", -1)) {
       Verdict verdict = judgement.verdict(Guarantee.valueOf(guarantee)).orElseThrow();
@@ -152,14 +151,14 @@ class JudgementTest {
   }
 
   @Test
-  void theBoundOfALaneIsNotThatOfReadsThatNameTheirLevel() {
+  void aLanesStalenessBoundDoesNotApplyToReadsWithAnExplicitLevel() {
     Judgement judgement = judged("mixed", Flaw.STALE_AT_EVENTUAL, 1);
     assertTrue(judgement.staleness().orElseThrow().kAtomicity() > 1);
     assertTrue(judgement.verdict(Guarantee.BOUNDED_STALENESS).isEmpty());
   }
 
   @Test
-  void aReadOlderThanTheBoundIsInvalidAndAnOldOneWithinItIsNot() {
+  void aStaleReadIsInvalidOnlyBeyondTheBound() {
     Workload workload = Workloads.named("register", SHAPE);
     LaneHistory run = WorkloadStore.run(LANE, workload, Flaw.STALE, 1, OPERATIONS);
     Duration oldest = workload.judge(run, BOUNDS).staleness().orElseThrow().quantile(1);
@@ -176,7 +175,7 @@ class JudgementTest {
   }
 
   @Test
-  void whatAWriteFollowsOnOtherKeysIsAskedForOnlyWhereItIsPromised() {
+  void writesFollowReadsIsCheckedAcrossKeysOnlyWherePromised() {
     History history =
         HistoryText.of(
             """
@@ -189,7 +188,7 @@ class JudgementTest {
   }
 
   @Test
-  void monotonicReadsOfASetAreCheckedUnlessItIsAScanOfKeysWithSeparateSessions() {
+  void monotonicSetReadsAreCheckedExceptForScansWithPerKeySessions() {
     History history =
         HistoryText.of(
             "0 i add x 1; 0 ok add x 1; 1 i read x nil; 1 ok read x [1]; 1 i read x nil; 1 ok read x nil");
@@ -216,7 +215,7 @@ class JudgementTest {
     return judgement.verdict(Guarantee.WRITES_FOLLOW_READS).orElseThrow().kind();
   }
 
-  /** Where one replica answers, only its own node's word tells how that node is. */
+  /** A single-replica read shows a node's state only if that node served it. */
   @ParameterizedTest
   @CsvSource({
     "true, n1, n1, UNKNOWN", // n1 answered for n2
@@ -224,7 +223,7 @@ class JudgementTest {
     "true, n2, n1, UNKNOWN", // each answered for the other
     "false, n1, n1, INVALID",
   })
-  void convergenceRestsOnWhatNodesSayOfThemselves(
+  void convergenceIgnoresLocalReadsServedByAnotherNode(
       boolean localReads, String first, String second, Verdict.Kind kind) {
     History history =
         HistoryText.of(
@@ -239,7 +238,7 @@ class JudgementTest {
   }
 
   @Test
-  void aReadAtALocalLevelTellsOfItsNodeOnlyWhereTheNodeServedIt() {
+  void aLocalReadReflectsANodeOnlyIfThatNodeServedIt() {
     assertTrue(LANE.reflectsNode("n1", null, "n2"));
     assertTrue(LANE.reflectsNode("n1", Lane.STRONG, "n2"));
     assertFalse(LANE.reflectsNode("n1", Lane.EVENTUAL, "n2"));
@@ -248,7 +247,7 @@ class JudgementTest {
   }
 
   @Test
-  void withoutLastReadsTheEndIsUnknown() {
+  void theFinalStateIsUnknownWithoutFinalReads() {
     for (String name : Workloads.OF_ROWS) {
       Workload workload = Workloads.named(name, SHAPE);
       LaneHistory whole = WorkloadStore.run(LANE, workload, Flaw.NONE, 1, OPERATIONS);
@@ -261,10 +260,9 @@ class JudgementTest {
     }
   }
 
-  /** Nothing happened, so nothing is VALID. */
   @ParameterizedTest
   @MethodSource("names")
-  void anEmptyRunProvesNothing(String name) {
+  void everyVerdictOfAnEmptyRunIsUnknown(String name) {
     LaneHistory nothing = new LaneHistory(LANE, History.recorded(List.of()), 0);
     Workloads.named(name)
         .judge(nothing, BOUNDS)
@@ -276,7 +274,7 @@ class JudgementTest {
 
   @ParameterizedTest
   @MethodSource("namesWithOneModel")
-  void aRecordedRunCanBeAnalyzedByItself(String name) throws IOException {
+  void aRecordedHistoryCanBeAnalyzedWithoutItsWorkload(String name) throws IOException {
     LaneHistory run =
         WorkloadStore.run(LANE, Workloads.named(name, SHAPE), Flaw.NONE, 1, OPERATIONS);
     StringWriter text = new StringWriter();

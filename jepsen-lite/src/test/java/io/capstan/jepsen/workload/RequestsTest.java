@@ -57,7 +57,7 @@ class RequestsTest {
 
   @ParameterizedTest
   @MethodSource("names")
-  void noKeyGetsMoreThanItsShareAndSeveralClientsMeetOnEach(String name) {
+  void requestsPerKeyAreBoundedAndMostKeysAreShared(String name) {
     Map<String, Integer> counts = new HashMap<>();
     Map<String, Set<Integer>> clients = new HashMap<>();
     Workload workload = Workloads.named(name);
@@ -89,7 +89,7 @@ class RequestsTest {
 
   @ParameterizedTest
   @MethodSource("names")
-  void aboutHalfOfTheRequestsAreReadsUnlessToldOtherwise(String name) {
+  void theReadFractionDefaultsToHalfAndIsConfigurable(String name) {
     assertEquals(0.5, readShare(Workloads.named(name)), 0.03);
     assertEquals(0.8, readShare(Workloads.named(name, new Shape(3, 150, 0.8))), 0.03);
   }
@@ -116,7 +116,7 @@ class RequestsTest {
 
   @ParameterizedTest
   @MethodSource("names")
-  void atTheEndEachNodeIsAskedForEachKeyOnce(String name) {
+  void finalReadsCoverEachKeyOnEachNodeOnce(String name) {
     Workload workload = Workloads.named(name);
     List<Request> asked = requests(workload, 0, 1);
     List<Request> last = workload.lastReads(asked, NODES);
@@ -127,7 +127,7 @@ class RequestsTest {
   }
 
   @Test
-  void aNameThatIsNoneIsToldWithAllThatAre() {
+  void anUnknownWorkloadIsRefusedWithTheValidNames() {
     Exception refusal =
         assertThrows(IllegalArgumentException.class, () -> Workloads.named("registre"));
     assertEquals(
@@ -138,7 +138,7 @@ class RequestsTest {
   }
 
   @Test
-  void whatNeedsConditionsOrLevelsSuitsOnlyLanesThatHaveThem() {
+  void aWorkloadSuitsOnlyLanesWithTheFeaturesItNeeds() {
     Lane plain = new Lane("l", "", "", Set.of(), Optional.empty(), false, true, true);
     Lane conditional = new Lane("l", "", "", Set.of(), Optional.empty(), true, false, false);
     Lane levels =

@@ -6,7 +6,7 @@ import java.util.EnumSet;
 import java.util.Optional;
 import java.util.Set;
 
-/** A lane of a {@link WorkloadStore} that promises all, and how it is used and judged in tests. */
+/** A {@link WorkloadStore} lane with every guarantee, and the bounds and shape that tests use. */
 public final class SimulatedLane {
   public static final Lane LANE =
       new Lane(
@@ -23,7 +23,7 @@ public final class SimulatedLane {
   public static final Bounds BOUNDS =
       new Bounds(1_000_000, 1 << 22, () -> 0, Duration.ofMinutes(1));
 
-  /** So few requests for a key make many keys. */
+  /** Allows few requests per key, so that a run uses many keys. */
   public static final Shape SHAPE = new Shape(3, 40, 0.5);
 
   private SimulatedLane() {}

@@ -14,35 +14,35 @@ import java.util.Random;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** A store that a workload is run on: an honest one, or one with a flaw that shows now and then. */
+/** A simulated store for workloads that is either correct or has one injected flaw. */
 public final class WorkloadStore implements SimulatedStore.Store {
   static final List<String> NODES = List.of("n1", "n2", "n3");
   private static final int CLIENTS = 5;
 
-  /** What is wrong with it. */
+  /** The bug to inject. */
   public enum Flaw {
     NONE,
-    /** Some reads are told an earlier value. */
+    /** Some reads return an earlier value. */
     STALE,
     STALE_AT_EVENTUAL,
     STALE_AT_SESSION,
-    /** Some changes are acknowledged and not made. */
+    /** Some writes are acknowledged but not applied. */
     LOST,
-    /** No delete is made. */
+    /** Deletes are never applied. */
     LOST_DELETE,
-    /** Some changes are made twice. */
+    /** Some writes are applied twice. */
     TWICE,
-    /** Some changes can be read until they fail. */
+    /** Some writes are visible before they fail. */
     DIRTY,
-    /** Some batches are read half done. */
+    /** Some reads see a partially applied batch. */
     TORN,
     /** One node has missed the last change. */
     BEHIND,
     /** Some reads show elements in another order. */
     REORDERED,
-    /** Some reads show what nobody wrote. */
+    /** Some reads return a value that was never written. */
     MADE_UP,
-    /** Some reads show what is no value of any kind. */
+    /** Some reads return an unparsable value. */
     GARBLED
   }
 
@@ -62,7 +62,7 @@ public final class WorkloadStore implements SimulatedStore.Store {
     this.random = new Random(~seed);
   }
 
-  /** Runs a workload, with its last reads. */
+  /** Runs a workload, including its final reads. */
   public static LaneHistory run(
       Lane lane, Workload workload, Flaw flaw, long seed, int operations) {
     Random random = new Random(seed);

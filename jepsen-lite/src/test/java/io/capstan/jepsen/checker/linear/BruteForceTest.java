@@ -2,7 +2,7 @@ package io.capstan.jepsen.checker.linear;
 
 import static io.capstan.jepsen.checker.linear.SmallHistories.Kind.info;
 import static io.capstan.jepsen.checker.linear.SmallHistories.Kind.ok;
-import static io.capstan.jepsen.checker.linear.SmallHistories.Kind.told;
+import static io.capstan.jepsen.checker.linear.SmallHistories.Kind.returning;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** All small histories, judged by the checker and by trying every order. */
+/** Compares the checker with a brute-force search on all small histories. */
 class BruteForceTest {
   private static final int OPEN_MAX = 3;
 
@@ -27,18 +27,18 @@ class BruteForceTest {
           ok("write", "2"),
           info("write", "1"),
           info("write", "2"),
-          told("read", null, null),
-          told("read", null, "1"),
-          told("read", null, "2"));
+          returning("read", null, null),
+          returning("read", null, "1"),
+          returning("read", null, "2"));
 
   private static final List<Kind> CAS =
       List.of(
-          told("cas", "[1 2]", null),
-          told("cas", "[1 2]", "false"),
+          returning("cas", "[1 2]", null),
+          returning("cas", "[1 2]", "false"),
           info("cas", "[1 2]"),
-          told("cas", "[2 1]", null),
-          told("cas", "[1 1]", null),
-          told("cas", "[1 1]", "false"),
+          returning("cas", "[2 1]", null),
+          returning("cas", "[1 1]", null),
+          returning("cas", "[1 1]", "false"),
           info("cas", "[1 1]"),
           info("cas", "[nil 1]"));
 
@@ -84,11 +84,11 @@ class BruteForceTest {
             ok("add", "2"),
             info("add", "1"),
             info("add", "-1"),
-            told("increment", "1", "2"),
-            told("read", null, "0"),
-            told("read", null, "1"),
-            told("read", null, "2"),
-            told("read", null, "3"));
+            returning("increment", "1", "2"),
+            returning("read", null, "0"),
+            returning("read", null, "1"),
+            returning("read", null, "2"),
+            returning("read", null, "3"));
     all("counter", kinds, 3);
   }
 
@@ -100,9 +100,9 @@ class BruteForceTest {
             ok("add", "1"),
             ok("add", "2"),
             info("add", "1"),
-            told("read", null, "[]"),
-            told("read", null, "[1]"),
-            told("read", null, "[2 1]"));
+            returning("read", null, "[]"),
+            returning("read", null, "[1]"),
+            returning("read", null, "[2 1]"));
     all("set", kinds, 4);
   }
 
@@ -115,10 +115,10 @@ class BruteForceTest {
             info("append", "a"),
             ok("put", "a"),
             info("put", "ab"),
-            told("get", null, null),
-            told("get", null, "a"),
-            told("get", null, "ab"),
-            told("get", null, "ba"));
+            returning("get", null, null),
+            returning("get", null, "a"),
+            returning("get", null, "ab"),
+            returning("get", null, "ba"));
     all("kv", kinds, 3);
   }
 
@@ -130,9 +130,9 @@ class BruteForceTest {
             ok("append", "1"),
             ok("append", "2"),
             info("append", "1"),
-            told("read", null, "[]"),
-            told("read", null, "[1 2]"),
-            told("txn", "[[:append k 1]]", "[[:append k 1] [:r k [1]]]"));
+            returning("read", null, "[]"),
+            returning("read", null, "[1 2]"),
+            returning("txn", "[[:append k 1]]", "[[:append k 1] [:r k [1]]]"));
     all("list-append", kinds, 3);
     List<Kind> withoutTransaction = kinds.subList(0, 5);
     all("list-append", withoutTransaction, 4);
@@ -166,7 +166,7 @@ class BruteForceTest {
     }
   }
 
-  /** The witness fails by itself, and without its last event does not. */
+  /** Asserts that the witness prefix is not linearizable, but is without its last event. */
   private static <T> void requireShortest(
       History history, Spec<T> spec, List<KeyFinding> findings) {
     KeyFinding failing =
@@ -175,11 +175,11 @@ class BruteForceTest {
             .findFirst()
             .orElseThrow();
     int events = failing.witness().orElseThrow().failingEvents();
-    assertEquals(false, isLinearizable(beginning(history, events), spec), "events " + events);
-    assertEquals(true, isLinearizable(beginning(history, events - 1), spec), "events " + events);
+    assertEquals(false, isLinearizable(prefix(history, events), spec), "events " + events);
+    assertEquals(true, isLinearizable(prefix(history, events - 1), spec), "events " + events);
   }
 
-  private static History beginning(History history, int events) {
+  private static History prefix(History history, int events) {
     return History.recorded(history.events().subList(0, events));
   }
 

@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Prints how much processor time each shared history takes to judge, once read, as a table of
- * Markdown: the best of some rounds after as many to warm up. Time is the judging thread's own,
- * without the compiler's. The first argument is the number of rounds.
+ * Prints a Markdown table of the CPU time needed to check each shared history, excluding parsing
+ * and JIT compilation. Each time is the best of N rounds after N warm-up rounds, where N is the
+ * first argument.
  */
 public final class HistoryTimes {
   private static final double NANOS_PER_MILLI = 1e6;

@@ -25,29 +25,27 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class LinearizabilityTest {
-  private static final Bounds USUAL = Bounds.defaults(Ticker.system());
+  private static final Bounds DEFAULT_BOUNDS = Bounds.defaults(Ticker.system());
 
-  /**
-   * Events are process, type, operation and value; those of a history are divided by semicolons.
-   */
+  /** Events are separated by semicolons. Each has a process, type, operation and value. */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       value = {
         // A write that timed out takes effect after a read that did not see it.
         "register|0 i write 1; 0 info write 1; 1 i read nil; 1 ok read nil; 1 i read nil; 1 ok read 1|VALID",
-        // It cannot be undone.
+        // Once observed, that write cannot be undone.
         "register|0 i write 1; 0 info write 1; 1 i read nil; 1 ok read 1; 1 i read nil; 1 ok read nil|INVALID",
-        // What failed did not happen.
+        // A failed write must have no effect.
         "register|0 i write 1; 0 fail write 1; 1 i read nil; 1 ok read 1|INVALID",
         // Stale after an acknowledged write.
         "register|0 i write 1; 0 ok write 1; 1 i read nil; 1 ok read nil|INVALID",
-        // Two reads at once may see the old and the new in either order, one after another not.
+        // Concurrent reads may return the new value and then the old one; sequential reads may not.
         "register|0 i write 1; 1 i read nil; 2 i read nil; 1 ok read 1; 2 ok read nil; 0 ok write 1|VALID",
         "register|0 i write 1; 1 i read nil; 1 ok read 1; 2 i read nil; 2 ok read nil; 0 ok write 1|INVALID",
         "cas-register|0 i write 1; 0 ok write 1; 1 i cas [1 2]; 2 i cas [1 3]; 1 ok cas [1 2]; 2 ok cas [1 3]|INVALID",
         "cas-register|0 i write 1; 0 ok write 1; 1 i cas [1 2]; 2 i cas [2 3]; 1 ok cas [1 2]; 2 ok cas [2 3]|VALID",
-        // A compare-and-set that missed is an ok with the result false.
+        // A compare-and-set whose comparison failed completes as ok with the result false.
         "cas-register|0 i write 1; 0 ok write 1; 1 i cas [1 2]; 1 ok cas false|INVALID",
         "mutex|0 i acquire nil; 0 ok acquire nil; 1 i acquire nil; 1 ok acquire nil|INVALID",
         "mutex|0 i acquire nil; 0 info acquire nil; 1 i acquire nil; 1 ok acquire nil|VALID",
@@ -65,18 +63,18 @@ class LinearizabilityTest {
         "list-append|0 i txn [[:append 1 1] [:append 2 1]]; 0 ok txn [[:append 1 1] [:append 2 1]];"
             + " 1 i txn [[:r 1 nil]]; 1 ok txn [[:r 1 []]]|INVALID",
       })
-  void whatTookEffectAtOneMomentIsInOrder(String model, String events, Verdict.Kind kind)
+  void handwrittenHistoriesGetTheExpectedVerdicts(String model, String events, Verdict.Kind kind)
       throws IOException {
-    List<KeyFinding> findings = check(events, model, USUAL);
+    List<KeyFinding> findings = check(events, model, DEFAULT_BOUNDS);
     assertEquals(kind, Linearizability.overall(findings).kind(), findings.toString());
   }
 
   @Test
-  void everyKeyHasAVerdictOfItsOwnAndTheWorstIsTheHistorys() throws IOException {
+  void theOverallVerdictIsTheWorstPerKeyVerdict() throws IOException {
     String events =
         "0 i write [a 1]; 0 ok write [a 1]; 1 i read [b nil]; 1 ok read [b 7];"
             + "1 i read [a nil]; 1 ok read [a 1]";
-    List<KeyFinding> findings = check(events, "register", USUAL);
+    List<KeyFinding> findings = check(events, "register", DEFAULT_BOUNDS);
     assertEquals(
         List.of("a VALID", "b INVALID"),
         findings.stream().map(key -> key.key() + " " + key.verdict().kind()).toList());
@@ -85,13 +83,13 @@ class LinearizabilityTest {
 
   @ParameterizedTest
   @CsvSource({"register, zones", "cas-register, search"})
-  void theWitnessIsTheShortestBeginningThatFails(String model, String method) throws IOException {
+  void theWitnessIsTheShortestFailingPrefix(String model, String method) throws IOException {
     String same = model.equals("register") ? "4" : "1";
     String events =
         "0 i write 1; 0 ok write 1; 1 i write 2; 2 i read nil; 2 ok read 2; 3 i read nil;"
             + "3 ok read 1; 1 ok write 2; 0 i write %s; 0 ok write %s; 2 i read nil; 2 ok read 9"
                 .formatted(same, same);
-    KeyFinding finding = check(events, model, USUAL).get(0);
+    KeyFinding finding = check(events, model, DEFAULT_BOUNDS).get(0);
     assertEquals(method, finding.method());
     KeyFinding.Witness witness = finding.witness().orElseThrow();
     assertEquals(7, witness.failingEvents());
@@ -103,7 +101,7 @@ class LinearizabilityTest {
 
   @Test
   void aSearchThatHitsABoundIsUnknown() throws IOException {
-    String hard = unorderedAppends(12);
+    String hard = indeterminateAdds(12);
     assertUnknown(
         "more than 100 steps", hard, new Bounds(100, 1 << 20, () -> 0, Duration.ofDays(1)));
     assertUnknown(
@@ -127,11 +125,11 @@ class LinearizabilityTest {
   }
 
   @Test
-  void analysesThatShareTheirTimeHaveWhatIsLeftOfIt() throws IOException {
+  void aSharedDeadlineLimitsTheTotalTimeOfAllChecks() throws IOException {
     AtomicLong clock = new AtomicLong();
     Bounds each = new Bounds(1 << 20, 1 << 20, clock::get, Duration.ofSeconds(1));
     Bounds together = each.withSharedDeadline();
-    String easy = unorderedAppends(3);
+    String easy = indeterminateAdds(3);
     assertEquals(
         Verdict.Kind.INVALID, Linearizability.overall(check(easy, "counter", together)).kind());
     clock.set(Duration.ofSeconds(1).toNanos());
@@ -142,7 +140,7 @@ class LinearizabilityTest {
   }
 
   @Test
-  void tablesLeaveTheHeapRoom() {
+  void theMemoryLimitIsACappedFractionOfTheHeap() {
     Bounds small = Bounds.within(1 << 20, Duration.ofSeconds(1), () -> 0);
     assertEquals((1 << 20) / 40, small.memoryWordsMax());
     assertEquals(
@@ -151,7 +149,7 @@ class LinearizabilityTest {
   }
 
   @Test
-  void aLargeSetWithOneLastReadIsJudgedInASmallHeap() throws IOException {
+  void aLargeSetWithOneFinalReadIsCheckedInASmallHeap() throws IOException {
     int count = 2_000;
     String adds =
         IntStream.range(0, count)
@@ -174,8 +172,8 @@ class LinearizabilityTest {
     assertTrue(verdict.reason().contains(reason), verdict.reason());
   }
 
-  /** Sums of different powers of two, of which the one that is read is none. */
-  private static String unorderedAppends(int count) {
+  /** Returns indeterminate additions of distinct powers of two, and a read of an impossible sum. */
+  private static String indeterminateAdds(int count) {
     return IntStream.range(0, count)
             .mapToObj(i -> "%d i add %d; %d info add %d;".formatted(i, 2 << i, i, 2 << i))
             .collect(Collectors.joining())
@@ -183,18 +181,19 @@ class LinearizabilityTest {
   }
 
   @Test
-  void anOperationThatTheModelDoesNotKnowIsNamedByItsPlace() {
+  void anUnsupportedOperationIsRefusedWithItsPosition() {
     MalformedHistoryException refused =
         assertThrows(
             MalformedHistoryException.class,
-            () -> check("0 i write 1; 0 ok write 1; 0 i fly 1", "register", USUAL));
+            () -> check("0 i write 1; 0 ok write 1; 0 i fly 1", "register", DEFAULT_BOUNDS));
     assertEquals(3, refused.position().line());
     assertTrue(refused.problem().contains("\"fly\""), refused.problem());
     assertThrows(
         MalformedHistoryException.class,
-        () -> check("0 i cas 7; 0 ok cas 7", "cas-register", USUAL));
+        () -> check("0 i cas 7; 0 ok cas 7", "cas-register", DEFAULT_BOUNDS));
     assertThrows(
-        MalformedHistoryException.class, () -> check("0 i add x; 0 ok add x", "counter", USUAL));
+        MalformedHistoryException.class,
+        () -> check("0 i add x; 0 ok add x", "counter", DEFAULT_BOUNDS));
     assertThrows(IllegalArgumentException.class, () -> Specs.named("bank", null));
   }
 

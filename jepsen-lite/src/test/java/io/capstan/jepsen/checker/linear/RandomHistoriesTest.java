@@ -20,14 +20,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Histories of a store that is right, as they are and spoilt; failures name the seed. */
+/** Tests random histories of a correct store, with and without mutations. */
 class RandomHistoriesTest {
   private static final int HISTORIES = 1_000;
   private static final int OPERATIONS = 40;
-  private static final int AT_ONCE = 5;
+  private static final int CONCURRENCY = 5;
 
   @Test
-  void zonesAndSearchAgreeOnValuesWrittenOnce() {
+  void zoneCheckerAndSearchAgreeOnUniqueValues() {
     Map<Verdict.Kind, Integer> counts = new EnumMap<>(Verdict.Kind.class);
     for (int seed = 0; seed < HISTORIES; seed++) {
       Random random = new Random(seed);
@@ -50,13 +50,13 @@ class RandomHistoriesTest {
   }
 
   @Test
-  void whatAModelKnowsBeforehandChangesNoVerdict() {
+  void optimizedAndNaiveSearchAgree() {
     compareWithNaiveSearch(50);
   }
 
   @Test
   @Tag("slow")
-  void theSameHoldsForManySeeds() {
+  void optimizedAndNaiveSearchAgreeOnManySeeds() {
     compareWithNaiveSearch(HISTORIES / 2);
   }
 
@@ -74,15 +74,18 @@ class RandomHistoriesTest {
     Spec<?> spec = Specs.named(model, initial);
     assertEquals(Verdict.Kind.VALID, searched(history, spec, true), model + " seed " + seed);
     assertEquals(Verdict.Kind.VALID, searched(history, spec, false), model + " seed " + seed);
-    History spoilt = HistoryMutations.mutated(history, random);
+    History mutated = HistoryMutations.mutated(history, random);
     assertEquals(
-        searched(spoilt, spec, true), searched(spoilt, spec, false), model + " seed " + seed);
+        searched(mutated, spec, true), searched(mutated, spec, false), model + " seed " + seed);
   }
 
-  /** Percent; what goes unseen is mostly a legal history again, as when nobody read the write. */
+  /**
+   * The minimums are percentages. Most undetected mutations yield a legal history, for example when
+   * the dropped write was never read.
+   */
   @ParameterizedTest
   @CsvSource({"0, 90, 40", "3, 55, 10"})
-  void spoiltHistoriesAreCaught(int values, int swappedMin, int droppedMin) {
+  void mutatedHistoriesAreDetected(int values, int swappedMin, int droppedMin) {
     double swapped = caught(values, HistoryMutations::withTwoReadsSwapped);
     double dropped = caught(values, HistoryMutations::withoutAWrite);
     System.out.printf(
@@ -92,31 +95,31 @@ class RandomHistoriesTest {
     assertTrue(dropped > droppedMin, dropped + " %");
   }
 
-  private interface Spoil {
-    History spoil(History history, Random random);
+  private interface Mutation {
+    History mutate(History history, Random random);
   }
 
-  private static double caught(int values, Spoil spoil) {
+  private static double caught(int values, Mutation mutate) {
     int caught = 0;
     int tried = 0;
     for (int seed = 0; seed < HISTORIES; seed++) {
       Random random = new Random(seed);
       History good = store(random, SimulatedStore.register(values), "0");
-      History spoilt = spoil.spoil(good, random);
-      if (!spoilt.equals(good)) {
+      History mutated = mutate.mutate(good, random);
+      if (!mutated.equals(good)) {
         tried++;
         var findings =
             Linearizability.check(
-                spoilt, Specs.named("register", "0"), Bounds.defaults(Ticker.system()));
+                mutated, Specs.named("register", "0"), Bounds.defaults(Ticker.system()));
         caught += Linearizability.overall(findings).kind() == Verdict.Kind.INVALID ? 1 : 0;
       }
     }
-    assertTrue(tried > HISTORIES / 2, tried + " could be spoilt");
+    assertTrue(tried > HISTORIES / 2, tried + " histories could be mutated");
     return 100.0 * caught / tried;
   }
 
   private static History store(Random random, SimulatedStore.Behaviour behaviour, String initial) {
-    return SimulatedStore.history(random, behaviour, initial, OPERATIONS, AT_ONCE);
+    return SimulatedStore.history(random, behaviour, initial, OPERATIONS, CONCURRENCY);
   }
 
   private static <T> Verdict.Kind searched(History history, Spec<T> spec, boolean naive) {

@@ -23,26 +23,26 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class SequentialConsistencyTest {
-  private static final Bounds USUAL = Bounds.defaults(() -> 0);
+  private static final Bounds DEFAULT_BOUNDS = Bounds.defaults(() -> 0);
 
-  /** One operation after another; what is read stands with the read. */
+  /** Operations run serially. The value of a read is its result. */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       value = {
-        // Stale for another process, which is no breach.
+        // A stale read by another process is allowed.
         "0 w x 1; 1 r x nil|VALID",
         "0 w x 1; 1 r x 1; 1 r x nil|INVALID",
         "0 w x 1; 0 r x nil|INVALID",
         // Two readers see two writes in different orders.
         "0 w x 1; 1 w x 2; 2 r x 1; 2 r x 2; 3 r x 2; 3 r x 1|INVALID",
         "0 w x 1; 1 w x 2; 2 r x 1; 2 r x 2; 3 r x 1; 3 r x 2|VALID",
-        // Each key by itself is in order, both together are not.
+        // Each key alone is sequentially consistent, but the two together are not.
         "0 w x 1; 1 w y 1; 0 r y nil; 1 r x nil|INVALID",
         "0 w x 1; 1 w y 1; 0 r y nil; 1 r x 1|VALID",
         "0 w x 1; 0 w y 2; 1 r y 2; 1 r x nil|INVALID",
       })
-  void oneOrderKeepsThatOfEveryProcess(String operations, Verdict.Kind kind) {
+  void oneTotalOrderMustRespectEveryProgramOrder(String operations, Verdict.Kind kind) {
     StringBuilder events = new StringBuilder();
     for (String operation : operations.split("; ", -1)) {
       String[] words = operation.split(" ", -1);
@@ -52,20 +52,21 @@ class SequentialConsistencyTest {
           "%s i %s %s; %s ok %s %s; ".formatted(words[0], name, asked, words[0], name, words[3]));
     }
     History history = HistoryText.of(events.substring(0, events.length() - 2));
-    assertEquals(kind, check(history, USUAL).kind());
+    assertEquals(kind, check(history, DEFAULT_BOUNDS).kind());
   }
 
   @Test
-  void whatNeverEndedMayBeAnywhere() {
+  void anIndeterminateWriteMayTakeEffectAtAnyPoint() {
     String write = "0 i w x 1; 0 info w x 1; ";
     assertEquals(
-        Verdict.Kind.VALID, check(HistoryText.of(write + "1 i r x nil; 1 ok r x 1"), USUAL).kind());
+        Verdict.Kind.VALID,
+        check(HistoryText.of(write + "1 i r x nil; 1 ok r x 1"), DEFAULT_BOUNDS).kind());
     assertEquals(
         Verdict.Kind.VALID,
-        check(HistoryText.of(write + "0 i r x nil; 0 ok r x nil"), USUAL).kind());
+        check(HistoryText.of(write + "0 i r x nil; 0 ok r x nil"), DEFAULT_BOUNDS).kind());
     assertEquals(
         Verdict.Kind.INVALID,
-        check(HistoryText.of(write + "1 i r x nil; 1 ok r x 2"), USUAL).kind());
+        check(HistoryText.of(write + "1 i r x nil; 1 ok r x 2"), DEFAULT_BOUNDS).kind());
   }
 
   @Test
@@ -82,12 +83,12 @@ class SequentialConsistencyTest {
   }
 
   @Test
-  void itAgreesWithTryingEveryOrder() {
+  void verdictsMatchABruteForceSearch() {
     Map<Verdict.Kind, Integer> counts = new EnumMap<>(Verdict.Kind.class);
     for (int seed = 0; seed < 3_000; seed++) {
       History history = random(new Random(seed));
       Spec<?> spec = Specs.named("register", null);
-      Verdict.Kind kind = check(history, USUAL).kind();
+      Verdict.Kind kind = check(history, DEFAULT_BOUNDS).kind();
       boolean expected = isSequential(history, spec);
       assertEquals(expected ? Verdict.Kind.VALID : Verdict.Kind.INVALID, kind, "seed " + seed);
       counts.merge(kind, 1, Integer::sum);
@@ -113,10 +114,10 @@ class SequentialConsistencyTest {
   }
 
   private static <T> boolean isSequential(History history, Spec<T> spec) {
-    return canGoOn(history.operations(), spec, spec.naive(), new HashMap<>());
+    return hasValidOrder(history.operations(), spec, spec.naive(), new HashMap<>());
   }
 
-  private static <S, T> boolean canGoOn(
+  private static <S, T> boolean hasValidOrder(
       List<Operation> left, Spec<T> spec, Model<S, T> model, Map<String, S> states) {
     if (left.stream().noneMatch(Operation::acknowledged)) {
       return true;
@@ -141,7 +142,7 @@ class SequentialConsistencyTest {
       }
       List<Operation> others = new ArrayList<>(left);
       others.remove(next);
-      if (allowed && canGoOn(others, spec, model, after)) {
+      if (allowed && hasValidOrder(others, spec, model, after)) {
         return true;
       }
     }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 /** Recorded histories of other stores, whose verdicts are known. */
 class SharedHistoriesTest {
   @Test
-  void everySharedHistoryIsJudgedAsItIsKnownToBe() throws IOException {
+  void sharedHistoriesGetTheirKnownVerdicts() throws IOException {
     Optional<Path> folder = SharedHistory.folder();
     if (folder.isEmpty()) {
       System.out.println("SKIPPED: no shared histories; -Dcapstan.histories= names their folder");

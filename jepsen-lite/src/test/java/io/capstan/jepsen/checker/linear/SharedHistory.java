@@ -42,7 +42,7 @@ record SharedHistory(Path file, String model, String expected, double millis) {
     return new SharedHistory(folder.resolve(columns[0]), model, columns[2], millis);
   }
 
-  /** Whether it is of a kind that a key-value checker judges. */
+  /** Returns true if the linearizability checker supports this history and its verdict is known. */
   boolean judged() {
     return Specs.NAMES.contains(modelName())
         && !expected.startsWith("none")

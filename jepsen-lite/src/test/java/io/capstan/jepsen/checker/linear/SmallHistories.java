@@ -7,16 +7,17 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Makes every history of up to some operations, of which so many are under way at once. */
+/** Enumerates all histories with a given number of operations and bounded concurrency. */
 final class SmallHistories {
-  /** An operation without its place in time. */
-  record Kind(String operation, @Nullable String value, Event.Type end, @Nullable String told) {
+  /** An operation and its result, without timing. */
+  record Kind(
+      String operation, @Nullable String value, Event.Type end, @Nullable String returning) {
     static Kind ok(String operation, @Nullable String value) {
       return new Kind(operation, value, Event.Type.OK, value);
     }
 
-    static Kind told(String operation, @Nullable String value, @Nullable String told) {
-      return new Kind(operation, value, Event.Type.OK, told);
+    static Kind returning(String operation, @Nullable String value, @Nullable String returning) {
+      return new Kind(operation, value, Event.Type.OK, returning);
     }
 
     static Kind info(String operation, @Nullable String value) {
@@ -38,10 +39,10 @@ final class SmallHistories {
   }
 
   static void forEach(List<Kind> kinds, int operations, int openMax, Consumer<History> sink) {
-    new SmallHistories(kinds, openMax, sink).goOn(operations);
+    new SmallHistories(kinds, openMax, sink).extend(operations);
   }
 
-  private void goOn(int toBegin) {
+  private void extend(int toBegin) {
     if (toBegin == 0 && open.isEmpty()) {
       sink.accept(History.recorded(events));
       return;
@@ -49,8 +50,8 @@ final class SmallHistories {
     for (int i = 0; i < open.size(); i++) {
       int process = open.remove(i);
       Kind kind = chosen.get(process);
-      events.add(invoke(process, kind).end(kind.end(), events.size(), kind.told()));
-      goOn(toBegin);
+      events.add(invoke(process, kind).end(kind.end(), events.size(), kind.returning()));
+      extend(toBegin);
       events.remove(events.size() - 1);
       open.add(i, process);
     }
@@ -64,7 +65,7 @@ final class SmallHistories {
     chosen.add(kind);
     open.add(process);
     events.add(invoke(process, kind));
-    goOn(toBegin - 1);
+    extend(toBegin - 1);
     events.remove(events.size() - 1);
     open.remove(open.size() - 1);
     chosen.remove(process);

@@ -17,27 +17,27 @@ class ListReadsTest {
   private final Recorder recorder = new Recorder(() -> 0);
   private int processes;
 
-  /** Appended were 1 and 2, perhaps 3, and not 4; reads are divided by slashes. */
+  /** Appends 1 and 2 succeeded, 3 is indeterminate, and 4 failed. Slashes separate the reads. */
   @ParameterizedTest
   @CsvSource({
     "[1 2], VALID, VALID",
     "[1]/[1 2]/[], VALID, VALID",
-    "[2]/[1 2], INVALID, VALID", // the first was missing once
+    "[2]/[1 2], INVALID, VALID", // one read lacks the first element
     "[1 2]/[2 1], INVALID, VALID", // two orders
     "[1 3]/[1 2], INVALID, VALID",
-    "[1 3 2], VALID, VALID", // it was unknown, and did happen
+    "[1 3 2], VALID, VALID", // the indeterminate append took effect
     "[1 1 2], VALID, INVALID", // applied twice
-    "[1 2 4], VALID, INVALID", // refused, and there all the same
-    "[9], VALID, INVALID", // nobody appended it
+    "[1 2 4], VALID, INVALID", // failed, but present
+    "[9], VALID, INVALID", // never appended
   })
-  void listsGrowAtTheirEndOnceForEachAppend(
+  void readsMustBeConsistentPrefixesWithoutDuplicates(
       String reads, Verdict.Kind prefix, Verdict.Kind duplicates) {
-    did("append", "1", Event.Type.OK, "1");
-    did("append", "2", Event.Type.OK, "2");
-    did("append", "3", Event.Type.INFO, null);
-    did("append", "4", Event.Type.FAIL, null);
+    recordOperation("append", "1", Event.Type.OK, "1");
+    recordOperation("append", "2", Event.Type.OK, "2");
+    recordOperation("append", "3", Event.Type.INFO, null);
+    recordOperation("append", "4", Event.Type.FAIL, null);
     for (String read : reads.split("/", -1)) {
-      did("read", null, Event.Type.OK, read);
+      recordOperation("read", null, Event.Type.OK, read);
     }
     ListReads found = ListReads.of(Operation.of(recorder.events()));
     assertEquals(prefix, found.consistentPrefix().kind(), found.toString());
@@ -45,21 +45,22 @@ class ListReadsTest {
   }
 
   @Test
-  void withoutAReadNothingIsKnown() {
-    did("append", "1", Event.Type.OK, "1");
+  void aHistoryWithoutReadsIsUnknown() {
+    recordOperation("append", "1", Event.Type.OK, "1");
     ListReads found = ListReads.of(Operation.of(recorder.events()));
     assertEquals(Verdict.Kind.UNKNOWN, found.consistentPrefix().kind());
     assertEquals(Verdict.Kind.UNKNOWN, found.noDuplicates().kind());
   }
 
   @Test
-  void aReadThatIsNoListIsRefused() {
-    did("read", null, Event.Type.OK, "7");
+  void aReadResultThatIsNotAListIsRefused() {
+    recordOperation("read", null, Event.Type.OK, "7");
     List<Event> events = recorder.events();
     assertThrows(IllegalArgumentException.class, () -> ListReads.of(Operation.of(events)));
   }
 
-  private void did(String verb, @Nullable String asked, Event.Type end, @Nullable String told) {
-    recorder.end(recorder.invoke(processes++, verb, "k", asked), end, told);
+  private void recordOperation(
+      String verb, @Nullable String argument, Event.Type end, @Nullable String result) {
+    recorder.end(recorder.invoke(processes++, verb, "k", argument), end, result);
   }
 }

@@ -130,7 +130,7 @@ class LivenessTest {
   }
 
   @Test
-  void failedConditionsProveNothing() {
+  void failedConditionsAloneGiveAnUnknownVerdict() {
     for (int second = 0; second < 60; second++) {
       add("n1", "cas", second, second + 1, "CONDITION_FAILED");
     }
@@ -188,7 +188,7 @@ class LivenessTest {
   }
 
   @Test
-  void shortWindowsProveNothing() {
+  void shortWindowsGiveAnUnknownVerdict() {
     failing("n1", "write", 0, 0);
     assertVerdict(
         Verdict.Kind.UNKNOWN,
@@ -197,7 +197,7 @@ class LivenessTest {
   }
 
   @Test
-  void aLongWindowWithABriefLoadProvesNothing() {
+  void aLongWindowWithABriefLoadIsUnknown() {
     failing("n1", "read", 0, 0);
     add("n1", "write", 3, 4, "");
     assertVerdict(Verdict.Kind.UNKNOWN, "to judge writes", MINUTE);

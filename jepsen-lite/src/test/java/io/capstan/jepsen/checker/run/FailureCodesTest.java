@@ -36,7 +36,7 @@ class FailureCodesTest {
   }
 
   @Test
-  void whereAllIsServedThereAreNone() {
+  void theSummaryIsEmptyWithoutFailures() {
     assertEquals("", of("", "").toString());
   }
 }

@@ -38,7 +38,7 @@ class ServiceStatsTest {
   }
 
   @Test
-  void aGroupWithNothingInItHasNoAvailability() {
+  void anEmptyGroupHasUndefinedAvailability() {
     ServiceStats none = new ServiceStats(0, 0, 0, List.of());
     assertTrue(Double.isNaN(none.availability()));
     assertEquals(Duration.ZERO, none.latency(0.5));

@@ -22,7 +22,7 @@ class SufficiencyTest {
       List.of(new ActiveInterval("partition", 15 * MILLI, 80 * MILLI));
 
   @Test
-  void aRunWithEnoughOfEverythingTellsSomething() {
+  void aRunThatMeetsAllThresholdsIsValid() {
     assertVerdict(
         "VALID: 3 acknowledged operations", new Sufficiency(3, 2, 1), PARTITION, INTERVALS);
     assertVerdict(
@@ -30,7 +30,7 @@ class SufficiencyTest {
   }
 
   @Test
-  void whatIsMissingIsNamed() {
+  void anUnknownVerdictNamesTheMissingEvidence() {
     assertVerdict(
         "UNKNOWN: 3 acknowledged operations, fewer than 4",
         new Sufficiency(4, 2, 1),
@@ -54,7 +54,7 @@ class SufficiencyTest {
   }
 
   @Test
-  void aFaultThatHealsBeforeItBitesIsRefused() {
+  void anIntervalThatEndsBeforeItStartsIsRefused() {
     assertThrows(IllegalArgumentException.class, () -> new ActiveInterval("kill", 2, 1));
   }
 

@@ -34,7 +34,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Failures name the seed. */
 class ShrinkTest {
 
   private static boolean notLinearizable(History history) {
@@ -50,7 +49,7 @@ class ShrinkTest {
   }
 
   @Test
-  void whatTheFailureDoesNotNeedIsTakenAway() {
+  void operationsIrrelevantToTheViolationAreRemoved() {
     History history =
         HistoryText.of(
             "0 i write x 1; 0 ok write x 1; 1 i write y 1; 1 ok write y 1; 0 i write x 2;"
@@ -65,7 +64,7 @@ class ShrinkTest {
         witness.history().positions().stream().map(at -> at.line()).toList());
   }
 
-  /** Of 400 operations that are right but for one read, a handful is left. */
+  /** The history has 400 operations, of which one read is stale. */
   @Test
   void aLongHistoryShrinksToAHandful() {
     for (int seed = 0; seed < 10; seed++) {
@@ -81,7 +80,7 @@ class ShrinkTest {
     }
   }
 
-  /** The last read of a value is told what was read first. */
+  /** Replaces the result of the last read with that of the first read of the same key. */
   private static History withAnOldRead(History history) {
     List<Event> events = new ArrayList<>(history.events());
     List<Operation> reads =
@@ -105,10 +104,10 @@ class ShrinkTest {
     return Workloads.OF_ROWS;
   }
 
-  /** Otherwise the smallest witness would be a read of what was taken away. */
+  /** Otherwise the smallest witness would be a read whose write was removed. */
   @ParameterizedTest
   @MethodSource("workloads")
-  void aPartThatHasAllThatItRestsOnFailsOnlyIfTheWholeDoes(String name) {
+  void aDependencyClosedSubsetOfAValidHistoryIsNeverInvalid(String name) {
     Workload workload = Workloads.named(name, SHAPE);
     for (int seed = 0; seed < 20; seed++) {
       LaneHistory run = WorkloadStore.run(LANE, workload, Flaw.NONE, seed, 120);
@@ -143,7 +142,8 @@ class ShrinkTest {
     "batch, TORN, LINEARIZABLE, 3",
     "mixed, STALE_AT_SESSION, READ_YOUR_WRITES, 3",
   })
-  void everyKindOfWitnessGetsSmall(String name, Flaw flaw, Guarantee broken, int atMost) {
+  void everyKindOfViolationShrinksToASmallWitness(
+      String name, Flaw flaw, Guarantee broken, int atMost) {
     Workload workload = Workloads.named(name, SHAPE);
     LaneHistory run = WorkloadStore.run(LANE, workload, flaw, 1, 800);
     Predicate<History> fails =
@@ -156,14 +156,14 @@ class ShrinkTest {
   }
 
   @Test
-  void whatDoesNotFailIsNotShrunk() {
+  void shrinkingAValidHistoryIsRefused() {
     History right = HistoryText.of("0 i write x 1; 0 ok write x 1");
     assertThrows(
         IllegalArgumentException.class, () -> Shrink.of(right, ShrinkTest::notLinearizable, 100));
   }
 
   @Test
-  void afterTooManyTriesTheWitnessIsNotSaidToBeMinimal() {
+  void theWitnessIsNotMarkedMinimalAtTheAttemptLimit() {
     Workload workload = Workloads.named("register", SHAPE);
     LaneHistory run = WorkloadStore.run(LANE, workload, Flaw.STALE, 1, 200);
     Shrink.Witness witness = Shrink.of(run.history(), ShrinkTest::notLinearizable, 3);

@@ -23,16 +23,16 @@ class FinalStateTest {
   @ParameterizedTest
   @CsvSource({
     "n1 x 2 n2 x 2, VVUV",
-    "n1 x 3 n2 x 3, VVUV", // it was unknown, and did happen
+    "n1 x 3 n2 x 3, VVUV", // the indeterminate write took effect
     "n1 x 2 n2 x 3, IVUV",
     "n1 x 1 n2 x 1, VIUV",
     "n1 x nil n2 x nil, VIUV",
     "n1 x 2, UVUV", // one node alone cannot disagree
     "n1 y nil n2 y nil, VVUV",
-    "n1 y nil n2 y 1, IIIV", // the deleted row is back
-    "n1 x 7, UUUI", // nobody wrote it
+    "n1 y nil n2 y 1, IIIV", // the deleted row is resurrected
+    "n1 x 7, UUUI", // never written
   })
-  void theLastReadsTell(String reads, String verdicts) {
+  void finalReadsDetermineTheVerdicts(String reads, String verdicts) {
     StringBuilder events = new StringBuilder(WRITES);
     String[] words = reads.split(" ", -1);
     for (int i = 0; i < words.length; i += 3) {
@@ -54,7 +54,7 @@ class FinalStateTest {
   }
 
   @Test
-  void withoutALastReadNothingIsKnown() {
+  void aHistoryWithoutFinalReadsIsUnknown() {
     History history = HistoryText.of(WRITES.substring(0, WRITES.length() - 1));
     FinalState state = FinalState.of(history.operations(), QUIET_FROM, read -> true);
     assertEquals(Verdict.Kind.UNKNOWN, state.worst().kind());
@@ -62,7 +62,7 @@ class FinalStateTest {
   }
 
   @Test
-  void aWriteInTheQuietIsRefused() {
+  void aWriteInTheQuiescentPhaseIsRefused() {
     History history = HistoryText.of(WRITES.substring(0, WRITES.length() - 1));
     assertThrows(
         IllegalArgumentException.class,

@@ -16,14 +16,14 @@ import java.util.Random;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is linearizable keeps every weaker promise; failures name the seed. */
+/** Checks that a linearizable store satisfies every weaker guarantee. */
 class HonestStoreTest {
   private static final int HISTORIES = 300;
 
-  /** Values are written once, or there are so few of them that a read may be of several writes. */
+  /** Values are either unique, or so few that a read may match several writes. */
   @ParameterizedTest
   @ValueSource(ints = {0, 3})
-  void noJudgementAccusesALinearizableStore(int values) {
+  void noCheckerRejectsALinearizableStore(int values) {
     int judged = 0;
     for (int seed = 0; seed < HISTORIES; seed++) {
       History history =

@@ -8,39 +8,39 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Sequential histories of few operations; V, I and U stand for the verdicts. */
+/** Tests small histories. V, I and U stand for VALID, INVALID and UNKNOWN. */
 class SessionGuaranteesTest {
   /** In the order: read your writes, monotonic reads, monotonic writes, writes follow reads. */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       value = {
-        // Nothing was read after anything.
+        // There is no read to check.
         "0 w x 1|UUUU",
-        // Own write seen, and then not.
+        // A session sees its own write, and then misses it.
         "0 w x 1; 0 r x 1; 0 r x nil|IIUU",
         "0 w x 1; 0 r x 1; 0 r x 1|VVUU",
         // Another session may be behind.
         "0 w x 1; 1 r x nil|UUUU",
-        // A newer write of another is no less than one's own.
+        // A newer write by another session satisfies read-your-writes.
         "0 w x 1; 1 w x 2; 0 r x 2|VUUU",
-        // Back in time.
+        // The second read returns an older value.
         "0 w x 1; 0 w x 2; 1 r x 2; 1 r x 1|UIVU",
         "0 w x 1; 0 w x 2; 1 r x 1; 1 r x 2|UVUU",
-        // Who has seen the second write of a session sees its first.
+        // A reader that saw a session's second write must see its first.
         "0 w x 1; 0 w y 2; 1 r y 2; 1 r x nil|UUIU",
         "0 w x 1; 0 w y 2; 1 r y 2; 1 r x 1|UUVU",
-        // Who has seen the answer sees the question.
+        // A reader that saw a write must see the value that its writer had read.
         "0 w x 1; 1 r x 1; 1 w y 2; 2 r y 2; 2 r x nil|UUUI",
         "0 w x 1; 1 r x 1; 1 w y 2; 2 r y 2; 2 r x 1|UUUV",
-        // A delete is a write of nothing.
+        // A delete counts as a write of nil.
         "0 w x 1; 0 delete x nil; 0 r x 1|IUUU",
         "0 w x 1; 0 delete x nil; 0 r x nil|VUUU",
-        // A value that two writes wrote may be of the newer one.
+        // A value that was written twice may come from the newer write.
         "0 w x 1; 0 w x 2; 1 w x 1; 0 r x 1|VUUU",
         "0 w x 1; 0 w x 2; 0 r x 1|IUUU",
       })
-  void aGuaranteeHoldsUntilAReadCertainlyBreaksIt(String operations, String verdicts) {
+  void onlyADefiniteViolationIsInvalid(String operations, String verdicts) {
     assertEquals(verdicts, letters(oneByOne(operations), false));
   }
 
@@ -48,23 +48,22 @@ class SessionGuaranteesTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        // Across keys nothing follows.
+        // No order is required across keys.
         "0 w x 1; 0 w y 2; 1 r y 2; 1 r x nil|UUUU",
         "0 w x 1; 1 r x 1; 1 w y 2; 2 r y 2; 2 r x nil|UUUU",
-        // Of one key it does.
+        // The guarantees still apply within one key.
         "0 w x 1; 0 w x 2; 1 r x 2; 1 r x nil|UIIU",
         "0 w x 1; 1 r x 1; 1 w x 2; 2 r x 2; 2 r x nil|UIUI",
         "0 w x 1; 1 r x 1; 1 w x 2; 2 r x 2; 2 r x 2|UVUV",
         "0 w x 1; 0 r x 1; 0 r x nil|IIUU",
       })
-  void whereEachKeyStandsForItselfWhatWasDoneToOthersIsNotAskedFor(
-      String operations, String verdicts) {
+  void perKeySessionsIgnoreDependenciesAcrossKeys(String operations, String verdicts) {
     assertEquals(verdicts, letters(oneByOne(operations), true));
   }
 
-  /** Copies of what each write's session had seen would not fit into the heap of this test. */
+  /** Copying the session's state for each write would exhaust this test's heap. */
   @Test
-  void longSessionsTakeMemoryInProportion() {
+  void longSessionsAreCheckedWithoutExhaustingTheHeap() {
     StringBuilder operations = new StringBuilder("0 w k0 0");
     for (int i = 1; i < 60_000; i++) {
       String key = "k" + i / 100;
@@ -73,7 +72,7 @@ class SessionGuaranteesTest {
     assertEquals("VVVV", letters(oneByOne(operations.toString()), false));
   }
 
-  /** Each ends before the next begins. */
+  /** Expands the operations into the events of a serial history. */
   private static String oneByOne(String operations) {
     StringBuilder events = new StringBuilder();
     for (String operation : operations.split("; ", -1)) {
@@ -90,18 +89,18 @@ class SessionGuaranteesTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        // What overlaps is in no order.
+        // Concurrent writes are unordered.
         "0 i w x 1; 1 i w x 2; 0 ok w x 1; 1 ok w x 2; 0 i r x nil; 0 ok r x 2|VUUU",
         "0 i w x 1; 1 i w x 2; 0 ok w x 1; 1 ok w x 2; 2 i r x nil; 2 ok r x 2;"
             + " 2 i r x nil; 2 ok r x 1|UVUU",
-        // What may not have happened need not be seen.
+        // An indeterminate write need not be visible.
         "0 i w x 1; 0 info w x 1; 0 i r x nil; 0 ok r x nil|UUUU",
-        // But once it was read it has.
+        // Once read, an indeterminate write has taken effect.
         "0 i w x 1; 0 info w x 1; 1 i r x nil; 1 ok r x 1; 1 i r x nil; 1 ok r x nil|UIUU",
-        // What failed never has.
+        // A failed write never takes effect.
         "0 i w x 1; 0 fail w x 1; 0 i r x nil; 0 ok r x nil|UUUU",
       })
-  void whatIsInNoOrderBreaksNothing(String events, String verdicts) {
+  void concurrentFailedAndUnobservedWritesImposeNoOrder(String events, String verdicts) {
     assertEquals(verdicts, letters(events, false));
   }
 

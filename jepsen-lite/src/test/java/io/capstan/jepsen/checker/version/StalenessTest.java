@@ -10,13 +10,13 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class StalenessTest {
-  /** Written 1 until 10 ms, 2 until 20 ms, 3 until 30 ms; read at 45 ms. */
+  /** Writes 1, 2 and 3 complete at 10, 20 and 30 ms. The read starts at 45 ms. */
   private static final String THREE_VERSIONS =
       "0 i put x 1 n1 0; 0 ok put x 1 n1 10; 0 i put x 2 n1 12; 0 ok put x 2 n1 20;"
           + "0 i put x 3 n1 25; 0 ok put x 3 n1 30; 1 i get x nil n2 45; 1 ok get x %s n2 46";
 
   @Test
-  void aReadIsAsOldAsTheOldestNewerVersion() {
+  void stalenessIsMeasuredFromTheOldestMissedWrite() {
     assertStale(0, 1, "3");
     assertStale(15, 2, "2");
     assertStale(25, 3, "1");
@@ -32,7 +32,7 @@ class StalenessTest {
   }
 
   @Test
-  void whatOverlapsTheReadIsNotNewer() {
+  void aConcurrentWriteDoesNotMakeAReadStale() {
     Staleness staleness =
         Staleness.of(
             HistoryText.of(
@@ -41,7 +41,7 @@ class StalenessTest {
   }
 
   @Test
-  void ofAcknowledgedWritesAloneWhatOneReadHasShownAnotherMayMiss() {
+  void ofAcknowledgedIgnoresObservedIndeterminateWrites() {
     History history =
         HistoryText.of(
             "0 i put x 1; 0 ok put x 1; 0 i put x 2; 1 i get x nil; 1 ok get x 2;"

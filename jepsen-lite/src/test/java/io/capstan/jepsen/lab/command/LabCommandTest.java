@@ -47,14 +47,14 @@ class LabCommandTest {
         "lab trial --seed 3|kv: --seed requires --short",
         "lab failover --kills 0|kv: --kills 0 is not between 1 and 10000",
       })
-  void whatMakesNoSenseIsRefusedBeforeAnythingRuns(String words, String message) {
+  void invalidArgumentsAreRefusedBeforeAnySeedRuns(String words, String message) {
     assertEquals(2, kv(words.split(" ", -1)));
     assertEquals(message, kit.err().lines().findFirst().orElse(""));
     assertEquals(List.of(), kit.ran);
   }
 
   @Test
-  void inTheForegroundItExitsWith1WhenASeedWasNotAsExpected() {
+  void aForegroundRunExitsWith1OnAnUnexpectedOutcome() {
     String results = directory.resolve("r").toString();
     assertEquals(0, kv("lab", "trial", "--foreground", "--results", results));
     assertEquals(List.of(1L, 2L, 3L), kit.ran);
@@ -85,7 +85,7 @@ class LabCommandTest {
   }
 
   @Test
-  void aShortRunSaysItsSeedAndKeepsNoLine() {
+  void aShortRunPrintsItsSeed() {
     assertEquals(0, kv("lab", "trial", "--short", "--seed", "7"));
     assertTrue(kit.err().contains("rerun with: kv lab trial --short --seed 7"), kit.err());
     assertEquals(1, kv("lab", "trial", "--short", "--seed", "10", "--json"));

@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A lab that notes which seeds it ran, a terminal that is read, and attempts with fixed clocks. */
+/** Fixtures: a lab that records its seeds, a capturing terminal, and runners with fake clocks. */
 public final class LabTestKit {
   public static final String COMMIT = "0123456789abcdef0123456789abcdef01234567";
 
@@ -30,7 +30,7 @@ public final class LabTestKit {
   final ByteArrayOutputStream err = new ByteArrayOutputStream();
   public final List<Long> ran = new ArrayList<>();
 
-  /** Each reading is a second later. */
+  /** A clock that advances by one second on each read. */
   private final AtomicLong nanos = new AtomicLong();
 
   public Terminal terminal() {
@@ -42,7 +42,7 @@ public final class LabTestKit {
         Map.of());
   }
 
-  /** Seeds that are not 0 modulo this are as expected. */
+  /** Returns a lab that fails on seeds divisible by {@code badModulo}. */
   public Lab lab(long badModulo) {
     return lab(
         seed ->
@@ -103,7 +103,7 @@ public final class LabTestKit {
     return new ResultLine("trial", COMMIT, seed, outcome, Duration.ofMillis(1234), "17.0.1", begun);
   }
 
-  /** Runs kv's parser over the command below it, as kv does. */
+  /** Runs the lab command through kv's command-line parser, and returns the exit code. */
   int kv(Labs labs, Installation installation, String... words) {
     out.reset();
     err.reset();

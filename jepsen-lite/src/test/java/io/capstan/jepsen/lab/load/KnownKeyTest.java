@@ -9,7 +9,7 @@ class KnownKeyTest {
   private final KnownKey key = new KnownKey("k");
 
   @Test
-  void theLatestAcknowledgedWriteIsThere() {
+  void aReadMustReturnTheLatestAcknowledgedWrite() {
     assertEquals(Optional.empty(), key.anomaly(KnownKey.NONE));
     key.recordAcknowledged("1");
     assertEquals(Optional.empty(), key.anomaly("1"));
@@ -17,14 +17,14 @@ class KnownKeyTest {
   }
 
   @Test
-  void aDeletedValueThatIsReadIsBack() {
+  void readingADeletedValueIsAnAnomaly() {
     key.recordAcknowledged("1");
     key.recordAcknowledged(KnownKey.NONE);
     assertEquals(Optional.of("k: '1' reappeared instead of [no row]"), key.anomaly("1"));
   }
 
   @Test
-  void whatMayHaveHappenedMayBeThereUntilALaterWriteIsAcknowledged() {
+  void indeterminateWritesMayBeReadUntilALaterWriteIsAcknowledged() {
     key.recordAcknowledged("1");
     key.recordUnknown("2");
     key.recordUnknown(KnownKey.NONE);

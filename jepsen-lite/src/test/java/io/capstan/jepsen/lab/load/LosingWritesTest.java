@@ -39,25 +39,25 @@ class LosingWritesTest {
   }
 
   @Test
-  void smallJournalsMayLackAsManyAsWereEvictedAndNoMore() {
+  void aSmallJournalMayMissOnlyAsManyWritesAsItEvicted() {
     assertEquals(Verdict.ACCOUNTED, with(Set.of(), 2).verdict(Journal.SMALL));
     assertEquals(Verdict.LOST, with(Set.of(), 1).verdict(Journal.SMALL));
   }
 
   @Test
-  void evictionsFromAnAmpleJournalExcuseNothing() {
+  void evictionsFromAnAmpleJournalDoNotAccountForMissingWrites() {
     assertEquals(Verdict.LOST, with(Set.of(SECOND), 5).verdict(Journal.AMPLE));
   }
 
   @Test
-  void aRunWithoutLosersShowsNothing() {
+  void aRunWithoutLosingWritesIsUncontested() {
     LosingWrites none = LosingWrites.of(Set.of(LAST), Set.of(LAST), Set.of(), 0);
     assertEquals(Verdict.UNCONTESTED, none.verdict(Journal.AMPLE));
     assertEquals(Verdict.UNCONTESTED, none.verdict(Journal.SMALL));
   }
 
   @Test
-  void smallJournalsThatHaveAllLosersShowNothingOfEvictions() {
+  void aSmallJournalThatHoldsAllLosingWritesIsUnfilled() {
     assertEquals(Verdict.UNFILLED, with(Set.of(FIRST, SECOND), 0).verdict(Journal.SMALL));
   }
 }

@@ -27,7 +27,7 @@ class FaultPlansTest {
   }
 
   @Test
-  void logsAreDamagedAlsoWhereAMajorityOfReplicasAnswers() {
+  void logCorruptionIsAlsoPlannedForTheMajorityQuorumLane() {
     long several =
         plansWith("log-damage").stream()
             .filter(plan -> plan.lanes().contains("eventual-majority"))
@@ -36,7 +36,7 @@ class FaultPlansTest {
   }
 
   @Test
-  void tenSeedsInterruptEveryChangeInEveryWay() {
+  void tenSeedsCoverEverySplitMergeAndReplicationFault() {
     Set<String> scheduled =
         LongStream.rangeClosed(1, 10)
             .boxed()

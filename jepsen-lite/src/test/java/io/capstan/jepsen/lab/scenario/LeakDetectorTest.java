@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class LeakDetectorTest {
   @Test
-  void aSteadyLeakIsTooMuch() {
+  void steadyGrowthIsALeak() {
     LeakDetector growth = of(100, 110, 120, 130, 140, 150, 160, 170);
 
     assertTrue(growth.isTooMuch());
@@ -27,7 +27,7 @@ class LeakDetectorTest {
   }
 
   @Test
-  void aQuarterMoreIsTheLimit() {
+  void growthOfMoreThan25PercentIsALeak() {
     assertFalse(of(100, 100, 100, 125).isTooMuch());
     assertTrue(of(100, 100, 100, 126).isTooMuch());
   }

@@ -27,7 +27,7 @@ class ObjectionsTest {
   }
 
   @Test
-  void anHonestRunOfTwentyMayBeUnknown() {
+  void oneOfTwentyRunsOnCorrectServersMayBeUnknown() {
     seeds(19, "valid", true, "", 50);
     seeds(1, "unknown", true, "", 50);
     assertEquals(List.of(), FaultLabs.HONEST.objections(lines));
@@ -36,7 +36,7 @@ class ObjectionsTest {
   }
 
   @Test
-  void filesAreKeptOfWhatALabMayObjectTo() {
+  void filesAreKeptForUnknownVerdictsAndLateDetections() {
     seeds(1, "valid", true, "", 50);
     seeds(1, "unknown", true, "", 50);
     seeds(1, "invalid", true, "", 60);
@@ -48,14 +48,14 @@ class ObjectionsTest {
   }
 
   @Test
-  void noHonestRunMayBeInvalid() {
+  void noRunOnCorrectServersMayBeInvalid() {
     seeds(19, "valid", true, "", 50);
     seeds(1, "invalid", false, "", 50);
     assertEquals(List.of("1 not as expected"), FaultLabs.HONEST.objections(lines));
   }
 
   @Test
-  void oneSeedOfTenMayMissAWayToBeBroken() {
+  void oneOfTenSeedsMayMissAnInjectedBug() {
     seeds(10, "invalid", true, "dirty-read", 20);
     seeds(9, "invalid", true, "no-fsync", 20);
     seeds(1, "valid", false, "no-fsync", 20);
@@ -68,7 +68,7 @@ class ObjectionsTest {
   }
 
   @Test
-  void whatIsFoundTooLateIsMissed() {
+  void aDetectionAfter60SecondsCountsAsAMiss() {
     seeds(8, "invalid", true, "dirty-read", 60);
     seeds(2, "invalid", true, "dirty-read", 61);
     assertEquals(

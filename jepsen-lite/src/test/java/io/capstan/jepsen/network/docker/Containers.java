@@ -8,8 +8,8 @@ import org.junit.jupiter.api.extension.ExecutionCondition;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Skips a test class, and says so, where no containers can be run from Capstan's image. With {@code
- * KV_REQUIRE_DOCKER=true} in the environment it fails instead.
+ * Skips a test class with a warning if Capstan's image cannot be run. Fails instead if the
+ * environment has {@code KV_REQUIRE_DOCKER=true}.
  */
 public final class Containers implements ExecutionCondition {
   @Override

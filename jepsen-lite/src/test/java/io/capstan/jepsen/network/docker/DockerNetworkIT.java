@@ -36,14 +36,14 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Tag("network")
 class DockerNetworkIT {
-  private static final Duration SOON = Duration.ofMinutes(3);
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final Await AWAIT = Await.system();
   private static final Disturbance CUT = new Disturbance.Cut();
   private static final Set<Link> AROUND_N1 = Link.around("n1", Set.of("n2", "n3"));
 
   private static final String OWN = RunResources.OWNER + "=" + Owner.thisProcess().label();
 
-  /** So many that one link's silence is no chance. */
+  /** Enough canaries to rule out that a link is silent by chance. */
   private static final int CANARIES = 10;
 
   @TempDir private Path directory;
@@ -71,7 +71,7 @@ class DockerNetworkIT {
     Duration unused =
         AWAIT.until(
             () -> "canaries on " + links + ": " + network.canaries(),
-            SOON,
+            TIMEOUT,
             () ->
                 links.stream()
                     .allMatch(
@@ -88,7 +88,7 @@ class DockerNetworkIT {
   void aCutSilencesExactlyTheLinksOfItsNodeUntilItHeals() {
     assertEquals(6, network.links().size());
     network.disturb(AROUND_N1, CUT);
-    awaitMore(link -> !AROUND_N1.contains(link)); // what was on its way is there
+    awaitMore(link -> !AROUND_N1.contains(link)); // drains in-flight canaries
     Map<Link, Canary> silent = network.canaries();
     awaitMore(link -> !AROUND_N1.contains(link));
     for (Link link : AROUND_N1) {
@@ -100,7 +100,7 @@ class DockerNetworkIT {
   }
 
   @Test
-  void whatItCannotDoIsRefusedAndNothingIsDone() {
+  void anUnsupportedFaultIsRefusedWithoutSideEffects() {
     CutsOnly.assertRefusesAllElse(network);
     assertThrows(
         UnsupportedFaultException.class,
@@ -117,14 +117,14 @@ class DockerNetworkIT {
   }
 
   @Test
-  void closingLeavesNothing() {
+  void closeRemovesAllContainersAndNetworks() {
     assertEquals(2 * 3 + 2, ids(OWN).size(), "two containers for each node, and two networks");
     close();
     assertEquals(List.of(), ids(OWN));
   }
 
   @Test
-  void whatAProcessThatHasEndedLeftIsRemovedByTheNextNetwork() throws Exception {
+  void aNewNetworkRemovesTheResourcesOfDeadProcesses() throws Exception {
     Process ended = new ProcessBuilder("true").start();
     assertEquals(0, ended.waitFor());
     List<String> own = ids(OWN);
@@ -141,7 +141,7 @@ class DockerNetworkIT {
     assertEquals(own, ids(OWN));
   }
 
-  /** Containers and networks with a label. */
+  /** Returns the ids of the containers and networks that have the label. */
   private static List<String> ids(String label) {
     String filter = "label=" + label;
     return Stream.concat(

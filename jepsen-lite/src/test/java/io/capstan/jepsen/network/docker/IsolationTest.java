@@ -19,7 +19,7 @@ class IsolationTest {
   }
 
   @Test
-  void allLinksOfANodeIsolateIt() {
+  void cuttingAllLinksOfANodeIsolatesIt() {
     assertEquals(Set.of(), Isolation.of(NODES, Set.of()));
     assertEquals(Set.of("n2"), Isolation.of(NODES, around("n2")));
   }
@@ -32,7 +32,7 @@ class IsolationTest {
   }
 
   @Test
-  void oneLinkLessOrMoreIsRefused() {
+  void aCutWithAMissingOrExtraLinkIsRefused() {
     for (Link link : around("n1")) {
       Set<Link> less = around("n1");
       less.remove(link);

@@ -5,7 +5,7 @@ import io.capstan.runtime.Ticker;
 import java.io.IOException;
 import java.util.Set;
 
-/** A program that makes a network of two nodes, says where one is, and waits to be killed. */
+/** A program that creates a two-node network, prints the addresses, and waits to be killed. */
 final class AbandonedNetwork {
   private AbandonedNetwork() {}
 

@@ -8,8 +8,8 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Skips a test class, and says so, where no namespaces can be made. With {@code
- * KV_REQUIRE_NETNS=true} in the environment it fails instead.
+ * Skips a test class with a warning if network namespaces are unavailable. Fails instead if the
+ * environment has {@code KV_REQUIRE_NETNS=true}.
  */
 public final class Namespaces implements BeforeAllCallback {
   @Override

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three nodes that are no programs, or small ones, and the canaries between them. */
+/** Tests namespaces and the canaries between them, without starting servers. */
 @Timeout(600)
 @Tag("slow")
 @Tag("network")
@@ -46,13 +46,13 @@ import org.junit.jupiter.api.io.TempDir;
 class NetnsNetworkIT {
   @RegisterExtension static final Namespaces NAMESPACES = new Namespaces();
 
-  private static final Duration SOON = Duration.ofMinutes(3);
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final Duration LONG_CUT = Duration.ofSeconds(20);
   private static final Await AWAIT = Await.system();
   private static final Disturbance CUT = new Disturbance.Cut();
-  private static final Link THERE = new Link("n1", "n2");
+  private static final Link FORWARD = new Link("n1", "n2");
 
-  /** So many that one link's silence is no chance. */
+  /** Enough canaries to rule out that a link is silent by chance. */
   private static final int CANARIES = 10;
 
   private final Set<ProcessHandle> processesBefore = processes();
@@ -63,7 +63,7 @@ class NetnsNetworkIT {
     network.close();
   }
 
-  /** Whether an interface of this process's namespace is in the network of this address. */
+  /** Returns true if this process's namespace has an interface in the host's subnet. */
   private static boolean hasInterfaceTo(String host) {
     String prefix = host.substring(0, host.lastIndexOf('.') + 1);
     try {
@@ -88,7 +88,7 @@ class NetnsNetworkIT {
 
   /** Waits until further canaries have arrived on all these links. */
   private void awaitMore(Predicate<Link> of) {
-    awaitMore(CANARIES, SOON, of);
+    awaitMore(CANARIES, TIMEOUT, of);
   }
 
   private void awaitMore(int canaries, Duration limit, Predicate<Link> of) {
@@ -113,31 +113,31 @@ class NetnsNetworkIT {
   void aCutSilencesThatDirectionOnlyUntilItHeals() {
     attachThree();
     assertEquals(6, network.links().size());
-    network.disturb(Set.of(THERE), CUT);
-    awaitMore(link -> !link.equals(THERE)); // what was on its way is there
-    long silent = arrived(THERE);
-    awaitMore(link -> !link.equals(THERE));
-    assertEquals(silent, arrived(THERE));
+    network.disturb(Set.of(FORWARD), CUT);
+    awaitMore(link -> !link.equals(FORWARD)); // drains in-flight canaries
+    long silent = arrived(FORWARD);
+    awaitMore(link -> !link.equals(FORWARD));
+    assertEquals(silent, arrived(FORWARD));
 
     network.heal();
     awaitMore(link -> true);
   }
 
-  /** Longer than a kernel trusts the hardware address that it knows of a neighbour. */
+  /** The cut outlasts the kernel's ARP cache entries. */
   @Test
-  void theOtherDirectionStaysOpenHoweverLongOneIsCut() {
+  void theReverseDirectionStaysOpenDuringALongCut() {
     attachThree();
-    network.disturb(Set.of(THERE), CUT);
+    network.disturb(Set.of(FORWARD), CUT);
     awaitMore(
         (int) (LONG_CUT.toMillis() / FaultyNetwork.CANARY_MILLIS),
         LONG_CUT.multipliedBy(9),
-        link -> !link.equals(THERE));
+        link -> !link.equals(FORWARD));
   }
 
   @Test
-  void aCutThatComesBesideAnotherLeavesBothCut() {
+  void aSecondCutKeepsTheFirstInPlace() {
     attachThree();
-    Set<Link> both = Set.of(THERE, new Link("n3", "n1"));
+    Set<Link> both = Set.of(FORWARD, new Link("n3", "n1"));
     both.forEach(link -> network.disturb(Set.of(link), CUT));
     awaitMore(link -> !both.contains(link));
     Map<Link, Canary> silent = network.canaries();
@@ -146,24 +146,25 @@ class NetnsNetworkIT {
   }
 
   @Test
-  void aCanaryIsSoonThere() {
+  void canariesReportAPlausibleTransitTime() {
     attachThree();
     network
         .canaries()
         .forEach(
             (link, canary) -> {
               assertTrue(canary.travelledNanos() > 0, canary::toString);
-              assertTrue(canary.travelledNanos() < SOON.toNanos(), canary::toString);
+              assertTrue(canary.travelledNanos() < TIMEOUT.toNanos(), canary::toString);
             });
   }
 
   @Test
-  void theLauncherBecomesTheProgramItself() throws IOException {
+  void theLauncherExecsTheProgramInAnotherNamespace() throws IOException {
     List<String> command = new ArrayList<>(network.attach("n1", Set.of()).launcher());
     command.add("cat");
     Process process = new ProcessBuilder(command).start();
     Path itself = Path.of("/proc", Long.toString(process.pid()));
-    AWAIT.until(() -> "the program runs", SOON, () -> read(itself.resolve("comm")).equals("cat\n"));
+    AWAIT.until(
+        () -> "the program runs", TIMEOUT, () -> read(itself.resolve("comm")).equals("cat\n"));
     assertFalse(
         Files.readSymbolicLink(itself.resolve("ns/net"))
             .equals(Files.readSymbolicLink(Path.of("/proc/self/ns/net"))));
@@ -179,17 +180,17 @@ class NetnsNetworkIT {
   }
 
   @Test
-  void whatItCannotDoIsRefusedAndNothingIsDone() {
+  void anUnsupportedFaultIsRefusedWithoutSideEffects() {
     attachThree();
     CutsOnly.assertRefusesAllElse(network);
     assertThrows(
         IllegalArgumentException.class,
-        () -> network.disturb(List.of(THERE, new Link("n1", "n9")), CUT));
+        () -> network.disturb(List.of(FORWARD, new Link("n1", "n9")), CUT));
     awaitMore(link -> true);
   }
 
   @Test
-  void silenceIsNotTakenForACutWhenNobodyListens() {
+  void aDeadCanaryAgentIsAnErrorRatherThanACut() {
     attachThree();
     ProcessHandle agent =
         processes().stream()
@@ -207,7 +208,7 @@ class NetnsNetworkIT {
   }
 
   @Test
-  void twoNetworksDoNotMeet() {
+  void twoNetworksWithTheSameSeedGetDifferentAddresses() {
     long seed = Randoms.system().nextLong();
     try (NetnsNetwork one = new NetnsNetwork(Randoms.seeded(seed), Ticker.system());
         NetnsNetwork another = new NetnsNetwork(Randoms.seeded(seed), Ticker.system())) {
@@ -216,7 +217,7 @@ class NetnsNetworkIT {
   }
 
   @Test
-  void closingLeavesNothing() {
+  void closeRemovesAllInterfacesAndProcesses() {
     attachThree();
     String host = network.hostOf("n1");
     assertTrue(hasInterfaceTo(host));
@@ -226,7 +227,7 @@ class NetnsNetworkIT {
   }
 
   @Test
-  void aKilledHarnessLeavesNothing(@TempDir Path temporary) throws IOException {
+  void aKilledHarnessLeavesNoInterfacesOrProcesses(@TempDir Path temporary) throws IOException {
     Path errors = temporary.resolve("harness.err");
     Process harness =
         new ProcessBuilder(
@@ -242,8 +243,8 @@ class NetnsNetworkIT {
 
     harness.destroyForcibly();
     AWAIT.until(
-        () -> "nothing is left of " + its,
-        SOON,
+        () -> "the interface is removed and these processes exit: " + its,
+        TIMEOUT,
         () -> its.stream().noneMatch(ProcessHandle::isAlive) && !hasInterfaceTo(second));
   }
 }

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class SubnetTest {
   @Test
-  void addressesAreThoseOfLaboratories() {
+  void addressesAreInTheRfc2544BenchmarkingRange() {
     assertEquals("198.18.0.1", new Subnet(0).host(1));
     assertEquals("198.18.255.250", new Subnet(255).host(250));
     assertEquals("198.19.0.254", new Subnet(256).own());

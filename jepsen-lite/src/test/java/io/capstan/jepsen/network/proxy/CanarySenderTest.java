@@ -24,13 +24,13 @@ class CanarySenderTest {
   }
 
   @Test
-  void aLinkThatLetsNothingThroughIsSentNoMoreThanABound() {
+  void inFlightCanariesAreBounded() {
     send(3 * BOUND);
     assertEquals(BOUND, calls.sent);
   }
 
   @Test
-  void whatArrivesMakesRoomAlsoForWhatWasLostBeforeIt() {
+  void anArrivalAlsoFreesTheSlotsOfEarlierLostCanaries() {
     send(BOUND);
     sender.arrived(100);
     send(BOUND);
@@ -38,14 +38,14 @@ class CanarySenderTest {
   }
 
   @Test
-  void afterTheHealingAsManyMayBeUnderwayAgain() {
+  void healingResetsTheInFlightCount() {
     send(BOUND);
     sender.healed();
     send(2 * BOUND);
     assertEquals(2 * BOUND, calls.sent);
   }
 
-  /** Calls that take every message and answer nothing. */
+  /** A channel that counts sent messages and never responds. */
   private static final class CountedCalls extends ManagedChannel {
     private int sent;
 

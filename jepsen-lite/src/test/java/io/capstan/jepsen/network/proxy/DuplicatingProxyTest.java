@@ -38,10 +38,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class DuplicatingProxyTest {
-  private static final Duration SOON = Duration.ofMinutes(3);
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final int PUTS = 20;
 
-  /** What the node was sent, in the order that it came. */
+  /** The messages that the node received, in order. */
   private final List<String> received = new CopyOnWriteArrayList<>();
 
   private final PlaintextChannels channels = new PlaintextChannels(1);
@@ -53,7 +53,7 @@ class DuplicatingProxyTest {
   void listen() throws IOException {
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
-            .addService(new NotingNode(received))
+            .addService(new RecordingService(received))
             .addService(new Status(received))
             .build()
             .start();
@@ -74,11 +74,11 @@ class DuplicatingProxyTest {
   void aUnaryDataCallReachesTheNodeTwice() {
     put(client);
     awaitReceived("put", "put");
-    Await.system().until(() -> "counted", SOON, () -> proxy.doubled() == 1);
+    Await.system().until(() -> "the duplicates are counted", TIMEOUT, () -> proxy.doubled() == 1);
   }
 
   @Test
-  void theSecondCallReachesTheNodeThoughTheFirstAnswerIsBackBefore() throws IOException {
+  void theDuplicateIsDeliveredEvenAfterTheFirstCallCompletes() throws IOException {
     SecondHeldBack held = new SecondHeldBack();
     Channel node =
         ClientInterceptors.intercept(channels.open("127.0.0.1:" + server.getPort()), held);
@@ -86,62 +86,62 @@ class DuplicatingProxyTest {
       ManagedChannel slowClient = channels.open(slow.address());
       for (int puts = 1; puts <= PUTS; puts++) {
         put(slowClient);
-        held.letGo();
+        held.release();
       }
-      Await.system().until(received::toString, SOON, () -> received.size() == 2 * PUTS);
+      Await.system().until(received::toString, TIMEOUT, () -> received.size() == 2 * PUTS);
     }
   }
 
   @Test
-  void eachFrameOfAStreamReachesTheNodeTwiceInItsOrderAndBothAnswersReturn() {
+  void eachFrameIsDeliveredTwiceInOrderAndBothResponsesReturn() {
     List<String> answers = new CopyOnWriteArrayList<>();
     StreamObserver<RequestFrame> frames =
         KeyValueGrpc.newStub(client)
             .pipeline(
-                new NotingNode.Each<>(
+                new RecordingService.Each<>(
                     answer -> answers.add("epoch " + answer.getEpoch()), () -> answers.add("end")));
     for (int format = 1; format <= 3; format++) {
       frames.onNext(RequestFrame.newBuilder().setFormat(format).build());
     }
     frames.onCompleted();
-    Await.system().until(answers::toString, SOON, () -> answers.contains("end"));
+    Await.system().until(answers::toString, TIMEOUT, () -> answers.contains("end"));
     assertEquals(
         List.of("frame 1", "frame 1", "frame 2", "frame 2", "frame 3", "frame 3"), received);
     assertEquals(
         List.of("epoch 1", "epoch 1", "epoch 2", "epoch 2", "epoch 3", "epoch 3", "end"), answers);
-    Await.system().until(() -> "counted", SOON, () -> proxy.doubled() == 3);
+    Await.system().until(() -> "the duplicates are counted", TIMEOUT, () -> proxy.doubled() == 3);
   }
 
   @Test
-  void aCallThatIsNoDataCallPassesOnce() {
+  void anAdminCallIsNotDuplicated() {
     GetNodeStatusResponse unused =
         AdminGrpc.newBlockingStub(client)
-            .withDeadlineAfter(SOON.toSeconds(), TimeUnit.SECONDS)
+            .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
             .getNodeStatus(GetNodeStatusRequest.getDefaultInstance());
     put(client);
     awaitReceived("status", "put", "put");
-    Await.system().until(() -> "counted", SOON, () -> proxy.doubled() == 1);
+    Await.system().until(() -> "the duplicates are counted", TIMEOUT, () -> proxy.doubled() == 1);
   }
 
   private static void put(Channel client) {
     PutResponse unused =
         KeyValueGrpc.newBlockingStub(client)
-            .withDeadlineAfter(SOON.toSeconds(), TimeUnit.SECONDS)
+            .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
             .put(PutRequest.getDefaultInstance());
   }
 
   private void awaitReceived(String... expected) {
-    Await.system().until(received::toString, SOON, () -> received.equals(List.of(expected)));
+    Await.system().until(received::toString, TIMEOUT, () -> received.equals(List.of(expected)));
   }
 
-  /** Keeps what goes to the node in every second call, until it is let go. */
+  /** Buffers the outbound messages of every second call until they are released. */
   private static final class SecondHeldBack implements ClientInterceptor {
     private final Queue<Runnable> held = new ConcurrentLinkedQueue<>();
     private final AtomicInteger calls = new AtomicInteger();
 
-    /** Sends the message and the end of one call. */
-    void letGo() {
-      Await.system().until(() -> "two parts are held", SOON, () -> held.size() == 2);
+    /** Releases the message and the half-close of one call. */
+    void release() {
+      Await.system().until(() -> "two parts are held", TIMEOUT, () -> held.size() == 2);
       held.remove().run();
       held.remove().run();
     }

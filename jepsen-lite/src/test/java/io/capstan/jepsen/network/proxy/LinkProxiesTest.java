@@ -23,10 +23,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** One socket in the place of a node n2 that is elsewhere, and clients beside it and beside n1. */
+/** Uses a server socket as node n2, with clients colocated with n1 and n2. */
 @Timeout(600)
 class LinkProxiesTest {
-  private static final int SOON_MILLIS = 60_000;
+  private static final int TIMEOUT_MILLIS = 60_000;
   private static final int SILENCE_MILLIS = 200;
   private static final int PORT = 12_345;
 
@@ -46,7 +46,7 @@ class LinkProxiesTest {
     elsewhere.close();
   }
 
-  /** Sends a byte to n2 from beside a node; whoever is called sees it. */
+  /** Connects to n2 as a client colocated with the given node, and sends one byte. */
   private Socket callFromBeside(String node) throws IOException {
     Socket near = new Socket();
     near.connect(links.proxy(node, "n2", PORT).address());
@@ -55,9 +55,9 @@ class LinkProxiesTest {
   }
 
   private void assertArrives() throws IOException {
-    elsewhere.setSoTimeout(SOON_MILLIS);
+    elsewhere.setSoTimeout(TIMEOUT_MILLIS);
     try (Socket far = elsewhere.accept()) {
-      far.setSoTimeout(SOON_MILLIS);
+      far.setSoTimeout(TIMEOUT_MILLIS);
       assertEquals(1, far.getInputStream().read());
     }
   }
@@ -88,7 +88,7 @@ class LinkProxiesTest {
   }
 
   @Test
-  void aCutHoldsUpClientsBesideOthersAndNotThoseBesideTheNode() throws IOException {
+  void aCutBlocksRemoteClientsButNotColocatedOnes() throws IOException {
     links.disturb(links.links(), new Disturbance.Cut());
     try (Socket cutOff = callFromBeside("n1")) {
       elsewhere.setSoTimeout(SILENCE_MILLIS);
@@ -116,7 +116,7 @@ class LinkProxiesTest {
       Await.system()
           .until(
               () -> "both bytes are discarded",
-              Duration.ofMillis(SOON_MILLIS),
+              Duration.ofMillis(TIMEOUT_MILLIS),
               () -> dropped.discardedBytes() == 2);
       try (Socket again = callFromBeside("n2")) {
         assertArrives();

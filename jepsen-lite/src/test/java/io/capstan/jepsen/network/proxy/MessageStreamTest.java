@@ -10,14 +10,14 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Messages a, b, c and so on, in a time that stands still. */
+/** Sends messages named a, b, c and so on, under a manual clock. */
 class MessageStreamTest {
   private static final int HELD_MILLIS = 50;
 
   private final EmbeddedChannel time = new EmbeddedChannel();
-  private final List<String> went = new ArrayList<>();
+  private final List<String> delivered = new ArrayList<>();
 
-  /** Sends as many messages as there are fates. */
+  /** Sends one message for each given fate. */
   private MessageStream send(Fate... fates) {
     time.freezeTime();
     Iterator<Fate> drawn = List.of(fates).iterator();
@@ -25,8 +25,8 @@ class MessageStreamTest {
         new MessageStream(
             time.eventLoop(),
             drawn::next,
-            message -> went.add(new String(message, UTF_8)),
-            copy -> went.add("again " + new String(copy, UTF_8)));
+            message -> delivered.add(new String(message, UTF_8)),
+            copy -> delivered.add("again " + new String(copy, UTF_8)));
     for (int i = 0; i < fates.length; i++) {
       stream.message(Character.toString('a' + i).getBytes(UTF_8));
     }
@@ -39,58 +39,58 @@ class MessageStreamTest {
   }
 
   private void end(MessageStream stream) {
-    stream.end(() -> went.add("end"));
+    stream.end(() -> delivered.add("end"));
   }
 
   @Test
-  void aMessageThatComesLaterChangesPlacesWithTheNextThatGoes() {
+  void aReorderedMessageSwapsWithTheNextDeliveredOne() {
     end(send(Fate.LATER, Fate.ONCE, Fate.LATER, Fate.LATER, Fate.LATER, Fate.LOST, Fate.ONCE));
-    assertEquals(List.of("b", "a", "d", "c", "g", "e", "end"), went);
+    assertEquals(List.of("b", "a", "d", "c", "g", "e", "end"), delivered);
   }
 
   @Test
-  void aMessageThatComesTwiceComesBeforeTheNextOne() {
+  void aDuplicateIsDeliveredBeforeTheNextMessage() {
     end(send(Fate.TWICE, Fate.TWICE, Fate.LOST, Fate.ONCE));
-    assertEquals(List.of("a", "a", "b", "b", "d", "end"), went);
+    assertEquals(List.of("a", "a", "b", "b", "d", "end"), delivered);
   }
 
   @Test
-  void whatIsHeldGoesWithoutANextOneWhenItsTimeIsOver() {
+  void aHeldMessageIsDeliveredAfterATimeout() {
     MessageStream later = send(Fate.LATER);
     pass(HELD_MILLIS - 1);
-    assertEquals(List.of(), went);
+    assertEquals(List.of(), delivered);
     pass(1);
-    assertEquals(List.of("a"), went);
+    assertEquals(List.of("a"), delivered);
     MessageStream twice = send(Fate.TWICE);
-    assertEquals(List.of("a", "a"), went);
+    assertEquals(List.of("a", "a"), delivered);
     pass(HELD_MILLIS);
-    assertEquals(List.of("a", "a", "a"), went);
+    assertEquals(List.of("a", "a", "a"), delivered);
     end(later);
     end(twice);
-    assertEquals(List.of("a", "a", "a", "end", "end"), went);
+    assertEquals(List.of("a", "a", "a", "end", "end"), delivered);
   }
 
   @Test
-  void theOnlyMessageOfACallIsRepeatedElsewhere() {
+  void theOnlyMessageOfACallIsDuplicatedOutsideItsStream() {
     end(send(Fate.TWICE));
-    assertEquals(List.of("a", "again a", "end"), went);
+    assertEquals(List.of("a", "again a", "end"), delivered);
   }
 
   @Test
-  void theEndTravelsWithTheLastMessage() {
+  void endOfStreamIsDeliveredOrLostWithTheLastMessage() {
     end(send(Fate.LATER));
-    assertEquals(List.of("a", "end"), went);
-    went.clear();
+    assertEquals(List.of("a", "end"), delivered);
+    delivered.clear();
     end(send(Fate.LOST, Fate.LOST));
-    assertEquals(List.of(), went);
+    assertEquals(List.of(), delivered);
     end(send());
-    assertEquals(List.of("end"), went);
+    assertEquals(List.of("end"), delivered);
   }
 
   @Test
-  void whatIsHeldDoesNotGoAfterTheCallWasCancelled() {
+  void cancellationDiscardsAHeldMessage() {
     send(Fate.LATER).cancel();
     pass(HELD_MILLIS);
-    assertEquals(List.of(), went);
+    assertEquals(List.of(), delivered);
   }
 }

@@ -47,17 +47,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A gRPC server in the place of node n2, and a client beside n1. */
+/** Uses a gRPC server as node n2, with a client colocated with n1. */
 @Timeout(600)
 class ProxyNetworkMessagesTest {
-  private static final Duration SOON = Duration.ofMinutes(3);
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final int BRIEF_MILLIS = 500;
-  private static final Link THERE = new Link("n1", "n2");
-  private static final Link BACK = new Link("n2", "n1");
+  private static final Link FORWARD = new Link("n1", "n2");
+  private static final Link REVERSE = new Link("n2", "n1");
 
   @TempDir Path directory;
 
-  /** What the node was sent, in the order that it came. */
+  /** The messages that the node received, in order. */
   private final List<String> received = new CopyOnWriteArrayList<>();
 
   private final FreePorts ports = new FreePorts(Randoms.system());
@@ -87,7 +87,7 @@ class ProxyNetworkMessagesTest {
     server =
         NettyServerBuilder.forAddress(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), onPort))
-            .addService(new NotingNode(received))
+            .addService(new RecordingService(received))
             .build()
             .start();
   }
@@ -110,11 +110,11 @@ class ProxyNetworkMessagesTest {
     return assertThrows(StatusRuntimeException.class, () -> put(BRIEF_MILLIS)).getStatus();
   }
 
-  /** A stream to n2, whose answers are noted. */
+  /** Opens a stream to n2 and records its responses. */
   private StreamObserver<RequestFrame> stream(List<String> answers) {
     return KeyValueGrpc.newStub(client)
         .pipeline(
-            new NotingNode.Each<>(
+            new RecordingService.Each<>(
                 answer -> answers.add("epoch " + answer.getEpoch()), () -> answers.add("end")));
   }
 
@@ -125,7 +125,7 @@ class ProxyNetworkMessagesTest {
   }
 
   private static void await(List<String> noted, String... expected) {
-    Await.system().until(noted::toString, SOON, () -> noted.equals(List.of(expected)));
+    Await.system().until(noted::toString, TIMEOUT, () -> noted.equals(List.of(expected)));
   }
 
   private long canariesOf(Link link) {
@@ -138,7 +138,7 @@ class ProxyNetworkMessagesTest {
     Await.system()
         .until(
             () -> before + " and " + more + " more: " + network.canaries(),
-            SOON,
+            TIMEOUT,
             () -> canariesOf(link) >= before + more);
   }
 
@@ -149,19 +149,19 @@ class ProxyNetworkMessagesTest {
     send(stream, 1, 2, 3);
     stream.onCompleted();
     await(answers, "epoch 1", "epoch 2", "epoch 3", "end");
-    put((int) SOON.toMillis());
+    put((int) TIMEOUT.toMillis());
     await(received, "frame 1", "frame 2", "frame 3", "put");
   }
 
   @Test
-  void ofALostMessageNothingArrivesAndItsStreamGoesOn() {
+  void aStreamContinuesAfterLostMessages() {
     List<String> answers = new CopyOnWriteArrayList<>();
     StreamObserver<RequestFrame> stream = stream(answers);
     send(stream, 1);
     await(answers, "epoch 1");
-    network.disturb(Set.of(THERE), new Loss(1));
+    network.disturb(Set.of(FORWARD), new Loss(1));
     send(stream, 2, 3);
-    awaitCanaries(BACK, 5);
+    awaitCanaries(REVERSE, 5);
     network.heal();
     send(stream, 4);
     stream.onCompleted();
@@ -170,97 +170,97 @@ class ProxyNetworkMessagesTest {
   }
 
   @Test
-  void aCallWhoseRequestOrAnswerIsLostIsNeverAnswered() {
-    network.disturb(Set.of(THERE), new Loss(1));
+  void aCallWhoseRequestOrResponseIsLostTimesOut() {
+    network.disturb(Set.of(FORWARD), new Loss(1));
     assertEquals(Status.Code.DEADLINE_EXCEEDED, failureOfPut().getCode());
     assertEquals(List.of(), received);
     network.heal();
-    network.disturb(Set.of(BACK), new Loss(1));
+    network.disturb(Set.of(REVERSE), new Loss(1));
     assertEquals(Status.Code.DEADLINE_EXCEEDED, failureOfPut().getCode());
     await(received, "put");
   }
 
   @Test
-  void aDoubledMessageArrivesTwiceInItsStreamAndADoubledCallIsTwoCalls() {
-    network.disturb(Set.of(THERE), new Duplicate(1));
+  void duplicatedFramesAndUnaryCallsArriveTwice() {
+    network.disturb(Set.of(FORWARD), new Duplicate(1));
     List<String> answers = new CopyOnWriteArrayList<>();
     StreamObserver<RequestFrame> stream = stream(answers);
     send(stream, 1, 2);
     stream.onCompleted();
     await(answers, "epoch 1", "epoch 1", "epoch 2", "epoch 2", "end");
-    put((int) SOON.toMillis());
+    put((int) TIMEOUT.toMillis());
     await(received, "frame 1", "frame 1", "frame 2", "frame 2", "put", "put");
   }
 
   @Test
-  void aDoubledAnswerArrivesTwiceInItsStreamAndOnceAfterACall() {
-    network.disturb(Set.of(BACK), new Duplicate(1));
+  void responsesAreDuplicatedOnStreamsButNotOnUnaryCalls() {
+    network.disturb(Set.of(REVERSE), new Duplicate(1));
     List<String> answers = new CopyOnWriteArrayList<>();
     StreamObserver<RequestFrame> stream = stream(answers);
     send(stream, 1);
     await(answers, "epoch 1", "epoch 1");
-    put((int) SOON.toMillis());
+    put((int) TIMEOUT.toMillis());
     await(received, "frame 1", "put");
   }
 
   @Test
   void reorderedMessagesAllArriveInAnotherOrder() {
-    network.disturb(Set.of(THERE), new Reorder(0.5));
+    network.disturb(Set.of(FORWARD), new Reorder(0.5));
     int[] formats = IntStream.rangeClosed(1, 100).toArray();
     send(stream(new CopyOnWriteArrayList<>()), formats);
-    Await.system().until(received::toString, SOON, () -> received.size() == formats.length);
+    Await.system().until(received::toString, TIMEOUT, () -> received.size() == formats.length);
     List<String> sent = Arrays.stream(formats).mapToObj(format -> "frame " + format).toList();
     assertEquals(Set.copyOf(sent), Set.copyOf(received));
     assertNotEquals(sent, received);
-    put((int) SOON.toMillis());
+    put((int) TIMEOUT.toMillis());
   }
 
   @Test
-  void canariesAreLostAndDoubledAsOtherMessagesAre() {
-    awaitCanaries(THERE, 1);
-    awaitCanaries(BACK, 1);
-    network.disturb(Set.of(THERE), new Loss(1));
-    awaitCanaries(BACK, 2); // by then what was past the proxy has arrived
-    long before = canariesOf(THERE);
-    awaitCanaries(BACK, 10);
-    assertEquals(before, canariesOf(THERE));
+  void canariesAreLostAndDuplicatedLikeOtherMessages() {
+    awaitCanaries(FORWARD, 1);
+    awaitCanaries(REVERSE, 1);
+    network.disturb(Set.of(FORWARD), new Loss(1));
+    awaitCanaries(REVERSE, 2); // drains in-flight canaries
+    long before = canariesOf(FORWARD);
+    awaitCanaries(REVERSE, 10);
+    assertEquals(before, canariesOf(FORWARD));
     network.heal();
-    network.disturb(Set.of(THERE), new Duplicate(1));
-    long back = canariesOf(BACK);
-    awaitCanaries(THERE, 60);
-    assertTrue(canariesOf(BACK) - back < 50, "as many as on a link that doubles none");
+    network.disturb(Set.of(FORWARD), new Duplicate(1));
+    long back = canariesOf(REVERSE);
+    awaitCanaries(FORWARD, 60);
+    assertTrue(canariesOf(REVERSE) - back < 50, "canaries were not duplicated");
   }
 
   @Test
-  void canariesThatAreHitDoNotShowThatTheStoresMessagesAre() {
-    awaitCanaries(BACK, 1);
+  void lostCanariesAloneDoNotMakeALossFaultActive() {
+    awaitCanaries(REVERSE, 1);
     LinkAction loss =
-        new LinkAction(network, Ticker.system(), List.of("n1", "n2"), Set.of(THERE), new Loss(1));
+        new LinkAction(network, Ticker.system(), List.of("n1", "n2"), Set.of(FORWARD), new Loss(1));
     loss.inject();
-    awaitCanaries(BACK, 2); // by then what was past the proxy has arrived
-    long before = canariesOf(THERE);
-    awaitCanaries(BACK, 10);
-    assertEquals(before, canariesOf(THERE));
+    awaitCanaries(REVERSE, 2); // drains in-flight canaries
+    long before = canariesOf(FORWARD);
+    awaitCanaries(REVERSE, 10);
+    assertEquals(before, canariesOf(FORWARD));
     assertEquals(OptionalLong.empty(), loss.activeSince());
     assertEquals(Status.Code.DEADLINE_EXCEEDED, failureOfPut().getCode());
     assertTrue(loss.activeSince().isPresent());
   }
 
   @Test
-  void aCutHoldsMessagesUntilTheHealing() {
-    put((int) SOON.toMillis());
-    network.disturb(Set.of(THERE), new Cut());
+  void aCutBlocksMessagesUntilItHeals() {
+    put((int) TIMEOUT.toMillis());
+    network.disturb(Set.of(FORWARD), new Cut());
     assertEquals(Status.Code.DEADLINE_EXCEEDED, failureOfPut().getCode());
     await(received, "put");
     network.heal();
-    put((int) SOON.toMillis());
+    put((int) TIMEOUT.toMillis());
   }
 
   @Test
-  void callsFailWhileTheNodeIsDownAndAreServedSoonAfter() throws IOException {
-    put((int) SOON.toMillis());
+  void callsFailWhileTheNodeIsDownAndSucceedAfterItsRestart() throws IOException {
+    put((int) TIMEOUT.toMillis());
     server.shutdownNow();
-    Await.system().until(() -> "the node is down", SOON, server::isTerminated);
+    Await.system().until(() -> "the node is down", TIMEOUT, server::isTerminated);
     for (int call = 1; call <= 10; call++) {
       assertEquals(Status.Code.UNAVAILABLE, failureOfPut().getCode());
     }

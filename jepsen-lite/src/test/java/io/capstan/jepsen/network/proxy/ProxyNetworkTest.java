@@ -48,14 +48,14 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Sockets in the place of nodes: n1 calls n2. */
+/** Uses plain sockets as nodes, with n1 connecting to n2. */
 @Timeout(600)
 class ProxyNetworkTest {
-  private static final Duration SOON = Duration.ofMinutes(3);
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final int SILENCE_MILLIS = 200;
   private static final String ESTABLISHED = "HTTP/1.1 200 OK\r\n\r\n";
-  private static final Link THERE = new Link("n1", "n2");
-  private static final Link BACK = new Link("n2", "n1");
+  private static final Link FORWARD = new Link("n1", "n2");
+  private static final Link REVERSE = new Link("n2", "n1");
 
   @TempDir Path directory;
 
@@ -87,7 +87,7 @@ class ProxyNetworkTest {
     return ports.three().client();
   }
 
-  /** What a process that has this plan would resolve a name to. */
+  /** Returns the node's hosts file as a map from name to address. */
   private static Map<String, String> names(NodePlan plan) throws IOException {
     return Files.readAllLines(
             Path.of(requireNonNull(plan.systemProperties().get("jdk.net.hosts.file"))))
@@ -144,7 +144,7 @@ class ProxyNetworkTest {
   }
 
   private static void assertReads(String text, Socket from) throws IOException {
-    from.setSoTimeout((int) SOON.toMillis());
+    from.setSoTimeout((int) TIMEOUT.toMillis());
     assertEquals(text, new String(from.getInputStream().readNBytes(text.length()), UTF_8));
   }
 
@@ -154,8 +154,8 @@ class ProxyNetworkTest {
   }
 
   @Test
-  void aNodeThatMovesToOtherPortsIsFoundThereAndTheSameLinksLeadToIt() throws IOException {
-    cut(THERE);
+  void aNodeThatChangesPortsIsReachedThroughTheSameLinks() throws IOException {
+    cut(FORWARD);
     try (ServerSocket elsewhere = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
         Socket near = new Socket()) {
       NodePlan.Ports others =
@@ -168,7 +168,7 @@ class ProxyNetworkTest {
 
       network.heal();
 
-      elsewhere.setSoTimeout((int) SOON.toMillis());
+      elsewhere.setSoTimeout((int) TIMEOUT.toMillis());
       try (Socket far = elsewhere.accept()) {
         assertReads("late", far);
       }
@@ -185,27 +185,27 @@ class ProxyNetworkTest {
   }
 
   private void awaitTravelled(LongPredicate isSo) {
-    awaitCanaries(THERE, 1);
+    awaitCanaries(FORWARD, 1);
     Await.system()
         .until(
-            () -> "n1's canaries are late, or no more: " + network.canaries(),
-            SOON,
-            () -> isSo.test(requireNonNull(network.canaries().get(THERE)).travelledNanos()));
+            () -> "n1's canaries have the expected transit time: " + network.canaries(),
+            TIMEOUT,
+            () -> isSo.test(requireNonNull(network.canaries().get(FORWARD)).travelledNanos()));
   }
 
-  /** Waits until more canaries than were there have arrived on a link. */
+  /** Waits until the given number of additional canaries have arrived on the link. */
   private void awaitCanaries(Link link, long more) {
     long before = canariesOf(link);
     Await.system()
         .until(
             () -> before + " and " + more + " more: " + network.canaries(),
-            SOON,
+            TIMEOUT,
             () -> canariesOf(link) >= before + more);
   }
 
   @Test
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs 127.0.0.0/8")
-  void aForgottenNameIsKnownToItsOwnNodeAloneUntilTheHealing() throws IOException {
+  void aRemovedNameResolvesOnlyOnItsOwnNodeUntilHealing() throws IOException {
     assertThrows(UnsupportedFaultException.class, () -> network.forget("n2"));
     useLoopbackAliases();
     network.forget("n2");
@@ -239,15 +239,15 @@ class ProxyNetworkTest {
     assertEquals(4, new TreeMap<>(first).size(), "localhost, the machine and two nodes: " + first);
     assertEquals(first, second);
     assertNotEquals(proxyOf(caller), proxyOf(called));
-    assertEquals(Set.of(THERE, BACK), network.links());
+    assertEquals(Set.of(FORWARD, REVERSE), network.links());
   }
 
   @Test
-  void whatIsSentOnALinkThatIsCutArrivesInOrderAfterItHasHealed() throws IOException {
+  void bytesSentDuringACutArriveInOrderAfterHealing() throws IOException {
     try (Connection connection = connect()) {
       connection.send("before,");
       assertReads("before,", connection.far());
-      cut(THERE);
+      cut(FORWARD);
       connection.send("held,");
       connection.send("also held");
       assertSilent(connection.far());
@@ -258,16 +258,16 @@ class ProxyNetworkTest {
 
   @Test
   void canariesShowWhichDirectionIsCutAndArriveAgainAfterTheHealing() {
-    awaitCanaries(THERE, 1);
-    awaitCanaries(BACK, 1);
-    cut(THERE);
-    awaitCanaries(BACK, 2); // by then what was past the cut has arrived
-    long atTheCut = canariesOf(THERE);
-    awaitCanaries(BACK, 5);
-    assertEquals(atTheCut, canariesOf(THERE));
+    awaitCanaries(FORWARD, 1);
+    awaitCanaries(REVERSE, 1);
+    cut(FORWARD);
+    awaitCanaries(REVERSE, 2); // drains in-flight canaries
+    long atTheCut = canariesOf(FORWARD);
+    awaitCanaries(REVERSE, 5);
+    assertEquals(atTheCut, canariesOf(FORWARD));
     network.heal();
-    awaitCanaries(THERE, 5);
-    assertEquals(Set.of(THERE, BACK), network.canaries().keySet());
+    awaitCanaries(FORWARD, 5);
+    assertEquals(Set.of(FORWARD, REVERSE), network.canaries().keySet());
   }
 
   @Test
@@ -283,17 +283,17 @@ class ProxyNetworkTest {
   @Test
   void aLinkIsConnectedWhileItsSourceHasAConnectionOpen() throws IOException {
     try (Connection established = connect()) {
-      assertTrue(network.isConnected(THERE));
-      assertFalse(network.isConnected(BACK));
+      assertTrue(network.isConnected(FORWARD));
+      assertFalse(network.isConnected(REVERSE));
     }
-    Await.system().until(() -> "n1 is disconnected", SOON, () -> !network.isConnected(THERE));
+    Await.system().until(() -> "n1 is disconnected", TIMEOUT, () -> !network.isConnected(FORWARD));
   }
 
   @Test
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs 127.0.0.0/8")
   void aLoopbackAliasLeadsThroughItsLinkEvenAfterAMove() throws IOException {
     useLoopbackAliases();
-    cut(THERE);
+    cut(FORWARD);
     called = network.move(called, plan("n2", server.getLocalPort()).ports());
     assertEquals(NodePlan.HOST, names(called).get(called.host()));
     assertNotEquals(names(caller).get(called.host()), names(called).get(caller.host()));
@@ -301,9 +301,9 @@ class ProxyNetworkTest {
       server.setSoTimeout(SILENCE_MILLIS);
       assertThrows(SocketTimeoutException.class, server::accept);
       network.heal();
-      server.setSoTimeout((int) SOON.toMillis());
+      server.setSoTimeout((int) TIMEOUT.toMillis());
       try (Socket far = server.accept()) {
-        assertTrue(network.isConnected(THERE));
+        assertTrue(network.isConnected(FORWARD));
       }
     }
   }
@@ -317,7 +317,7 @@ class ProxyNetworkTest {
 
   @Test
   void noFaultAffectsTheConnectionOfANodeToItself() throws IOException {
-    cut(THERE, BACK);
+    cut(FORWARD, REVERSE);
     Socket near = new Socket();
     request(near, called, called.address());
     try (Connection connection = new Connection(near, server.accept())) {
@@ -330,7 +330,7 @@ class ProxyNetworkTest {
 
   @Test
   void aConnectionBeyondTheBacklogOfACutLinkIsConfirmedAfterHealing() throws IOException {
-    cut(THERE);
+    cut(FORWARD);
     for (int i = 0; i < ProxiedPort.BACKLOG; i++) {
       tunnel(new Socket()).close();
     }
@@ -344,7 +344,7 @@ class ProxyNetworkTest {
 
   @Test
   void aJvmWithTheNodesPropertiesCannotBypassACut() throws IOException {
-    cut(THERE);
+    cut(FORWARD);
     List<String> arguments =
         List.of(
             Integer.toString(called.ports().client()), called.host(), "localhost", NodePlan.HOST);
@@ -354,11 +354,12 @@ class ProxyNetworkTest {
             .start();
     try {
       assertEquals("dialed", jvm.inputReader(UTF_8).readLine());
-      Await.system().until(() -> "the JVM uses its proxy", SOON, () -> network.isConnected(THERE));
+      Await.system()
+          .until(() -> "the JVM uses its proxy", TIMEOUT, () -> network.isConnected(FORWARD));
       server.setSoTimeout(SILENCE_MILLIS);
       assertThrows(SocketTimeoutException.class, server::accept);
       network.heal();
-      server.setSoTimeout((int) SOON.toMillis());
+      server.setSoTimeout((int) TIMEOUT.toMillis());
       try (Socket far = server.accept()) {
         assertReads("PRI * HTTP/2.0", far);
       }
@@ -388,21 +389,21 @@ class ProxyNetworkTest {
   }
 
   @Test
-  void whatThisNetworkCannotDoIsRefusedAndNothingIsDisturbed() {
+  void anUnsupportedFaultIsRefusedWithoutSideEffects() {
     assertThrows(
         UnsupportedFaultException.class,
         () -> network.disturb(network.links(), new Disturbance.Loss(1)));
-    awaitCanaries(THERE, 5);
+    awaitCanaries(FORWARD, 5);
   }
 
   @Test
-  void theOtherDirectionOfAConnectionGoesOn() throws IOException {
+  void aOneWayCutLeavesTheReverseDirectionOpen() throws IOException {
     try (Connection connection = connect()) {
-      cut(THERE);
+      cut(FORWARD);
       connection.answer("from whom it called");
       assertReads("from whom it called", connection.near());
       network.heal();
-      cut(BACK);
+      cut(REVERSE);
       connection.send("from the caller");
       assertReads("from the caller", connection.far());
       connection.answer("held");
@@ -411,8 +412,8 @@ class ProxyNetworkTest {
   }
 
   @Test
-  void aConnectionThatIsOpenedMeanwhileComesAboutWhenBothDirectionsHaveHealed() throws IOException {
-    for (Link link : Set.of(THERE, BACK)) {
+  void aCutInEitherDirectionDelaysNewConnectionsUntilHealing() throws IOException {
+    for (Link link : Set.of(FORWARD, REVERSE)) {
       cut(link);
       try (Socket near = new Socket()) {
         tunnel(near);
@@ -420,7 +421,7 @@ class ProxyNetworkTest {
         server.setSoTimeout(SILENCE_MILLIS);
         assertThrows(SocketTimeoutException.class, server::accept, () -> "in spite of " + link);
         network.heal();
-        server.setSoTimeout((int) SOON.toMillis());
+        server.setSoTimeout((int) TIMEOUT.toMillis());
         try (Socket far = server.accept()) {
           assertReads("patient", far);
         }
@@ -429,9 +430,9 @@ class ProxyNetworkTest {
   }
 
   @Test
-  void theEndOfAConnectionIsNotSeenAcrossACut() throws IOException {
+  void aCloseDoesNotPropagateAcrossACut() throws IOException {
     try (Connection connection = connect()) {
-      cut(THERE);
+      cut(FORWARD);
       connection.send("last words");
       connection.near().close();
       assertSilent(connection.far());
@@ -442,7 +443,7 @@ class ProxyNetworkTest {
   }
 
   @Test
-  void aSideThatHasSaidAllMayStillBeAnswered() throws IOException {
+  void aHalfClosedConnectionStillReceivesData() throws IOException {
     try (Connection connection = connect()) {
       connection.send("question");
       connection.near().shutdownOutput();
@@ -456,33 +457,34 @@ class ProxyNetworkTest {
   }
 
   @Test
-  void aSenderIsHeldUpByACutAndLosesNothing() throws IOException {
-    assertHeldUpAndNothingLost(new Disturbance.Cut());
+  void aCutAppliesBackpressureWithoutDataLoss() throws IOException {
+    assertBackpressureWithoutDataLoss(new Disturbance.Cut());
   }
 
   @Test
-  void aSenderIsHeldUpByALongDelayAndLosesNothing() throws IOException {
-    assertHeldUpAndNothingLost(new Disturbance.Delay(Duration.ofHours(1), Duration.ofMinutes(1)));
+  void aLongDelayAppliesBackpressureWithoutDataLoss() throws IOException {
+    assertBackpressureWithoutDataLoss(
+        new Disturbance.Delay(Duration.ofHours(1), Duration.ofMinutes(1)));
   }
 
-  private void assertHeldUpAndNothingLost(Disturbance how) throws IOException {
+  private void assertBackpressureWithoutDataLoss(Disturbance how) throws IOException {
     byte[] sent = new byte[32 << 20];
     Randoms.seeded(1).nextBytes(sent);
     try (SocketChannel near = tunnel(SocketChannel.open().socket()).getChannel();
         Socket far = server.accept()) {
-      network.disturb(Set.of(THERE), how);
+      network.disturb(Set.of(FORWARD), how);
       near.configureBlocking(false);
       ByteBuffer bytes = ByteBuffer.wrap(sent);
-      Await.system().until(() -> "the sockets are full", SOON, () -> write(near, bytes) == 0);
+      Await.system().until(() -> "the sockets are full", TIMEOUT, () -> write(near, bytes) == 0);
       int taken = bytes.position();
-      assertTrue(taken < sent.length, "all was taken");
+      assertTrue(taken < sent.length, "the sender was never blocked");
       network.heal();
-      far.setSoTimeout((int) SOON.toMillis());
+      far.setSoTimeout((int) TIMEOUT.toMillis());
       assertArrayEquals(Arrays.copyOf(sent, taken), far.getInputStream().readNBytes(taken));
     }
   }
 
-  /** Writes what the kernel takes within a pause of the waiting. */
+  /** Writes without blocking, and returns the number of bytes that the kernel accepted. */
   private static int write(SocketChannel channel, ByteBuffer bytes) {
     try {
       return channel.write(bytes);
@@ -492,9 +494,9 @@ class ProxyNetworkTest {
   }
 
   @Test
-  void whatIsDelayedArrivesInOrderAndNoSooner() throws IOException {
+  void delayedBytesArriveInOrderAfterTheDelay() throws IOException {
     Duration delay = Duration.ofMillis(300);
-    network.disturb(Set.of(THERE), new Disturbance.Delay(delay, delay));
+    network.disturb(Set.of(FORWARD), new Disturbance.Delay(delay, delay));
     try (Connection connection = connect()) {
       Ticker ticker = Ticker.system();
       long sent = ticker.nanos();
@@ -509,15 +511,15 @@ class ProxyNetworkTest {
   }
 
   @Test
-  void delaysOfWhatIsSentOneAfterTheOtherPassTogether() throws IOException {
+  void delaysOfConsecutiveWritesDoNotAccumulate() throws IOException {
     Duration delay = Duration.ofSeconds(2);
-    awaitCanaries(BACK, 1);
+    awaitCanaries(REVERSE, 1);
     try (Connection connection = connect()) {
-      network.disturb(Set.of(THERE), new Disturbance.Delay(delay, Duration.ZERO));
+      network.disturb(Set.of(FORWARD), new Disturbance.Delay(delay, Duration.ZERO));
       Ticker ticker = Ticker.system();
       long sent = ticker.nanos();
       connection.send("first,");
-      awaitCanaries(BACK, 3); // by then the proxy has taken it in
+      awaitCanaries(REVERSE, 3); // lets the proxy read the first write
       connection.send("second");
       assertReads("first,second", connection.far());
       long took = ticker.nanos() - sent;
@@ -526,20 +528,20 @@ class ProxyNetworkTest {
   }
 
   @Test
-  void canariesTellHowLongTheyTravelled() {
+  void canariesReportTheirTransitTime() {
     Duration delay = Duration.ofMillis(500);
-    network.disturb(Set.of(THERE), new Disturbance.Delay(delay, Duration.ZERO));
+    network.disturb(Set.of(FORWARD), new Disturbance.Delay(delay, Duration.ZERO));
     awaitTravelled(nanos -> nanos >= delay.toNanos());
     network.heal();
     awaitTravelled(nanos -> nanos < delay.toNanos());
   }
 
   @Test
-  void aNodeThatIsDownIsRefusedAndAnUnknownLinkToo() throws IOException {
+  void aConnectionToADownNodeIsClosedAndAnUnknownLinkIsRefused() throws IOException {
     server.close();
     try (Socket near = new Socket()) {
       request(near, caller, called.address());
-      near.setSoTimeout((int) SOON.toMillis());
+      near.setSoTimeout((int) TIMEOUT.toMillis());
       assertEquals(-1, near.getInputStream().read());
     }
     assertThrows(IllegalArgumentException.class, () -> cut(new Link("n1", "n9")));

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The disk, and a machine that runs with its fault. */
+/** Tests {@link FileDisk} together with the server's disk fault. */
 class FileDiskTest {
   @TempDir Path directory;
 
@@ -43,7 +43,7 @@ class FileDiskTest {
   }
 
   @Test
-  void aDiskThatIsSetIsMetOnceItIsUsed() {
+  void aConditionIsEncounteredOnlyOnceTheDiskIsUsed() {
     disk.set(Condition.FULL);
     Seams machine = machine();
     assertFalse(disk.wasEncountered(Condition.FULL));
@@ -52,7 +52,7 @@ class FileDiskTest {
   }
 
   @Test
-  void aNodeThatIsStartedAnewFindsItWell() throws IOException {
+  void aRestartedNodeSeesTheHealedDisk() throws IOException {
     disk.set(Condition.FSYNC_FAILS);
     assertThrows(IOException.class, () -> sync(machine()));
     assertTrue(disk.wasEncountered(Condition.FSYNC_FAILS));
@@ -64,7 +64,7 @@ class FileDiskTest {
   }
 
   @Test
-  void aSlowDiskIsMetAndWorks() throws IOException {
+  void aSlowDiskIsEncounteredAndStillSyncs() throws IOException {
     disk.set(Condition.SLOW);
     Seams machine = machine();
     sync(machine);
@@ -74,7 +74,7 @@ class FileDiskTest {
   }
 
   @Test
-  void beforeItsNodeRunsADiskIsMetInNoCondition() {
+  void noConditionIsEncounteredBeforeTheNodeRuns() {
     for (Condition condition : Condition.values()) {
       assertFalse(disk.wasEncountered(condition));
     }

@@ -103,7 +103,7 @@ class HttpLanesIT {
   }
 
   @Test
-  void abandonedIncrementsCountOnceOnlyWithAKey() {
+  void abandonedIncrementsApplyOnceOnlyWithAnIdempotencyKey() {
     assertEquals(50, Client.of("http-strong").countTo(50));
     assertTrue(Client.of("http-unkeyed").countTo(50) > 50);
   }

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** How the client records and retries the responses of a scripted server. */
+/** Tests how the client records and retries the responses of a scripted server. */
 class HttpStoreClientTest {
   private static final HttpClient HTTP = HttpClient.newHttpClient();
 
@@ -129,7 +129,7 @@ class HttpStoreClientTest {
   }
 
   @Test
-  void anIncrementIsRetriedAtTheNextNodesWithItsOwnKey() {
+  void anIncrementIsRetriedOnOtherNodesWithTheSameIdempotencyKey() {
     Reply reply = call("increment", Response.NONE, Response.REFUSED, Response.SEVEN);
     assertEquals(Reply.ok("7", "", "; retried after NO_RESPONSE"), reply);
     assertEquals(List.of("n2", "n3", "n1"), nodes);

@@ -19,12 +19,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LogFilesTest {
-  private static final int ROOM = 200;
+  private static final int SEGMENT_BYTES = 200;
 
   @TempDir Path data;
 
   @Test
-  void rowsThatWereLoggedBehindAPlaceAreLostAndEarlierOnesAreNot() throws IOException {
+  void corruptionLosesOnlyRowsLoggedAfterTheOffset() throws IOException {
     Path running = data.resolve("running");
     Path killed = data.resolve("killed");
     Path rowsRunning = Files.createDirectories(running.resolve("eventual"));
@@ -53,7 +53,7 @@ class LogFilesTest {
     rows.write(new RowStore.Batch().put(key.getBytes(UTF_8), key.getBytes(UTF_8)));
   }
 
-  /** As a process leaves its files that is killed now. */
+  /** Copies the files of an open store, to simulate a crash. */
   private static void copy(Path from, Path to) throws IOException {
     try (var files = Files.list(from)) {
       for (Path file : files.toList()) {
@@ -63,20 +63,20 @@ class LogFilesTest {
   }
 
   @Test
-  void aRaftLogKeepsItsRecordsAndEndsWithHalfAnother() throws IOException {
+  void corruptingARaftLogAppendsATornRecord() throws IOException {
     Path segment =
         Files.createDirectories(data.resolve("raft/group/current")).resolve("log_inprogress_0");
     byte[] records = "RaftLog1\003abcSUM0\004defgSUM\0".getBytes(UTF_8);
-    Files.write(segment, Arrays.copyOf(records, ROOM));
+    Files.write(segment, Arrays.copyOf(records, SEGMENT_BYTES));
     assertEquals(
         Optional.of("a torn record at the end of raft/group/current/log_inprogress_0"),
         new LogFiles(data).corrupt(Map.of()));
     byte[] torn = "RaftLog1\003abcSUM0\004defgSUM\0\004def".getBytes(UTF_8);
-    assertArrayEquals(Arrays.copyOf(torn, ROOM), Files.readAllBytes(segment));
+    assertArrayEquals(Arrays.copyOf(torn, SEGMENT_BYTES), Files.readAllBytes(segment));
   }
 
   @Test
-  void whereNothingWasLoggedNothingIsDamaged() throws IOException {
+  void nothingIsCorruptedWithoutLogs() throws IOException {
     Files.createDirectories(data.resolve("raft"));
     assertEquals(Optional.empty(), new LogFiles(data).corrupt(Map.of()));
   }

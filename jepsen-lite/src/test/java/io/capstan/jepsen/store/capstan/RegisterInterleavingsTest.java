@@ -21,7 +21,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Linearizable registers while messages overtake each other in many ways (protocols.md Q8). */
+/** Tests linearizable registers under random message interleavings (protocols.md Q8). */
 class RegisterInterleavingsTest {
   private static final int SEEDS = 500;
   private static final int EVENTS = 5 * 8 * 2;
@@ -38,19 +38,19 @@ class RegisterInterleavingsTest {
   private Verdict judged(long seed, Substitutes mode) {
     try (ThreeRegisterNodes nodes = new ThreeRegisterNodes(seed, mode, timers)) {
       List<Event> events = nodes.run();
-      assertEquals(EVENTS, events.size(), () -> "not all was answered with seed " + seed);
+      assertEquals(EVENTS, events.size(), () -> "some requests did not complete with seed " + seed);
       return Linearizability.overall(
           Linearizability.check(History.recorded(events), TextSpec.register(null), BOUNDS));
     }
   }
 
-  private boolean isFoundOut(Substitutes mode) {
+  private boolean isDetected(Substitutes mode) {
     return LongStream.rangeClosed(1, SEEDS)
         .anyMatch(seed -> judged(seed, mode).kind() == Verdict.Kind.INVALID);
   }
 
   @Test
-  void inWhateverOrderMessagesArriveEachRequestTakesEffectAtOneMoment() {
+  void registersAreLinearizableUnderRandomInterleavings() {
     for (long seed = 1; seed <= SEEDS; seed++) {
       Verdict verdict = judged(seed, Substitutes.NONE);
       assertEquals(Verdict.Kind.VALID, verdict.kind(), "seed " + seed + ": " + verdict.reason());
@@ -58,17 +58,17 @@ class RegisterInterleavingsTest {
   }
 
   @Test
-  void aReadThatWritesNothingBackIsFoundOut() {
-    assertTrue(isFoundOut(new NoWriteBack()));
+  void aReadWithoutWriteBackIsDetected() {
+    assertTrue(isDetected(new NoWriteBack()));
   }
 
   @Test
-  void aWriteThatGoesByTheClockAndNotByTheLatestStampIsFoundOut() {
-    assertTrue(isFoundOut(new WallClockLww()));
+  void aWriteStampedOnlyByTheWallClockIsDetected() {
+    assertTrue(isDetected(new WallClockLww()));
   }
 
   @Test
-  void aWriteThatDoesNotWaitForAMajorityIsFoundOut() {
-    assertTrue(isFoundOut(new AnswerBeforeQuorum()));
+  void aWriteAcknowledgedBeforeItsQuorumIsDetected() {
+    assertTrue(isDetected(new AnswerBeforeQuorum()));
   }
 }

@@ -54,8 +54,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server's coordinators on three nodes, over rows in memory and messages that arrive in an
- * order that a seed decides. Clients write and read one linearizable register. For one thread.
+ * A simulation of three server coordinators with in-memory replicas and a seeded message order.
+ * Clients write and read one linearizable register. Not thread-safe.
  */
 final class ThreeRegisterNodes implements AutoCloseable {
   private static final String KEYSPACE = "registers";
@@ -64,8 +64,8 @@ final class ThreeRegisterNodes implements AutoCloseable {
   private static final int CLIENTS = 5;
   private static final int REQUESTS = 8;
 
-  /** Of the wall clocks, which differ by as much from node to node. */
-  private static final long OFF_MILLIS = 1_500;
+  /** The wall clock offset between consecutive nodes. */
+  private static final long SKEW_MILLIS = 1_500;
 
   private static final Instant START = Instant.ofEpochMilli(1_000_000_000_000L);
 
@@ -73,21 +73,19 @@ final class ThreeRegisterNodes implements AutoCloseable {
 
   private final RandomGenerator random;
   private final Map<String, MemoryReplica> replicas = new HashMap<>();
-  private final List<Runnable> ends = new ArrayList<>();
+  private final List<Runnable> closeActions = new ArrayList<>();
   private final List<EventualOperations> coordinators = new ArrayList<>();
   private final List<Runnable> messages = new ArrayList<>();
   private final List<Event> events = new ArrayList<>();
 
   /**
-   * Nodes that nothing was asked of.
-   *
-   * @param timers nothing here depends on them
+   * @param timers required by the coordinators, but without effect on the simulation
    */
   ThreeRegisterNodes(long seed, Substitutes mode, ScheduledExecutorService timers) {
     random = Randoms.seeded(seed);
     NODES.forEach(node -> replicas.put(node, new MemoryReplica()));
     for (int i = 0; i < NODES.size(); i++) {
-      coordinators.add(coordinator(NODES.get(i), i * OFF_MILLIS, mode, timers));
+      coordinators.add(coordinator(NODES.get(i), i * SKEW_MILLIS, mode, timers));
     }
   }
 
@@ -123,12 +121,12 @@ final class ThreeRegisterNodes implements AutoCloseable {
             timers,
             Duration.ofHours(1),
             incarnation -> false);
-    ends.add(quorum::close);
+    closeActions.add(quorum::close);
     InstantSource clock = () -> START.plusMillis(aheadMillis);
     PeerClocks clocks =
         new PeerClocks(
             List::of, node -> CompletableFuture.completedFuture(0L), clock, () -> 0, timers);
-    ends.add(clocks::close);
+    closeActions.add(clocks::close);
     ClockSkew skew = new ClockSkew(clocks, Duration.ofSeconds(5), Duration.ofSeconds(30));
     MembershipView view = new MembershipView();
     view.advance(CLUSTER.metadata());
@@ -146,7 +144,7 @@ final class ThreeRegisterNodes implements AutoCloseable {
         32 << 20);
   }
 
-  /** A replica whose questions and answers are on their way until their turn comes. */
+  /** A replica whose requests and responses are queued until the simulation delivers them. */
   private final class MemoryReplica implements Replica {
     private final Map<ReplicaKey, Row> rows = new HashMap<>();
 
@@ -183,22 +181,22 @@ final class ThreeRegisterNodes implements AutoCloseable {
 
     @Override
     public CompletionStage<RowPage> page(PageRequest request) {
-      throw new AssertionError("nobody scans");
+      throw new AssertionError("unexpected scan");
     }
 
     @Override
     public CompletionStage<SliceSum> sum(int keyspaceIncarnation, int slice) {
-      throw new AssertionError("nobody compares");
+      throw new AssertionError("unexpected digest request");
     }
   }
 
-  /** What clients asked and were told, until the last message has arrived. */
+  /** Runs until all messages are delivered, and returns the clients' history. */
   List<Event> run() {
     for (int client = 0; client < CLIENTS; client++) {
       next(client, REQUESTS);
     }
     while (!messages.isEmpty()) {
-      // Half of the time the newest: so some wait while whole requests are answered.
+      // Picks the newest message half of the time, so that some are overtaken by entire requests.
       int newest = messages.size() - 1;
       messages.remove(random.nextBoolean() ? newest : random.nextInt(newest + 1)).run();
     }
@@ -221,8 +219,8 @@ final class ThreeRegisterNodes implements AutoCloseable {
             .execute(CLUSTER, CLUSTER.keyspace(KEYSPACE, 0), request(written))
             .thenAccept(
                 response -> {
-                  String told = writes ? written : value(response);
-                  events.add(asked.end(Event.Type.OK, events.size(), told));
+                  String result = writes ? written : value(response);
+                  events.add(asked.end(Event.Type.OK, events.size(), result));
                   messages.add(() -> next(client, left - 1));
                 });
   }
@@ -248,6 +246,6 @@ final class ThreeRegisterNodes implements AutoCloseable {
 
   @Override
   public void close() {
-    ends.forEach(Runnable::run);
+    closeActions.forEach(Runnable::run);
   }
 }

@@ -43,18 +43,18 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class EtcdClientTest {
-  private static final Duration PATIENT = Duration.ofSeconds(30);
-  private static final Duration BRIEF = Duration.ofMillis(300);
+  private static final Duration LONG_DEADLINE = Duration.ofSeconds(30);
+  private static final Duration SHORT_DEADLINE = Duration.ofMillis(300);
   private static final ResponseHeader HEADER =
       ResponseHeader.newBuilder().setRevision(7).setRaftTerm(2).build();
 
-  /** What the server was asked, in order. */
+  /** The requests that the server received, in order. */
   private final List<Object> asked = new CopyOnWriteArrayList<>();
 
   private volatile RangeResponse rows = RangeResponse.newBuilder().setHeader(HEADER).build();
 
-  /** What the server does in the place of an answer. */
-  private volatile @Nullable Consumer<StreamObserver<?>> instead;
+  /** Replaces the server's normal response, if set. */
+  private volatile @Nullable Consumer<StreamObserver<?>> responseOverride;
 
   private Server server;
   private EtcdNodes nodes;
@@ -71,7 +71,9 @@ class EtcdClientTest {
     int port = server.getPort();
     nodes = new EtcdNodes(node -> "127.0.0.1:" + port);
     Poll.system()
-        .until(PATIENT, () -> client(PATIENT).call(request("read", null)).type() == Event.Type.OK);
+        .until(
+            LONG_DEADLINE,
+            () -> client(LONG_DEADLINE).call(request("read", null)).type() == Event.Type.OK);
     asked.clear();
   }
 
@@ -99,10 +101,10 @@ class EtcdClientTest {
         "14 | transport is closing                                                 | INFO",
         " 2 | context deadline exceeded                                            | INFO",
       })
-  void aWriteFailsOnlyByARefusalThatIsCertain(int code, String message, Event.Type type) {
-    instead =
+  void onlyADefiniteRefusalIsRecordedAsAFailedWrite(int code, String message, Event.Type type) {
+    responseOverride =
         answer -> answer.onError(Status.fromCodeValue(code).withDescription(message).asException());
-    EtcdClient client = client(PATIENT);
+    EtcdClient client = client(LONG_DEADLINE);
 
     Reply write = client.call(request("write", "v"));
     assertEquals(type, write.type());
@@ -110,7 +112,7 @@ class EtcdClientTest {
     assertEquals(type, client.call(request("delete", null)).type());
     assertEquals(type, client.call(request("cas", "[a b]")).type());
     assertEquals(Event.Type.FAIL, client.call(request("read", null)).type());
-    // Its read is refused, so that nothing was written.
+    // The append's initial read fails, so nothing is written.
     assertEquals(Event.Type.FAIL, client.call(request("append", "a")).type());
   }
 
@@ -118,32 +120,33 @@ class EtcdClientTest {
   void aWriteThatWasNotSentHasFailed() {
     int port = UnusedPorts.one();
     try (EtcdNodes absent = new EtcdNodes(node -> "127.0.0.1:" + port)) {
-      EtcdClient client = new EtcdClient(absent, false, PATIENT, Ticker.system());
+      EtcdClient client = new EtcdClient(absent, false, LONG_DEADLINE, Ticker.system());
 
       assertEquals(Event.Type.FAIL, client.call(request("write", "v")).type());
     }
   }
 
   @Test
-  void aWriteThatIsNotAnsweredInTimeMayHaveHappened() {
-    instead = answer -> {};
+  void aWriteThatTimesOutIsIndeterminate() {
+    responseOverride = answer -> {};
 
-    assertEquals(Event.Type.INFO, client(BRIEF).call(request("write", "v")).type());
-    assertEquals(Event.Type.FAIL, client(BRIEF).call(request("read", null)).type());
+    assertEquals(Event.Type.INFO, client(SHORT_DEADLINE).call(request("write", "v")).type());
+    assertEquals(Event.Type.FAIL, client(SHORT_DEADLINE).call(request("read", null)).type());
   }
 
   @Test
-  void aWriteWhoseConnectionBreaksMayHaveHappenedAndIsNotSentAgain() {
-    instead = answer -> server.shutdownNow();
+  void aWriteOnABrokenConnectionIsIndeterminateAndNotRetried() {
+    responseOverride = answer -> server.shutdownNow();
 
-    assertEquals(Event.Type.INFO, client(PATIENT).call(request("write", "v")).type());
+    assertEquals(Event.Type.INFO, client(LONG_DEADLINE).call(request("write", "v")).type());
     assertEquals(1, asked.size(), asked::toString);
   }
 
   @Test
-  void aReadAsksTheNodesOwnStateOnlyWhenItIsToldTo() {
-    Reply linearizable = client(PATIENT).call(request("read", null));
-    var unused = new EtcdClient(nodes, true, PATIENT, Ticker.system()).call(request("read", null));
+  void readsAreSerializableOnlyWhenConfigured() {
+    Reply linearizable = client(LONG_DEADLINE).call(request("read", null));
+    var unused =
+        new EtcdClient(nodes, true, LONG_DEADLINE, Ticker.system()).call(request("read", null));
 
     assertEquals(Reply.ok(null, "n1", "revision 7 term 2"), linearizable);
     assertEquals(
@@ -152,7 +155,7 @@ class EtcdClientTest {
   }
 
   @Test
-  void anUpdateThatMissesEveryTimeHasFailed() {
+  void anUpdateWhoseComparisonNeverSucceedsFails() {
     AtomicLong minutes = new AtomicLong();
     Ticker everLater = () -> Duration.ofMinutes(minutes.incrementAndGet()).toNanos();
     EtcdClient client = new EtcdClient(nodes, false, Duration.ofMinutes(10), everLater);
@@ -165,13 +168,13 @@ class EtcdClientTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"increment", "append"})
-  void aRowThatCannotBeUnderstoodIsLeftAsItIs(String operation) {
+  void anUnparsableRowIsNotModified(String operation) {
     rows =
         rows.toBuilder()
             .addKvs(KeyValue.newBuilder().setValue(ByteString.copyFromUtf8("abc")))
             .build();
 
-    Reply reply = client(PATIENT).call(request(operation, "1"));
+    Reply reply = client(LONG_DEADLINE).call(request(operation, "1"));
 
     assertEquals(Reply.fail("cannot parse the row: abc"), reply);
     assertEquals(1, asked.size());
@@ -185,7 +188,7 @@ class EtcdClientTest {
     return new Request(operation, "k", value, "n1");
   }
 
-  /** No comparison holds here. */
+  /** A fake etcd KV service in which every transaction's comparison fails. */
   private final class Kv extends KVGrpc.KVImplBase {
     @Override
     public void range(RangeRequest request, StreamObserver<RangeResponse> answer) {
@@ -210,7 +213,7 @@ class EtcdClientTest {
 
     private <T> void answer(Object request, T response, StreamObserver<T> answer) {
       asked.add(request);
-      Consumer<StreamObserver<?>> other = instead;
+      Consumer<StreamObserver<?>> other = responseOverride;
       if (other == null) {
         answer.onNext(response);
         answer.onCompleted();

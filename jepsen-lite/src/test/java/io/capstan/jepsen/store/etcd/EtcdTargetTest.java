@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class EtcdTargetTest {
   @Test
-  void aNetworkThatWorksByNamesIsRefused(@TempDir Path directory) {
+  void theProxyNetworkIsRefused(@TempDir Path directory) {
     try (ProxyNetwork network = new ProxyNetwork(Randoms.seeded(1), Ticker.system(), false)) {
       UnsupportedFaultException refusal =
           assertThrows(

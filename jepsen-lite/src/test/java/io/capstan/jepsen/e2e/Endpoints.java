@@ -17,15 +17,15 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Where a {@link Wanderer} reads and writes. */
-final class Places {
-  private static final Duration BRIEF = Duration.ofMinutes(5);
+/** The endpoints through which a {@link RoamingWriter} reads and writes. */
+final class Endpoints {
+  private static final Duration TTL = Duration.ofMinutes(5);
 
-  private Places() {}
+  private Endpoints() {}
 
-  /** The service of a node as it is: writes have no stamps, so that the node gives them. */
-  static Wanderer.Place unstamped(NodeCalls node) {
-    return new Wanderer.Place() {
+  /** Returns a raw gRPC endpoint. Its writes carry no stamps, so the node assigns them. */
+  static RoamingWriter.Endpoint unstamped(NodeCalls node) {
+    return new RoamingWriter.Endpoint() {
       @Override
       public Optional<String> get(String key) {
         GetResult got =
@@ -40,7 +40,7 @@ final class Places {
       @Override
       public boolean put(String key, String value, boolean brief) {
         PutRequest.Builder put = NodeCalls.put("eventual", key, value).toBuilder();
-        put.getPutBuilder().setTtlMillis(brief ? BRIEF.toMillis() : 0);
+        put.getPutBuilder().setTtlMillis(brief ? TTL.toMillis() : 0);
         return call(() -> node.data().put(put.build()).getResult().getSuperseded());
       }
 
@@ -65,10 +65,10 @@ final class Places {
     }
   }
 
-  /** A keyspace through a client. */
-  static Wanderer.Place client(Keyspace keyspace, Level level) {
+  /** Returns an endpoint that uses the Java client. */
+  static RoamingWriter.Endpoint client(Keyspace keyspace, Level level) {
     Keyspace rows = keyspace.with(RequestOptions.DEFAULT.withLevel(level));
-    return new Wanderer.Place() {
+    return new RoamingWriter.Endpoint() {
       @Override
       public Optional<String> get(String key) {
         return rows.get(key.getBytes(UTF_8)).value().map(value -> new String(value.bytes(), UTF_8));
@@ -76,7 +76,7 @@ final class Places {
 
       @Override
       public boolean put(String key, String value, boolean brief) {
-        return rows.put(key.getBytes(UTF_8), value.getBytes(UTF_8), brief ? BRIEF : Duration.ZERO)
+        return rows.put(key.getBytes(UTF_8), value.getBytes(UTF_8), brief ? TTL : Duration.ZERO)
             .value()
             .superseded();
       }

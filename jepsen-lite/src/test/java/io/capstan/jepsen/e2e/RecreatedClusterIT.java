@@ -22,31 +22,32 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A cluster that lost all its disks and was formed anew, with the old name and addresses. */
+/** Tests a cluster that lost all its disks and was recreated with the same name and addresses. */
 @Tag("slow")
 @Tag("membership")
-class FormedAnewIT {
+class RecreatedClusterIT {
   private static final List<String> KEYSPACES = List.of("strong", "eventual");
 
   @RegisterExtension final Lab lab = new Lab();
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void aClusterFormedAnewUnderAnOldNameRefusesWritesAndTokensOfTheOldOne() throws IOException {
+  void aRecreatedClusterRefusesClientsAndTokensOfTheOldOne() throws IOException {
     ProcessCluster cluster = lab.cluster(1, Map.of());
     CapstanClient old = lab.client(cluster.addresses());
     put(old, 5);
     SessionToken token = old.session().token();
-    formAnew(cluster);
+    recreate(cluster);
     put(lab.client(cluster.addresses()), 4);
 
     for (String name : KEYSPACES) {
       AsyncKeyspace rows = old.keyspaceAsync(name);
-      assertAnother(Failure.WRONG_CLUSTER, failure(rows.put(bytes("lost"), bytes("x"))));
-      assertAnother(Failure.WRONG_CLUSTER, failure(rows.get(bytes("key"))));
-      CapstanClient heir =
-          lab.client(Lab.patientBuilder().seeds(cluster.addresses()).session(token));
-      assertAnother(Failure.TOKEN_FOREIGN, failure(heir.keyspaceAsync(name).get(bytes("key"))));
+      assertWrongCluster(Failure.WRONG_CLUSTER, failure(rows.put(bytes("lost"), bytes("x"))));
+      assertWrongCluster(Failure.WRONG_CLUSTER, failure(rows.get(bytes("key"))));
+      CapstanClient withOldToken =
+          lab.client(Lab.clientBuilder().seeds(cluster.addresses()).session(token));
+      assertWrongCluster(
+          Failure.TOKEN_FOREIGN, failure(withOldToken.keyspaceAsync(name).get(bytes("key"))));
     }
   }
 
@@ -58,7 +59,7 @@ class FormedAnewIT {
     }
   }
 
-  private static void formAnew(ProcessCluster cluster) throws IOException {
+  private static void recreate(ProcessCluster cluster) throws IOException {
     cluster.killAll();
     for (ServerProcess node : cluster.nodes()) {
       Lab.delete(node.plan().data());
@@ -67,7 +68,7 @@ class FormedAnewIT {
     cluster.awaitReady();
   }
 
-  private static void assertAnother(Failure expected, CapstanException refusal) {
+  private static void assertWrongCluster(Failure expected, CapstanException refusal) {
     assertEquals(expected, refusal.failure(), refusal::toString);
     assertTrue(
         refusal.toString().matches("(?s).*(another|a different) cluster.*"), refusal::toString);

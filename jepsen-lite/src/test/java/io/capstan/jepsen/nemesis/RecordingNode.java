@@ -4,11 +4,11 @@ import io.capstan.jepsen.cluster.Node;
 import java.util.List;
 
 /**
- * A node that is no process.
+ * A fake node that records lifecycle calls.
  *
- * @param done is told what happens to it
+ * @param done receives one entry per call
  */
-public record ToldNode(String id, List<String> done) implements Node {
+public record RecordingNode(String id, List<String> done) implements Node {
   @Override
   public void start() {
     done.add("start " + id);

@@ -12,18 +12,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.random.RandomGenerator;
 
 /**
- * A writer that goes from node to node, one step after the other: it reads one of its keys through
- * one node, where it must find what it has last been told was written, and then writes the key
- * through another. Nobody else writes its keys.
+ * A sequential writer that picks a random node for each request. Each step checks that a key has
+ * its last acknowledged value, and then writes that key. No other client writes its keys.
  *
- * <p>Thread safety: one thread runs it; the numbers may be read by others.
+ * <p>Thread safety: one thread runs the writer; other threads may read its counters.
  */
-final class Wanderer implements Runnable {
+final class RoamingWriter implements Runnable {
   private static final int KEYS = 20;
   private static final int KINDS = 10;
 
   private final String name;
-  private final List<Place> places;
+  private final List<Endpoint> endpoints;
   private final RandomGenerator random;
   private final Map<String, Optional<String>> expected = new HashMap<>();
   private final Set<String> unsure = new HashSet<>();
@@ -33,20 +32,20 @@ final class Wanderer implements Runnable {
   private final AtomicInteger refused = new AtomicInteger();
   private final AtomicInteger unknown = new AtomicInteger();
 
-  /** Where it reads and writes: a keyspace, through one node. */
-  interface Place {
+  /** A keyspace accessed through one node. */
+  interface Endpoint {
     Optional<String> get(String key);
 
-    /** Writes a value, for ever or for minutes; whether it was told that a later one holds. */
+    /** Writes a value, with a TTL if {@code brief}. Returns true if the write was superseded. */
     boolean put(String key, String value, boolean brief);
 
-    /** The same of a delete. */
+    /** Deletes a key. Returns true if the delete was superseded. */
     boolean delete(String key);
   }
 
-  Wanderer(String name, List<Place> places, long seed) {
+  RoamingWriter(String name, List<Endpoint> endpoints, long seed) {
     this.name = name;
-    this.places = List.copyOf(places);
+    this.endpoints = List.copyOf(endpoints);
     this.random = Randoms.seeded(seed);
   }
 
@@ -63,7 +62,7 @@ final class Wanderer implements Runnable {
     ended = true;
   }
 
-  /** What every node must show, for the keys of which that is known. */
+  /** Returns the expected value of each key whose last write has a known outcome. */
   Map<String, Optional<String>> expected() {
     Map<String, Optional<String>> known = new HashMap<>(expected);
     known.keySet().removeAll(unsure);
@@ -74,8 +73,8 @@ final class Wanderer implements Runnable {
     return acknowledged.get();
   }
 
-  private Place anywhere() {
-    return places.get(random.nextInt(places.size()));
+  private Endpoint randomEndpoint() {
+    return endpoints.get(random.nextInt(endpoints.size()));
   }
 
   private void check(String key) {
@@ -83,7 +82,7 @@ final class Wanderer implements Runnable {
       return;
     }
     try {
-      Optional<String> found = anywhere().get(key);
+      Optional<String> found = randomEndpoint().get(key);
       Optional<String> wanted = expected.getOrDefault(key, Optional.empty());
       if (!found.equals(wanted)) {
         throw new AssertionError("%s: %s instead of %s".formatted(key, found, wanted));
@@ -96,7 +95,8 @@ final class Wanderer implements Runnable {
   private void write(String key, String value) {
     int kind = random.nextInt(KINDS);
     try {
-      boolean later = kind == 0 ? anywhere().delete(key) : anywhere().put(key, value, kind == 1);
+      boolean later =
+          kind == 0 ? randomEndpoint().delete(key) : randomEndpoint().put(key, value, kind == 1);
       if (later) {
         superseded.incrementAndGet();
       } else {

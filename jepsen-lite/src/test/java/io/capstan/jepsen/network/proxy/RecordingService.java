@@ -9,14 +9,14 @@ import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** A node that notes what it is sent and answers at once. */
-final class NotingNode extends KeyValueGrpc.KeyValueImplBase {
+/** A fake KeyValue service that records requests and responds immediately. */
+final class RecordingService extends KeyValueGrpc.KeyValueImplBase {
   private final List<String> received;
 
   /**
    * @param received gets a line for each message
    */
-  NotingNode(List<String> received) {
+  RecordingService(List<String> received) {
     this.received = received;
   }
 
@@ -37,7 +37,9 @@ final class NotingNode extends KeyValueGrpc.KeyValueImplBase {
         responses::onCompleted);
   }
 
-  /** Does something with each message, and at the end; an error shows in what did not arrive. */
+  /**
+   * An observer built from callbacks. It ignores errors, which tests detect as missing messages.
+   */
   record Each<T>(Consumer<T> message, Runnable end) implements StreamObserver<T> {
     @Override
     public void onNext(T value) {
