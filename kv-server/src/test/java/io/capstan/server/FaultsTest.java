@@ -19,35 +19,35 @@ class FaultsTest {
   private static final Fault CLOCK = new Fault("clock", "file");
   private static final Fault DISK = new Fault("disk", "");
 
-  private final Seams machine = Seams.system();
+  private final Seams system = Seams.system();
 
   @Test
-  void withoutTheJarThatMakesItAFaultIsRefused() {
+  void aFaultIsRefusedWithoutItsProviderJar() {
     ServiceLoader<FaultProvider> none = ServiceLoader.load(FaultProvider.class);
     assertEquals(0, none.stream().count());
     ConfigException refusal =
-        assertThrows(ConfigException.class, () -> Faults.inject(List.of(CLOCK), machine, none));
+        assertThrows(ConfigException.class, () -> Faults.inject(List.of(CLOCK), system, none));
     assertTrue(String.valueOf(refusal.getMessage()).contains("\"clock\""), refusal::toString);
   }
 
   @Test
-  void aFaultThatNoProviderKnowsIsRefusedBesideOnesThatAreKnown() {
+  void anUnknownFaultIsRefusedEvenAmongKnownOnes() {
     FaultProvider clocks = (fault, seams) -> fault.equals(CLOCK) ? with(seams, 1) : none();
     assertThrows(
-        ConfigException.class, () -> Faults.inject(List.of(CLOCK, DISK), machine, List.of(clocks)));
+        ConfigException.class, () -> Faults.inject(List.of(CLOCK, DISK), system, List.of(clocks)));
   }
 
   @Test
-  void everyFaultIsPutIntoTheMachine() {
+  void everyFaultIsInjectedIntoTheSeams() {
     FaultProvider clocks = (fault, seams) -> fault.equals(CLOCK) ? with(seams, 1) : none();
     FaultProvider disks = (fault, seams) -> fault.equals(DISK) ? with(seams, 10) : none();
-    Seams faulty = Faults.inject(List.of(CLOCK, DISK), machine, List.of(disks, clocks));
-    assertEquals(machine.pid() + 11, faulty.pid());
+    Seams faulty = Faults.inject(List.of(CLOCK, DISK), system, List.of(disks, clocks));
+    assertEquals(system.pid() + 11, faulty.pid());
   }
 
   @Test
-  void withoutFaultsTheMachineIsAsItIs() {
-    assertSame(machine, Faults.inject(List.of(), machine, List.of()));
+  void withoutFaultsTheSeamsAreUnchanged() {
+    assertSame(system, Faults.inject(List.of(), system, List.of()));
   }
 
   private static Optional<Seams> with(Seams seams, long more) {

@@ -115,7 +115,7 @@ class OperatorMistakesTest {
   }
 
   @Test
-  void failuresThatMayClearStayRestartable() throws IOException {
+  void transientStartupFailuresExitWithCode1() throws IOException {
     assertEquals(1, code(cannotListen("Address already in use")));
     assertEquals(1, code(unresolved("Temporary failure in name resolution")));
     assertEquals(1, code(Preflight.unresolved("db1", new UnknownHostException("db1"), true)));
@@ -126,7 +126,7 @@ class OperatorMistakesTest {
   }
 
   @Test
-  void failuresThatNeedAnOperatorStopTheSupervisor() {
+  void failuresThatNeedAnOperatorExitWithCode2() {
     assertEquals(2, code(cannotListen("Permission denied")));
     assertEquals(2, code(unresolved("Name or service not known")));
     assertEquals(2, code(new IOException("cannot open", new AccessDeniedException("LOCK"))));

@@ -8,8 +8,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * A page under docs/ whose text follows from the code. With {@code -Dcapstan.regenerate=true} the
- * page is written; otherwise a page that differs fails the test, which says the command.
+ * A page under docs/ that is generated from the code. With {@code -Dcapstan.regenerate=true} the
+ * page is written; otherwise an outdated page fails the test, which prints the command to run.
  */
 public final class GeneratedPage {
   private static final String NOTE = "<!-- Generated from the code; to rewrite it: %s -->\n\n";
@@ -19,9 +19,9 @@ public final class GeneratedPage {
   /**
    * Compares or writes a page.
    *
-   * @param name of the file in docs/
-   * @param text what it must say
-   * @param test the test that calls, for the command
+   * @param name the file name in docs/reference
+   * @param text the expected content
+   * @param test the calling test, which the regeneration command names
    */
   public static void check(String name, String text, Class<?> test) {
     String command =

@@ -32,7 +32,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node whose files were damaged while it was down: it says so, and serves nothing wrong. */
+/**
+ * Checks that a node reports files that were corrupted while it was down, and serves no bad data.
+ */
 @Timeout(120)
 @Tag("slow")
 class DamagedDiskTest {
@@ -99,7 +101,7 @@ class DamagedDiskTest {
   }
 
   @Test
-  void aTruncatedClosedLogSegmentIsNamedAndNothingIsServedFromItsReplica() throws IOException {
+  void aTruncatedClosedLogSegmentKeepsTheNodeFromStarting() throws IOException {
     writeAndStop();
     test.start().close();
     Path segment = closedSegment();
@@ -123,11 +125,11 @@ class DamagedDiskTest {
     test.start().close();
     Path first = closedSegment();
     test.start().close();
-    Files.delete(closedSegmentBehind(first));
+    Files.delete(closedSegmentAfter(first));
     assertSays(assertThrows(IOException.class, () -> test.start()), "is missing", ADVICE);
   }
 
-  /** As after a purge: the rows have all that the first segment had. */
+  /** Resembles a log purge: all entries of the first segment have been applied to the rows. */
   @Test
   void aMissingFirstLogSegmentLosesNothingThatWasApplied() throws IOException {
     writeAndStop();
@@ -141,11 +143,11 @@ class DamagedDiskTest {
   }
 
   @Test
-  void aLogThatEndsBeforeTheRowsKeepsTheNodeFromStartingAndIsKept() throws IOException {
+  void aLogThatEndsBeforeTheAppliedIndexFailsEveryStart() throws IOException {
     writeAndStop();
     Path segment = largest("raft", "log_inprogress_0");
     truncate(segment, Files.size(segment) / 2);
-    // Nothing is tidied away: the next start says the same.
+    // No file is cleaned up, so the second start fails in the same way.
     for (int start = 0; start < 2; start++) {
       Exception refusal = assertThrows(IOException.class, () -> test.start());
       assertSays(refusal, "but the rows are at entry", ADVICE);
@@ -171,7 +173,7 @@ class DamagedDiskTest {
   }
 
   @Test
-  void aShardThatCannotBeOpenedIsNamedAndOpensWhenItCan() throws IOException {
+  void aShardThatCannotBeOpenedIsReportedAndRetried() throws IOException {
     Node node = new Node(test.config(), Seams.system());
     try (node) {
       UUID group =
@@ -183,7 +185,7 @@ class DamagedDiskTest {
       Files.createFile(inTheWay);
       node.start();
       Await.until(
-          "the node says why",
+          "the node reports the cause",
           () -> test.page("/ready").body().contains("shard 0 cannot be opened: "));
       Files.delete(inTheWay);
       Await.until("the node is ready", () -> test.page("/ready").statusCode() == 200);
@@ -237,8 +239,8 @@ class DamagedDiskTest {
         .orElseThrow(() -> new AssertionError("no closed segment"));
   }
 
-  /** The closed log segment of the same group that follows another one. */
-  private static Path closedSegmentBehind(Path segment) throws IOException {
+  /** Returns the closed log segment that follows the given one in its group. */
+  private static Path closedSegmentAfter(Path segment) throws IOException {
     long last = Long.parseLong(segment.getFileName().toString().split("-", -1)[1]);
     try (Stream<Path> files = Files.list(segment.resolveSibling("."))) {
       return files

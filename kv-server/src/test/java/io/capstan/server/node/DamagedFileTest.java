@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 class DamagedFileTest {
   private static final int ROWS = 200;
 
-  /** With time for a second attempt, in case another node was slow at the first. */
+  /** Allows for a second attempt, in case a peer was slow during the first. */
   private static final Duration REPAIRED_WITHIN = Duration.ofMinutes(2);
 
   private static final OperationHeader EVENTUAL =
@@ -43,36 +43,37 @@ class DamagedFileTest {
   @TempDir Path directory;
 
   @Test
-  void theNodeFindsItAndGetsTheRowsBackByItself() throws IOException {
+  void aCorruptFileIsDetectedAndRepairedAutomatically() throws IOException {
     try (ThreeNodes nodes = new ThreeNodes(directory)) {
       nodes.start(1, 2, 3);
       nodes.awaitReady(1, 2, 3);
       for (int i = 0; i < ROWS; i++) {
         String key = "key " + i;
-        Await.until("all have " + key, () -> putAtAll(nodes, key));
+        Await.until("all have " + key, () -> putAtQuorumAll(nodes, key));
       }
       nodes.stop(2);
-      nodes.start(2); // which writes what its log has into a file
+      nodes.start(2); // flushes the write-ahead log to an SST file
       nodes.stop(2);
       CrashedRocks.damageTables(nodes.node(2).directory.resolve("eventual"));
       nodes.start(2);
 
-      assertTrue(Poll.system().until(REPAIRED_WITHIN, () -> shows(nodes, "file_repairs_total 1")));
-      Await.until("n2 counts again", () -> shows(nodes, "incomplete_boolean 0"));
+      assertTrue(
+          Poll.system().until(REPAIRED_WITHIN, () -> hasMetric(nodes, "file_repairs_total 1")));
+      Await.until("n2 is rebuilt", () -> hasMetric(nodes, "incomplete_boolean 0"));
       nodes.stop(1);
       nodes.stop(3);
       for (int i = 0; i < ROWS; i++) {
         String key = "key " + i;
-        Await.until("n2 answers for " + key, () -> answersRightly(nodes, key));
+        Await.until("n2 answers for " + key, () -> readsExpectedValue(nodes, key));
       }
     }
   }
 
-  private static boolean shows(ThreeNodes nodes, String metric) {
+  private static boolean hasMetric(ThreeNodes nodes, String metric) {
     return nodes.node(2).page("/metrics").body().contains("\ncapstan_eventual_" + metric);
   }
 
-  private static boolean putAtAll(ThreeNodes nodes, String key) {
+  private static boolean putAtQuorumAll(ThreeNodes nodes, String key) {
     var put = Put.newBuilder().setKey(copyFromUtf8(key)).setValue(copyFromUtf8("value of " + key));
     var header = EVENTUAL.toBuilder().setQuorum(Quorum.QUORUM_ALL);
     try {
@@ -83,17 +84,17 @@ class DamagedFileTest {
     }
   }
 
-  /** A call that fails may be made again; a wrong value fails the test. */
-  private static boolean answersRightly(ThreeNodes nodes, String key) {
+  /** Returns false if the read fails and can be retried. A wrong value fails the test. */
+  private static boolean readsExpectedValue(ThreeNodes nodes, String key) {
     try {
-      assertEquals("value of " + key, readAlone(nodes, key));
+      assertEquals("value of " + key, readAtQuorumOne(nodes, key));
       return true;
     } catch (StatusRuntimeException notYet) {
       return false;
     }
   }
 
-  private static String readAlone(ThreeNodes nodes, String key) {
+  private static String readAtQuorumOne(ThreeNodes nodes, String key) {
     GetRequest request =
         GetRequest.newBuilder()
             .setHeader(EVENTUAL.toBuilder().setQuorum(Quorum.QUORUM_ONE))

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whether a node is better left alone, as far as EVENTUAL keyspaces go. */
+/** A node's readiness for EVENTUAL keyspaces, and its choice of anti-entropy peers. */
 @Timeout(60)
 class EventualShardsTest {
   @TempDir Path directory;
@@ -116,18 +116,18 @@ class EventualShardsTest {
   }
 
   @Test
-  void ofTwoNodesTheFirstComparesItsRows() throws IOException {
+  void theFirstOfTwoNodesInitiatesAntiEntropy() throws IOException {
     assertEquals(List.of("n2"), shards(node("n1"), node("n2")).comparedMembers());
   }
 
   @Test
-  void aNodeThatLacksRowsComparesThemWithNobody() throws IOException {
+  void anIncompleteNodeInitiatesNoAntiEntropy() throws IOException {
     Completeness.of(FileOps.system(), directory).lost("a test took them", Randoms.seeded(1));
     assertEquals(List.of(), shards(node("n1"), node("n2")).comparedMembers());
   }
 
   @Test
-  void aNodeWithoutOthersIsReadyAtOnce() throws IOException {
+  void aSingleNodeIsReadyImmediately() throws IOException {
     assertEquals(Optional.empty(), shards(node("n1")).status().notReady());
   }
 }

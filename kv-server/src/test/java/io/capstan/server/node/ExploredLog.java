@@ -15,9 +15,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * What all replicas of an explored group have applied and acknowledged, checked as it happens.
+ * The entries that the replicas of an explored group have applied and acknowledged, checked on each
+ * commit.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread-safe.
  */
 final class ExploredLog {
   private record Entry(long term, String payload) {}
@@ -39,7 +40,7 @@ final class ExploredLog {
     return Set.copyOf(acknowledged);
   }
 
-  /** Returns the indexes at which two replicas have committed different entries, described. */
+  /** Returns a description of each index at which two replicas have committed different entries. */
   List<String> conflicts() {
     return conflicts;
   }

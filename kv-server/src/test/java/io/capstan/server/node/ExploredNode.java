@@ -147,7 +147,7 @@ final class ExploredNode implements PurgeLimits, LogHolds.Progress {
     PlacedGroups placed =
         new PlacedGroups(id(), host, metadata, lineage -> Optional.empty(), lineage -> {}, threads);
     GroupMoves moves = new GroupMoves(id(), host, view, metadata, Ticker.system(), threads);
-    repeat(threads, () -> keepHouse(host, placed, moves));
+    repeat(threads, () -> runHousekeeping(host, placed, moves));
     repeat(threads, () -> fetchSnapshot(host));
     repeat(threads, this::write);
   }
@@ -181,7 +181,7 @@ final class ExploredNode implements PurgeLimits, LogHolds.Progress {
     var unused = threads.scheduleWithFixedDelay(guarded, 0, TICK_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  private boolean keepHouse(RaftHost host, PlacedGroups placed, GroupMoves moves)
+  private boolean runHousekeeping(RaftHost host, PlacedGroups placed, GroupMoves moves)
       throws IOException {
     ClusterState state = view.get();
     Shard shard = state.shard(0);

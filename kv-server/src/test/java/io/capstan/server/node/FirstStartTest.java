@@ -31,8 +31,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three nodes that are all killed on their first start, when the metadata group has had a leader
- * and nothing is in its log yet that says who belongs to the cluster.
+ * Three nodes that are all killed during their first start, after the metadata group has elected a
+ * leader but before it has logged the bootstrap command.
  */
 @Timeout(120)
 @Tag("slow")
@@ -66,8 +66,10 @@ class FirstStartTest {
       host.start();
       groups.add(host.open(spec));
     }
-    Await.until("one leads", () -> groups.stream().anyMatch(RaftGroup::leads));
-    Await.until("all know it", () -> groups.stream().allMatch(g -> g.applied().index() >= 0));
+    Await.until("a leader is elected", () -> groups.stream().anyMatch(RaftGroup::leads));
+    Await.until(
+        "all nodes have applied an entry",
+        () -> groups.stream().allMatch(g -> g.applied().index() >= 0));
     for (RaftHost host : hosts) {
       host.close();
     }
@@ -85,7 +87,7 @@ class FirstStartTest {
   }
 
   @Test
-  void theClusterFormsWhenOnlyOneHadWrittenWhoVotes() throws IOException {
+  void theClusterFormsIfOnlyOneNodePersistedTheVoters() throws IOException {
     Files.move(raft(1), directory.resolve("lost2"));
     Files.move(raft(2), directory.resolve("lost3"));
     startAll();

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node that lost rows of EVENTUAL keyspaces which it had answered for, among two others. */
+/** A cluster in which one node has lost acknowledged rows of EVENTUAL keyspaces. */
 @Timeout(120)
 @Tag("slow")
 class LostRowsTest {
@@ -112,14 +112,14 @@ class LostRowsTest {
     }
   }
 
-  /** Rows that n1 and n2 alone have answered for, while n3 was down; n2 has them in its log. */
+  /** Writes rows to n1 and n2 while n3 is down. On n2, they are only in the write-ahead log. */
   private void writeWithoutTheThird() throws IOException {
     nodes.start(1, 2, 3);
     nodes.awaitReady(1, 2, 3);
     put(1, "deleted", "old");
-    Await.until("all have it", () -> read(3, "deleted").equals("old"));
+    Await.until("all replicas have the row", () -> read(3, "deleted").equals("old"));
     nodes.stop(3);
-    Await.until("the rest serves", () -> read(1, "deleted").equals("old"));
+    Await.until("the remaining nodes serve reads", () -> read(1, "deleted").equals("old"));
     put(1, "row", "new");
     delete(1, "deleted");
     nodes.stop(1);
@@ -140,8 +140,7 @@ class LostRowsTest {
   }
 
   @Test
-  void aReplicaThatLostTheEndOfItsLogCountsInNoQuorumUntilItHasMergedFromTheOthers()
-      throws IOException {
+  void aReplicaWithATruncatedLogCountsInNoQuorumUntilRebuilt() throws IOException {
     writeWithoutTheThird();
     try (FileChannel log = FileChannel.open(log(2), StandardOpenOption.WRITE)) {
       log.truncate(0);
@@ -152,7 +151,7 @@ class LostRowsTest {
     assertEquals(Failure.UNAVAILABLE.name(), read(3, "row"));
     assertEquals(Failure.UNAVAILABLE.name(), read(2, "deleted"));
     Await.until(
-        "n2 says why",
+        "n2 reports the loss",
         () -> node(2).page("/ready").body().contains("has lost rows of EVENTUAL keyspaces"));
     nodes.start(1);
     nodes.awaitReady(1, 2, 3);
@@ -167,16 +166,19 @@ class LostRowsTest {
   }
 
   @Test
-  void aNodeWithoutOthersCountsAgainWhenTheOperatorAcceptsTheLoss() throws IOException {
+  void aSingleNodeServesAgainOnceTheOperatorAcceptsTheLoss() throws IOException {
     TestNode alone = node(1);
     alone.start("--timeout-drain=0").close();
     Files.move(alone.directory.resolve("eventual"), directory.resolve("away"));
     String advice;
     try (Node node = new Node(alone.config("--timeout-request-max=2s"), Seams.system())) {
       node.start();
-      Await.until("it says what to do", () -> alone.page("/ready").body().contains(ACCEPT));
-      // The first requests of a busy machine may take longer than they are given here.
-      Await.until("it refuses reads", () -> read(1, "row").equals(Failure.UNAVAILABLE.name()));
+      Await.until(
+          "the node reports how to accept the loss",
+          () -> alone.page("/ready").body().contains(ACCEPT));
+      // On a busy machine, the first requests may time out.
+      Await.until(
+          "the node refuses reads", () -> read(1, "row").equals(Failure.UNAVAILABLE.name()));
       advice = alone.page("/ready").body();
     }
     int id = advice.indexOf(ACCEPT) + ACCEPT.length();

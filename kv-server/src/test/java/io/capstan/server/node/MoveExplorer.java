@@ -90,7 +90,7 @@ final class MoveExplorer implements MetadataGroup.Log, AutoCloseable {
   final RaftNetwork network = new RaftNetwork();
   final ExploredLog log = new ExploredLog();
 
-  /** False: voters change and vote as in release 2. */
+  /** If false, reconfiguration and voting behave as in release 2. */
   volatile boolean fixed;
 
   volatile Duration transferTime = Duration.ofMillis(100);

@@ -151,7 +151,9 @@ class MoveExplorerTest {
     assertEquals(before, explorer.shard().getReplicasList());
   }
 
-  /** Runs those of the first 200 seeds that aim at the switch and match, without the fixes. */
+  /**
+   * Without the fixes, runs the matching seeds up to 200 whose first fault hits the voter change.
+   */
   private void assertFinds(Property violated, Predicate<MoveSchedule> promising) throws Exception {
     for (long seed = 1; seed <= 200; seed++) {
       MoveSchedule schedule = MoveSchedule.of(seed);

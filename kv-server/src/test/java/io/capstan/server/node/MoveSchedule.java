@@ -25,7 +25,7 @@ record MoveSchedule(
     FOURTH_CONFIGURATION
   }
 
-  /** What happens between the victims and the other nodes. */
+  /** The network fault between the victims and the other nodes. */
   enum Network {
     HEALTHY,
     /** The victims get no entries, but vote and stand for election. */
@@ -36,7 +36,7 @@ record MoveSchedule(
     PARTITION
   }
 
-  /** What happens to a node, or to the plan. */
+  /** The action on a node or on the plan. */
   enum Action {
     NONE,
     DEPOSE_LEADER,

@@ -22,14 +22,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Nodes come back at other addresses, with their disks. */
+/** Nodes that restart at new addresses with their existing disks. */
 @Timeout(180)
 @Tag("slow")
 class MovedNodesTest {
   @TempDir Path temporary;
 
   @Test
-  void aClusterGoesOnWhenOneNodeAndThenAllHaveMoved() throws IOException {
+  void aClusterSurvivesAddressChangesOfOneNodeAndOfAll() throws IOException {
     try (ThreeNodes nodes = new ThreeNodes(temporary)) {
       nodes.start(1, 2, 3);
       nodes.awaitReady(1, 2, 3);
@@ -39,7 +39,7 @@ class MovedNodesTest {
       nodes.move(3);
       nodes.start(3);
       awaitAddresses(nodes);
-      nodes.stop(1); // the one that has moved is needed now
+      nodes.stop(1); // the quorum now needs the moved node
       write(nodes, "second", 2, 3);
 
       nodes.stop(2);
@@ -52,12 +52,12 @@ class MovedNodesTest {
       nodes.awaitReady(1, 2, 3);
       write(nodes, "third", 1, 2, 3);
       Await.until(
-          "n1 has what was written without it",
+          "n1 has the write that it missed",
           () -> isAnswered(() -> read(nodes, "second").equals("second")));
     }
   }
 
-  /** Waits until all nodes have heard where all are. */
+  /** Blocks until every node knows all current addresses. */
   private static void awaitAddresses(ThreeNodes nodes) {
     List<String> expected =
         Stream.of(1, 2, 3).map(number -> "127.0.0.1:" + nodes.node(number).port).toList();

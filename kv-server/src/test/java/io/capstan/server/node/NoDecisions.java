@@ -7,7 +7,7 @@ import io.capstan.server.eventual.slice.Decisions;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Of a cluster that decides nothing. */
+/** A metadata group that refuses every proposal. */
 record NoDecisions() implements Decisions {
   @Override
   public boolean isInitiator() {

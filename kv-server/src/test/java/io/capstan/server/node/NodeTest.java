@@ -61,7 +61,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What one whole node does, seen from outside. */
+/** Black-box tests of a single node. */
 @Timeout(120)
 class NodeTest {
   @TempDir Path directory;
@@ -111,7 +111,7 @@ class NodeTest {
   }
 
   @Test
-  void aRowThatExpiresGoesWithoutTrafficAndStaysGoneAfterARestart() throws IOException {
+  void aRowExpiresWithoutWritesAndStaysExpiredAfterARestart() throws IOException {
     Node node = test.start();
     KeyValueBlockingStub data = test.data();
     putFor(data, "short", 1);
@@ -139,10 +139,10 @@ class NodeTest {
   }
 
   @Test
-  void aProposalOfNoKnownKindAndANodeWithoutAnIdAreRefusedAndTheClusterGoesOn() throws IOException {
+  void invalidProposalsAndJoinsAreRefusedWithoutHarm() throws IOException {
     Node node = test.start();
     var peer = PeerGrpc.newBlockingStub(test.channel());
-    // Field 127, of which no release knows.
+    // Field 127 is unknown to every release.
     var unknown = ByteString.copyFrom(new byte[] {(byte) 0xfa, 7, 0});
     var propose =
         ProposeRequest.newBuilder().setClusterId(TestNode.CLUSTER).setCommand(unknown).build();
@@ -159,7 +159,7 @@ class NodeTest {
   }
 
   @Test
-  void aReadyNodeSaysSoOverHttpAndToGrpcsHealthChecks() throws IOException {
+  void readinessIsReportedOverHttpAndGrpc() throws IOException {
     test.start();
     assertEquals("{\"status\":\"up\"}", test.page("/ready").body().strip());
     assertEquals("{\"status\":\"up\"}", test.page("/health").body().strip());
@@ -206,11 +206,11 @@ class NodeTest {
   }
 
   @Test
-  void aPortThatIsTakenKeepsTheNodeFromStartingAndIsNamed() throws IOException {
+  void aPortInUseFailsTheStartAndIsNamed() throws IOException {
     assertTakenPortIsNamed(test.port, "--port");
     assertTakenPortIsNamed(test.raftPort, "--raft-port");
     assertTakenPortIsNamed(test.adminPort, "--admin-port");
-    test.start(); // what the failed ones had is free again
+    test.start(); // the failed starts have released their resources
   }
 
   private void assertTakenPortIsNamed(int port, String flag) throws IOException {
@@ -238,7 +238,7 @@ class NodeTest {
             Exception.class, () -> new Node(test.config("--cluster-id=other"), Seams.system())),
         directory.toString(),
         "belongs to cluster demo, but cluster-id is other");
-    test.start(); // the lock was given back
+    test.start(); // the lock was released
   }
 
   @Test
@@ -251,7 +251,7 @@ class NodeTest {
   }
 
   @Test
-  void whatWasAcknowledgedIsThereAfterARestart() throws IOException {
+  void acknowledgedWritesSurviveARestart() throws IOException {
     Node first = test.start();
     KeyValueBlockingStub before = test.data();
     for (int i = 0; i < 50; i++) {
@@ -268,7 +268,7 @@ class NodeTest {
   }
 
   @Test
-  void theMetricsPageCountsWhatWasServedAndRefused() throws IOException {
+  void metricsCountServedAndRefusedRequests() throws IOException {
     test.start();
     KeyValueBlockingStub data = test.data();
     put(data, "a", "1");
@@ -298,7 +298,7 @@ class NodeTest {
   }
 
   @Test
-  void aFullDiskRefusesWritesThatGrowAndServesTheRest() throws IOException {
+  void aFullDiskRefusesPutsButServesReadsAndDeletes() throws IOException {
     FullDisk disk = new FullDisk();
     test.start(Seams.system().withFiles(disk), "--interval-disk-check=100ms");
     KeyValueBlockingStub data = test.data();
@@ -328,12 +328,12 @@ class NodeTest {
   }
 
   @Test
-  void aClosedNodeLeavesNoThreadsAndGivesItsPortsAndItsDirectoryBack() throws IOException {
+  void closeReleasesThreadsPortsAndTheDirectory() throws IOException {
     Set<Thread> before = Thread.getAllStackTraces().keySet();
     Node node = test.start();
     put(test.data(), "a", "1");
     test.close();
-    node.close(); // a second time: nothing happens
+    node.close(); // closing twice has no effect
     awaitNoThreadsBut(before);
     for (int port : List.of(test.port, test.raftPort, test.adminPort)) {
       try (ServerSocket free = new ServerSocket()) {
@@ -361,7 +361,7 @@ class NodeTest {
     awaitNoThreadsBut(before);
   }
 
-  /** Waits until of a node's own threads only those are alive that were there before. */
+  /** Blocks until all node threads that are not in {@code before} have ended. */
   static void awaitNoThreadsBut(Set<Thread> before) {
     try {
       Await.until("no thread of the node is alive", () -> left(before).isEmpty());

@@ -28,7 +28,7 @@ class OlderDiskTest {
   @TempDir Path temporary;
 
   @Test
-  void aNodeRefusesAnOlderCopyOfItsDiskAndTakesTheLatest() throws IOException {
+  void aNodeRefusesAStaleDiskButStartsWithTheCurrentOne() throws IOException {
     try (ThreeNodes nodes = new ThreeNodes(temporary)) {
       nodes.start(1, 2, 3);
       nodes.awaitReady(1, 2, 3);

@@ -39,7 +39,7 @@ class OverloadTest {
   private static final ByteString VALUE = ByteString.copyFrom(new byte[200]);
 
   @Test
-  void itRefusesWhatIsTooMuchAndThoseWritesDoNotHappen(@TempDir Path directory) throws IOException {
+  void excessWritesAreRefusedAndHaveNoEffect(@TempDir Path directory) throws IOException {
     try (TestNode node = new TestNode(directory)) {
       node.start("--limit-latency=1ms", "--strong-shards=1");
       KeyValueGrpc.KeyValueStub data = KeyValueGrpc.newStub(node.channel());
@@ -58,7 +58,7 @@ class OverloadTest {
     }
   }
 
-  /** The gets are never more than the lowest limit, so none of them is refused. */
+  /** Each batch of gets stays within the lowest admission limit, so none is refused. */
   private static void assertOnlyAcknowledgedPutsHappened(
       KeyValueGrpc.KeyValueStub data, int first, List<Outcome> puts) {
     List<Outcome> gets = new ArrayList<>();
@@ -66,7 +66,7 @@ class OverloadTest {
       int from = first + gets.size();
       gets.addAll(send(data, FRAME, i -> get(from + i)));
     }
-    assertTrue(puts.stream().anyMatch(Outcome::hasPut), "it goes on serving");
+    assertTrue(puts.stream().anyMatch(Outcome::hasPut), "some puts still succeed");
     for (int i = 0; i < puts.size(); i++) {
       Outcome put = puts.get(i);
       if (put.hasError()) {
@@ -78,7 +78,7 @@ class OverloadTest {
     }
   }
 
-  /** Sends operations on one stream without waiting, and gives their outcomes in the same order. */
+  /** Pipelines operations on one stream, and returns their outcomes in order. */
   private static List<Outcome> send(
       KeyValueGrpc.KeyValueStub data, int count, IntFunction<Operation> operations) {
     Outcomes outcomes = new Outcomes();

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whole nodes that keep deleted rows for some seconds alone. */
+/** Tombstone GC on real nodes that retain tombstones for only a few seconds. */
 @Timeout(180)
 @Tag("slow")
 class PurgedRowsTest {
@@ -53,7 +53,7 @@ class PurgedRowsTest {
   }
 
   @Test
-  void aDeletedRowLeavesAllDisks() throws IOException {
+  void aTombstoneIsPurgedOnAllNodes() throws IOException {
     try (ThreeNodes nodes =
         new ThreeNodes(
             directory,

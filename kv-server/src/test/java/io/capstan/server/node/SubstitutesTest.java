@@ -27,11 +27,11 @@ import org.junit.jupiter.api.io.TempDir;
 class SubstitutesTest {
   @TempDir Path directory;
 
-  /** What a node has asked for. */
+  /** The components for which the node has requested a substitute. */
   private final Set<String> asked = new ConcurrentSkipListSet<>();
 
-  /** Leaves every part as it is. */
-  private final Substitutes noting =
+  /** Records each request, and returns the original component. */
+  private final Substitutes recording =
       new Substitutes() {
         @Override
         public ShardReplica strongReplica(ShardReplica own) {
@@ -76,9 +76,9 @@ class SubstitutesTest {
   }
 
   @Test
-  void aNodeAsksForAStandInForEveryPart() throws IOException {
+  void aNodeRequestsASubstituteForEachComponent() throws IOException {
     try (TestNode node = new TestNode(directory)) {
-      node.start(Seams.system().with(noting));
+      node.start(Seams.system().with(recording));
       assertEquals(
           Set.of(
               "strongReplica",
@@ -93,7 +93,7 @@ class SubstitutesTest {
   }
 
   @Test
-  void thoseThatComeLaterStandInForWhatTheEarlierHavePut() {
+  void laterSubstitutesWrapEarlierOnes() {
     KeyspaceSlice slice = new KeyspaceSlice(2, 7);
     Seams seams = Seams.system().with(adding(slice)).with(none());
     assertEquals(List.of(), seams.substitutes().comparedSlices(List.of()));

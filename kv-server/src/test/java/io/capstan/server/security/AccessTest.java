@@ -36,7 +36,7 @@ class AccessTest {
   private final String token = Tokens.create("shop");
 
   AccessTest() {
-    have(shop(token, Role.ROLE_READ));
+    setOnlyUser(shop(token, Role.ROLE_READ));
   }
 
   @Test
@@ -83,7 +83,7 @@ class AccessTest {
 
   @Test
   void aHigherRoleIncludesTheLowerOnes() {
-    have(shop(token, Role.ROLE_ADMIN));
+    setOnlyUser(shop(token, Role.ROLE_ADMIN));
     Caller shop = access.holder(token, "");
 
     assertDoesNotThrow(() -> access.check(shop, WRITE));
@@ -91,7 +91,7 @@ class AccessTest {
   }
 
   @Test
-  void aTokenEndsWhenItExpiresOrIsReplaced() {
+  void anExpiredOrReplacedTokenIsRefused() {
     Caller shop = access.holder(token, "");
     now.set(2_000);
 
@@ -99,19 +99,19 @@ class AccessTest {
     assertRefused(Failure.UNAUTHENTICATED, () -> access.check(shop, READ));
 
     now.set(1_000);
-    have(shop(Tokens.create("shop"), Role.ROLE_READ));
+    setOnlyUser(shop(Tokens.create("shop"), Role.ROLE_READ));
     assertRefused(Failure.UNAUTHENTICATED, () -> access.check(shop, READ));
   }
 
   @Test
-  void aTokenThatNobodyHasIsRefused() {
+  void anUnknownTokenIsRefused() {
     for (String wrong : new String[] {"", "x", "capstan.", "capstan.shop.x", "capstan.ann.x"}) {
       assertRefused(Failure.UNAUTHENTICATED, () -> access.holder(wrong, ""));
     }
   }
 
   @Test
-  void aCertificateOfTheAdministratorAllowsEverythingAndAnotherWhatItsUserMay() {
+  void aCertificateGrantsThePermissionsOfItsUser() {
     assertDoesNotThrow(() -> access.check(certificate("admin"), Need.admin("drain n1")));
     assertDoesNotThrow(() -> access.check(certificate("shop"), READ));
     assertRefused(Failure.PERMISSION_DENIED, () -> access.check(certificate("ann"), READ));
@@ -120,7 +120,7 @@ class AccessTest {
   @Test
   void theBackupRoleAllowsBackupsAndNothingElse() {
     KnownUser nightly = KnownUser.of("nightly", Role.ROLE_BACKUP, "");
-    have(nightly.record());
+    setOnlyUser(nightly.record());
     Caller caller = access.holder(nightly.token(), "");
 
     assertDoesNotThrow(() -> access.check(caller, Need.of(Role.ROLE_BACKUP, "")));
@@ -130,13 +130,13 @@ class AccessTest {
   }
 
   @Test
-  void backupsNeedThatRoleOrAnAdministratorOfAllKeyspaces() {
+  void backupsNeedTheBackupRoleOrAClusterAdministrator() {
     Need backup = Need.of(Role.ROLE_BACKUP, "");
-    have(KnownUser.of("shop", Role.ROLE_WRITE, "").record());
+    setOnlyUser(KnownUser.of("shop", Role.ROLE_WRITE, "").record());
     assertRefused(Failure.PERMISSION_DENIED, () -> access.check(certificate("shop"), backup));
-    have(KnownUser.of("shop", Role.ROLE_ADMIN, "orders").record());
+    setOnlyUser(KnownUser.of("shop", Role.ROLE_ADMIN, "orders").record());
     assertRefused(Failure.PERMISSION_DENIED, () -> access.check(certificate("shop"), backup));
-    have(KnownUser.of("shop", Role.ROLE_ADMIN, "").record());
+    setOnlyUser(KnownUser.of("shop", Role.ROLE_ADMIN, "").record());
     assertDoesNotThrow(() -> access.check(certificate("shop"), backup));
   }
 
@@ -144,7 +144,7 @@ class AccessTest {
     return new Caller(name, Proof.CERTIFICATE, ByteString.EMPTY, "");
   }
 
-  private void have(UserRecord user) {
+  private void setOnlyUser(UserRecord user) {
     cluster.set(new ClusterState(ClusterMetadata.newBuilder().addUsers(user).build()));
   }
 

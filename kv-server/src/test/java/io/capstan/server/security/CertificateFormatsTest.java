@@ -152,7 +152,7 @@ class CertificateFormatsTest {
         "echo '<html>' >ca => none in PEM, DER or PKCS #12 format",
         "rm pw => pw: there is no such file"
       })
-  void aMistakeIsNamed(String commands, String message) {
+  void anInvalidFileIsRefusedWithTheReason(String commands, String message) {
     ca.run(commands);
     assertSays(message, assertThrows(CertificateFileException.class, this::load));
   }

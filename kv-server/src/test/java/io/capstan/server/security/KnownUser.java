@@ -7,9 +7,9 @@ import io.capstan.v1.Role;
 import io.capstan.v1.User;
 import io.grpc.Context;
 
-/** A user with a token, as the metadata has one and as the user does. */
+/** A user's plaintext token and metadata record. */
 public record KnownUser(String token, UserRecord record) {
-  /** One who has a role in one keyspace. */
+  /** Creates a user with a role in one keyspace. */
   public static KnownUser of(String name, Role role, String keyspace) {
     String token = Tokens.create(name);
     ByteString salt = Tokens.salt();

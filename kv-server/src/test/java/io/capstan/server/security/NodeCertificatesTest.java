@@ -175,7 +175,7 @@ class NodeCertificatesTest {
   }
 
   @Test
-  void theListOfAFormerIssuerStillRevokesAndDoesNotPreventARestart() {
+  void aFormerIssuersCrlStillAppliesAndAllowsARestart() {
     NodeCertificates node = start(WITH_PEER, false);
     List<X509Certificate> former = node.store().credentials().presented();
     ca.run("mkdir other; (cd other; create_ca Other; issue_node live)");
@@ -188,7 +188,7 @@ class NodeCertificatesTest {
   }
 
   @Test
-  void aListOfAnotherCaOfTheSameNameAppliesOnlyIfTheIssuerHasNone() {
+  void aCrlOfASameNamedCaAppliesOnlyIfTheIssuerHasNone() {
     NodeCertificates node = start(WITH_PEER, false);
     ca.run("mkdir other; cd other; create_ca Example; revoke issuing ../live");
     ca.run("cat other/crl.pem >>crl.pem");

@@ -22,7 +22,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** A node that greets as it is told to, echoes term checks and proposals, and counts hellos. */
+/** A peer that returns a given greeting, echoes term checks and proposals, and counts hellos. */
 final class FakePeer extends PeerGrpc.PeerImplBase {
   final AtomicInteger hellos = new AtomicInteger();
 
@@ -41,19 +41,19 @@ final class FakePeer extends PeerGrpc.PeerImplBase {
     this.greeting = greeting;
   }
 
-  /** From now on, or no longer, neither proposals nor requests to replicas are answered. */
+  /** Sets whether proposals and replica requests go unanswered. */
   FakePeer silent(boolean yes) {
     silent = yes;
     return this;
   }
 
-  /** From now on, proposals are refused. */
+  /** Makes all later proposals fail. */
   FakePeer refusing(CapstanException with) {
     refusal = with;
     return this;
   }
 
-  /** From now on, whoever introduces itself is refused. */
+  /** Makes all later hello requests fail. */
   FakePeer refusingHello(CapstanException with) {
     helloRefusal = with;
     return this;
@@ -101,7 +101,7 @@ final class FakePeer extends PeerGrpc.PeerImplBase {
     }
   }
 
-  /** Every read of a replica is answered with its key as a row. */
+  /** Responds to each read with a row whose value is the key. */
   @Override
   public StreamObserver<ReplicaFrame> replicate(StreamObserver<ReplicaAnswers> observer) {
     return new StreamObserver<>() {

@@ -34,7 +34,7 @@ class FormatRangesTest {
   }
 
   @Test
-  void whatTravelsIsWhatArrivesAndNothingIsNoFormatAtAll() {
+  void rangesRoundTripAndMissingRangesConflict() {
     assertEquals(FormatRanges.OURS, FormatRanges.of(FormatRanges.OURS.toProto()));
     FormatRanges none = FormatRanges.of(Formats.getDefaultInstance());
     assertEquals(
@@ -42,7 +42,7 @@ class FormatRangesTest {
   }
 
   @Test
-  void theFormatsOfThisProgram() {
+  void thisBuildSupportsOnlyFormat1OfEachKind() {
     Range one = new Range(1, 1);
     assertEquals(new FormatRanges(one, one, one), FormatRanges.OURS);
   }

@@ -13,7 +13,7 @@ class GreetingTest {
   private final Greeting n1 = greeting("demo", "n1");
 
   @Test
-  void aPeerOfTheSameClusterAndFormatsIsWelcome() {
+  void aPeerOfTheSameClusterAndFormatsIsAccepted() {
     assertEquals(Optional.empty(), n1.refusal(greeting("demo", "n2").request()));
   }
 

@@ -57,7 +57,7 @@ class GrpcPeerClientTest {
   }
 
   @Test
-  void manyCallsOnOneConnectionAreGreetedOnce() throws Exception {
+  void callsOnOneConnectionShareOneHandshake() throws Exception {
     FakePeer peer = new FakePeer(greeting("demo", "n2"));
     members.put("n2", start(peer, 0));
     List<CompletionStage<?>> calls = new ArrayList<>();
@@ -73,7 +73,7 @@ class GrpcPeerClientTest {
   }
 
   @Test
-  void answersArrive() throws Exception {
+  void termChecksAndProposalsReturnThePeersResponse() throws Exception {
     members.put("n2", start(new FakePeer(greeting("demo", "n2")), 0));
     TermCheckRequest check = TermCheckRequest.newBuilder().setNonce(42).build();
     assertEquals(42, answer(client.termCheck("n2", check)).getNonce());
@@ -81,7 +81,7 @@ class GrpcPeerClientTest {
   }
 
   @Test
-  void aNodeThatStopsCallsNobody() throws Exception {
+  void aClosedClientRefusesCalls() throws Exception {
     String address = start(new FakePeer(greeting("demo", "n2")), 0);
     members.put("n2", address);
     client.close();
@@ -90,7 +90,7 @@ class GrpcPeerClientTest {
   }
 
   @Test
-  void anAddressCanBeGreetedAndJoinedWithoutKnowingWhoIsThere() throws Exception {
+  void helloAndJoinNeedOnlyAnAddress() throws Exception {
     String address = start(new FakePeer(greeting("demo", "n2")), 0);
     assertEquals("n2", answer(client.hello(address)).getNode().getId());
     JoinRequest join = JoinRequest.newBuilder().setNode(node("n1")).build();
@@ -101,7 +101,7 @@ class GrpcPeerClientTest {
   @EnumSource(
       value = Failure.class,
       names = {"WRONG_CLUSTER", "VERSION_UNSUPPORTED", "NODE_ID_TAKEN", "DISK_REPLACED"})
-  void aPeersRefusalIsPassedOnAsItIs(Failure failure) throws Exception {
+  void aRefusedHelloPropagatesUnchanged(Failure failure) throws Exception {
     CapstanException refusal = CapstanException.of(failure, "not you");
     String address = start(new FakePeer(greeting("demo", "n2")).refusingHello(refusal), 0);
     assertEquals(refusal.error(), failure(client.hello(address)).error());
@@ -123,7 +123,7 @@ class GrpcPeerClientTest {
   }
 
   @Test
-  void aNodeOfOtherFormatsIsRefused() throws Exception {
+  void aNodeWithIncompatibleFormatsIsRefused() throws Exception {
     FormatRanges later = new FormatRanges(range(1, 1), range(2, 3), range(1, 1));
     members.put("n2", start(new FakePeer(new Greeting("demo", node("n2"), later)), 0));
     CapstanException refusal = failure(client.propose("n2", PROPOSAL));
@@ -132,7 +132,7 @@ class GrpcPeerClientTest {
   }
 
   @Test
-  void aProposalToANodeThatCannotBeReachedIsDefinitelyNotMade() throws Exception {
+  void aProposalToAnUnreachableNodeFailsDefinitely() throws Exception {
     members.put("n2", "127.0.0.1:1");
     CapstanException failure = failure(client.propose("n2", PROPOSAL));
     assertEquals(Failure.UNAVAILABLE, failure.failure());
@@ -141,14 +141,14 @@ class GrpcPeerClientTest {
   }
 
   @Test
-  void aNodeThatIsNoMemberIsNotCalled() throws Exception {
+  void aCallToANonMemberIsRefused() throws Exception {
     CapstanException failure = failure(client.propose("n9", PROPOSAL));
     assertEquals(Failure.UNAVAILABLE, failure.failure());
     assertTrue(failure.error().getMessage().contains("n9 is not a known member"));
   }
 
   @Test
-  void aNodeThatComesBackIsGreetedAgainAndCalled() throws Exception {
+  void aRestartedPeerGetsANewHandshake() throws Exception {
     members.put("n2", start(new FakePeer(greeting("demo", "n2")), 0));
     answer(client.propose("n2", PROPOSAL));
     FakePeer successor = new FakePeer(greeting("demo", "n2"));
@@ -158,7 +158,7 @@ class GrpcPeerClientTest {
   }
 
   @Test
-  void aNodeThatIsLostAndComesBackIsLoggedOnceEach() throws Exception {
+  void peerLossAndRecoveryAreEachLoggedOnce() throws Exception {
     var logger = (ch.qos.logback.classic.Logger) LoggerFactory.getLogger(PeerConnection.class);
     ListAppender<ILoggingEvent> log = new ListAppender<>();
     log.start();
@@ -193,7 +193,7 @@ class GrpcPeerClientTest {
   }
 
   @Test
-  void aMemberThatMovesIsCalledWhereItIsNow() throws Exception {
+  void aMovedMemberIsCalledAtItsNewAddress() throws Exception {
     FakePeer before = new FakePeer(greeting("demo", "n2"));
     FakePeer after = new FakePeer(greeting("demo", "n2"));
     members.put("n2", start(before, 0));
@@ -232,7 +232,7 @@ class GrpcPeerClientTest {
   }
 
   @Test
-  void aCallThatTimesOutGivesTheConnectionUp() throws Exception {
+  void aTimedOutCallResetsTheConnection() throws Exception {
     client = client(Duration.ofMillis(500));
     FakePeer peer = new FakePeer(greeting("demo", "n2"));
     members.put("n2", start(peer, 0));
@@ -246,7 +246,7 @@ class GrpcPeerClientTest {
   }
 
   @Test
-  void aRefusalOfThePeerArrivesWhole() throws Exception {
+  void aRefusedProposalKeepsItsErrorDetails() throws Exception {
     CapstanException refusal =
         CapstanException.of(Failure.NOT_LEADER, "n3 leads").withTryNode("n3");
     members.put("n2", start(new FakePeer(greeting("demo", "n2")).refusing(refusal), 0));
@@ -288,7 +288,7 @@ class GrpcPeerClientTest {
     start(successor, port);
   }
 
-  /** Proposes to n2 until it answers; the test's own time limit ends it. */
+  /** Proposes to n2 until it responds or the test times out. */
   private void awaitAnswer() throws Exception {
     while (outcome(client.propose("n2", PROPOSAL)) != null) {
       Thread.onSpinWait();
@@ -303,7 +303,7 @@ class GrpcPeerClientTest {
     return assertInstanceOf(CapstanException.class, outcome(stage));
   }
 
-  /** What the stage failed with, unwrapped; null when it did not. */
+  /** Returns the stage's failure, or null if it succeeded. */
   private static @Nullable Throwable outcome(CompletionStage<?> stage) throws Exception {
     return stage
         .<@Nullable Throwable>handle((value, failure) -> failure)

@@ -59,7 +59,7 @@ class NettyServersTest {
   }
 
   @Test
-  void healthIsNotServingUntilItIsSaidToBe() {
+  void healthStartsAsNotServingAndFollowsSetServing() {
     assertEquals(ServingStatus.NOT_SERVING, health());
     server.setServing(true);
     assertEquals(ServingStatus.SERVING, health());
@@ -76,7 +76,7 @@ class NettyServersTest {
   }
 
   @Test
-  void aPortThatIsTakenIsRefusedWithThePortAndTheFlag() {
+  void aPortInUseIsReportedWithItsFlag() {
     HostPort taken = new HostPort("127.0.0.1", server.port());
     var refusal =
         assertThrows(
@@ -88,7 +88,7 @@ class NettyServersTest {
   }
 
   @Test
-  void drainingWaitsForCallsAndTakesNoMore() throws Exception {
+  void aDrainedServerRefusesNewCalls() throws Exception {
     var stub = PeerGrpc.newBlockingStub(channel);
     stub.hello(HelloRequest.getDefaultInstance());
     assertTrue(server.drain(Duration.ofSeconds(10)));

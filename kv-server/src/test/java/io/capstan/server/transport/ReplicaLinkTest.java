@@ -82,7 +82,7 @@ class ReplicaLinkTest {
     return Await.result(stage).getRow().getPayload().toStringUtf8();
   }
 
-  /** Tends until a request is answered. */
+  /** Runs link maintenance until the link is up, and checks that a request succeeds. */
   private void awaitUp() {
     Await.until(
         "the replica answers",
@@ -93,7 +93,7 @@ class ReplicaLinkTest {
     assertEquals("up", answer(link.send(read("up"))));
   }
 
-  private void letPass(Duration time) {
+  private void advance(Duration time) {
     nanos.addAndGet(time.toNanos());
     link.maintain();
   }
@@ -117,57 +117,57 @@ class ReplicaLinkTest {
   }
 
   @Test
-  void aPeerThatAnswersNothingThoughItIsAskedIsOutOfReach() {
+  void anUnresponsivePeerIsMarkedDown() {
     awaitUp();
     peer.silent(true);
-    letPass(Duration.ZERO);
+    advance(Duration.ZERO);
     CompletionStage<ReplicaAnswer> asked = link.send(read("k"));
-    letPass(TIMEOUT.dividedBy(10));
-    letPass(TIMEOUT.dividedBy(2).minusNanos(1));
+    advance(TIMEOUT.dividedBy(10));
+    advance(TIMEOUT.dividedBy(2).minusNanos(1));
     assertTrue(link.isUp());
-    letPass(Duration.ofNanos(1));
+    advance(Duration.ofNanos(1));
     assertFalse(link.isUp());
     assertEquals(Failure.UNAVAILABLE, Await.code(asked));
   }
 
   @Test
-  void aPeerThatIsAskedNothingStaysInReach() {
+  void anIdleLinkStaysUp() {
     awaitUp();
     peer.silent(true);
-    letPass(TIMEOUT);
-    letPass(TIMEOUT);
+    advance(TIMEOUT);
+    advance(TIMEOUT);
     assertTrue(link.isUp());
   }
 
   @Test
-  void aPeerThatAnswersSomethingNowAndThenStaysInReach() {
+  void aLinkWithOccasionalResponsesStaysUp() {
     awaitUp();
     for (int i = 0; i < 3; i++) {
       peer.silent(true);
       var unused = link.send(read("never answered"));
-      letPass(TIMEOUT.dividedBy(2));
+      advance(TIMEOUT.dividedBy(2));
       peer.silent(false);
       assertEquals("k", answer(link.send(read("k"))));
-      letPass(TIMEOUT.dividedBy(2));
+      advance(TIMEOUT.dividedBy(2));
       assertTrue(link.isUp());
     }
   }
 
   @Test
-  void aLinkThatWasGivenUpIsOpenedAgain() {
+  void aTimedOutLinkIsReopened() {
     awaitUp();
     peer.silent(true);
-    letPass(Duration.ZERO);
+    advance(Duration.ZERO);
     var unused = link.send(read("k"));
-    letPass(TIMEOUT.dividedBy(10));
-    letPass(TIMEOUT.dividedBy(2));
+    advance(TIMEOUT.dividedBy(10));
+    advance(TIMEOUT.dividedBy(2));
     assertFalse(link.isUp());
     peer.silent(false);
     awaitUp();
   }
 
   @Test
-  void aLinkToANodeThatComesBackIsOpenedAgain() {
+  void aLinkIsReopenedAfterThePeerRestarts() {
     awaitUp();
     int port = server.port();
     server.close();
@@ -177,7 +177,7 @@ class ReplicaLinkTest {
   }
 
   @Test
-  void whatIsUnansweredIsBoundedInBytes() {
+  void inFlightRequestsAreLimitedInBytes() {
     awaitUp();
     ReplicaStream stream = new ReplicaStream(INTRODUCTION, 5000);
     connection.stream(PeerGrpc.getReplicateMethod(), stream);
@@ -194,7 +194,7 @@ class ReplicaLinkTest {
   }
 
   @Test
-  void answersMakeRoomForMore() {
+  void responsesReleaseTheInFlightBudget() {
     awaitUp();
     ReplicaStream stream = new ReplicaStream(INTRODUCTION, 5000);
     connection.stream(PeerGrpc.getReplicateMethod(), stream);
@@ -211,7 +211,7 @@ class ReplicaLinkTest {
     awaitUp();
     CompletionStage<ReplicaAnswer> write = link.send(write());
     for (int second = 0; second < LONG.toSeconds(); second++) {
-      letPass(Duration.ofSeconds(1));
+      advance(Duration.ofSeconds(1));
       Await.until("the probe is answered", () -> !link.awaitsProbe());
     }
 
@@ -222,12 +222,12 @@ class ReplicaLinkTest {
   }
 
   @Test
-  void answersToReadsDoNotKeepAnOverdueWrite() {
+  void anOverdueWriteFailsEvenIfReadsSucceed() {
     awaitUp();
     CompletionStage<ReplicaAnswer> write = link.send(write());
     for (int second = 0; second <= LONG.toSeconds(); second++) {
       assertEquals("k", answer(link.send(read("k"))));
-      letPass(Duration.ofSeconds(1));
+      advance(Duration.ofSeconds(1));
     }
 
     assertFalse(link.isUp());

@@ -27,7 +27,7 @@ class ReplicaLinksTest {
       new Timeouts(LONG, LONG, LONG, LONG, false, LONG, LONG, LONG, LONG, LONG);
 
   @Test
-  void aMemberToWhichNoChannelCanBeOpenedKeepsNoOtherOutOfReach() {
+  void aChannelFailureForOneMemberDoesNotAffectOthers() {
     Map<String, String> members = new LinkedHashMap<>();
     members.put("n4", "refused:7400");
     ScheduledExecutorService timers = Threads.scheduler("replica-links-test");
@@ -58,7 +58,7 @@ class ReplicaLinksTest {
     return new Greeting("demo", node, FormatRanges.OURS);
   }
 
-  /** Opens no channel to one address. */
+  /** A channel factory that throws for one address. */
   private record Refusing(ChannelFactory channels) implements ChannelFactory {
     @Override
     public ManagedChannel open(String hostPort) {

@@ -72,7 +72,7 @@ class ReplicaStreamTest {
   }
 
   @Test
-  void tinyRequestsAreChargedForTheOperationsThatWaitForThem() {
+  void tinyRequestsAreChargedAFixedOverhead() {
     assertTrue(fill(ReplicaRequest.newBuilder()) <= 512);
   }
 
@@ -131,7 +131,7 @@ class ReplicaStreamTest {
     return accepted;
   }
 
-  /** Refuses frames after it was cancelled, as gRPC's does. */
+  /** A call that refuses frames after cancellation, as a gRPC call does. */
   private static final class Call extends ClientCallStreamObserver<ReplicaFrame> {
     final List<String> events = new ArrayList<>();
     final List<ReplicaFrame> frames = new ArrayList<>();

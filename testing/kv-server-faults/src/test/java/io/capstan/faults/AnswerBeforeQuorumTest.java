@@ -19,9 +19,9 @@ class AnswerBeforeQuorumTest {
   private final OneReplica replica = new OneReplica(new AnswerBeforeQuorum());
 
   @Test
-  void aPutIsAnsweredWhenItIsQueuedAndAnHonestReplicaWaitsForTheLog() {
+  void onlyTheBrokenReplicaAcknowledgesAPutBeforeCommit() {
     Command put = OneReplica.put("k", "v");
-    assertFalse(OneReplica.write(replica.honest, put).toCompletableFuture().isDone());
+    assertFalse(OneReplica.write(replica.correct, put).toCompletableFuture().isDone());
     CompletableFuture<CommandResult> early =
         OneReplica.write(replica.broken, put).toCompletableFuture();
     assertTrue(early.join().outcome().getApplied());
@@ -30,28 +30,28 @@ class AnswerBeforeQuorumTest {
   }
 
   @Test
-  void whereTheOutcomeIsNotKnownBeforeItIsWaitedFor() {
+  void anIncrementStillWaitsForTheCommit() {
     var increment = Write.newBuilder().setKey(OneReplica.bytes("k")).setIncrement(1);
     var answer = OneReplica.write(replica.broken, OneReplica.command(increment));
     assertFalse(answer.toCompletableFuture().isDone());
   }
 
   @Test
-  void aReplicaThatDoesNotLeadIsHonest() {
+  void aFollowerDoesNotAcknowledgeEarly() {
     replica.log.leads = false;
     var answer = OneReplica.write(replica.broken, OneReplica.put("k", "v"));
     assertFalse(answer.toCompletableFuture().isDone());
   }
 
   @Test
-  void anEventualWriteIsAnsweredByTheCoordinatorAloneAndAnHonestOneIsRefused() {
+  void onlyTheBrokenCoordinatorAcknowledgesWithoutAQuorum() {
     try (ThreeReplicas broken = new ThreeReplicas(new AnswerBeforeQuorum());
-        ThreeReplicas honest = new ThreeReplicas(Substitutes.NONE)) {
+        ThreeReplicas correct = new ThreeReplicas(Substitutes.NONE)) {
       broken.away.addAll(Set.of("n2", "n3"));
-      honest.away.addAll(Set.of("n2", "n3"));
+      correct.away.addAll(Set.of("n2", "n3"));
       assertEquals(
           Failure.UNAVAILABLE,
-          ThreeReplicas.refusal(honest.write("k", ThreeReplicas.row(1, "v"), 2)));
+          ThreeReplicas.refusal(correct.write("k", ThreeReplicas.row(1, "v"), 2)));
       WriteResult done =
           broken.write("k", ThreeReplicas.row(1, "v"), 2).toCompletableFuture().join();
       assertEquals(Set.of("n1", "n2"), done.stored());

@@ -29,7 +29,7 @@ class BrokenModesTest {
           .toList();
 
   @Test
-  void aServerFindsThoseThatTheDocsName() throws IOException {
+  void theRegisteredModesMatchTheDocs() throws IOException {
     assertEquals(
         namesInTheDocs(), modes.stream().map(BrokenMode::name).collect(Collectors.toSet()));
   }
@@ -53,7 +53,7 @@ class BrokenModesTest {
   }
 
   @Test
-  void eachIsMadeForItsOwnNameAlone() {
+  void eachModeIsInjectedOnlyForItsOwnName() {
     for (BrokenMode mode : modes) {
       assertEquals(true, mode.inject(new Fault(mode.name(), ""), Seams.system()).isPresent());
       assertEquals(Optional.empty(), mode.inject(new Fault("other", ""), Seams.system()));
@@ -69,7 +69,7 @@ class BrokenModesTest {
   }
 
   @Test
-  void severalTogetherAllStandIn() {
+  void modesCanBeCombined() {
     OneReplica both = new OneReplica(new DirtyRead().andThen(new LocalStrongReads()));
     both.log.confirmed = false;
     var unused = OneReplica.write(both.broken, OneReplica.put("k", "new"));

@@ -30,7 +30,7 @@ class ClockFaultTest {
   }
 
   @Test
-  void aServerFindsTheFaultAndGetsAClockThatIsOff() {
+  void theFaultInjectsAnOffsetClock() {
     Seams faulty = inject("clock", directory.resolve("clock").toString()).orElseThrow();
     assertInstanceOf(OffsetClock.class, faulty.clock());
   }
@@ -41,7 +41,7 @@ class ClockFaultTest {
   }
 
   @Test
-  void aClockWithoutAFileOrWithAFileOfNonsenseIsRefused() throws Exception {
+  void aMissingArgumentOrAnInvalidFileIsRefused() throws Exception {
     assertThrows(ConfigException.class, () -> inject("clock", ""));
     Path file = Files.writeString(directory.resolve("clock"), "ten");
     assertThrows(ConfigException.class, () -> inject("clock", file.toString()));

@@ -15,19 +15,19 @@ class DirtyReadTest {
   private final OneReplica replica = new OneReplica(new DirtyRead());
 
   @BeforeEach
-  void aRowIsThere() {
+  void storeRow() {
     replica.row("k", "old");
   }
 
   @Test
-  void aPutIsSeenBeforeItIsCommittedAndAnHonestReplicaShowsWhatWasThere() {
+  void onlyTheBrokenReplicaExposesAnUncommittedPut() {
     var unused = OneReplica.write(replica.broken, OneReplica.put("k", "new"));
     assertEquals("new", OneReplica.value(replica.broken, "k"));
-    assertEquals("old", OneReplica.value(replica.honest, "k"));
+    assertEquals("old", OneReplica.value(replica.correct, "k"));
   }
 
   @Test
-  void aCompareAndSetIsSeenThatDoesNotHold() {
+  void aFailingCompareAndSetIsVisibleUntilItIsApplied() {
     var change =
         CompareAndSet.newBuilder().setAbsent(true).setValue(OneReplica.bytes("never")).build();
     var write = Write.newBuilder().setKey(OneReplica.bytes("k")).setCompareAndSet(change);
@@ -39,7 +39,7 @@ class DirtyReadTest {
   }
 
   @Test
-  void aPutThatIsLostWasSeen() {
+  void aLostPutIsVisibleUntilItFails() {
     var unused = OneReplica.write(replica.broken, OneReplica.put("k", "lost"));
     assertEquals("lost", OneReplica.value(replica.broken, "k"));
     replica

@@ -42,14 +42,14 @@ class DiskFaultTest {
     return disks.inject(new Fault(name, argument), Seams.system());
   }
 
-  /** A machine whose disk is so from the beginning. */
-  private Seams machine(String condition) throws IOException {
+  /** Returns seams whose disk starts in the given condition. */
+  private Seams seams(String condition) throws IOException {
     Path file = Files.writeString(directory.resolve("disk"), condition);
     return inject("disk", file.toString()).orElseThrow();
   }
 
-  private static RowStore rows(Seams machine) {
-    return machine
+  private static RowStore rows(Seams seams) {
+    return seams
         .substitutes()
         .eventualRows((at, options) -> new MemoryRowStore())
         .apply(Path.of("rows"), RocksOptions.EVENTUAL);
@@ -65,14 +65,14 @@ class DiskFaultTest {
   }
 
   @Test
-  void aDiskWithoutAFileOrWithAFileOfNonsenseIsRefused() {
+  void aMissingArgumentOrAnInvalidFileIsRefused() {
     assertThrows(ConfigException.class, () -> inject("disk", ""));
-    assertThrows(ConfigException.class, () -> machine("ten"));
+    assertThrows(ConfigException.class, () -> seams("ten"));
   }
 
   @Test
   void onAFullDiskNothingIsFreeAndNothingCanBeWritten() throws IOException {
-    Seams full = machine("full");
+    Seams full = seams("full");
     assertEquals(0, full.files().usableBytes(directory));
     assertTrue(full.files().totalBytes(directory) > 0);
     Path file = directory.resolve("small");
@@ -85,8 +85,8 @@ class DiskFaultTest {
   }
 
   @Test
-  void whereSyncsFailNothingIsDurable() throws IOException {
-    Seams failing = machine("fsync-fails");
+  void failingFsyncsAffectFilesRowsAndTheLog() throws IOException {
+    Seams failing = seams("fsync-fails");
     assertTrue(failing.files().usableBytes(directory) > 0);
     Path file = directory.resolve("small");
     assertThrows(IOException.class, () -> failing.files().writeAtomically(file, VALUE));
@@ -100,8 +100,8 @@ class DiskFaultTest {
   }
 
   @Test
-  void aSlowDiskDoesAllItIsAskedTo() throws IOException {
-    Seams slow = machine("slow 1");
+  void aSlowDiskCompletesAllOperations() throws IOException {
+    Seams slow = seams("slow 1");
     Path file = directory.resolve("small");
     slow.files().writeAtomically(file, VALUE);
     assertArrayEquals(VALUE, slow.files().read(file).orElseThrow());

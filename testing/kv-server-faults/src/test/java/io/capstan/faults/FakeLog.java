@@ -13,20 +13,20 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** The log of a replica that has applied entry 5; what is written waits for the test to answer. */
+/** The log of a replica that has applied entry 5. The test completes each write manually. */
 final class FakeLog implements ShardLog {
   static final long APPLIED = 5;
 
   final List<Command> commands = new ArrayList<>();
   final List<CompletableFuture<CommandResult>> answers = new ArrayList<>();
 
-  /** Whether it leads as far as it knows. */
+  /** Whether the replica believes that it is the leader. */
   boolean leads = true;
 
-  /** Whether a majority is there to confirm its term. */
+  /** Whether a majority confirms the replica's term. */
   boolean confirmed = true;
 
-  /** Whom it takes for the leader when it does not lead; itself is n1. Empty: it knows of none. */
+  /** The leader known to this replica (n1) while it is a follower, or empty if none. */
   String leader = "";
 
   @Override

@@ -5,11 +5,11 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import io.capstan.testing.ModuleRules;
 import org.junit.jupiter.api.Test;
 
-/** What the faults may know, and what they must not touch. */
+/** The allowed dependencies of the fault injection module. */
 class FaultsArchitectureTest extends ModuleRules {
 
   @Test
-  void faultsAreMadeThroughTheSeamsOfTheServerAlone() {
+  void faultsDependOnlyOnTheServersSeams() {
     classes()
         .should()
         .onlyDependOnClassesThat()
@@ -19,7 +19,7 @@ class FaultsArchitectureTest extends ModuleRules {
             "io.capstan.server.node.config",
             "io.capstan.server.storage.files",
             "io.capstan.runtime",
-            // What the parts that have substitutes are made of.
+            // The types that the substituted components use.
             "io.capstan.server.coordinator.eventual",
             "io.capstan.server.coordinator.strong",
             "io.capstan.server.core..",

@@ -30,7 +30,7 @@ class FaultyDiskTest {
     return directory.resolve("disk");
   }
 
-  private void become(String condition) throws IOException {
+  private void setCondition(String condition) throws IOException {
     Files.writeString(file(), condition);
     pass(Duration.ofMillis(20));
   }
@@ -39,11 +39,11 @@ class FaultyDiskTest {
     nanos += time.toNanos();
   }
 
-  private String evidence() throws IOException {
+  private String hits() throws IOException {
     return Files.readString(directory.resolve("disk.hits"));
   }
 
-  private void assertWell() {
+  private void assertHealthy() {
     assertDoesNotThrow(disk::write);
     assertDoesNotThrow(disk::sync);
     assertEquals(7, disk.usable(7));
@@ -51,13 +51,13 @@ class FaultyDiskTest {
   }
 
   @Test
-  void withoutAFileADiskIsWell() {
-    assertWell();
+  void withoutAControlFileTheDiskIsHealthy() {
+    assertHealthy();
   }
 
   @Test
-  void aFullDiskHasNoSpaceAndTakesNothing() throws IOException {
-    become("full");
+  void aFullDiskHasNoSpaceAndFailsWritesAndSyncs() throws IOException {
+    setCondition("full");
     assertEquals(0, disk.usable(7));
     assertThrows(IOException.class, disk::write);
     assertThrows(IOException.class, disk::sync);
@@ -65,7 +65,7 @@ class FaultyDiskTest {
 
   @Test
   void theSyncsOfASlowDiskTakeLonger() throws IOException {
-    become("slow 200");
+    setCondition("slow 200");
     disk.write();
     assertEquals(List.of(), pauses);
     disk.sync();
@@ -75,61 +75,61 @@ class FaultyDiskTest {
   }
 
   @Test
-  void whereSyncsFailWritesSucceed() throws IOException {
-    become("fsync-fails\n");
+  void failingSyncsDoNotAffectWrites() throws IOException {
+    setCondition("fsync-fails\n");
     assertDoesNotThrow(disk::write);
     assertThrows(IOException.class, disk::sync);
     assertEquals(7, disk.usable(7));
   }
 
   @Test
-  void aDiskIsWellAgainSoonAfterItsFileSaysSo() throws IOException {
-    become("full");
+  void theDiskRecoversSoonAfterItsControlFileIsCleared() throws IOException {
+    setCondition("full");
     assertThrows(IOException.class, disk::write);
     Files.writeString(file(), "");
     assertThrows(IOException.class, disk::write);
     pass(Duration.ofMillis(20));
-    assertWell();
+    assertHealthy();
   }
 
   @Test
-  void theFirstHitIsToldAtOnceAndTheNextOnceASecond() throws IOException {
-    become("slow 5");
+  void hitsAreReportedImmediatelyAndThenOncePerSecond() throws IOException {
+    setCondition("slow 5");
     disk.sync();
-    assertEquals("slow 5 1", evidence());
+    assertEquals("slow 5 1", hits());
     disk.sync();
     disk.sync();
-    assertEquals("slow 5 1", evidence());
+    assertEquals("slow 5 1", hits());
     pass(Duration.ofSeconds(1));
     disk.sync();
-    assertEquals("slow 5 4", evidence());
+    assertEquals("slow 5 4", hits());
   }
 
   @Test
-  void everyConditionIsCountedFromItsBeginning() throws IOException {
-    assertEquals("well 0", evidence());
-    become("fsync-fails");
+  void theHitCountResetsWhenTheConditionChanges() throws IOException {
+    assertEquals("well 0", hits());
+    setCondition("fsync-fails");
     assertThrows(IOException.class, disk::sync);
-    assertEquals("fsync-fails 1", evidence());
-    become("full");
+    assertEquals("fsync-fails 1", hits());
+    setCondition("full");
     assertThrows(IOException.class, disk::write);
-    assertEquals("full 1", evidence());
-    become("");
+    assertEquals("full 1", hits());
+    setCondition("");
     disk.usable(7);
-    assertEquals("well 0", evidence());
+    assertEquals("well 0", hits());
   }
 
   @Test
-  void whoOnlyAsksWhatIsFreeHasNotMetTheDisk() throws IOException {
-    become("full");
+  void aFreeSpaceQueryIsNotAHit() throws IOException {
+    setCondition("full");
     assertEquals(0, disk.usable(7));
-    assertEquals("full 0", evidence());
+    assertEquals("full 0", hits());
     assertThrows(IOException.class, disk::sync);
-    assertEquals("full 1", evidence());
+    assertEquals("full 1", hits());
   }
 
   @Test
-  void aFileThatSaysSomethingElseIsRefused() throws IOException {
+  void anInvalidControlFileIsRefused() throws IOException {
     for (String nonsense : List.of("slow", "slow -1", "slow 1 s", "half full")) {
       Files.writeString(file(), nonsense);
       assertThrows(

@@ -19,21 +19,21 @@ class LocalStrongReadsTest {
   }
 
   @Test
-  void aLeaderWithoutAMajorityServesStrongReadsAndAnHonestOneDoesNot() {
+  void onlyTheBrokenLeaderServesStrongReadsWithoutAMajority() {
     replica.log.confirmed = false;
     assertNull(strong(replica.broken));
-    assertEquals(Failure.UNAVAILABLE, strong(replica.honest));
+    assertEquals(Failure.UNAVAILABLE, strong(replica.correct));
   }
 
   @Test
-  void aDeposedLeaderGoesOnUntilItHearsOfItsSuccessor() {
+  void aDeposedLeaderServesReadsUntilItLearnsOfItsSuccessor() {
     assertNull(strong(replica.broken));
     replica.log.leads = false;
     replica.log.leader = "n1";
     assertNull(strong(replica.broken));
     replica.log.leader = "";
     assertNull(strong(replica.broken));
-    assertEquals(Failure.NOT_LEADER, strong(replica.honest));
+    assertEquals(Failure.NOT_LEADER, strong(replica.correct));
     replica.log.leader = "n2";
     assertEquals(Failure.NOT_LEADER, strong(replica.broken));
     replica.log.leader = "";
@@ -47,7 +47,7 @@ class LocalStrongReadsTest {
   }
 
   @Test
-  void theReceiptDoesNotGiveItAway() {
+  void theReadPointStillClaimsLeadershipConfirmation() {
     ReadPoint point =
         replica
             .broken

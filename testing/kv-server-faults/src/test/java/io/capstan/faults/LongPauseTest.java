@@ -25,7 +25,7 @@ class LongPauseTest {
   }
 
   @Test
-  void theRaftServerIsClosedAfterAPauseOfTheGivenLength() {
+  void theFaultSetsTheMaximumPause() {
     Seams machine = inject("long-pause", "2000").orElseThrow();
     assertEquals(Duration.ofSeconds(2), machine.substitutes().pauseMax(Duration.ofDays(1)));
   }

@@ -31,7 +31,7 @@ class LongStopTest {
   }
 
   @Test
-  void timeJumpsAheadWhenTheFileSaysSoAndNeverBack() throws IOException {
+  void theControlFileMovesTimeForwardButNeverBack() throws IOException {
     Path file = directory.resolve("stop");
     JumpingTicker ticker = new JumpingTicker(() -> nanos, file);
     assertEquals(0, ticker.nanos());
@@ -45,7 +45,7 @@ class LongStopTest {
   }
 
   @Test
-  void aRaftServerIsClosedInSecondsThatWouldBeClosedInElevenMinutes() {
+  void aTenMinutePauseLimitIsShortenedButAOneDayLimitIsNot() {
     Seams machine = inject(directory.resolve("stop").toString());
     Duration ten = Duration.ofMinutes(10);
     Duration never = Duration.ofDays(1);
@@ -54,7 +54,7 @@ class LongStopTest {
   }
 
   @Test
-  void withoutAFileOrWithAFileOfNonsenseItIsRefused() throws IOException {
+  void aMissingArgumentOrAnInvalidFileIsRefused() throws IOException {
     assertThrows(ConfigException.class, () -> inject(""));
     Path file = Files.writeString(directory.resolve("stop"), "long");
     assertThrows(ConfigException.class, () -> inject(file.toString()));

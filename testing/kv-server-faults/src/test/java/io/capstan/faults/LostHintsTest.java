@@ -6,7 +6,7 @@ import io.capstan.server.node.Substitutes;
 import org.junit.jupiter.api.Test;
 
 class LostHintsTest {
-  /** Replicas of which one was away while a row was written, and is back. */
+  /** Returns replicas of which n3 has missed a write and is reachable again. */
   private static ThreeReplicas healed(Substitutes mode) {
     ThreeReplicas replicas = new ThreeReplicas(mode);
     replicas.away.add("n3");
@@ -16,16 +16,16 @@ class LostHintsTest {
   }
 
   @Test
-  void whatAReplicaMissedIsNotKeptAndByAnHonestNodeIs() {
+  void onlyTheBrokenNodeDropsHints() {
     try (ThreeReplicas broken = healed(new LostHints());
-        ThreeReplicas honest = healed(Substitutes.NONE)) {
+        ThreeReplicas correct = healed(Substitutes.NONE)) {
       assertEquals(0, broken.hintsKept());
-      assertEquals(1, honest.hintsKept());
+      assertEquals(1, correct.hintsKept());
     }
   }
 
   @Test
-  void withoutComparisonsAloneTheHintIsKept() throws Exception {
+  void disablingOnlyAntiEntropyKeepsHints() throws Exception {
     try (ThreeReplicas broken = healed(new NoComparisons())) {
       broken.compare("k", "n3");
       assertEquals(false, broken.held("n3", "k").isPresent());
@@ -34,13 +34,13 @@ class LostHintsTest {
   }
 
   @Test
-  void replicasStayDifferentWhereAnHonestNodeWouldFindIt() throws Exception {
+  void onlyTheBrokenNodeSkipsAntiEntropy() throws Exception {
     try (ThreeReplicas broken = healed(new LostHints());
-        ThreeReplicas honest = healed(Substitutes.NONE)) {
+        ThreeReplicas correct = healed(Substitutes.NONE)) {
       broken.compare("k", "n3");
-      honest.compare("k", "n3");
+      correct.compare("k", "n3");
       assertEquals(false, broken.held("n3", "k").isPresent());
-      assertEquals(true, honest.held("n3", "k").isPresent());
+      assertEquals(true, correct.held("n3", "k").isPresent());
     }
   }
 }

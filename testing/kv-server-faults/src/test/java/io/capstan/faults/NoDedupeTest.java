@@ -27,7 +27,7 @@ class NoDedupeTest {
 
   private final OneReplica replica = new OneReplica(new NoDedupe());
 
-  /** An increment, sent twice under one id. */
+  /** Sends an increment twice with one request id, and returns the counter. */
   private long sumAfterARetry(ShardReplica through) {
     Command increment =
         OneReplica.command(Write.newBuilder().setKey(KEY).setIncrement(5)).toBuilder()
@@ -38,7 +38,7 @@ class NoDedupeTest {
     return applied(replica.log.commands);
   }
 
-  /** What every replica makes of the log. */
+  /** Applies the commands to a new state machine, and returns the counter. */
   private static long applied(List<Command> log) {
     ShardState state = new ShardState();
     MapRows rows = new MapRows();
@@ -107,7 +107,7 @@ class NoDedupeTest {
   }
 
   @Test
-  void anHonestReplicaCountsItOnce() {
-    assertEquals(5, sumAfterARetry(replica.honest));
+  void aCorrectReplicaAppliesARetriedIncrementOnce() {
+    assertEquals(5, sumAfterARetry(replica.correct));
   }
 }

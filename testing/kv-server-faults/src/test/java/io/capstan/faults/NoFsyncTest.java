@@ -31,7 +31,7 @@ class NoFsyncTest {
     store.flush();
   }
 
-  /** What a node finds that was killed after a write was said to be on its disk. */
+  /** Returns the value that survives a simulated kill after a write and a flush. */
   private byte @Nullable [] afterAKill(Substitutes mode) throws IOException {
     Path left = directory.resolve("left");
     try (RowStore store = open(mode, directory.resolve("rows"))) {
@@ -53,17 +53,17 @@ class NoFsyncTest {
   }
 
   @Test
-  void aWriteThatWasAnsweredForIsLostWithItsProcess() throws IOException {
+  void anAcknowledgedWriteIsLostOnAKill() throws IOException {
     assertNull(afterAKill(new NoFsync()));
   }
 
   @Test
-  void anHonestNodeHasIt() throws IOException {
+  void aCorrectNodeKeepsAnAcknowledgedWriteOnAKill() throws IOException {
     assertArrayEquals(VALUE, afterAKill(Substitutes.NONE));
   }
 
   @Test
-  void aNodeThatStopsInGoodOrderLosesNothing() {
+  void aCleanShutdownLosesNothing() {
     Path rows = directory.resolve("rows");
     try (RowStore store = open(new NoFsync(), rows)) {
       writeDurably(store);

@@ -9,7 +9,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class NoWriteBackTest {
-  /** What n1 has after a read that found a later row on n2. */
+  /** Returns the value on n1 after a read that found a newer row on n2. */
   private static String leftOnFirst(Substitutes mode) {
     try (ThreeReplicas replicas = new ThreeReplicas(mode)) {
       replicas.write("k", ThreeReplicas.row(1, "old"), 3).toCompletableFuture().join();
@@ -27,7 +27,7 @@ class NoWriteBackTest {
   }
 
   @Test
-  void aReadLeavesTheRowWhereItIsAndAnHonestOneBringsItToAMajority() {
+  void onlyTheBrokenCoordinatorSkipsReadRepair() {
     assertEquals("old", leftOnFirst(new NoWriteBack()));
     assertEquals("new", leftOnFirst(Substitutes.NONE));
   }

@@ -23,7 +23,7 @@ class OffsetClockTest {
   }
 
   @Test
-  void aClockIsOffByWhatItsFileSaysInEitherDirection() throws Exception {
+  void theControlFileOffsetsTheClockInEitherDirection() throws Exception {
     Path file = directory.resolve("clock");
     OffsetClock.set(file, Duration.ofSeconds(10));
     assertEquals(1_010_000, clock(file).millis());
@@ -45,7 +45,7 @@ class OffsetClockTest {
   }
 
   @Test
-  void withoutAFileAClockIsRight() {
+  void withoutAControlFileTheOffsetIsZero() {
     assertEquals(1_000_000, clock(directory.resolve("none")).millis());
   }
 

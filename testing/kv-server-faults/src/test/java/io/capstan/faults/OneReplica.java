@@ -23,14 +23,14 @@ import io.capstan.version.LogVersion;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** A replica of a STRONG shard over a fake log, as it is and with a broken mode in its place. */
+/** A correct and a broken replica of a STRONG shard, over the same fake log. */
 final class OneReplica {
   static final int KEYSPACE = 1;
   private static final long DEADLINE = Long.MAX_VALUE;
 
   final FakeLog log = new FakeLog();
   private final RowStore store = new MemoryRowStore();
-  final ShardReplica honest =
+  final ShardReplica correct =
       new ShardReplica(
           Shard.getDefaultInstance(),
           log,
@@ -38,10 +38,10 @@ final class OneReplica {
   final ShardReplica broken;
 
   OneReplica(Substitutes mode) {
-    broken = mode.strongReplica(honest);
+    broken = mode.strongReplica(correct);
   }
 
-  /** What the log has applied so far. */
+  /** Stores a row as if the log had applied it. */
   void row(String key, String value) {
     byte[] diskKey = new ShardKeys(0).row(KEYSPACE, bytes(key)).toBytes();
     Row row = Row.of(new LogVersion(FakeLog.APPLIED, 0), bytes(value));
@@ -66,20 +66,20 @@ final class OneReplica {
     return replica.log().write(command, DEADLINE);
   }
 
-  /** Lets the log answer its first write. */
+  /** Completes the first write with the given outcome. */
   void answer(WriteOutcome outcome) {
     log.answers
         .get(0)
         .complete(new CommandResult(outcome, new LogPosition(1, FakeLog.APPLIED + 1)));
   }
 
-  /** The value of a key; null: there is none. */
+  /** Returns the value of a key, or null if it is absent. */
   static @Nullable String value(ShardReplica replica, String key) {
     Row row = replica.rows().get(KEYSPACE, bytes(key));
     return row == null ? null : row.payload().toStringUtf8();
   }
 
-  /** Why a read at a level may not be served; null: it may. */
+  /** Returns the failure of a read at the level, or null if it is served. */
   static @Nullable Failure refusal(ShardReplica replica, Level level, long floor) {
     return replica
         .log()

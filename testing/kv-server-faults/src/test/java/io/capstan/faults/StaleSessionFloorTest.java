@@ -16,19 +16,21 @@ class StaleSessionFloorTest {
   private final OneReplica replica = new OneReplica(new StaleSessionFloor());
 
   @Test
-  void aReplicaThatIsBehindTheSessionAnswersAndAnHonestOneDoesNot() {
+  void onlyTheBrokenReplicaServesReadsBelowTheSessionFloor() {
     assertNull(OneReplica.refusal(replica.broken, Level.LEVEL_SESSION, SEEN));
     assertEquals(
-        Failure.NOT_CAUGHT_UP, OneReplica.refusal(replica.honest, Level.LEVEL_SESSION, SEEN));
+        Failure.NOT_CAUGHT_UP, OneReplica.refusal(replica.correct, Level.LEVEL_SESSION, SEEN));
   }
 
   @Test
-  void strongReadsAreHonest() {
+  void strongReadsAreUnaffected() {
     replica.log.leads = false;
     assertEquals(Failure.NOT_LEADER, OneReplica.refusal(replica.broken, Level.LEVEL_STRONG, 0));
   }
 
-  /** A session that has seen what n2 and n3 have reads from n1 first, which has missed it. */
+  /**
+   * Reads from the stale replica n1 first, in a session that has seen the newer row on n2 and n3.
+   */
   private static String readBack(Substitutes mode) {
     try (ThreeReplicas replicas = new ThreeReplicas(mode)) {
       replicas.write("k", ThreeReplicas.row(1, "old"), 3).toCompletableFuture().join();
@@ -41,7 +43,7 @@ class StaleSessionFloorTest {
   }
 
   @Test
-  void anEventualReadIsOlderThanWhatTheSessionHasSeenAndAnHonestOneIsNot() {
+  void onlyTheBrokenCoordinatorReturnsARowOlderThanTheSession() {
     assertEquals("old", readBack(new StaleSessionFloor()));
     assertEquals("new", readBack(Substitutes.NONE));
   }

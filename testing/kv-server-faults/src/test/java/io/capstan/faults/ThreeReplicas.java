@@ -48,7 +48,7 @@ final class ThreeReplicas implements AutoCloseable {
   private static final int KEYSPACE = 2;
   private static final long WRITER = 9;
 
-  /** Those that the coordinator cannot reach. */
+  /** The nodes that the coordinator cannot reach. */
   final Set<String> away = new HashSet<>();
 
   private final ScheduledExecutorService timers = Threads.scheduler("test-timers");
@@ -162,18 +162,18 @@ final class ThreeReplicas implements AutoCloseable {
         .join();
   }
 
-  /** The row that a node holds. */
+  /** Returns the row that a node stores, even if the node is unreachable. */
   Optional<Row> held(String id, String key) {
     return node(id).real.read(key(key)).toCompletableFuture().join();
   }
 
-  /** How many hints are kept, once all that was written is; nothing can be written on n1 then. */
+  /** Closes n1's writer to finish pending writes, and returns the number of hints. */
   long hintsKept() {
     node("n1").writer.close();
     return hints.total();
   }
 
-  /** Compares a key's slice on n1 with another node's, if it is to be compared. */
+  /** Runs anti-entropy for the key's slice between n1 and a peer, unless the mode disables it. */
   void compare(String key, String other) throws Exception {
     int slice = key(key).slice();
     var shared = mode.comparedSlices(List.of(new KeyspaceSlice(KEYSPACE, slice)));
@@ -184,7 +184,7 @@ final class ThreeReplicas implements AutoCloseable {
     }
   }
 
-  /** Why a request is refused. */
+  /** Returns the failure of a request. */
   static Failure refusal(CompletionStage<?> answer) {
     return answer
         .handle((done, failure) -> CapstanException.from(failure).failure())

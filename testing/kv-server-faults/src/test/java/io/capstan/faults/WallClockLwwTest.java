@@ -21,8 +21,9 @@ class WallClockLwwTest {
   private static final long NOW = 1_000_000;
   private static final long BEHIND = NOW - 3_000;
 
-  /** What honest coordinators do, whose clocks are well. */
-  private static final WriteStamps CLIENTS = given -> (Stamp) Version.parse(given.toByteArray());
+  /** The behavior of a correct coordinator, which uses the client's stamp. */
+  private static final WriteStamps CLIENT_STAMPS =
+      given -> (Stamp) Version.parse(given.toByteArray());
 
   private static ByteString given(long millis) {
     return ByteString.copyFrom(ThreeReplicas.stamp(millis).toBytes());
@@ -44,7 +45,7 @@ class WallClockLwwTest {
       String value,
       ByteString given,
       InstantSource clock) {
-    Stamp stamp = mode.writeStamps(CLIENTS, clock).of(given);
+    Stamp stamp = mode.writeStamps(CLIENT_STAMPS, clock).of(given);
     Row row = Row.of(stamp, ByteString.copyFromUtf8(value));
     return replicas.write("k", row, 2).toCompletableFuture().join();
   }
@@ -55,7 +56,7 @@ class WallClockLwwTest {
   }
 
   @Test
-  void aLaterWriteThroughANodeThatIsBehindIsAnsweredAndLost() {
+  void aLaterWriteThroughALaggingClockIsAcknowledgedAndLost() {
     WallClockLww mode = new WallClockLww();
     try (ThreeReplicas replicas = new ThreeReplicas(mode)) {
       assertFalse(second(replicas, mode).superseded());
@@ -64,7 +65,7 @@ class WallClockLwwTest {
   }
 
   @Test
-  void byTheClientsStampItHolds() {
+  void withClientStampsTheLaterWriteWins() {
     try (ThreeReplicas replicas = new ThreeReplicas(Substitutes.NONE)) {
       second(replicas, Substitutes.NONE);
       assertEquals("second", value(replicas));
@@ -72,7 +73,7 @@ class WallClockLwwTest {
   }
 
   @Test
-  void whoLosesIsNotToldAndByAnHonestNodeIs() {
+  void onlyACorrectNodeReportsASupersededWrite() {
     for (boolean broken : new boolean[] {false, true}) {
       Substitutes mode = broken ? new WallClockLww() : Substitutes.NONE;
       try (ThreeReplicas replicas = new ThreeReplicas(mode)) {
@@ -84,8 +85,8 @@ class WallClockLwwTest {
   }
 
   @Test
-  void theClockOfTheNodeAloneCounts() {
-    WriteStamps stamps = new WallClockLww().writeStamps(CLIENTS, clock(BEHIND));
+  void theStampUsesOnlyTheNodesClock() {
+    WriteStamps stamps = new WallClockLww().writeStamps(CLIENT_STAMPS, clock(BEHIND));
     assertEquals(BEHIND, stamps.of(given(NOW)).time().millis());
     assertTrue(stamps.of(given(NOW)).compareTo(ThreeReplicas.stamp(NOW)) < 0);
   }

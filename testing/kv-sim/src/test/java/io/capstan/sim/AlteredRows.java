@@ -56,8 +56,8 @@ abstract class AlteredRows implements RowStore {
   }
 
   /**
-   * As two writers without a lock would see them: now and then, a batch is merged with the rows
-   * from before the last one. Readers see the rows as they are.
+   * Simulates two unsynchronized writers: occasionally, a batch is merged with the rows from before
+   * the previous batch. Readers see the current rows.
    */
   static final class Unlocked extends AlteredRows {
     private View beforeLastBatch;
@@ -88,7 +88,7 @@ abstract class AlteredRows implements RowStore {
     }
   }
 
-  /** Now and then, a tombstone is removed although the cluster has decided on no purge. */
+  /** Occasionally removes a tombstone without a purge decision by the cluster. */
   static final class PurgedAlone extends AlteredRows {
     PurgedAlone(RowStore own) {
       super(own);

@@ -28,9 +28,9 @@ import java.util.function.BiFunction;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** Bugs that a simulation has to find: what the nodes of one run have in the place of their own. */
+/** Bugs that the simulation must find, injected as substitutes for node components. */
 enum PlantedBug {
-  /** A node that has lost rows counts again once it has merged them with one other. */
+  /** A node that has lost rows rejoins quorums after merging with only one peer. */
   REBUILT_FROM_ONE {
     @Override
     Substitutes plant() {
@@ -43,7 +43,7 @@ enum PlantedBug {
     }
   },
 
-  /** A write that is sent again gets a stamp of the coordinator's. */
+  /** A retried write gets a new stamp from the coordinator. */
   RETRY_WITH_NEW_STAMP {
     @Override
     Substitutes plant() {
@@ -71,7 +71,7 @@ enum PlantedBug {
     }
   },
 
-  /** Reads store nothing at replicas that are behind, and take what they found for settled. */
+  /** Reads skip read repair, but report their result as settled. */
   REPAIR_SKIPPED {
     @Override
     Substitutes plant() {
@@ -84,7 +84,7 @@ enum PlantedBug {
     }
   },
 
-  /** Replicas answer coordinators that act by an earlier placement. */
+  /** Replicas serve coordinators that have a stale placement epoch. */
   EPOCH_IGNORED {
     @Override
     Substitutes plant() {
@@ -110,7 +110,7 @@ enum PlantedBug {
     }
   },
 
-  /** A node that has seen a later stamp, of whatever key, takes a session's floor as met. */
+  /** A node treats a session's floor as met once it has seen a later stamp for any key. */
   SCALAR_FLOOR {
     @Override
     Substitutes plant() {
@@ -123,7 +123,7 @@ enum PlantedBug {
     }
   },
 
-  /** A row and its leaf of the hash tree are changed from an old row read outside the lock. */
+  /** A row and its Merkle tree leaf are updated from an old row read outside the lock. */
   LEAF_WITHOUT_LOCK {
     @Override
     Substitutes plant() {
@@ -151,7 +151,7 @@ enum PlantedBug {
     }
   },
 
-  /** Replicas are not compared. */
+  /** Anti-entropy never runs. */
   COMPARISON_SKIPPED {
     @Override
     Substitutes plant() {
@@ -164,7 +164,7 @@ enum PlantedBug {
     }
   },
 
-  /** A node counts for a slice that comes to it before it has the rows. */
+  /** A new replica of a slice counts in quorums before it has the rows. */
   NEWCOMER_COUNTED {
     @Override
     Substitutes plant() {
@@ -177,7 +177,7 @@ enum PlantedBug {
     }
   };
 
-  /** What nodes have, for one run. */
+  /** Creates the substitutes for one run. */
   abstract Substitutes plant();
 
   private static Set<String> both(Set<String> some, Set<String> others) {

@@ -21,7 +21,7 @@ class SimCommandTest {
   private record Result(int code, String out, String err) {}
 
   @Test
-  void seedsThatKeepEveryPromiseEndWithZero() {
+  void seedsWithoutViolationsExitWithZero() {
     Result result = kv("sim", "--seeds", "3");
 
     assertEquals(0, result.code(), result::toString);
@@ -31,7 +31,7 @@ class SimCommandTest {
   }
 
   @Test
-  void jsonIsOneObjectAboutTheSeedThatWasAskedFor() {
+  void jsonOutputSummarizesTheRequestedSeed() {
     Outcome outcome = new SimulatedCluster(Plan.of(17), Substitutes.NONE).run();
 
     Result result = kv("sim", "--seeds", "1", "--first-seed", "17", "--json");

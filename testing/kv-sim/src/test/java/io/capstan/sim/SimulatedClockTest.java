@@ -24,7 +24,7 @@ class SimulatedClockTest {
   }
 
   @Test
-  void aClockThatIsSetDriftsOnFromThere() {
+  void driftContinuesAfterTheClockIsSet() {
     clock.drift(100);
     pass(10);
     clock.set(-50);
@@ -34,7 +34,7 @@ class SimulatedClockTest {
   }
 
   @Test
-  void whatAClockHasShownIsKnownUnlessItHasJumped() {
+  void theSpanSinceAReadingIsBoundedUnlessTheClockJumped() {
     SimulatedClock.Reading first = clock.read();
     clock.drift(500);
     pass(2);

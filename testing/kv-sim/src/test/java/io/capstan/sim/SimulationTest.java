@@ -33,15 +33,15 @@ class SimulationTest {
 
   private static final int SEEDS_TO_FIND_A_RARE_BUG = 10_000;
   private static final int SEEDS_TO_FIND_A_BUG = 1_000;
-  private static final double PERCENT_LEAST = 1;
+  private static final double COVERAGE_PERCENT_MIN = 1;
 
   @BeforeAll
-  static void nodesSayNothing() {
+  static void disableLogs() {
     ((Logger) LoggerFactory.getLogger("io.capstan.server")).setLevel(Level.OFF);
   }
 
   @Test
-  void everyPromiseHoldsForTheFirstSeeds() {
+  void theGuaranteesHoldForTheFirstSeeds() {
     var unused = runWithoutViolations(FEW_SEEDS);
   }
 
@@ -58,7 +58,7 @@ class SimulationTest {
 
   @Test
   @Tag("slow")
-  void everyPromiseHoldsWhateverIsAtWorkUnderWhichFault() {
+  void theGuaranteesHoldForEveryMechanismUnderEveryFault() {
     List<Outcome> outcomes = runWithoutViolations(SEEDS);
 
     for (var level :
@@ -77,7 +77,7 @@ class SimulationTest {
     for (Fault fault : Fault.values()) {
       for (Mechanism mechanism : Mechanism.values()) {
         double percent = table.percent(new Coverage.Cell(fault, mechanism));
-        assertTrue(percent >= PERCENT_LEAST, () -> printed(table));
+        assertTrue(percent >= COVERAGE_PERCENT_MIN, () -> printed(table));
       }
     }
   }
@@ -85,13 +85,13 @@ class SimulationTest {
   private static String printed(CoverageTable table) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     table.print(new PrintStream(bytes, true, StandardCharsets.UTF_8));
-    return "some seeds are too tame\n" + bytes.toString(StandardCharsets.UTF_8);
+    return "coverage is too low\n" + bytes.toString(StandardCharsets.UTF_8);
   }
 
   /** Rebuilds, moves and purge rounds send the same requests. */
   @Test
   @Tag("slow")
-  void nothingElseCountsAsAComparison() {
+  void onlyAntiEntropyCountsAsComparisonCoverage() {
     for (long seed = 1; seed <= 50; seed++) {
       Outcome outcome = run(Plan.of(seed), PlantedBug.COMPARISON_SKIPPED.plant());
       assertTrue(
@@ -101,14 +101,14 @@ class SimulationTest {
   }
 
   @Test
-  void aSeedGivesTheSameRunAgain() {
+  void theSameSeedGivesTheSameRun() {
     assertEquals(run(Plan.of(7), Substitutes.NONE), run(Plan.of(7), Substitutes.NONE));
   }
 
   @ParameterizedTest
   @ValueSource(
       strings = {"answer-before-quorum", "lost-hints", "stale-session-floor", "wall-clock-lww"})
-  void aServerThatBreaksAPromiseIsFound(String fault) {
+  void aBrokenModeIsDetected(String fault) {
     Substitutes broken = broken(fault);
     assertFound(fault, () -> broken);
   }
@@ -151,10 +151,10 @@ class SimulationTest {
     System.out.printf("[measured] %s is found by seed %d%n", name, first.seed());
   }
 
-  /** Seldom: replicas ask each other before they refuse an old row. */
+  /** Violations are rare, because replicas consult each other before they refuse an old row. */
   @Test
   @Tag("slow")
-  void deletedRowsMayNotGoByAge() {
+  void purgingTombstonesByAgeAloneViolatesAGuarantee() {
     assertTrue(
         LongStream.rangeClosed(1, SEEDS_TO_FIND_A_RARE_BUG)
             .filter(seed -> Plan.of(seed).purges())
@@ -172,7 +172,7 @@ class SimulationTest {
   }
 
   @Test
-  void aPlanIsShrunkToWhatItNeeds() {
+  void aFailingPlanIsShrunkToAFewSteps() {
     Substitutes broken = broken("wall-clock-lww");
     Plan plan = Plan.of(1);
 

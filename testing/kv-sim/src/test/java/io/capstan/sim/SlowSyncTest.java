@@ -12,7 +12,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class SlowSyncTest {
-  /** While n1 and n2 sync a row it is read; then n1 loses its power, and n2 is cut off. */
+  /** Reads a row while n1 and n2 sync it; then n1 loses power, and n2 is partitioned. */
   private static List<Step> steps() {
     List<Step> steps = new ArrayList<>();
     for (String node : List.of("n1", "n2", "n3")) {
@@ -38,7 +38,7 @@ class SlowSyncTest {
   }
 
   @Test
-  void whatAMajorityReadHasReturnedOutlivesThePowerOfOneNode() {
+  void aRowReadAtMajoritySurvivesAPowerLossOfOneNode() {
     for (long seed = 1; seed <= 20; seed++) {
       Plan plan = new Plan(seed, 3, 5, 2, 0, steps(), 9000);
       assertEquals(

@@ -18,7 +18,7 @@ import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests that a node whose clock is a day ahead discards no live value, while expired ones go. */
+/** Tests that only expired values are discarded when one node's clock is a day ahead. */
 class WrongClockTest {
   private static final int LIVE = 0;
   private static final int EXPIRED = 1;

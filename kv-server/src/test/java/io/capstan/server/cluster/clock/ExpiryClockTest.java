@@ -84,14 +84,14 @@ class ExpiryClockTest {
   }
 
   @Test
-  void aNodeThatStartsCutOffDoesNotTrustItself() {
+  void aNodeThatStartsPartitionedDiscardsNothing() {
     ownError = HOUR_MILLIS;
     unreachable.addAll(peerErrors.keySet());
     assertEquals(0, expired());
   }
 
   @Test
-  void oldReadingsConfirmNothing() {
+  void nothingIsDiscardedWhenPeerReadingsAreStale() {
     assertFollowsTheCorrectTime();
     unreachable.addAll(peerErrors.keySet());
     assertEquals(0, expired());

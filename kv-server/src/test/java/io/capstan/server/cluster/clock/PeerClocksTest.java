@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class PeerClocksTest {
   private static final long TEN_SECONDS = 10_000;
 
-  /** Two whole milliseconds are lost to rounding. */
+  /** The tolerance in milliseconds. Rounding can lose two. */
   private static final long ROUNDING = 3;
 
   private final ManualScheduler rounds = new ManualScheduler();
@@ -88,7 +88,7 @@ class PeerClocksTest {
 
   @ParameterizedTest
   @CsvSource({
-    // own error, others' errors, how far this node is off
+    // own clock error, peers' clock errors, expected skew
     "0,      0 0,          0",
     "10000,  0 0,          10000",
     "-10000, 0 0,          -10000",
@@ -100,7 +100,7 @@ class PeerClocksTest {
     "0,      0 9000 9000,  -9000",
     "0,      0 0 9000 9000,0",
   })
-  void aNodeIsOffWhenMostAreFurtherFromIt(long own, String others, long off) {
+  void skewIsMeasuredAgainstTheMajorityOfClocks(long own, String others, long off) {
     ownError = own;
     String[] each = others.split(" ", -1);
     for (int i = 0; i < each.length; i++) {
@@ -111,13 +111,13 @@ class PeerClocksTest {
   }
 
   @Test
-  void aNodeThatHasHeardNobodyIsRight() {
+  void skewIsZeroBeforeAnyPeerResponds() {
     other("n2", TEN_SECONDS);
     assertSkew(0);
   }
 
   @Test
-  void aJumpOfTheNodesOwnClockShowsAtOnceAndWithoutTheOthers() {
+  void aLocalClockJumpIsDetectedWithoutPolling() {
     other("n2", 0);
     other("n3", 0);
     rounds.tick();
@@ -130,7 +130,7 @@ class PeerClocksTest {
   }
 
   @Test
-  void aJumpOfTheOthersShowsWithTheirNextAnswers() {
+  void aJumpOfPeerClocksIsDetectedAtTheNextPoll() {
     other("n2", 0);
     other("n3", 0);
     rounds.tick();
@@ -141,7 +141,7 @@ class PeerClocksTest {
   }
 
   @Test
-  void aSlowAnswerAccusesNobody() {
+  void responseLatencyDoesNotCountAsSkew() {
     slow = true;
     other("n2", 0);
     rounds.tick();
@@ -158,7 +158,7 @@ class PeerClocksTest {
   }
 
   @Test
-  void anAnswerThatWasOvertakenByALaterOneIsNotKept() {
+  void anOutOfOrderResponseIsIgnored() {
     slow = true;
     other("n2", 0);
     rounds.tick();
@@ -172,7 +172,7 @@ class PeerClocksTest {
   }
 
   @Test
-  void aNodeThatCannotBeAskedKeepsNoOtherFromBeingAsked() {
+  void aFailedPollOfOnePeerDoesNotSkipTheOthers() {
     other("n2", TEN_SECONDS);
     other("n3", TEN_SECONDS);
     throwing.add("n2");
@@ -185,7 +185,7 @@ class PeerClocksTest {
   }
 
   @Test
-  void itSaysHowOldTheNewestReadingIs() {
+  void theAgeOfTheNewestReadingIsReported() {
     assertEquals(0, clocks.compared().readAgoMillis());
     other("n2", 0);
     rounds.tick();
@@ -198,7 +198,7 @@ class PeerClocksTest {
   }
 
   @Test
-  void whoLeavesTheClusterCountsNoMore() {
+  void aRemovedPeerIsIgnored() {
     other("n2", TEN_SECONDS);
     rounds.tick();
     assertSkew(-TEN_SECONDS);
@@ -207,7 +207,7 @@ class PeerClocksTest {
   }
 
   @Test
-  void itIsSettledWhenAllWereHeardOrHaveHadTheirTime() {
+  void readingsSettleOnceAllPeersRespondOrTimeOut() {
     assertTrue(clocks.isSettled());
     slow = true;
     other("n2", 0);

@@ -17,7 +17,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What {@code n1} makes of members that are elsewhere than before. */
+/** How a node handles members whose addresses have changed. */
 class AddressChangesTest {
   private static final Node MOVED =
       Clusters.node(2).toBuilder().setAddress("x:7400").setRaftAddress("x:7500").build();
@@ -43,20 +43,20 @@ class AddressChangesTest {
   }
 
   @Test
-  void aMemberIsFollowedWhenNobodyAnswersForItAtItsOldAddress() {
+  void aNewAddressIsAcceptedIfTheOldOneIsUnreachable() {
     of(Clusters.node(1)).arrived(MOVED);
     assertEquals("x:7400", view.addresses().get("n2"));
   }
 
   @Test
-  void anotherNodeAtTheOldAddressIsNotTheMember() {
+  void aNewAddressIsAcceptedIfAnotherNodeHasTheOldOne() {
     peers.greets("h2:7400", Clusters.node(3), List.of());
     of(Clusters.node(1)).arrived(MOVED);
     assertEquals("x:7400", view.addresses().get("n2"));
   }
 
   @Test
-  void theSameProcessMayStillBeReachedAtTheOldAddress() {
+  void aNewAddressIsAcceptedIfBothReachTheSameProcess() {
     peers.greets("h2:7400", MOVED, List.of());
     of(Clusters.node(1)).arrived(MOVED);
     assertEquals("x:7400", view.addresses().get("n2"));
@@ -88,19 +88,19 @@ class AddressChangesTest {
   }
 
   @Test
-  void aCopyHearsWhoAnswersHere() {
+  void aNodeKeepsItsAddressWhenItsCloneConnects() {
     of(Clusters.node(2)).arrived(MOVED);
     assertEquals("h2:7400", view.addresses().get("n2"));
   }
 
   @Test
-  void aNodeThatIsAloneWithItsDiskGoesOn() {
+  void aMovedNodeKeepsRunningIfItHasNoClone() {
     of(MOVED).run();
     assertEquals(List.of(), stopped);
   }
 
   @Test
-  void onlyTheDiskOfAMemberMovesIt() {
+  void anAddressChangeRequiresTheMembersDiskIncarnation() {
     assertEquals("x:7400", move(MOVED).getNodes(1).getAddress());
     Node wiped = MOVED.toBuilder().setIncarnation("0000000000000099").build();
     MetadataResult result =

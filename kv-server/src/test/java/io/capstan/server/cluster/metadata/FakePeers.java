@@ -36,16 +36,16 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * Other nodes that answer at once what a test has told them to; who was told nothing cannot be
- * reached. For one thread.
+ * Peers that return scripted responses immediately. A peer without a script is unreachable. Not
+ * thread-safe.
  */
 public final class FakePeers implements PeerClient {
-  /** Who was called, in order: an address for hello and join, a node's id for propose. */
+  /** The call targets, in order: an address for hello and join, a node id for propose. */
   final List<String> called = new ArrayList<>();
 
   private final Map<String, Function<Object, Object>> answers = new HashMap<>();
 
-  /** A node that greets, and names members. */
+  /** Makes the node at the address respond to hello with these members. */
   FakePeers greets(String address, Node node, List<Node> members) {
     HelloResponse response =
         HelloResponse.newBuilder()
@@ -100,57 +100,57 @@ public final class FakePeers implements PeerClient {
 
   @Override
   public CompletionStage<TermCheckResponse> termCheck(String nodeId, TermCheckRequest request) {
-    throw new AssertionError("the membership checks no terms");
+    throw new AssertionError("unexpected call of termCheck");
   }
 
   @Override
   public CompletionStage<FreshnessResponse> freshness(String nodeId, FreshnessRequest request) {
-    throw new AssertionError("the membership does not ask for freshness");
+    throw new AssertionError("unexpected call of freshness");
   }
 
   @Override
   public CompletionStage<GetNodeStatusResponse> nodeStatus(
       String nodeId, GetNodeStatusRequest request) {
-    throw new AssertionError("the membership does not ask how nodes are");
+    throw new AssertionError("unexpected call of nodeStatus");
   }
 
   @Override
   public CompletionStage<ReadMergesResponse> readMerges(String nodeId, ReadMergesRequest request) {
-    throw new AssertionError("the membership does not read merge feeds");
+    throw new AssertionError("unexpected call of readMerges");
   }
 
   @Override
   public CompletionStage<CopyShardResponse> copyShard(String nodeId, CopyShardRequest request) {
-    throw new AssertionError("the membership copies no shards");
+    throw new AssertionError("unexpected call of copyShard");
   }
 
   @Override
   public CompletionStage<CopyMetadataResponse> copyMetadata(
       String nodeId, CopyMetadataRequest request) {
-    throw new AssertionError("the membership copies no replicas");
+    throw new AssertionError("unexpected call of copyMetadata");
   }
 
   @Override
   public CompletionStage<KnownEntriesResponse> knownEntries(
       String nodeId, KnownEntriesRequest request) {
-    throw new AssertionError("the membership knows no logs");
+    throw new AssertionError("unexpected call of knownEntries");
   }
 
   @Override
   public CompletionStage<BeginCheckpointResponse> shareCheckpoint(
       String nodeId, ShareCheckpointRequest request) {
-    throw new AssertionError("the membership takes no checkpoints");
+    throw new AssertionError("unexpected call of shareCheckpoint");
   }
 
   @Override
   public CompletionStage<HashOfShardResponse> hashOfShard(
       String nodeId, HashOfShardRequest request) {
-    throw new AssertionError("the membership compares no shards");
+    throw new AssertionError("unexpected call of hashOfShard");
   }
 
   @Override
   public CompletionStage<Long> clock(String nodeId) {
-    throw new AssertionError("the membership does not ask for clocks");
+    throw new AssertionError("unexpected call of clock");
   }
 
   @Override

@@ -35,7 +35,7 @@ class Format9Test {
   private ClusterMetadata state = Clusters.formed();
 
   @Test
-  void aDropRevokesGrantsOnlyFromTheRaiseOfTheFormatOn() {
+  void aDropRevokesGrantsOnlyAfterTheFormatIsRaised() {
     createAndGrant("orders", "carts");
     apply(Clusters.drop("orders"));
     assertEquals(List.of("orders", "carts", ""), grants());
@@ -68,7 +68,7 @@ class Format9Test {
   }
 
   @Test
-  void aRejoinNeedsPermissionWhichIsUsedUp() {
+  void aRejoinNeedsASingleUsePermission() {
     raiseFormat();
     assertRefused(Failure.DISK_REPLACED, rejoin(NEW_DISK, false));
     assertRefused(
@@ -118,7 +118,7 @@ class Format9Test {
   }
 
   @Test
-  void aRejoinDoesNotMakeTwoReplicasEnough() {
+  void aRejoinDoesNotAllowDrainingBelowTheReplicationFactor() {
     raiseFormat();
     apply(rejoin(NEW_DISK, true));
 
@@ -132,7 +132,7 @@ class Format9Test {
   }
 
   @Test
-  void noRejoinLeavesAGroupWithoutAMajorityOrHappensBeforeTheUpgradeIsFinished() {
+  void aRejoinNeedsAFinishedUpgradeAndASurvivingMajority() {
     assertRefused(Failure.VERSION_UNSUPPORTED, rejoin(NEW_DISK, true));
     raiseFormat();
     apply(rejoin(NEW_DISK, true));

@@ -27,7 +27,7 @@ class FormationTest {
   }
 
   @Test
-  void whenAllHaveAnsweredTheClusterFormsInConfiguredOrderWithEveryDisk() {
+  void theClusterFormsInConfiguredOrderOnceAllMembersRespond() {
     FakePeers peers = new FakePeers().greets("h3:7400", Clusters.node(3), List.of());
     peers.greets("h2:7400", Clusters.node(2), List.of());
     assertEquals(Clusters.three(), Await.result(run(peers)));
@@ -86,7 +86,7 @@ class FormationTest {
   }
 
   @Test
-  void aFirstMemberWithAClusterOfItsOwnStopsTheFormation() {
+  void anInitialMemberWithItsOwnClusterStopsTheFormation() {
     FakePeers peers =
         new FakePeers()
             .greets("h2:7400", Clusters.node(2), List.of(Clusters.node(2)))
@@ -95,7 +95,7 @@ class FormationTest {
   }
 
   @Test
-  void aRefusalThatStaysStopsTheFormation() {
+  void aPermanentRefusalStopsTheFormation() {
     FakePeers peers = new FakePeers().fails("h2:7400", Failure.WRONG_CLUSTER, "another cluster");
     assertFails(run(peers), Failure.WRONG_CLUSTER, "another cluster");
   }
@@ -105,7 +105,7 @@ class FormationTest {
     return new Formation(Clusters.node(1), first, peers, scheduler).run().toCompletableFuture();
   }
 
-  /** What is known of a first member before it has answered. */
+  /** Returns an initial member as configured, with only its id and address. */
   private static Node configured(int number) {
     return Node.newBuilder().setId("n" + number).setAddress("h" + number + ":7400").build();
   }

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
-/** Who is taken for whom, by {@code n1}. */
+/** How {@code n1} verifies the identity of peers in the hello handshake. */
 class GreeterTest {
   private final MembershipView view = new MembershipView();
   private final AtomicBoolean recovering = new AtomicBoolean();
@@ -30,7 +30,7 @@ class GreeterTest {
           () -> List.of(7L, 9L));
 
   @Test
-  void aPeerLearnsWhoThisIsAndWhoTheMembersAre() {
+  void theResponseHasTheNodeItsLeadershipsAndTheMembers() {
     HelloResponse before = greeter.answer(hello(Clusters.node(2)));
     assertEquals(Clusters.node(1), before.getNode());
     assertEquals(List.of(), before.getMembersList());
@@ -41,7 +41,7 @@ class GreeterTest {
   }
 
   @Test
-  void beforeTheClusterFormsAFirstMemberMustComeFromItsConfiguredAddress() {
+  void beforeBootstrapAnInitialMemberMustUseItsConfiguredAddress() {
     Node elsewhere = Clusters.node(2).toBuilder().setAddress("x:7400").build();
     assertRefused(Failure.NODE_ID_TAKEN, hello(elsewhere));
     greeter.answer(hello(Clusters.node(2).toBuilder().setIncarnation("any").build()));
@@ -49,7 +49,7 @@ class GreeterTest {
   }
 
   @Test
-  void afterwardsAMemberMustBringItsDisk() {
+  void afterBootstrapAMemberMustHaveItsRecordedDisk() {
     view.advance(Clusters.formed());
     Node moved = Clusters.node(2).toBuilder().setAddress("x:7400").build();
     greeter.answer(hello(moved));
@@ -61,7 +61,7 @@ class GreeterTest {
   }
 
   @Test
-  void whoHasYetToReadItsLogJudgesNobody() {
+  void helloIsUnavailableUntilTheMetadataIsRecovered() {
     recovering.set(true);
     assertRefused(Failure.UNAVAILABLE, hello(Clusters.node(2)));
     view.advance(Clusters.formed());
@@ -69,7 +69,7 @@ class GreeterTest {
   }
 
   @Test
-  void aNodeOfAnotherClusterOrFormatIsNoPeer() {
+  void aNodeOfAnotherClusterOrFormatIsRefused() {
     assertRefused(Failure.WRONG_CLUSTER, greeting("other", Clusters.node(2)).request());
     HelloRequest.Builder newer = hello(Clusters.node(2)).toBuilder();
     newer.getFormatsBuilder().getLogBuilder().setFrom(99).setTo(99);

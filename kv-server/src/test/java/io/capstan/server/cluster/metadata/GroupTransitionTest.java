@@ -33,7 +33,7 @@ class GroupTransitionTest {
   }
 
   @Test
-  void aNodeThatJoinedHoldsNothingUntilItIsToHoldItsShare() {
+  void aJoinedNodeGetsReplicasOnlyOnceItsDutyIsHolds() {
     ClusterState before = new ClusterState(state);
     assertFalse(before.holdsShare(before.node("n4").orElseThrow()));
     assertEquals(List.of(), MovePlan.of(before, List.of()).moves());
@@ -47,7 +47,7 @@ class GroupTransitionTest {
   }
 
   @Test
-  void aLeaderThatReportsLearnsWhoIsToVoteAndTheNextReportEndsTheMove() {
+  void oneVoterReportStartsAMoveAndTheNextFinishesIt() {
     plan(N1_LEAVES, N4_HOLDS);
     Shard planned = shard();
     assertEquals(Set.of("n2", "n3", "n4"), Set.copyOf(planned.getPlannedReplicasList()));
@@ -65,7 +65,7 @@ class GroupTransitionTest {
   }
 
   @Test
-  void aReportThatComesLateChangesNothing() {
+  void aStaleVoterReportIsRefused() {
     plan(N1_LEAVES, N4_HOLDS);
     report(List.of("n1", "n2", "n3"));
     report(List.of("n2", "n3", "n4"));
@@ -78,7 +78,7 @@ class GroupTransitionTest {
   }
 
   @Test
-  void anotherPlanIsTakenUpOnceTheLeaderReportsAgain() {
+  void aNewPlanTakesEffectAtTheNextVoterReport() {
     plan(N1_LEAVES, N4_HOLDS);
     report(List.of("n1", "n2", "n3"));
     plan(change("n1", Duty.DUTY_HOLDS), change("n4", Duty.DUTY_LEAVES));
@@ -90,7 +90,7 @@ class GroupTransitionTest {
   }
 
   @Test
-  void aPlanForAnEarlierStateChangesNothing() {
+  void aPlanForAStaleEpochIsRefused() {
     MovePlan old = MovePlan.of(new ClusterState(state), List.of(N4_HOLDS));
     state = MetadataTransition.apply(state, Clusters.create("a")).getMetadata();
     ClusterMetadata before = state;
@@ -99,7 +99,7 @@ class GroupTransitionTest {
   }
 
   @Test
-  void fewerNodesThanReplicasAreNotLeft() {
+  void drainingBelowTheReplicationFactorIsRefused() {
     CapstanException refusal =
         assertThrows(
             CapstanException.class, () -> MovePlan.of(new ClusterState(state), List.of(N1_LEAVES)));
@@ -116,7 +116,7 @@ class GroupTransitionTest {
   }
 
   @Test
-  void onlyANodeThatHoldsNothingIsForgotten() {
+  void onlyANodeWithoutReplicasCanBeRemoved() {
     assertEquals(Failure.INVALID_ARGUMENT.proto(), apply(removal("n1")).getError().getCode());
     assertFalse(apply(removal("n4")).hasError());
     assertEquals(Clusters.three(), state.getNodesList());

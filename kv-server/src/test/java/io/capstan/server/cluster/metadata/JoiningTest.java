@@ -21,7 +21,7 @@ class JoiningTest {
   private final FakePeers peers = new FakePeers();
 
   @Test
-  void theFirstSeedThatAddsTheNodeTellsTheMembers() {
+  void theFirstSeedThatAddsTheNodeReturnsTheMembers() {
     peers.answers(
         "h1:7400",
         request -> {
@@ -42,7 +42,7 @@ class JoiningTest {
   }
 
   @Test
-  void aRefusalThatNoSeedWouldTakeBackStopsAtOnce() {
+  void aPermanentRefusalIsNotRetriedAtOtherSeeds() {
     peers.fails("h1:7400", Failure.DISK_REPLACED, "another disk");
     CapstanException refusal = Await.failure(join("h1:7400", "h2:7400"));
     assertEquals(Failure.DISK_REPLACED, refusal.failure());
@@ -52,7 +52,7 @@ class JoiningTest {
   }
 
   @Test
-  void whenNoSeedAddsTheNodeTheLastFailureIsTold() {
+  void theLastFailureIsReportedIfAllSeedsFail() {
     CapstanException refusal = Await.failure(join("h1:7400", "h2:7400"));
     assertEquals(Failure.UNAVAILABLE, refusal.failure());
     assertTrue(

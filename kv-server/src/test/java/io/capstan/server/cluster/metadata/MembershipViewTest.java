@@ -29,7 +29,7 @@ class MembershipViewTest {
   }
 
   @Test
-  void aMemberIsWhereItSaysUntilALaterStateSaysWhere() {
+  void anAnnouncedAddressAppliesUntilTheMetadataChangesIt() {
     view.advance(FORMED);
     view.moved(Clusters.node(2).toBuilder().setAddress("x:1").build());
     assertEquals("x:1", view.addresses().get("n2"));
@@ -41,7 +41,7 @@ class MembershipViewTest {
   }
 
   @Test
-  void aStateThatIsNotLaterIsIgnored() {
+  void aStateWithoutANewerEpochIsIgnored() {
     view.advance(at(5));
     view.advance(at(4));
     view.advance(at(5).toBuilder().clearNodes().build());
@@ -50,27 +50,27 @@ class MembershipViewTest {
   }
 
   @Test
-  void aListenerHearsThePresentStateAndEveryLaterOneInOrder() {
-    List<Long> heard = new ArrayList<>();
+  void aListenerReceivesTheCurrentAndLaterStatesInOrder() {
+    List<Long> received = new ArrayList<>();
     view.advance(at(2));
-    view.listen(state -> heard.add(state.epoch()));
+    view.listen(state -> received.add(state.epoch()));
     view.advance(at(3));
     view.advance(at(3));
     view.advance(at(7));
-    assertEquals(List.of(2L, 3L, 7L), heard);
+    assertEquals(List.of(2L, 3L, 7L), received);
   }
 
   @Test
-  void aListenerHearsNothingBeforeThereIsACluster() {
-    List<Long> heard = new ArrayList<>();
-    view.listen(state -> heard.add(state.epoch()));
-    assertEquals(List.of(), heard);
+  void aListenerIsNotCalledBeforeTheClusterForms() {
+    List<Long> received = new ArrayList<>();
+    view.listen(state -> received.add(state.epoch()));
+    assertEquals(List.of(), received);
     view.advance(at(1));
-    assertEquals(List.of(1L), heard);
+    assertEquals(List.of(1L), received);
   }
 
   @Test
-  void anEpochIsReachedByItselfOrByALaterOne() {
+  void aWaitForAnEpochEndsAtThatEpochOrALaterOne() {
     view.advance(at(2));
     assertTrue(view.reached(2).toCompletableFuture().isDone());
     var third = view.reached(3).toCompletableFuture();
@@ -84,13 +84,13 @@ class MembershipViewTest {
 
   @Test
   void manyEpochsInOneStreamDoNotExhaustTheStack() {
-    List<Long> heard = new ArrayList<>();
-    view.listen(state -> heard.add(state.epoch()));
+    List<Long> received = new ArrayList<>();
+    view.listen(state -> received.add(state.epoch()));
     var last = view.reached(20_000).toCompletableFuture();
     // Indexing the slices of every state would only take time.
     var state = FORMED.toBuilder().clearSlices();
     LongStream.rangeClosed(1, 20_000).forEach(epoch -> view.advance(state.setEpoch(epoch).build()));
-    assertEquals(20_000, heard.size());
+    assertEquals(20_000, received.size());
     assertTrue(last.isDone());
   }
 

@@ -85,7 +85,7 @@ class MetadataApplierTest {
   }
 
   @Test
-  void replicasOfTheFirstReleaseStopAtAKeyspaceWithHashTagsAndItsLeadersMakeNone() {
+  void hashTagsNeedFormat2AndAreIgnoredInOlderEntries() {
     MetadataCommand tagged = tagged("t");
     byte[] entry = MetadataApplier.entry(tagged);
     assertEquals(2, entry[0]);
@@ -101,7 +101,7 @@ class MetadataApplierTest {
   }
 
   @Test
-  void replicasOfEarlierReleasesStopAtAJournalOfConflictsAndItsLeadersMakeNone() {
+  void aConflictJournalNeedsFormat6AndIsIgnoredInOlderEntries() {
     var alter = AlterKeyspaceRequest.newBuilder().setName("eventual").setConflictJournal(7);
     MetadataCommand command = MetadataCommand.newBuilder().setAlterKeyspace(alter).build();
     assertEquals(6, MetadataApplier.entry(command)[0]);
@@ -122,7 +122,7 @@ class MetadataApplierTest {
   }
 
   @Test
-  void aDamagedRowIsRefused() {
+  void aCorruptRowIsRefused() {
     MetadataApplier.keep(store, new LogPosition(1, 1), Clusters.formed());
     byte[] row = store.get(ROW);
     assertNotNull(row);
@@ -153,7 +153,7 @@ class MetadataApplierTest {
   }
 
   @Test
-  void anEntryOfAnotherFormatOrADamagedOneStopsTheReplica() {
+  void aTruncatedEntryOrANewerFormatStopsTheReplica() {
     MetadataApplier applier = applier();
     byte[] entry = MetadataApplier.entry(Clusters.bootstrap());
     byte[] newer = entry.clone();

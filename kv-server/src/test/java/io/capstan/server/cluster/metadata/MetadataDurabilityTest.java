@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests of the metadata after a crash, which a copy of an open store's files stands for. */
+/** Tests of the metadata after a crash, simulated by copying the files of an open store. */
 class MetadataDurabilityTest {
   private static final byte[] SHARD_ROW = {1, 2, 3};
 

@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import org.junit.jupiter.api.Test;
 
-/** {@code n4}, which holds no replica of the metadata, keeps up. */
+/** Metadata polling by {@code n4}, which has no metadata replica. */
 class MetadataFollowerTest {
   private final RowStore store = new MemoryRowStore();
   private final FakePeers peers = new FakePeers();
@@ -39,9 +39,9 @@ class MetadataFollowerTest {
   }
 
   @Test
-  void whatAMemberTellsIsTakenOverAndKnownAfterARestart() {
+  void polledMetadataIsAppliedAndSurvivesARestart() {
     view.introduce(Clusters.three());
-    allTell(Clusters.formed());
+    allRespondWith(Clusters.formed());
     follower().poll();
     assertEquals(Clusters.formed(), view.get().metadata());
     view = new MembershipView();
@@ -50,18 +50,18 @@ class MetadataFollowerTest {
   }
 
   @Test
-  void anOlderAnswerChangesNothing() {
+  void olderMetadataIsIgnored() {
     view.advance(Clusters.formed().toBuilder().setEpoch(5).build());
-    allTell(Clusters.formed());
+    allRespondWith(Clusters.formed());
     follower().poll();
     assertEquals(5, view.get().epoch());
     view = new MembershipView();
     follower().restore();
-    assertFalse(view.get().formed(), "it was not kept either");
+    assertFalse(view.get().formed(), "the older metadata was not persisted");
   }
 
   @Test
-  void aFailureOrADamagedAnswerIsTriedAgainElsewhere() {
+  void aFailedOrCorruptPollIsRetriedAtOtherMembers() {
     view.introduce(Clusters.three());
     peers.answers(
         "n1",
@@ -73,31 +73,31 @@ class MetadataFollowerTest {
     }
     assertFalse(view.get().formed());
     assertEquals(3, new HashSet<>(peers.called).size(), "all members were asked");
-    allTell(Clusters.formed());
+    allRespondWith(Clusters.formed());
     follower.poll();
     assertTrue(view.get().formed());
   }
 
   @Test
-  void anEpochThatOthersKnowIsAskedForOnce() {
+  void aMissingEpochIsFetchedOnlyOnce() {
     view.advance(Clusters.formed());
     MetadataFollower unused = follower();
     long later = Clusters.formed().getEpoch() + 1;
-    allTell(Clusters.formed().toBuilder().setEpoch(later).build());
+    allRespondWith(Clusters.formed().toBuilder().setEpoch(later).build());
     assertEquals(later, Await.result(view.fetched(later)).epoch());
     int asked = peers.called.size();
     assertEquals(later, Await.result(view.fetched(later)).epoch());
     assertEquals(asked, peers.called.size());
 
-    assertEquals(later, Await.result(view.fetched(later + 1)).epoch(), "nobody has it");
+    assertEquals(later, Await.result(view.fetched(later + 1)).epoch(), "no member has that epoch");
   }
 
   @Test
-  void anAnswerIsWrittenToDiskInTheBackgroundAndNotWhereItArrives() {
+  void aResponseIsProcessedOnTheBackgroundExecutor() {
     List<Runnable> tasks = new ArrayList<>();
     background = tasks::add;
     view.introduce(Clusters.three());
-    allTell(Clusters.formed());
+    allRespondWith(Clusters.formed());
     follower().poll();
     assertFalse(view.get().formed());
     tasks.forEach(Runnable::run);
@@ -105,22 +105,22 @@ class MetadataFollowerTest {
   }
 
   @Test
-  void whatCannotBeWrittenToDiskIsKnownAllTheSame() {
+  void metadataIsAppliedEvenIfItCannotBePersisted() {
     store.close();
     view.introduce(Clusters.three());
-    allTell(Clusters.formed());
+    allRespondWith(Clusters.formed());
     follower().poll();
     assertTrue(view.get().formed());
   }
 
   @Test
-  void itNeverAsksItself() {
+  void aNodeNeverPollsItself() {
     view.introduce(List.of(Clusters.node(4)));
     follower().poll();
     assertEquals(List.of(), peers.called);
   }
 
-  private void allTell(ClusterMetadata metadata) {
+  private void allRespondWith(ClusterMetadata metadata) {
     ProposeResponse answer =
         ProposeResponse.newBuilder()
             .setResult(MetadataResult.newBuilder().setMetadata(metadata).build().toByteString())
@@ -129,7 +129,8 @@ class MetadataFollowerTest {
       peers.answers(
           id,
           request -> {
-            assertTrue(((ProposeRequest) request).getCommand().isEmpty(), "only a question");
+            assertTrue(
+                ((ProposeRequest) request).getCommand().isEmpty(), "a poll carries no command");
             return answer;
           });
     }

@@ -36,7 +36,7 @@ class MetadataGroupTest {
     view.advance(Clusters.formed());
   }
 
-  /** The local replica, which answers always the same. */
+  /** A local replica with a fixed response. */
   private record Replica(String leader, CompletionStage<Object> answer)
       implements MetadataGroup.Log {
     static Replica refusing(String leader, Failure failure) {
@@ -50,7 +50,7 @@ class MetadataGroupTest {
     }
   }
 
-  /** A leader that keeps what was submitted. */
+  /** A leader that records the submitted entries. */
   private static final class Leader implements MetadataGroup.Log {
     final List<byte[]> entries = new ArrayList<>();
 
@@ -67,7 +67,7 @@ class MetadataGroupTest {
   }
 
   @Test
-  void whoeverAsksForTheLatestStateStopsNoReplicaOfTheFirstRelease() {
+  void readingTheLatestStateLogsAnEntryInFormat1() {
     Leader leader = new Leader();
     group.open(leader);
     assertEquals(DONE.getMetadata(), Await.result(group.latest()).metadata());
@@ -75,7 +75,7 @@ class MetadataGroupTest {
   }
 
   @Test
-  void whatTheFirstReleaseCannotApplyIsRefusedWhenItMayComeBack() {
+  void newFeaturesAreRefusedWhileADowngradeIsPossible() {
     Leader leader = new Leader();
     group.open(leader);
     view.advance(DONE.getMetadata());
@@ -90,7 +90,7 @@ class MetadataGroupTest {
   }
 
   @Test
-  void whatEveryMemberActsByIsRefusedUntilAllOfThemKnowIt() {
+  void registersAreRefusedUntilAllMembersSupportThem() {
     Leader leader = new Leader();
     group.open(leader);
     MetadataCommand registers =
@@ -106,7 +106,7 @@ class MetadataGroupTest {
     assertEquals(
         Failure.VERSION_UNSUPPORTED,
         Await.code(group.proposeHere(registers)),
-        "when a node of an earlier release passes it on");
+        "when a node of an earlier release forwards the proposal");
     assertEquals(List.of(), leader.entries);
     greets(3, Feature.REGISTERS.format());
     view.advance(DONE.getMetadata());
@@ -120,7 +120,7 @@ class MetadataGroupTest {
   }
 
   @Test
-  void theLeaderProposesHereAndAnswersOnceThisNodeKnowsOfTheChange() {
+  void aLocalProposalCompletesOnceTheViewHasTheChange() {
     group.open(new Replica("n1", CompletableFuture.completedFuture(DONE)));
     CompletableFuture<MetadataResult> proposed = group.propose(COMMAND).toCompletableFuture();
     assertFalse(proposed.isDone());
@@ -130,10 +130,10 @@ class MetadataGroupTest {
   }
 
   @Test
-  void aChangeThatThisNodeDoesNotHearOfInTimeIsOfUnknownOutcomeHere() {
-    var impatient = new MetadataGroup(view, peers, Duration.ofMillis(1), Timers.system());
-    impatient.open(new Replica("n1", CompletableFuture.completedFuture(DONE)));
-    CapstanException refusal = Await.failure(impatient.propose(COMMAND));
+  void aChangeNotAppliedLocallyInTimeHasAnUnknownOutcome() {
+    var shortTimeout = new MetadataGroup(view, peers, Duration.ofMillis(1), Timers.system());
+    shortTimeout.open(new Replica("n1", CompletableFuture.completedFuture(DONE)));
+    CapstanException refusal = Await.failure(shortTimeout.propose(COMMAND));
     assertEquals(Failure.OUTCOME_UNKNOWN, refusal.failure());
     assertTrue(
         refusal.error().getMessage().contains("the change was committed"), refusal::toString);
@@ -147,7 +147,7 @@ class MetadataGroupTest {
   }
 
   @Test
-  void anotherReplicaProposesAtTheLeaderThatItKnows() {
+  void aFollowerForwardsAProposalToItsLeader() {
     group.open(Replica.refusing("n3", Failure.NOT_LEADER));
     answerAt("n3");
     view.advance(DONE.getMetadata());
@@ -156,7 +156,7 @@ class MetadataGroupTest {
   }
 
   @Test
-  void whatTheLeaderAnswersIsToldAtOnce() {
+  void theResultOfAProposalIsPublishedImmediately() {
     group.setListener(view::advance);
     group.open(new Replica("n1", CompletableFuture.completedFuture(DONE)));
     assertEquals(DONE, Await.result(group.propose(COMMAND)));
@@ -164,7 +164,7 @@ class MetadataGroupTest {
   }
 
   @Test
-  void aReplicaWithoutALeaderMayHaveBeenReplacedAndAsksTheOthers() {
+  void aReplicaWithoutALeaderTriesTheOtherMembers() {
     group.open(Replica.refusing("", Failure.NOT_LEADER));
     peers.fails("n1", Failure.NOT_LEADER, "not I");
     answerAt("n2");
@@ -174,7 +174,7 @@ class MetadataGroupTest {
   }
 
   @Test
-  void aNodeWithoutAReplicaAsksOneMemberAfterTheOtherForTheLeader() {
+  void aNodeWithoutAReplicaTriesEachMemberInTurn() {
     peers.fails("n1", Failure.NOT_LEADER, "not I");
     answerAt("n3");
     view.advance(DONE.getMetadata());
@@ -195,13 +195,13 @@ class MetadataGroupTest {
   }
 
   @Test
-  void whenNobodyLeadsThatIsSaid() {
+  void aProposalWithoutALeaderIsUnavailable() {
     assertEquals(Failure.UNAVAILABLE, Await.code(group.propose(COMMAND)));
     assertEquals(List.of("n1", "n2", "n3"), peers.called);
   }
 
   @Test
-  void aProposalFromAnotherNodeIsNotPassedOn() {
+  void aForwardedProposalIsNotForwardedAgain() {
     assertEquals(Failure.NOT_A_REPLICA, Await.code(group.proposeHere(COMMAND)));
     group.open(Replica.refusing("n3", Failure.NOT_LEADER));
     assertEquals(Failure.NOT_LEADER, Await.code(group.proposeHere(COMMAND)));

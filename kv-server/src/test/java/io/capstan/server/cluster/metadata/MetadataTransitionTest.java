@@ -30,7 +30,7 @@ class MetadataTransitionTest {
   private ClusterMetadata state = Clusters.formed();
 
   @Test
-  void theFirstBootstrapMakesTheClusterWithItsFirstKeyspace() {
+  void bootstrapCreatesTheClusterAndItsFirstKeyspace() {
     assertEquals(Clusters.ID, state.getClusterId());
     assertEquals(1, state.getEpoch());
     assertEquals(Clusters.three(), state.getNodesList());
@@ -42,17 +42,17 @@ class MetadataTransitionTest {
   }
 
   @Test
-  void aClusterFormedAnewUnderTheSameNameHasAnotherIncarnation() {
+  void aRecreatedClusterHasANewIncarnation() {
     var disks = Clusters.bootstrap().toBuilder();
     disks.getBootstrapBuilder().getNodesBuilder(0).setIncarnation("another disk");
-    ClusterMetadata anew =
+    ClusterMetadata recreated =
         MetadataTransition.apply(ClusterMetadata.getDefaultInstance(), disks.build()).getMetadata();
     assertNotEquals(0, state.getIncarnation());
-    assertNotEquals(state.getIncarnation(), anew.getIncarnation());
+    assertNotEquals(state.getIncarnation(), recreated.getIncarnation());
   }
 
   @Test
-  void aClusterKeepsItsIncarnationAlsoWhenTheMetadataDidNotHaveItBefore() {
+  void aMissingClusterIncarnationIsDerivedAndThenStored() {
     long incarnation = state.getIncarnation();
     state = state.toBuilder().clearIncarnation().build();
     assertEquals(incarnation, new ClusterState(state).incarnation());
@@ -69,14 +69,14 @@ class MetadataTransitionTest {
   }
 
   @Test
-  void beforeTheBootstrapEverythingElseIsRefusedForNow() {
+  void otherCommandsAreUnavailableBeforeBootstrap() {
     state = ClusterMetadata.getDefaultInstance();
     assertRefused(Clusters.create("a"), Failure.UNAVAILABLE, "still forming");
     assertRefused(Clusters.add(Clusters.node(4)), Failure.UNAVAILABLE, "still forming");
   }
 
   @Test
-  void theShardsCoverAllSlicesOnceAndAreWhereThePlacementOfTheMembersPutsThem() {
+  void initialShardsCoverAllSlicesAndFollowThePlacement() {
     List<Member> members = List.of(member(1), member(2), member(3));
     var expected = Placement.compute(members, 4, 3, SessionToken.fingerprint(Clusters.ID));
     int slice = 0;
@@ -89,7 +89,7 @@ class MetadataTransitionTest {
     }
     assertEquals(Token.SLICES, slice);
     lineages.add(MetadataTransition.metadataLineage(Clusters.ID));
-    assertEquals(5, lineages.size(), "every history has a name of its own");
+    assertEquals(5, lineages.size(), "every group has a unique lineage");
   }
 
   private static Member member(int number) {
@@ -105,12 +105,12 @@ class MetadataTransitionTest {
   }
 
   @Test
-  void aKeyspaceThatExistsIsNotMadeAgain() {
+  void creatingAnExistingKeyspaceIsRefused() {
     assertRefused(Clusters.create("strong"), Failure.KEYSPACE_EXISTS, "'strong' already exists");
   }
 
   @Test
-  void anEventualKeyspaceHasItsQuorumsAndIsDroppedWithoutTheShards() {
+  void anEventualKeyspaceKeepsItsQuorumsAndNeedsNoShardCleanup() {
     var options = KeyspaceOptions.newBuilder().setWriteQuorum(Quorum.QUORUM_ALL).setMinWrite(3);
     assertDone(eventual(options), 2);
     assertEquals(options.build(), state.getKeyspaces(2).getOptions());
@@ -119,7 +119,7 @@ class MetadataTransitionTest {
   }
 
   @Test
-  void whatContradictsAKeyspacesModeIsRefused() {
+  void optionsThatConflictWithTheKeyspaceModeAreRefused() {
     assertRefused(
         eventual(KeyspaceOptions.newBuilder().setMinWrite(3)),
         Failure.INVALID_ARGUMENT,
@@ -183,7 +183,7 @@ class MetadataTransitionTest {
   }
 
   @Test
-  void alteringChangesWhatIsNamedAndKeepsTheRest() {
+  void alterChangesOnlyTheSpecifiedOptions() {
     assertDone(alter(strong().setMaxValueBytes(100)), 2);
     assertDone(alter(strong().setDefaultLevel(Level.LEVEL_STRONG)), 3);
     var options = state.getKeyspaces(0).getOptions();
@@ -193,7 +193,7 @@ class MetadataTransitionTest {
   }
 
   @Test
-  void theJournalOfConflictsIsTurnedOnAndOffForEventualKeyspacesAlone() {
+  void onlyEventualKeyspacesCanToggleTheConflictJournal() {
     assertDone(alter(named("eventual").setConflictJournal(7)), 2);
     assertDone(alter(named("eventual").setMaxValueBytes(100)), 3);
     assertEquals(7, state.getKeyspaces(1).getOptions().getConflictJournal());
@@ -229,7 +229,7 @@ class MetadataTransitionTest {
   }
 
   @Test
-  void aMemberAtANewAddressIsRefusedWithBoth() {
+  void addingAMemberAtANewAddressIsRefused() {
     var moved = Clusters.node(2).toBuilder().setAddress("elsewhere:7400").build();
     assertRefused(
         Clusters.add(moved), Failure.INVALID_ARGUMENT, "is configured for elsewhere:7400");
@@ -244,7 +244,7 @@ class MetadataTransitionTest {
   }
 
   @Test
-  void aCommandOfNoKnownKindIsRefusedAndChangesNothing() {
+  void anUnknownCommandIsRefusedWithoutEffect() {
     assertRefused(
         MetadataCommand.getDefaultInstance(),
         Failure.OPERATION_UNSUPPORTED,
@@ -270,7 +270,8 @@ class MetadataTransitionTest {
     ClusterMetadata before = state;
     MetadataResult result = run(command);
     assertEquals(epoch, state.getEpoch());
-    assertEquals(before.equals(state), before.getEpoch() == epoch, "an epoch is a change");
+    assertEquals(
+        before.equals(state), before.getEpoch() == epoch, "the epoch advances only with a change");
     return result;
   }
 

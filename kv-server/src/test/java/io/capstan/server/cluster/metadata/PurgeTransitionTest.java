@@ -17,7 +17,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Up to when deleted rows are gone for good, by the order in which commands come. */
+/** The tombstone GC horizon under different orders of commands. */
 class PurgeTransitionTest {
   private static final int EVENTUAL = 2;
 
@@ -47,7 +47,7 @@ class PurgeTransitionTest {
     return decide(command);
   }
 
-  /** Null: it was not refused. */
+  /** Applies the command, and returns its failure, or null if it succeeded. */
   private @Nullable Failure decide(PurgeDeleted.Builder command) {
     MetadataResult result =
         apply(state, MetadataCommand.newBuilder().setPurgeDeleted(command).build());
@@ -60,14 +60,14 @@ class PurgeTransitionTest {
   }
 
   @Test
-  void itNeverGoesBack() {
+  void thePurgeHorizonNeverDecreases() {
     assertEquals(null, decide(100, false));
     assertEquals(null, decide(70, false));
     assertEquals(100, purgedMillis());
   }
 
   @Test
-  void aRoundThatWasGivenUpIsNotCarriedOutAndALaterOneIs() {
+  void anAbandonedRoundCannotCommitButALaterOneCan() {
     assertEquals(null, decide(100, true));
     assertEquals(null, decide(100, false));
     assertEquals(0, purgedMillis());
@@ -76,7 +76,7 @@ class PurgeTransitionTest {
   }
 
   @Test
-  void whatWasDecidedStaysWhenItIsGivenUpLater() {
+  void abandoningACommittedRoundHasNoEffect() {
     assertEquals(null, decide(100, false));
     assertEquals(null, decide(100, true));
     assertEquals(100, purgedMillis());
@@ -101,7 +101,7 @@ class PurgeTransitionTest {
   }
 
   @Test
-  void nothingIsKnownOfADroppedKeyspace() {
+  void aDroppedKeyspaceHasNoPurgeState() {
     assertEquals(null, decide(100, false));
     state =
         apply(

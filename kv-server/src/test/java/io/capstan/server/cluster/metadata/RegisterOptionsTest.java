@@ -20,7 +20,7 @@ import io.capstan.v1.Quorum;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 
-/** Keyspaces with linearizable registers, as the metadata have them. */
+/** The metadata of keyspaces with linearizable registers. */
 class RegisterOptionsTest {
   private static final KeyspaceOptions NONE = KeyspaceOptions.getDefaultInstance();
 
@@ -46,7 +46,7 @@ class RegisterOptionsTest {
   }
 
   @Test
-  void onlyTheyMayBeReadAtLevelStrongByDefault() {
+  void anEventualKeyspaceNeedsRegistersToDefaultToStrongReads() {
     KeyspaceOptions strong = NONE.toBuilder().setDefaultLevel(Level.LEVEL_STRONG).build();
     MetadataCommand registers = create(Mode.MODE_EVENTUAL, strong);
     MetadataResult made = apply(Clusters.formed(), registers);
@@ -58,7 +58,7 @@ class RegisterOptionsTest {
   }
 
   @Test
-  void whatWouldBreakThemIsRefusedAtTheStartAndLater() {
+  void unsafeOptionsAreRefusedOnCreateAndAlter() {
     assertRefused(Clusters.formed(), create(Mode.MODE_STRONG, NONE));
     KeyspaceOptions one = NONE.toBuilder().setWriteQuorum(Quorum.QUORUM_ONE).build();
     assertRefused(Clusters.formed(), create(Mode.MODE_EVENTUAL, one));
@@ -80,7 +80,7 @@ class RegisterOptionsTest {
   }
 
   @Test
-  void replicasOfEarlierReleasesStopAtThemAndTheirLeadersMakeNone() {
+  void registersNeedTheirFormatAndAreIgnoredInOlderEntries() {
     MetadataApplier applier = new MetadataApplier(new MemoryRowStore(), state -> {});
     applier.restore();
     applier.apply(

@@ -64,7 +64,7 @@ class ReplicationPlanTest {
   }
 
   @Test
-  void aChangeAtAnyStepOfAnotherEndsAtItsFactor() {
+  void aChangeThatInterruptsAnotherReachesItsReplicationFactor() {
     for (int from : List.of(1, 3, 5)) {
       ClusterState start = formed(from);
       for (int via = 1; via <= 6; via++) {

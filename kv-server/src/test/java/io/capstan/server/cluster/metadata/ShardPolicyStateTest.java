@@ -50,7 +50,7 @@ class ShardPolicyStateTest {
   }
 
   @Test
-  void aSightingIsRetriedAndSuspendsThePolicyUntilItIsIgnored() {
+  void aDetectedOldClientSuspendsThePolicyUnlessIgnored() {
     form(9, 1);
     available = false;
     detector.inspect(OF_RELEASE_2);

@@ -15,7 +15,7 @@ import io.capstan.v1.Mode;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 
-/** Keyspaces that keep siblings: which can be made, and what other releases make of them. */
+/** The creation of keyspaces with siblings, and their compatibility with earlier releases. */
 class SiblingsKeyspaceTest {
   private static MetadataCommand create(Mode mode, boolean registers) {
     return MetadataCommand.newBuilder()
@@ -33,7 +33,7 @@ class SiblingsKeyspaceTest {
   }
 
   @Test
-  void onlyPlainEventualKeyspacesKeepThem() {
+  void onlyPlainEventualKeyspacesSupportSiblings() {
     assertTrue(made(Mode.MODE_EVENTUAL, false).getKeyspace().getSiblings());
     assertEquals(
         Failure.INVALID_ARGUMENT.proto(), made(Mode.MODE_STRONG, false).getError().getCode());
@@ -42,7 +42,7 @@ class SiblingsKeyspaceTest {
   }
 
   @Test
-  void replicasOfEarlierReleasesStopAtThemAndTheirLeadersMakeNone() {
+  void siblingsNeedTheirFormatAndAreIgnoredInOlderEntries() {
     MetadataApplier applier = new MetadataApplier(new MemoryRowStore(), state -> {});
     applier.restore();
     applier.apply(

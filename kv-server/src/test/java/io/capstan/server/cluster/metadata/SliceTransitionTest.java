@@ -49,7 +49,7 @@ class SliceTransitionTest {
   }
 
   @Test
-  void aStepThatWasTakenIsNotTakenAgain() {
+  void aDuplicateStepHasNoEffect() {
     plan(Duty.DUTY_LEAVES, Duty.DUTY_HOLDS);
     MetadataCommand first = command();
     apply(first);
@@ -59,7 +59,7 @@ class SliceTransitionTest {
   }
 
   @Test
-  void whoeverActsByAnEarlierPlacementIsRefused() {
+  void aRequestWithAStalePlacementEpochIsRefused() {
     plan(Duty.DUTY_LEAVES, Duty.DUTY_HOLDS);
     long before = state.getEpoch();
     new ClusterState(state).checkSlice(0, 0);
@@ -69,7 +69,7 @@ class SliceTransitionTest {
   }
 
   @Test
-  void aMoveCanBeTakenBackWhileNobodyReadsTheNewReplicas() {
+  void aMoveCanBeCanceledBeforeReadsSwitch() {
     plan(Duty.DUTY_LEAVES, Duty.DUTY_HOLDS);
     advance();
     plan(Duty.DUTY_HOLDS, Duty.DUTY_LEAVES);
@@ -79,7 +79,7 @@ class SliceTransitionTest {
   }
 
   @Test
-  void whoTakesAMoveBackThatIsWantedAgainDoesNotEndIt() {
+  void aStaleCancellationDoesNotAdvanceAReplannedMove() {
     plan(Duty.DUTY_LEAVES, Duty.DUTY_HOLDS);
     advance();
     plan(Duty.DUTY_HOLDS, Duty.DUTY_LEAVES);

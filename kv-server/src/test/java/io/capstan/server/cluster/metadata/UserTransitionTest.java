@@ -14,11 +14,11 @@ import io.capstan.v1.SetUserRequest.Grants;
 import org.junit.jupiter.api.Test;
 
 class UserTransitionTest {
-  private static final ClusterMetadata NOBODY = ClusterMetadata.getDefaultInstance();
+  private static final ClusterMetadata NO_USERS = ClusterMetadata.getDefaultInstance();
 
   @Test
-  void aChangeLeavesWhatItDoesNotName() {
-    ClusterMetadata state = UserTransition.change(NOBODY, grants(Role.ROLE_READ)).getMetadata();
+  void aChangeKeepsUnspecifiedFields() {
+    ClusterMetadata state = UserTransition.change(NO_USERS, grants(Role.ROLE_READ)).getMetadata();
     state = UserTransition.change(state, token("t1")).getMetadata();
     state = UserTransition.change(state, grants(Role.ROLE_WRITE)).getMetadata();
 
@@ -32,7 +32,7 @@ class UserTransitionTest {
 
   @Test
   void aNewTokenDoesNotBringARemovedUserBack() {
-    ClusterMetadata state = UserTransition.change(NOBODY, grants(Role.ROLE_READ)).getMetadata();
+    ClusterMetadata state = UserTransition.change(NO_USERS, grants(Role.ROLE_READ)).getMetadata();
     state = UserTransition.remove(state, "shop").getMetadata();
 
     MetadataResult late = UserTransition.change(state, token("t1"));

@@ -27,7 +27,7 @@ class VoterStepsTest {
   }
 
   @Test
-  void aSurplusVoterIsRemovedBeforeAnotherIsAddedTheSilentOneFirst() {
+  void anUnresponsiveSurplusVoterIsRemovedBeforeAnotherIsAdded() {
     assertEquals(
         Optional.of(new Step(false, "4")),
         VoterSteps.next(Set.of("1", "2", "3", "4"), List.of("1", "2", "5"), "1", Set.of("4")));

@@ -1,4 +1,4 @@
-/** Tests of who belongs to the cluster, and how a node gets into it. */
+/** Tests of cluster membership and metadata. */
 @NullMarked
 package io.capstan.server.cluster.metadata;
 

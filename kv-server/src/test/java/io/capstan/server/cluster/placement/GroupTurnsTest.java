@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Which Raft groups may begin to move side by side. */
+/** The limits on concurrent moves of Raft groups. */
 class GroupTurnsTest {
   private final List<Shard> groups =
       List.of(
@@ -19,17 +19,17 @@ class GroupTurnsTest {
           moving(6, "n3", "n6"));
 
   @Test
-  void groupsTakeTurnsAtTheNodeThatGivesThemAndAtTheOneThatGetsThem() {
+  void movesAreSerializedPerSourceAndPerTarget() {
     assertEquals(List.of(2L, 6L), beginningAfter(30));
   }
 
   @Test
-  void groupsThatHaveWaitedForAGiverStillComeToANodeOneByOne() {
+  void after30SecondsMovesAreSerializedOnlyPerTarget() {
     assertEquals(List.of(2L, 3L, 6L), beginningAfter(31));
   }
 
   @Test
-  void aGroupThatDoesNotBeginHoldsUpOthersForAMinute() {
+  void aStalledMoveBlocksOthersForAtMostAMinute() {
     assertEquals(List.of(2L, 3L, 4L, 5L, 6L), beginningAfter(61));
   }
 

@@ -22,32 +22,35 @@ class LeaderLoadsTest {
   private long behind;
 
   @Test
-  void aShardGoesToTheReplicaThatLeadsLeast() {
+  void leadershipMovesToTheLeastLoadedReplica() {
     assertEquals(
-        Optional.of(new Transfer(10, "n3")), gift(List.of(10L, 11L), Map.of("n2", 1, "n3", 0)));
+        Optional.of(new Transfer(10, "n3")),
+        nextTransfer(List.of(10L, 11L), Map.of("n2", 1, "n3", 0)));
   }
 
   @Test
-  void nobodyGetsMoreThanIsLeft() {
-    assertEquals(Optional.empty(), gift(List.of(10L, 11L), Map.of("n2", 1, "n3", 1)));
+  void aTransferThatOnlyReversesTheImbalanceIsSkipped() {
+    assertEquals(Optional.empty(), nextTransfer(List.of(10L, 11L), Map.of("n2", 1, "n3", 1)));
   }
 
   @Test
-  void aReplicaThatIsStillCopyingTheShardGetsNothing() {
+  void aLaggingReplicaReceivesNoLeadership() {
     behind = 10;
     assertEquals(
-        Optional.of(new Transfer(11, "n3")), gift(List.of(10L, 11L), Map.of("n2", 1, "n3", 0)));
+        Optional.of(new Transfer(11, "n3")),
+        nextTransfer(List.of(10L, 11L), Map.of("n2", 1, "n3", 0)));
   }
 
   @Test
-  void nodesThatDoNotAnswerOrDoNotTellGetNothing() {
-    assertEquals(Optional.empty(), gift(List.of(10L, 11L), Map.of("n3", -1)));
+  void nodesWithUnknownLoadReceiveNoLeadership() {
+    assertEquals(Optional.empty(), nextTransfer(List.of(10L, 11L), Map.of("n3", -1)));
   }
 
   @Test
-  void aNodeOfTwiceTheWeightLeadsTwiceAsMuch() {
+  void leadershipIsBalancedByNodeWeight() {
     // n4 has weight 200.
-    assertEquals(Optional.of(new Transfer(12, "n4")), gift(List.of(11L, 12L), Map.of("n4", 1)));
+    assertEquals(
+        Optional.of(new Transfer(12, "n4")), nextTransfer(List.of(11L, 12L), Map.of("n4", 1)));
   }
 
   @Test
@@ -126,8 +129,8 @@ class LeaderLoadsTest {
         .toList();
   }
 
-  /** What n1 gives away that leads these; -1: an answer of an earlier release. */
-  private Optional<Transfer> gift(List<Long> led, Map<String, Integer> leads) {
+  /** Returns the next transfer by n1. A count of -1 stands for a peer of an earlier release. */
+  private Optional<Transfer> nextTransfer(List<Long> led, Map<String, Integer> leads) {
     ClusterState state =
         new ClusterState(
             ClusterMetadata.newBuilder()

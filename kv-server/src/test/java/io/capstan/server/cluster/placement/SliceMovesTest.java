@@ -17,62 +17,62 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** How many slices move at a time, when all of them are to go from n1 to n2 and n3. */
+/** The number of concurrent slice moves, when all slices move from n1 to n2 and n3. */
 class SliceMovesTest {
   private final AtomicLong now = new AtomicLong();
-  private final WorkerLagProbe strain = new WorkerLagProbe(neverRuns -> {}, now::get);
+  private final WorkerLagProbe workerLag = new WorkerLagProbe(neverRuns -> {}, now::get);
   private final ClusterMetadata.Builder metadata =
       ClusterMetadata.newBuilder().setClusterId("c").setEpoch(1);
   private Map<String, Long> answering = Map.of("n1", 1L);
 
   @Test
   void aBatchBeginsWhenNoSliceMoves() {
-    assertEquals(64, begunBeside(0, Duration.ZERO));
+    assertEquals(64, movesStarted(0, Duration.ZERO));
   }
 
   @Test
   void noSliceBeginsWhileTheRestOfABatchMoves() {
-    assertEquals(0, begunBeside(1, Duration.ofSeconds(29)));
+    assertEquals(0, movesStarted(1, Duration.ofSeconds(29)));
   }
 
   @Test
-  void slicesThatDoNotGetOnHoldUpOthersForAWhileOnly() {
-    assertEquals(54, begunBeside(10, Duration.ofSeconds(31)));
-    assertEquals(0, begunBeside(64, Duration.ofSeconds(31)));
+  void stalledSlicesBlockTheNextBatchOnlyUntilATimeout() {
+    assertEquals(54, movesStarted(10, Duration.ofSeconds(31)));
+    assertEquals(0, movesStarted(64, Duration.ofSeconds(31)));
   }
 
   @Test
-  void whileRequestsHaveToWaitANodeGivesToOneOtherAtATime() {
-    haveRequestsWait();
+  void underLoadANodeStreamsToOneTargetAtATime() {
+    simulateWorkerLag();
 
-    assertEquals(32, begunBeside(0, Duration.ZERO));
+    assertEquals(32, movesStarted(0, Duration.ZERO));
   }
 
   @Test
-  void whileRequestsHaveToWaitGroupsMoveFirstForAWhile() {
+  void underLoadSlicesWaitUpTo30SecondsForRaftGroupMoves() {
     metadata.addShardsBuilder().addReplicas("n1").addPlannedReplicas("n2");
-    assertEquals(64, begunBeside(0, Duration.ZERO));
+    assertEquals(64, movesStarted(0, Duration.ZERO));
 
-    haveRequestsWait();
+    simulateWorkerLag();
 
-    assertEquals(0, begunBeside(0, Duration.ofSeconds(29)));
-    assertEquals(32, begunBeside(0, Duration.ofSeconds(31)));
+    assertEquals(0, movesStarted(0, Duration.ofSeconds(29)));
+    assertEquals(32, movesStarted(0, Duration.ofSeconds(31)));
   }
 
   @Test
-  void theSlicesOfALostNodeGoToAllOthersAtOnce() {
-    haveRequestsWait();
+  void theSlicesOfALostNodeMoveToAllTargetsConcurrently() {
+    simulateWorkerLag();
     answering = Map.of();
 
-    assertEquals(64, begunBeside(0, Duration.ZERO));
+    assertEquals(64, movesStarted(0, Duration.ZERO));
   }
 
-  private void haveRequestsWait() {
-    strain.execute(() -> {});
+  private void simulateWorkerLag() {
+    workerLag.execute(() -> {});
     now.addAndGet(Duration.ofMillis(50).toNanos());
   }
 
-  private int begunBeside(int moving, Duration since) {
+  private int movesStarted(int moving, Duration since) {
     metadata.clearSlices();
     for (int i = 0; i < 256; i++) {
       metadata
@@ -85,7 +85,7 @@ class SliceMovesTest {
     view.advance(metadata.build());
     Undecided log = new Undecided(new ArrayList<>());
     KnownEpochs epochs = members -> CompletableFuture.completedFuture(answering);
-    SliceMoves moves = new SliceMoves(view, log, epochs, strain, now::get);
+    SliceMoves moves = new SliceMoves(view, log, epochs, workerLag, now::get);
     now.addAndGet(since.toNanos());
     moves.run();
     return log.proposed().stream().mapToInt(each -> each.getAdvanceSlices().getSlicesCount()).sum();

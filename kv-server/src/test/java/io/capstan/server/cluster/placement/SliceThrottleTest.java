@@ -12,33 +12,34 @@ import org.junit.jupiter.api.Test;
 class SliceThrottleTest {
   private static final long MILLI = 1_000_000;
 
-  /** Each look at the clock takes a millisecond. */
+  /** The clock, which advances by a millisecond on each read. */
   private final AtomicLong now = new AtomicLong();
 
   private final Ticker ticker = () -> now.addAndGet(MILLI);
   private final Queue<Runnable> waiting = new ArrayDeque<>();
-  private final WorkerLagProbe strain = new WorkerLagProbe(waiting::add, ticker);
+  private final WorkerLagProbe workerLag = new WorkerLagProbe(waiting::add, ticker);
 
   @Test
-  void aSliceIsCopiedWithPausesUntilItHasTakenHalfAMinute() throws InterruptedException {
-    strain.execute(() -> {});
+  void aSliceTransferIsThrottledForAtMost30Seconds() throws InterruptedException {
+    workerLag.execute(() -> {});
     now.addAndGet(50 * MILLI);
     waiting.remove().run();
-    strain.execute(() -> {});
+    workerLag.execute(() -> {});
     waiting.remove().run();
-    SliceThrottle pace = new SliceThrottle(strain, ticker);
+    SliceThrottle throttle = new SliceThrottle(workerLag, ticker);
 
     for (int page = 0; page < 2; page++) { // a pause does not count as work
-      long paused = pausedAfterPage(pace, 10);
+      long paused = pausedAfterPage(throttle, 10);
       assertTrue(paused >= 30 && paused < 60, () -> paused + " ms");
     }
-    strain.execute(() -> {}); // and never runs
-    assertTrue(pausedAfterPage(pace, 30_000) <= 5);
+    workerLag.execute(() -> {}); // this task never runs
+    assertTrue(pausedAfterPage(throttle, 30_000) <= 5);
   }
 
-  private long pausedAfterPage(SliceThrottle pace, long workedMillis) throws InterruptedException {
+  private long pausedAfterPage(SliceThrottle throttle, long workedMillis)
+      throws InterruptedException {
     long ended = now.addAndGet(workedMillis * MILLI);
-    pace.afterPage();
+    throttle.afterPage();
     return (now.get() - ended) / MILLI;
   }
 }

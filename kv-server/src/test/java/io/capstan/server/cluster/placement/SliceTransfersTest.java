@@ -26,7 +26,7 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Node n1 has given the only slice to n2, in epoch 7. */
+/** Transfers after the only slice has moved from n1 to n2 in epoch 7. */
 class SliceTransfersTest {
   private static final ReplicaKey KEY = new ReplicaKey(2, 0, ByteString.copyFromUtf8("late"));
   private static final Row ROW =
@@ -71,7 +71,7 @@ class SliceTransfersTest {
   }
 
   @Test
-  void aRowFromANodeWithALaterEpochIsPassedOnThoughThatEpochMovesNoSlice() {
+  void aLateRowIsHandedOverEvenIfTheNewEpochMovesNoSlice() {
     learn(7);
     n1.with(KEY, ROW);
     learn(8);
@@ -80,7 +80,7 @@ class SliceTransfersTest {
     assertEquals(Optional.of(ROW), n2.held(KEY));
   }
 
-  /** The node hears of an epoch, and a minute passes. */
+  /** Advances the view to the epoch, and runs the transfers before and after a minute passes. */
   private void learn(long epoch) {
     ClusterMetadata.Builder state = ClusterMetadata.newBuilder().setClusterId("c").setEpoch(epoch);
     state.addKeyspacesBuilder().setName("e").setIncarnation(2).setMode(Mode.MODE_EVENTUAL);

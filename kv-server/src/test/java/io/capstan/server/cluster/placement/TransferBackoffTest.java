@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class TransferBackoffTest {
   @Test
-  void thePauseOfANodeDoublesUntilATransferSucceeds() {
+  void theBackoffOfANodeDoublesUntilATransferSucceeds() {
     long later = Duration.ofSeconds(20).toNanos();
     TransferBackoff backoff = new TransferBackoff();
     backoff.failed("n2", 0);

@@ -28,13 +28,13 @@ class NodeRecoveryTest {
 
   @TempDir Path temporary;
 
-  /** A power cut, so to speak. */
-  private static final class Cut extends IOException {
+  /** A simulated power failure. */
+  private static final class PowerFailure extends IOException {
     private static final long serialVersionUID = 1;
   }
 
   @Test
-  void aRecoveryThatWasInterruptedAnywhereGoesOn() throws IOException {
+  void aRecoveryResumesAfterAnInterruptionAtAnyStep() throws IOException {
     try (TestNode node = new TestNode(temporary)) {
       node.start().close();
       int cuts = 0;
@@ -55,7 +55,7 @@ class NodeRecoveryTest {
           assertEquals(value, get(node), () -> "cut before change " + last);
         }
       }
-      assertTrue(cuts > 4, "there are fewer steps than there were");
+      assertTrue(cuts > 4, "too few recovery steps were interrupted");
     }
   }
 
@@ -63,19 +63,17 @@ class NodeRecoveryTest {
     return temporary.resolve("recovery").toFile().exists();
   }
 
-  /** False: it was interrupted. */
+  /** Runs the recovery, and returns false if it was interrupted. */
   private boolean recover(FileOps files) throws IOException {
     try (NodeRecovery recovery = new NodeRecovery(files, temporary, 1)) {
       assertTrue(recovery.run(Clocks.system(), Randoms.system()).getRecoveriesCount() > 0);
       return true;
-    } catch (Cut cut) {
+    } catch (PowerFailure cut) {
       return false;
     }
   }
 
-  /**
-   * Files of which this change, and all later ones, fail; those of the lock's file do not count.
-   */
+  /** Returns file operations that fail from the given change on, except on the lock file. */
   private static FileOps files(int first) {
     int[] changes = {0};
     FileOps system = FileOps.system();
@@ -86,7 +84,7 @@ class NodeRecoveryTest {
             (proxy, method, arguments) -> {
               boolean change = method.getName().matches("writeAtomically|delete");
               if (change && !((Path) arguments[0]).endsWith("pid") && ++changes[0] >= first) {
-                throw new Cut();
+                throw new PowerFailure();
               }
               try {
                 return method.invoke(system, arguments);

@@ -66,7 +66,7 @@ final class ReadinessTest {
   }
 
   @Test
-  void eventsBeforeACheckShareIt() {
+  void pendingRechecksAreCoalesced() {
     readiness.recheck();
     readiness.recheck();
     assertEquals(1, tasks.size());

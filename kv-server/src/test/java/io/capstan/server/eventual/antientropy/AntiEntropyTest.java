@@ -37,10 +37,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** Comparisons with one other node, one of whose ten slices has a damaged row. */
+/** Anti-entropy with one peer, which has a corrupt row in one of its ten slices. */
 @Timeout(60)
 class AntiEntropyTest {
-  private static final int DAMAGED = 4;
+  private static final int CORRUPT = 4;
   private static final List<KeyspaceSlice> SLICES =
       IntStream.range(0, 10).mapToObj(slice -> new KeyspaceSlice(2, slice)).toList();
   private static final Row ROW =
@@ -51,7 +51,7 @@ class AntiEntropyTest {
   private final AtomicLong nanos = new AtomicLong();
   private final AtomicLong pauses = new AtomicLong();
   private final ManualScheduler timers = new ManualScheduler();
-  private final AntiEntropy convergence =
+  private final AntiEntropy antiEntropy =
       new AntiEntropy(
           here,
           node -> Optional.of(there),
@@ -66,12 +66,12 @@ class AntiEntropyTest {
 
   AntiEntropyTest() {
     SLICES.forEach(each -> here.with(key(each.slice()), ROW));
-    there.store.write(new RowStore.Batch().put(key(DAMAGED).toBytes(), new byte[20]));
+    there.store.write(new RowStore.Batch().put(key(CORRUPT).toBytes(), new byte[20]));
   }
 
   @AfterEach
   void close() {
-    convergence.close();
+    antiEntropy.close();
     timers.shutdownNow();
     here.close();
     there.close();
@@ -81,26 +81,26 @@ class AntiEntropyTest {
     return new ReplicaKey(2, slice, ByteString.copyFromUtf8("k"));
   }
 
-  private boolean isThere(int slice) {
+  private boolean isRepaired(int slice) {
     return there.store.get(key(slice).toBytes()) != null
-        && slice != DAMAGED
+        && slice != CORRUPT
         && there.held(key(slice)).equals(Optional.of(ROW));
   }
 
   @Test
-  void slicesBehindOneThatCannotBeComparedAreComparedToo() {
+  void aFailingSliceDoesNotBlockTheRepairOfLaterSlices() {
     timers.tick();
     timers.tick();
     for (KeyspaceSlice each : SLICES) {
-      assertEquals(each.slice() != DAMAGED, isThere(each.slice()), each.toString());
+      assertEquals(each.slice() != CORRUPT, isRepaired(each.slice()), each.toString());
     }
-    assertEquals(9, convergence.repaired());
+    assertEquals(9, antiEntropy.repaired());
     assertEquals(2 * 9, pauses.get(), "after the copies, and after the slice");
-    assertEquals(1, convergence.failed());
+    assertEquals(1, antiEntropy.failed());
   }
 
   @Test
-  void whatTheOtherNodeRefusesIsKnownWithoutTheOwnSum(@TempDir Path directory) throws Exception {
+  void aPeersRefusalDoesNotWaitForTheLocalDigest(@TempDir Path directory) throws Exception {
     Completeness lost = Completeness.of(FileOps.system(), directory);
     lost.lost("a test took them", Randoms.seeded(1));
     here.mute(true);
@@ -113,7 +113,7 @@ class AntiEntropyTest {
   }
 
   @Test
-  void aNodeThatRefusesEachSliceIsWarnedOfOnceAndWithoutAStackTrace() {
+  void repeatedRefusalsLogOneWarningWithoutAStackTrace() {
     there.failing(true);
     var warnings = new ListAppender<ILoggingEvent>();
     Logger logger = (Logger) LoggerFactory.getLogger(AntiEntropy.class);
@@ -126,30 +126,30 @@ class AntiEntropyTest {
     } finally {
       logger.detachAppender(warnings);
     }
-    assertEquals(5, convergence.failed());
+    assertEquals(5, antiEntropy.failed());
     assertEquals(1, warnings.list.size());
     assertNull(warnings.list.get(0).getThrowableProxy());
   }
 
   @Test
-  void aSliceThatCouldNotBeComparedIsTriedAgainLaterAndLater() {
+  void aFailedSliceIsRetriedWithBackoff() {
     timers.tick();
     timers.tick();
     nanos.addAndGet(Duration.ofSeconds(1).toNanos());
     timers.tick();
-    assertEquals(2, convergence.failed());
+    assertEquals(2, antiEntropy.failed());
     nanos.addAndGet(Duration.ofSeconds(1).toNanos());
     timers.tick();
-    assertEquals(2, convergence.failed());
-    there.store.write(new RowStore.Batch().delete(key(DAMAGED).toBytes()));
+    assertEquals(2, antiEntropy.failed());
+    there.store.write(new RowStore.Batch().delete(key(CORRUPT).toBytes()));
     nanos.addAndGet(Duration.ofSeconds(1).toNanos());
     timers.tick();
-    assertEquals(2, convergence.failed());
-    assertEquals(10, convergence.repaired());
+    assertEquals(2, antiEntropy.failed());
+    assertEquals(10, antiEntropy.repaired());
   }
 
   @Test
-  void afterANodeWasAwayAllIsComparedAgainButForWhatWaits() {
+  void afterAnOutageAllSlicesAreRepairedExceptThoseInBackoff() {
     timers.tick();
     timers.tick();
     there.outOfReach(true);
@@ -159,25 +159,25 @@ class AntiEntropyTest {
     there.outOfReach(false);
     timers.tick();
     assertEquals(Optional.of(later), there.held(key(0)));
-    assertEquals(1, convergence.failed());
-    assertTrue(isThere(9));
+    assertEquals(1, antiEntropy.failed());
+    assertTrue(isRepaired(9));
   }
 
   @Test
-  void theAgreementIsAsOldAsTheSliceThatCannotBeCompared() {
+  void theAgreementAgeIsThatOfTheOldestUnrepairedSlice() {
     timers.tick();
     timers.tick();
     nanos.addAndGet(Duration.ofMinutes(11).toNanos());
-    assertEquals(Map.of("n2", 10L), convergence.slicesLeft());
+    assertEquals(Map.of("n2", 10L), antiEntropy.slicesLeft());
     timers.tick();
     timers.tick();
-    assertEquals(Map.of("n2", 1L), convergence.slicesLeft());
-    assertEquals(Map.of("n2", 660L), convergence.agreementAgeSeconds());
+    assertEquals(Map.of("n2", 1L), antiEntropy.slicesLeft());
+    assertEquals(Map.of("n2", 660L), antiEntropy.agreementAgeSeconds());
 
-    there.store.write(new RowStore.Batch().delete(key(DAMAGED).toBytes()));
+    there.store.write(new RowStore.Batch().delete(key(CORRUPT).toBytes()));
     nanos.addAndGet(Duration.ofSeconds(5).toNanos());
     timers.tick();
-    assertEquals(Map.of("n2", 0L), convergence.slicesLeft());
-    assertEquals(Map.of("n2", 5L), convergence.agreementAgeSeconds());
+    assertEquals(Map.of("n2", 0L), antiEntropy.slicesLeft());
+    assertEquals(Map.of("n2", 5L), antiEntropy.agreementAgeSeconds());
   }
 }

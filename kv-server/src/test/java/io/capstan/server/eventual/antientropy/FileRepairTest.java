@@ -60,7 +60,7 @@ class FileRepairTest {
     try (RowStore whole = RocksRowStore.open(rows, OPTIONS)) {
       whole.write(new RowStore.Batch().put(KEY, new byte[100]));
     }
-    RocksRowStore.open(rows, OPTIONS).close(); // what the log had is in a file now
+    RocksRowStore.open(rows, OPTIONS).close(); // flushes the write-ahead log to an SST file
     CrashedRocks.damageTables(rows);
     store = RocksRowStore.open(rows, OPTIONS);
     assertThrows(StoreCorruptException.class, () -> store.get(KEY));
@@ -98,18 +98,18 @@ class FileRepairTest {
     timers.tick();
   }
 
-  private void assertItWaits() {
+  private void assertRepairWaits() {
     aMinutePasses();
     assertTrue(repair.isCorrupt());
     assertEquals(Optional.empty(), completeness.loss());
   }
 
   @Test
-  void itWaitsForEveryOtherReplicaAndThenNotesTheLoss() {
+  void repairWaitsForAllOtherReplicasAndThenRecordsTheLoss() {
     c.outOfReach(true);
-    assertItWaits();
+    assertRepairWaits();
     c.outOfReach(false).failing(Failure.NOT_CAUGHT_UP);
-    assertItWaits();
+    assertRepairWaits();
     c.failing(false);
     aMinutePasses();
 
@@ -120,21 +120,21 @@ class FileRepairTest {
   }
 
   @Test
-  void theCopyLeavesTheReserveOfTheDiskAlone() {
+  void repairWaitsForEnoughFreeDiskSpace() {
     spareBytes.set(10);
-    assertItWaits();
+    assertRepairWaits();
   }
 
   @Test
-  void oneOfTwoReplicasStaysInItsQuorums() {
+  void repairDoesNotStartWithOnlyTwoReplicas() {
     others.remove("c");
-    assertItWaits();
+    assertRepairWaits();
   }
 
   @Test
-  void itBacksOffFromANodeThatIsAboutToRepairToo() {
-    others.put("c", repair.guard(c)); // answers as this node does while it asks
-    assertItWaits();
+  void repairWaitsIfAPeerIsAlsoAboutToRepair() {
+    others.put("c", repair.guard(c)); // c responds like a node that is about to repair
+    assertRepairWaits();
     assertEquals(Await.result(c.sum(2, 7)), Await.result(repair.guard(c).sum(2, 7)));
   }
 }

@@ -28,9 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * Three replicas on which deleted rows were purged, and a row from before that which comes late.
- */
+/** Rows older than the tombstone GC horizon that arrive late at one of three replicas. */
 @Timeout(60)
 class LateRowsTest {
   private static final int KEYSPACE = 2;
@@ -76,7 +74,7 @@ class LateRowsTest {
   }
 
   @Test
-  void aReplicaThatHasLostARowTakesItWhenTheOthersHaveIt() throws Exception {
+  void aLostRowIsRestoredIfTheOtherReplicasHaveIt() throws Exception {
     n2.with(KEY, OLD);
     n3.with(KEY, OLD);
     purge();
@@ -86,7 +84,7 @@ class LateRowsTest {
   }
 
   @Test
-  void aRowThatOnlyOneNodeHasStillGoesThereToo() throws Exception {
+  void anOldRowOnOnlyOneReplicaIsDeleted() throws Exception {
     n3.with(KEY, OLD);
     purge();
     compare(n1.among(List.of(n2, n3)), n3.among(List.of(n1, n2)));
@@ -96,7 +94,7 @@ class LateRowsTest {
   }
 
   @Test
-  void soItDoesWhenTheOtherNodeHasNoRowAtAll() throws Exception {
+  void anOldRowIsDeletedEvenIfThePeersSliceIsEmpty() throws Exception {
     n3.with(KEY, OLD);
     purge();
     FakeReplica empty = new FakeReplica();
@@ -108,7 +106,7 @@ class LateRowsTest {
   }
 
   @Test
-  void aNodeThatReturnsWithAnOldRowLosesItWhoeverBeginsTheComparison() throws Exception {
+  void anOldRowIsDeletedWhenItsHolderStartsTheRepair() throws Exception {
     n3.with(KEY, OLD);
     purge();
     compare(n3.among(List.of(n1, n2)), n1.among(List.of(n2, n3)));
@@ -117,7 +115,7 @@ class LateRowsTest {
   }
 
   @Test
-  void whileTooFewSayWhatTheyHaveNothingIsTakenAndNothingGoes() throws Exception {
+  void anOldRowIsNeitherStoredNorDeletedWithoutEnoughVotes() throws Exception {
     n2.with(KEY, OLD);
     purge();
     n3.outOfReach(true);
@@ -126,7 +124,7 @@ class LateRowsTest {
   }
 
   @Test
-  void aReplicaThatHasLostRowsSaysNothingOfOldOnes() throws Exception {
+  void anIncompletePeerDoesNotVoteOnOldRows() throws Exception {
     n2.with(KEY, OLD);
     purge();
     n3.failing(Failure.NOT_CAUGHT_UP);
@@ -134,7 +132,7 @@ class LateRowsTest {
   }
 
   @Test
-  void aRowThatWasDeletedSinceIsNotTakenThoughMostHaveARow() throws Exception {
+  void anOldRowIsRefusedIfAPeerHasANewerTombstone() throws Exception {
     n2.with(KEY, OLD);
     n3.with(KEY, Row.tombstone(stamp(60)));
     purge();
@@ -153,7 +151,7 @@ class LateRowsTest {
   }
 
   @Test
-  void aNodeThatLacksRowsItselfHasNoVote() throws Exception {
+  void anIncompleteLocalReplicaDoesNotVoteOnOldRows() throws Exception {
     n2.with(KEY, OLD);
     purge();
     Await.result(n1.among(List.of(n2, n3), Part.SOME).store(KEY, OLD));
@@ -161,7 +159,7 @@ class LateRowsTest {
   }
 
   @Test
-  void aNodeThatIsAboutToGetASliceTakesNoRowThatWasDeletedThere() throws Exception {
+  void aJoiningReplicaRefusesAPurgedRow() throws Exception {
     purge();
     assertEquals(
         Failure.STAMP_TOO_OLD, Await.code(n1.among(List.of(n2, n3), Part.SOME).store(KEY, OLD)));
@@ -169,7 +167,7 @@ class LateRowsTest {
   }
 
   @Test
-  void anOldRowIsRefusedAlsoWhereTheRowThatIsThereCannotBeRead() throws Exception {
+  void anOldRowIsRefusedEvenIfTheLocalRowIsCorrupt() throws Exception {
     purge();
     n1.store.write(new RowStore.Batch().put(KEY.toBytes(), new byte[20]));
     assertEquals(Failure.STAMP_TOO_OLD, refused(OLD));
@@ -177,7 +175,7 @@ class LateRowsTest {
   }
 
   @Test
-  void aNodeThatHasGivenTheSliceAwayTakesNothingAfterItHasAskedTheOthers() throws Exception {
+  void aFormerReplicaRefusesAnOldRowThatItsPeersConfirm() throws Exception {
     n2.with(KEY, OLD);
     n3.with(KEY, OLD);
     purge();
@@ -187,7 +185,7 @@ class LateRowsTest {
   }
 
   @Test
-  void aNodeIsNotRebuiltUntilTheOthersCanSayWhetherItsOldRowsWereRemoved() throws Exception {
+  void aRebuildWaitsUntilPeersCanVoteOnItsOldRows() throws Exception {
     n3.with(KEY, OLD);
     purge();
     SliceComparison comparison =
@@ -205,7 +203,7 @@ class LateRowsTest {
   }
 
   @Test
-  void aNodeThatIsRebuiltKeepsWhatAnotherReplicaLacks() throws Exception {
+  void aRebuildKeepsAnOldRowThatOnePeerLacks() throws Exception {
     n2.with(KEY, OLD);
     n3.with(KEY, OLD);
     purge();

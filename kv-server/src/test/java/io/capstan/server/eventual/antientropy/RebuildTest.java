@@ -44,7 +44,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** When a node that has lost rows counts again, and what it has by then. */
+/** The rebuild of a node that has lost rows, and its return to quorums. */
 @Timeout(60)
 class RebuildTest {
   private static final int SLICE = 7;
@@ -106,7 +106,7 @@ class RebuildTest {
   }
 
   @Test
-  void itCountsAgainOnceItHasTheRowsOfBothOthersAndTheyStillHaveTheirs() {
+  void aRebuildEndsAfterATwoWayMergeWithBothPeers() {
     here.with(key("only here"), row(1, "v")).with(key("newer here"), row(3, "v"));
     b.with(key("b"), row(1, "v")).with(key("newer here"), row(2, "v"));
     c.with(key("c"), Row.tombstone(LastWriteWins.stamp(row(4, ""))));
@@ -125,7 +125,7 @@ class RebuildTest {
   }
 
   @Test
-  void anotherNodeWithoutRoomKeepsItFromNothing() {
+  void aPeerWithAFullDiskDoesNotBlockTheRebuild() {
     here.with(key("only here"), row(1, "v"));
     b.with(key("b"), row(1, "v")).full(true);
     tickAfter(TIMEOUT);
@@ -144,7 +144,7 @@ class RebuildTest {
     ExecutorService background = Threads.fixed("test-rebuild", Rebuild.THREADS);
     try (Rebuild several = rebuild(two, background)) {
       tickAfter(TIMEOUT);
-      Await.until("both are asked for, and none has answered", () -> b.unanswered() == 2);
+      Await.until("requests for both slices are in flight", () -> b.unanswered() == 2);
       assertEquals(Optional.empty(), several.obstacle());
     } finally {
       background.shutdownNow();
@@ -152,7 +152,7 @@ class RebuildTest {
   }
 
   @Test
-  void itSaysWhichReplicaKeepsItIncompleteAndWhy() {
+  void aBlockedRebuildReportsTheReplicaAndTheCause() {
     b.store.write(new RowStore.Batch().put(key("damaged").toBytes(), new byte[20]));
     tickAfter(TIMEOUT);
     assertTrue(completeness.loss().isPresent());
@@ -166,20 +166,19 @@ class RebuildTest {
   }
 
   @Test
-  void twoThatHaveLostTheSameRowsDoNotTakeEachOtherForWhole(@TempDir Path itsDirectory)
-      throws IOException {
-    Completeness its = Completeness.of(FileOps.system(), itsDirectory);
-    its.lost("the same test", Randoms.seeded(3));
-    reached.put("b", new CountedReplica(b, its));
+  void anIncompletePeerDoesNotCountAsASource(@TempDir Path peerDirectory) throws IOException {
+    Completeness peerCompleteness = Completeness.of(FileOps.system(), peerDirectory);
+    peerCompleteness.lost("the same test", Randoms.seeded(3));
+    reached.put("b", new CountedReplica(b, peerCompleteness));
     tickAfter(TIMEOUT);
     assertTrue(completeness.loss().isPresent());
-    its.clearLoss();
+    peerCompleteness.clearLoss();
     tickAfter(Duration.ofSeconds(1));
     assertEquals(Optional.empty(), completeness.loss());
   }
 
   @Test
-  void nothingIsMergedWhileAWriteFromBeforeTheLossMayBeUnderWay() {
+  void aRebuildWaitsForWritesInFlightBeforeTheLoss() {
     tickAfter(TIMEOUT.minusNanos(1));
     assertTrue(completeness.loss().isPresent());
     tickAfter(Duration.ofNanos(1));
@@ -187,7 +186,7 @@ class RebuildTest {
   }
 
   @Test
-  void aLossWhileTheNodeRunsIsMergedFromTheBeginningAfterTheSameWait() throws IOException {
+  void aNewLossRestartsTheRebuildAndItsDelay() throws IOException {
     tickAfter(TIMEOUT);
     assertEquals(Optional.empty(), completeness.loss());
     b.with(key("b"), row(1, "v"));
@@ -205,7 +204,7 @@ class RebuildTest {
   }
 
   @Test
-  void aRestartInTheMiddleChangesNothing() throws IOException {
+  void aLossSurvivesARestartUntilTheRebuildEnds() throws IOException {
     Completeness later = Completeness.of(FileOps.system(), directory);
     assertEquals(completeness.loss(), later.loss());
     tickAfter(TIMEOUT);
@@ -213,7 +212,7 @@ class RebuildTest {
   }
 
   @Test
-  void whoAcceptsOneLossAcceptsNoneThatIsFoundLater() throws IOException {
+  void aSecondLossGetsANewIdAndKeepsBothCauses() throws IOException {
     Loss first = completeness.loss().orElseThrow();
     completeness.lost("a second test took more", Randoms.seeded(2));
     Loss both = completeness.loss().orElseThrow();
@@ -223,7 +222,7 @@ class RebuildTest {
   }
 
   @Test
-  void untilThenItTakesWritesWithoutCountingAndServesNoRead() {
+  void anIncompleteReplicaStoresWritesButCountsInNoQuorum() {
     assertEquals(Failure.NOT_CAUGHT_UP, Await.code(counted.store(key("k"), row(1, "v"))));
     assertEquals(Optional.of(row(1, "v")), here.held(key("k")));
     assertEquals(Failure.NOT_CAUGHT_UP, Await.code(counted.read(key("k"))));
@@ -233,7 +232,7 @@ class RebuildTest {
   }
 
   @Test
-  void aHintForItIsDoneWithOnceItHasTheRow() {
+  void aHintIsDeletedOnceAnIncompleteReplicaStoresIt() {
     HintStore hints = new HintStore(b.store, b.writer(), 10, 1 << 20, () -> true);
     hints.keep("here", key("k"), row(1, "v"));
     Await.until("the hint is kept", () -> hints.total() == 1);

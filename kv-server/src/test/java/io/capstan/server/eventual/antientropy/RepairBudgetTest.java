@@ -25,14 +25,14 @@ class RepairBudgetTest {
           1_000, bytes::get, nanos::get, new PeerTimeout(Duration.ofSeconds(1), waiting));
 
   @Test
-  void bytesBeyondTheFirstSecondWaitTheirTime() throws InterruptedException {
+  void bytesBeyondAOneSecondBurstAreThrottled() throws InterruptedException {
     assertEquals(0, pausedMillisAfter(1_000));
     assertEquals(500, pausedMillisAfter(500));
     assertEquals(4_000, pausedMillisAfter(4_000));
   }
 
   @Test
-  void anIdleHourSavesOneSecond() throws InterruptedException {
+  void idleTimeAccumulatesAtMostOneSecondOfBudget() throws InterruptedException {
     nanos.addAndGet(Duration.ofHours(1).toNanos());
     assertEquals(2_000, pausedMillisAfter(3_000));
   }

@@ -33,10 +33,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * Two replicas of a slice, one of them at another node, are brought together at the price of what
- * differs.
- */
+/** Anti-entropy between a local and a remote replica of a slice, and its network cost. */
 @Timeout(60)
 class SliceComparisonTest {
   private static final int KEYSPACE = 2;
@@ -105,17 +102,17 @@ class SliceComparisonTest {
   }
 
   @Test
-  void equalReplicasExchangeTheirSumsAlone() throws Exception {
+  void equalReplicasExchangeOnlyDigests() throws Exception {
     fillBoth();
     assertEquals(0, compare());
     assertTrue(bytes.get() < 100, bytes + " bytes");
   }
 
   @Test
-  void whatDiffersCostsAtMostTwiceTheBytesOfTheRows() throws Exception {
+  void repairCostsAtMostTwiceTheBytesOfTheDifferingRows() throws Exception {
     fillBoth();
     bytes.set(0);
-    // What sending these rows alone takes: into another keyspace.
+    // Measures the cost of sending only these rows, by writing them to another keyspace.
     for (int i = 0; i < ROWS / 100; i++) {
       ReplicaKey key = KEYS.get(random.nextInt(ROWS));
       Row later = row(2 + i);
@@ -144,7 +141,7 @@ class SliceComparisonTest {
   }
 
   @Test
-  void aNewReplicaThatClientsHaveWrittenToTakesPagesAndKeepsItsLaterRows() throws Exception {
+  void aNewReplicaFetchesPagesAndKeepsItsNewerRows() throws Exception {
     fill(there);
     ReplicaKey written = KEYS.get(1);
     here.with(written, row(7));
@@ -179,7 +176,7 @@ class SliceComparisonTest {
   }
 
   @Test
-  void ofTwoRowsWithTheSameTimeTheLaterWriterWinsOnEitherSide() throws Exception {
+  void theHigherWriterIdBreaksATimestampTieOnEitherSide() throws Exception {
     fillBoth();
     Row earlier = Row.of(new Stamp(HybridTime.ofMillis(7), 1, 0, 0), VALUE);
     Row later = Row.of(new Stamp(HybridTime.ofMillis(7), 2, 0, 0), VALUE);
@@ -228,7 +225,7 @@ class SliceComparisonTest {
   }
 
   @Test
-  void aReleaseThatSendsWholeStampsIsUnderstood() throws Exception {
+  void repairWorksWithAnOlderPeerThatSendsFullStamps() throws Exception {
     fillBoth();
     there.with(KEYS.get(1), row(7));
     Replica older =

@@ -36,7 +36,7 @@ class MergeFeedsTest {
   private final FeedPosition start = read(ReadMergesRequest.newBuilder()).join().getNext();
 
   @Test
-  void aWaitEndsWithTheFirstChangeOfItsOwnKeys() {
+  void aLongPollEndsAtTheFirstChangeOfAWatchedKey() {
     var waiting =
         read(from(start).setWaitMillis(1_000).setKeys(KeyRanges.one(ByteString.copyFromUtf8("b"))));
 
@@ -52,7 +52,7 @@ class MergeFeedsTest {
   }
 
   @Test
-  void aReaderThatIsTooFarBehindIsToldOfTheGap() {
+  void aLaggingReaderIsNotifiedOfTheGap() {
     Row large = Row.of(ROW.version(), ByteString.copyFrom(new byte[(int) MergeFeed.BYTES_MAX / 8]));
     IntStream.range(0, 7).forEach(i -> merge(KEYSPACE, "k" + i, large));
     assertFalse(read(from(start)).join().getGap());
@@ -65,7 +65,7 @@ class MergeFeedsTest {
   }
 
   @Test
-  void aFeedThatNobodyReadsIsForgotten() {
+  void anUnreadFeedExpires() {
     nanos.addAndGet(MergeFeeds.UNREAD_MAX.toNanos() + 1);
     merge(KEYSPACE, "a", ROW);
 

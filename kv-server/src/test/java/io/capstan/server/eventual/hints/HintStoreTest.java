@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is kept for other nodes, and how much of it a node knows of, on a disk that fails. */
+/** The storage, accounting and delivery of hints, including under disk failures. */
 @Timeout(60)
 class HintStoreTest {
   private final ManualScheduler timers = new ManualScheduler();
@@ -95,14 +95,14 @@ class HintStoreTest {
     for (String key : keys) {
       hints.keep(node, key(key), row(1));
     }
-    Await.until("they are kept", () -> hints.total() == before + keys.length);
+    Await.until("the hints are stored", () -> hints.total() == before + keys.length);
   }
 
   private void keep(String key, int flags, long expiryMillis, int bytes) {
     long before = hints.total();
     ByteString value = ByteString.copyFrom(new byte[bytes]);
     hints.keep("n2", key(key), new Row(flags, expiryMillis, row(1).version(), value));
-    Await.until("it is kept", () -> hints.total() == before + 1);
+    Await.until("the hint is stored", () -> hints.total() == before + 1);
   }
 
   @Test
@@ -171,14 +171,14 @@ class HintStoreTest {
   }
 
   @Test
-  void damagedHintsAreGivenUpAndLaterOnesDelivered() {
+  void corruptHintsAreDiscardedAndLaterOnesDelivered() {
     keep("n2", "a", "b");
     keep("n3", "a");
     store.damage(HintStore.diskKey("n2", key("a")));
     try (FakeReplica n2 = new FakeReplica();
         HintDelivery delivery = delivery("n2", n2)) {
       timers.tick();
-      Await.until("they are given up", () -> hints.pending().equals(Map.of("n3", 1L)));
+      Await.until("the hints are discarded", () -> hints.pending().equals(Map.of("n3", 1L)));
       assertEquals(Optional.empty(), n2.held(key("b")), delivery::toString);
       keep("n2", "c");
       timers.tick();
@@ -187,12 +187,12 @@ class HintStoreTest {
   }
 
   @Test
-  void damageInOneBlockOfARealDiskDoesNotEndTheDelivery(@TempDir Path directory) throws Exception {
+  void aCorruptRocksDbBlockDoesNotStopHintedHandoff(@TempDir Path directory) throws Exception {
     useRocks(directory.resolve("rows"));
     keep("n2", IntStream.range(0, 300).mapToObj(i -> "key " + i).toArray(String[]::new));
     writer.close();
     store.close();
-    // What the log had is in a file then.
+    // Reopening flushes the write-ahead log to an SST file.
     RocksRowStore.open(directory.resolve("rows"), RocksOptions.EVENTUAL).close();
     CrashedRocks.damageTables(directory.resolve("rows"));
     useRocks(directory.resolve("rows"));
@@ -200,7 +200,7 @@ class HintStoreTest {
     try (FakeReplica n2 = new FakeReplica();
         HintDelivery delivery = delivery("n2", n2)) {
       timers.tick();
-      Await.until("they are given up", () -> hints.total() == 0);
+      Await.until("the hints are discarded", () -> hints.total() == 0);
       assertEquals(0, hints.totalBytes(), delivery::toString);
       keep("n2", "later");
       timers.tick();
@@ -209,7 +209,7 @@ class HintStoreTest {
   }
 
   @Test
-  void nothingIsDeliveredWhileTheOwnDiskFails() {
+  void nothingIsDeliveredWhileTheLocalDiskFails() {
     keep("n2", "a");
     try (FakeReplica n2 = new FakeReplica();
         HintDelivery delivery = delivery("n2", n2)) {
@@ -219,14 +219,14 @@ class HintStoreTest {
       timers.tick();
       assertEquals(Optional.empty(), n2.held(key("a")), delivery::toString);
       store.failFlushes(false);
-      Await.until("the disk is well", () -> writer.failure().isEmpty());
+      Await.until("the disk has recovered", () -> writer.failure().isEmpty());
       timers.tick();
-      Await.until("it is delivered", () -> n2.held(key("a")).isPresent());
+      Await.until("the hint is delivered", () -> n2.held(key("a")).isPresent());
     }
   }
 
   @Test
-  void whereConflictsAreKeptEachWriteIsDeliveredWithWhatItsWriterHadSeen() {
+  void withAConflictJournalEachWriteKeepsItsHintAndSeenVersion() {
     writer.close();
     writer =
         new ReplicaWriter(
@@ -245,7 +245,7 @@ class HintStoreTest {
     List<Row> writes = List.of(row(1), row(2).withSeen(first), row(3));
     writes.forEach(row -> hints.keep("n2", key("k"), row));
     hints.keep("n2", key("k"), writes.get(1));
-    Await.until("they are kept", () -> hints.total() == 3);
+    Await.until("the hints are stored", () -> hints.total() == 3);
     List<HintStore.Hint> kept = hints.firstPage("n2", 10);
     assertEquals(writes, kept.stream().map(HintStore.Hint::row).toList());
     kept.forEach(hint -> assertEquals(key("k").key(), hint.key().key()));
@@ -254,7 +254,7 @@ class HintStoreTest {
   }
 
   @Test
-  void hintsThatWereCountedAtAStartLeaveNoBytesBehind() {
+  void aRecountAtStartupYieldsTheSameByteTotal() {
     keep("n2", "a", "b");
     long bytes = hints.totalBytes();
     HintStore.invalidateTotals(store);
@@ -263,7 +263,7 @@ class HintStoreTest {
   }
 
   @Test
-  void aNodeWhoseCountOfHintsCannotBeReadStartsAndCountsThem() {
+  void unreadableTotalsAreRecountedAtStartup() {
     keep("n2", "a", "b");
     RowKey counted = new RowKey(Kind.HINT_TOTAL, 0, 0, ByteString.copyFrom(new byte[1]));
     store.refuseToRead(counted.toBytes());

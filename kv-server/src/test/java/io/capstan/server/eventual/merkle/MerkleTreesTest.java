@@ -28,7 +28,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Hash trees that change with the rows say what reading all rows says. */
+/** Checks incrementally updated Merkle trees against a full scan of the rows. */
 @Timeout(60)
 class MerkleTreesTest {
   private static final KeyspaceSlice SLICE = new KeyspaceSlice(2, 7);
@@ -66,23 +66,23 @@ class MerkleTreesTest {
     return new SliceRows(store).sum(2, 7, 0);
   }
 
-  private MerkleTree readAnew() {
+  private MerkleTree rebuiltTree() {
     return new MerkleTrees(store, Ticker.system()).of(SLICE);
   }
 
   @Test
-  void aTreeThatWasReadFollowsTheRows() {
+  void aLoadedTreeTracksWritesAndRemovals() {
     write(500, 1000);
     MerkleTree tree = writer.trees().of(SLICE);
     assertEquals(onDisk(), tree.total());
     write(700, 1000);
     Await.result(writer.remove(key(1).toBytes(), held(1).version(), Duration.ZERO));
     assertEquals(onDisk(), tree.total());
-    assertEquals(readAnew().deleted(), tree.deleted());
+    assertEquals(rebuiltTree().deleted(), tree.deleted());
   }
 
   @Test
-  void aSliceIsReadAgainAfterADayWhichFindsADamagedRow() {
+  void theDailyRescanOfASliceFindsACorruptRow() {
     AtomicLong nanos = new AtomicLong();
     MerkleTrees trees = new MerkleTrees(store, nanos::get);
     write(1, 1);
@@ -125,28 +125,28 @@ class MerkleTreesTest {
   }
 
   @Test
-  void partsThatDifferAreFoundAndNoOthers() {
+  void onlyTheChangedLeafDiffers() {
     write(2000, 5000);
-    MerkleTree before = readAnew();
+    MerkleTree before = rebuiltTree();
     Await.result(writer.store(key(3).toBytes(), row(9000, false), Duration.ZERO));
     MerkleTree after = writer.trees().of(SLICE);
-    int bits = after.answer(question(SliceParts.ALL, 0)).leafBits();
+    int bits = after.answer(request(SliceParts.ALL, 0)).leafBits();
     SliceParts differing =
         SliceParts.ALL.differing(
             bits,
-            before.answer(question(SliceParts.ALL, bits)).sums(),
-            after.answer(question(SliceParts.ALL, bits)).sums());
+            before.answer(request(SliceParts.ALL, bits)).sums(),
+            after.answer(request(SliceParts.ALL, bits)).sums());
     assertEquals(1, differing.numbers().cardinality());
     assertTrue(differing.include(key(3).key()));
     assertTrue(bits >= 9, "leaves of a few rows, not " + bits + " bits");
   }
 
-  private static MerkleRequest question(SliceParts parts, int below) {
+  private static MerkleRequest request(SliceParts parts, int below) {
     return new MerkleRequest(2, 7, parts, below, SEED, false);
   }
 
   @Test
-  void aTreeKnowsFromWhenOnRowsCanBeRemoved() {
+  void aTreeTracksItsEarliestTombstoneOrExpiry() {
     MerkleTree tree = writer.trees().of(SLICE);
     Await.result(writer.store(key(1).toBytes(), row(10, false), Duration.ZERO));
     assertEquals(Long.MAX_VALUE, tree.removableFromMillis());

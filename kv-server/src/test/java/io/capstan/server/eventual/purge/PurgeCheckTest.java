@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Rows of one key at three replicas, by the times of their stamps; those before 100 count. */
+/** One key on three replicas, with rows given by their timestamps. The purge cutoff is 100. */
 @Timeout(60)
 class PurgeCheckTest {
   private static final ReplicaKey KEY = new ReplicaKey(2, 3, ByteString.copyFromUtf8("k"));
@@ -45,7 +45,8 @@ class PurgeCheckTest {
     "50, 150, 40, false",
     "150, 160, 170, true",
   })
-  void nobodyMayLackAnOldRow(long first, long second, long third, boolean same) throws Exception {
+  void allReplicasMustAgreeOnRowsBeforeTheCutoff(long first, long second, long third, boolean same)
+      throws Exception {
     List<Long> millis = List.of(first, second, third);
     for (int i = 0; i < 3; i++) {
       if (millis.get(i) > 0) {
@@ -63,7 +64,7 @@ class PurgeCheckTest {
 
   @ParameterizedTest
   @CsvSource({"60, 0, true", "99, 0, true", "100, 0, false", "60, 40, false"})
-  void whatIsAboutToGoNeedNotBeEverywhere(long expiryMillis, long staysMillis, boolean same)
+  void purgeableRowsNeedNotBeOnAllReplicas(long expiryMillis, long staysMillis, boolean same)
       throws Exception {
     Stamp stamp = new Stamp(HybridTime.ofMillis(50), 0, 0, 0);
     replicas.get(0).with(KEY, new Row(0, expiryMillis, stamp, ByteString.EMPTY));

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What a replica takes and forgets once old rows are closed or purged. */
+/** The writes that a replica accepts, and the rows that it removes, during tombstone GC. */
 @Timeout(60)
 class PurgeTest {
   private static final int KEYSPACE = 2;
@@ -63,10 +63,10 @@ class PurgeTest {
   private long youngestMillis = 1000;
   private long expiredMillis;
   private long nanos;
-  private long pageNanos; // 0, so that the purge need not rest
+  private long pageNanos; // 0, so that the purge is not throttled
   private boolean full;
   private boolean lacksRows;
-  private boolean mayGoBack;
+  private boolean mayDowngrade;
 
   @BeforeEach
   void open() throws IOException {
@@ -100,7 +100,7 @@ class PurgeTest {
             writer,
             () -> youngestMillis,
             () ->
-                mayGoBack
+                mayDowngrade
                     ? Optional.of(CapstanException.of(Failure.VERSION_UNSUPPORTED, "new"))
                     : Optional.empty(),
             Runnable::run);
@@ -159,23 +159,23 @@ class PurgeTest {
   }
 
   @Test
-  void theRestAfterLongWorkIsAMinuteOrAsLongAsTheWork() {
-    assertEquals(Duration.ofSeconds(9), restAfter(Duration.ofSeconds(1)));
-    assertEquals(Duration.ofMinutes(1), restAfter(Duration.ofSeconds(40)));
-    assertEquals(Duration.ofMinutes(3), restAfter(Duration.ofMinutes(3)));
+  void thePauseAfterLongWorkIsAMinuteOrAsLongAsTheWork() {
+    assertEquals(Duration.ofSeconds(9), pauseAfter(Duration.ofSeconds(1)));
+    assertEquals(Duration.ofMinutes(1), pauseAfter(Duration.ofSeconds(40)));
+    assertEquals(Duration.ofMinutes(3), pauseAfter(Duration.ofMinutes(3)));
   }
 
-  private static Duration restAfter(Duration work) {
+  private static Duration pauseAfter(Duration work) {
     return Duration.ofNanos(Purge.restNanos(work.toNanos()));
   }
 
   @Test
-  void whileARoundIsOpenNoEarlierRowIsTakenAndLaterOnesAre() {
+  void anOpenRoundRefusesOnlyNewRowsBeforeItsCutoff() {
     store("old", value(10));
     Await.result(participant.close(KEYSPACE, 1, PurgeHorizon.ofAll(100)));
     assertEquals(Failure.UNAVAILABLE, refusal("new", value(50)));
     assertEquals(Failure.UNAVAILABLE, refusal("old", deleted(50)));
-    store("old", value(5)); // nothing new
+    store("old", value(5)); // superseded, so nothing changes
     store("new", value(100));
     store("old", deleted(101));
     Await.result(participant.release(KEYSPACE, 1));
@@ -183,7 +183,7 @@ class PurgeTest {
   }
 
   @Test
-  void afterAPurgeWhatWasDeletedIsGoneAndDoesNotComeBack() throws Exception {
+  void purgedRowsAreRemovedAndNotResurrected() throws Exception {
     store("gone", deleted(10));
     store("expired", new Row(0, 30, stamp(11), ByteString.EMPTY));
     store("expires later", new Row(0, 300, stamp(11), ByteString.EMPTY));
@@ -204,13 +204,13 @@ class PurgeTest {
     for (String key : List.of("kept", "expires later", "deleted later")) {
       assertTrue(held(key).isPresent(), key);
     }
-    store("gone", deleted(10)); // said again by a replica that has it still
+    store("gone", deleted(10)); // resent by a replica that still has the tombstone
     assertFalse(held("gone").isPresent());
     assertEquals(120, purge.removableFromMillis().get(SLICE));
   }
 
   @Test
-  void aReplicaThatHasLostItsRowsTakesOldOnesFromOthers() throws IOException {
+  void aRebuildingReplicaAcceptsOldRows() throws IOException {
     closed.decided(KEYSPACE, PurgeHorizon.ofAll(100), 0);
     assertEquals(Failure.STAMP_TOO_OLD, refusal("k", value(50)));
     Await.result(replica.takingOldRows().store(key("k"), value(50)));
@@ -218,11 +218,11 @@ class PurgeTest {
   }
 
   @Test
-  void anOperatorWhoAcceptsALossHasTheNodeTakeOldRows() throws IOException {
+  void acceptingALossAllowsOldRowsUntilTheNextRound() throws IOException {
     closed.decided(KEYSPACE, PurgeHorizon.ofAll(100), 0);
     closed.close(KEYSPACE, 1, PurgeHorizon.ofAll(150));
     closed.unbind();
-    closed.decided(KEYSPACE, PurgeHorizon.ofAll(150), 0); // by then without these rows
+    closed.decided(KEYSPACE, PurgeHorizon.ofAll(150), 0); // decided without these rows
     store("k", value(50));
     open();
     store("k2", value(50));
@@ -233,7 +233,7 @@ class PurgeTest {
   }
 
   @Test
-  void exactlyTheRowThatIsThereCanBeDeletedHoweverOldItIs() throws Exception {
+  void aRowBeforeTheHorizonCanBeDeletedByItsExactVersion() throws Exception {
     store("k", value(50));
     closed.decided(KEYSPACE, PurgeHorizon.ofAll(100), 0);
     assertEquals(Failure.STAMP_TOO_OLD, refusal("k", deleted(60)));
@@ -244,7 +244,7 @@ class PurgeTest {
   }
 
   @Test
-  void aNodeDoesNotCloseWhatMayBeWrittenStillNorWhenItHasLostRows() {
+  void closingIsRefusedForARecentCutoffOrAnIncompleteReplica() {
     assertEquals(
         Failure.CLOCK_SKEW, Await.code(participant.close(KEYSPACE, 1, PurgeHorizon.ofAll(1001))));
     lacksRows = true;
@@ -254,8 +254,8 @@ class PurgeTest {
   }
 
   @Test
-  void aNodeThatMayGoBackToAReleaseWithoutPurgesClosesNothing() {
-    mayGoBack = true;
+  void closingIsRefusedWhileADowngradeIsPossible() {
+    mayDowngrade = true;
     assertEquals(
         Failure.VERSION_UNSUPPORTED,
         Await.code(participant.close(KEYSPACE, 1, PurgeHorizon.ofAll(100))));

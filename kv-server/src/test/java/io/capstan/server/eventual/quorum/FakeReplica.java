@@ -35,11 +35,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's replicas on rows in memory, which can be out of reach, or take what is sent and not
- * answer. Safe for use by several threads.
+ * An in-memory replica that can be unreachable, or execute requests without responding.
+ * Thread-safe.
  */
 public final class FakeReplica implements Replica, AutoCloseable {
-  /** The folder of a node that folds no slice. */
+  /** A CRDT folder that folds no slice. */
   public static final CrdtFolder NO_FOLDER =
       new CrdtFolder(
           slice -> List.of(),
@@ -75,19 +75,19 @@ public final class FakeReplica implements Replica, AutoCloseable {
   private final AtomicInteger reads = new AtomicInteger();
   private volatile @Nullable Failure failing;
 
-  /** Seen from outside as one that cannot be reached; what it has it keeps. */
+  /** Sets whether the replica is unreachable. Its rows are kept. */
   public FakeReplica outOfReach(boolean out) {
     reachable = !out;
     return this;
   }
 
-  /** It does what it is asked and says nothing. */
+  /** Sets whether the replica withholds its responses. Requests are still executed. */
   public FakeReplica mute(boolean silent) {
     mute = silent;
     return this;
   }
 
-  /** Ends muteness, and sends the responses that were held back. */
+  /** Unmutes the replica, and sends the withheld responses. */
   public void answerLate() {
     mute = false;
     List<Runnable> responses;
@@ -107,32 +107,32 @@ public final class FakeReplica implements Replica, AutoCloseable {
     return mute;
   }
 
-  /** How many questions it has heard while it was mute. */
+  /** Returns the number of withheld responses. */
   public int unanswered() {
     synchronized (held) {
       return held.size();
     }
   }
 
-  /** It refuses everything, having seemed to be there. */
+  /** Sets whether all requests fail, although the replica appears reachable. */
   public FakeReplica failing(boolean fails) {
     failing = fails ? Failure.UNAVAILABLE : null;
     return this;
   }
 
-  /** It refuses everything so. */
+  /** Makes all requests fail with the given code. */
   public FakeReplica failing(Failure refusal) {
     failing = refusal;
     return this;
   }
 
-  /** Its disk has no room for more rows, or has it again. */
+  /** Sets whether the disk is full. */
   public FakeReplica full(boolean isFull) {
     full = isFull ? "a fake disk is full" : null;
     return this;
   }
 
-  /** Gives it a row, and returns when it has it. */
+  /** Stores a row, and blocks until it is written. */
   public FakeReplica with(ReplicaKey key, Row row) {
     real.store(key, row).toCompletableFuture().join();
     return this;
@@ -146,17 +146,17 @@ public final class FakeReplica implements Replica, AutoCloseable {
     }
   }
 
-  /** Up to when it takes no rows. */
+  /** Returns the replica's tombstone GC cutoffs. */
   public ClosedStamps closed() {
     return closed;
   }
 
-  /** The same rows as the node has them that asks others about what is old. */
+  /** Returns a view of this replica that consults the given peers about old rows. */
   public RepairingReplica among(List<FakeReplica> others) {
     return among(others, RepairingReplica.Part.WHOLE);
   }
 
-  /** The same, of a node that may have a part of the slice alone. */
+  /** Like {@link #among(List)}, for a node that may hold only part of the slice. */
   public RepairingReplica among(List<FakeReplica> others, RepairingReplica.Part part) {
     return new RepairingReplica(
         real, key -> new RepairingReplica.Others(List.copyOf(others), 2), closed, slice -> part);
@@ -207,9 +207,9 @@ public final class FakeReplica implements Replica, AutoCloseable {
     return answer(() -> real.tree(question));
   }
 
-  /** What removes its rows. */
+  /** Creates the tombstone purge for this replica. */
   public Purge purge() {
-    // The ticker is stopped, so that the purge never rests.
+    // The ticker is stopped, so that the purge is never throttled.
     return new Purge(
         closed,
         writer,
@@ -226,7 +226,7 @@ public final class FakeReplica implements Replica, AutoCloseable {
         closed, () -> false, writer, () -> Long.MAX_VALUE, Optional::empty, Runnable::run);
   }
 
-  /** The row it holds, whatever it says to others. */
+  /** Returns the stored row, bypassing injected faults. */
   public Optional<Row> held(ReplicaKey key) {
     return new SliceRows(store).get(key);
   }

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Writes to three replicas, some of whose disks are full; and the room that hints may take. */
+/** Writes to three replicas, some with full disks, and the space limits of hints. */
 @Timeout(60)
 class FullDisksTest {
   private static final long HINT_BYTES_MAX = 1000;
@@ -72,7 +72,7 @@ class FullDisksTest {
   }
 
   @Test
-  void aFullDiskIsLeftOutAndGetsTheRowLater() {
+  void aReplicaWithAFullDiskIsSkippedAndHinted() {
     c.full(true);
     WriteResult done = Await.result(write(row(1)));
     assertEquals(Set.of("a", "b"), done.stored());
@@ -81,7 +81,7 @@ class FullDisksTest {
   }
 
   @Test
-  void tooFewDisksWithRoomRefuseThePutAndTakeTheDelete() {
+  void aMajorityOfFullDisksRefusesPutsButAcceptsDeletes() {
     b.full(true);
     c.full(true);
     assertEquals(Failure.DISK_FULL, Await.code(write(row(1))));
@@ -91,7 +91,7 @@ class FullDisksTest {
   }
 
   @Test
-  void hintsAreBoundedInBytesAndKeptOnNoFullDisk() {
+  void hintsAreDroppedOverTheByteLimitOrOnAFullDisk() {
     hints.keep("c", key("one"), row(600));
     Await.until("one is kept", () -> hints.total() == 1);
     hints.keep("c", key("two"), row(600));
@@ -104,7 +104,7 @@ class FullDisksTest {
   }
 
   @Test
-  void whatIsKeptIsKnownAfterARestartAndOneThatHasLostRowsCountsThem() {
+  void hintTotalsArePersistedAndRecountedIfInvalidated() {
     hints.keep("c", key("one"), row(600));
     hints.keep("c", key("two"), row(100));
     Await.until("both are kept", () -> hints.total() == 2);

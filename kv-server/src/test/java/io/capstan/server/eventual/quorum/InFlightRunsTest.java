@@ -22,7 +22,7 @@ class InFlightRunsTest {
     timers.shutdownNow();
   }
 
-  /** Says when it is swept, and does something then. */
+  /** Returns a run that records each sweep and then executes {@code work}. */
   private Run run(String name, Runnable work) {
     return new Run() {
       @Override
@@ -49,7 +49,7 @@ class InFlightRunsTest {
   }
 
   @Test
-  void thereAreSweepsOnlyWhileSomethingIsUnderWay() {
+  void sweepsAreScheduledOnlyWhileRunsAreInFlight() {
     assertEquals(0, timers.waiting());
     Run first = run("first");
     runs.add(first);
@@ -84,7 +84,7 @@ class InFlightRunsTest {
   }
 
   @Test
-  void aRunThatFailsHoldsUpNoOther() {
+  void aFailingRunDoesNotBlockOthers() {
     runs.add(
         run(
             "failing",
@@ -97,7 +97,7 @@ class InFlightRunsTest {
   }
 
   @Test
-  void afterTheEndNothingIsSweptAndNothingFails() {
+  void nothingIsSweptAfterClose() {
     runs.add(run("late"));
     runs.close();
     assertEquals(List.of(), sweptNext());
@@ -105,7 +105,7 @@ class InFlightRunsTest {
   }
 
   @Test
-  void anOperationThatComesAfterTheTimersHaveStoppedGoesOnWithoutThem() {
+  void addingARunAfterTimerShutdownDoesNotThrow() {
     timers.shutdownNow();
     runs.add(run("late"));
     runs.add(run("later"));

@@ -15,10 +15,10 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A scan that goes on while slices move asks nodes for slices that they have given away. */
+/** Page requests for slices that have moved away during a scan. */
 class PageOfSlicesTest {
   private final FakeReplica replica = new FakeReplica();
-  private final Set<Integer> given = new HashSet<>();
+  private final Set<Integer> movedAway = new HashSet<>();
   private final ReplicaRequests requests =
       new ReplicaRequests(
           replica,
@@ -32,7 +32,7 @@ class PageOfSlicesTest {
   }
 
   private void check(int slice) {
-    if (given.contains(slice)) {
+    if (movedAway.contains(slice)) {
       throw CapstanException.of(Failure.NOT_A_REPLICA, "slice " + slice + " is not held");
     }
   }
@@ -45,13 +45,13 @@ class PageOfSlicesTest {
 
   @Test
   void aNodeAnswersForTheSlicesThatItHolds() throws Exception {
-    given.add(7);
+    movedAway.add(7);
     assertEquals(ReplicaAnswer.KindCase.PAGE, pageOf(6, 7).getKindCase());
   }
 
   @Test
-  void aNodeThatHoldsNoneOfThemRefuses() throws Exception {
-    given.addAll(List.of(6, 7));
+  void aNodeThatHoldsNoRequestedSliceRefuses() throws Exception {
+    movedAway.addAll(List.of(6, 7));
     ReplicaAnswer answer = pageOf(6, 7);
     assertEquals(Failure.NOT_A_REPLICA, CapstanException.from(answer.getError()).failure());
   }

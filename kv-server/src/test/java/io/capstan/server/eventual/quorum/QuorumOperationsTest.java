@@ -33,7 +33,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A coordinator over three replicas, some of which are away. */
+/** A coordinator over three replicas, some of which are unavailable. */
 @Timeout(60)
 class QuorumOperationsTest {
   private static final Duration HEDGE_AFTER = Duration.ofMillis(5);
@@ -91,15 +91,16 @@ class QuorumOperationsTest {
   @Test
   void aWriteReachesEveryReplica() {
     Await.result(write(KEY, row(1, "v"), 2).toCompletableFuture());
-    Await.until("all have it", () -> replicas.values().stream().allMatch(this::hasIt));
+    Await.until(
+        "all replicas have the row", () -> replicas.values().stream().allMatch(this::hasRow));
   }
 
-  private boolean hasIt(FakeReplica replica) {
+  private boolean hasRow(FakeReplica replica) {
     return replica.held(KEY).equals(Optional.of(row(1, "v")));
   }
 
   @Test
-  void aReplicaThatIsAwayGetsItsRowByTheHintWhenItIsBack() {
+  void hintedHandoffUpdatesAReplicaWhenItReturns() {
     c.outOfReach(true);
     WriteResult done = Await.result(write(KEY, row(1, "v"), 2).toCompletableFuture());
     assertEquals(Set.of("c"), done.hinted());
@@ -107,14 +108,14 @@ class QuorumOperationsTest {
     try (HintDelivery delivery =
         new HintDelivery(hints, this::replica, () -> 0, Runnable::run, timers)) {
       c.outOfReach(false);
-      Await.until("c has it", () -> hasIt(c));
+      Await.until("c has the row", () -> hasRow(c));
       Await.until("the hint is gone", () -> hints.pending().isEmpty());
       assertEquals(List.of(), hints.firstPage("c", 10), delivery::toString);
     }
   }
 
   @Test
-  void ofTwoHintsOfAKeyTheLaterIsKept() {
+  void onlyTheNewestHintOfAKeyIsKept() {
     c.outOfReach(true);
     Await.result(write(KEY, row(2, "new"), 2).toCompletableFuture());
     Await.result(write(KEY, row(1, "old"), 2).toCompletableFuture());
@@ -136,7 +137,7 @@ class QuorumOperationsTest {
   }
 
   @Test
-  void tooFewInReachRefuseTheWriteAndNothingIsStored() {
+  void aWriteWithoutAReachableQuorumIsRefusedWithoutEffect() {
     b.outOfReach(true);
     c.outOfReach(true);
     assertEquals(Failure.UNAVAILABLE, failure(write(KEY, row(1, "v"), 2)));
@@ -145,7 +146,7 @@ class QuorumOperationsTest {
   }
 
   @Test
-  void tooFewAnswersInTimeMakeTheWriteUnknownAndLeaveHints() {
+  void aTimedOutWriteHasAnUnknownOutcomeAndLeavesHints() {
     b.mute(true);
     c.failing(true);
     CompletionStage<WriteResult> write = write(KEY, row(1, "v"), 2);
@@ -164,7 +165,7 @@ class QuorumOperationsTest {
   }
 
   @Test
-  void aReadGoesRoundAReplicaThatSaysNothing() {
+  void aReadIsHedgedIfAReplicaDoesNotRespond() {
     a.mute(true);
     c.with(KEY, row(1, "v"));
     ReadResult read = Await.result(after(HEDGE_AFTER, read(2, SessionFloor.NONE)));
@@ -173,7 +174,7 @@ class QuorumOperationsTest {
   }
 
   @Test
-  void aReadThatTooFewAnswerIsUnavailable() {
+  void aReadWithoutAQuorumIsUnavailable() {
     b.outOfReach(true);
     c.mute(true);
     assertEquals(Failure.UNAVAILABLE, failure(after(DEADLINE, read(2, SessionFloor.NONE))));
@@ -196,7 +197,7 @@ class QuorumOperationsTest {
   }
 
   @Test
-  void aPageGoesRoundReplicasThatSayNothingOrFail() {
+  void aPageSkipsUnresponsiveAndFailingReplicas() {
     a.mute(true);
     c.with(KEY, row(1, "v"));
     Map<String, RowPage> pages = Await.result(after(HEDGE_AFTER, page(2)));
@@ -209,7 +210,7 @@ class QuorumOperationsTest {
   }
 
   @Test
-  void aPageThatTooFewGiveIsUnavailable() {
+  void aPageWithoutAQuorumIsUnavailable() {
     a.failing(true);
     assertEquals(Failure.UNAVAILABLE, failure(page(3)));
     b.mute(true);
@@ -217,7 +218,7 @@ class QuorumOperationsTest {
   }
 
   @Test
-  void aDamagedRowIsSaidToBeOneWhenThePageCannotDoWithoutItsReplica() {
+  void aCorruptRowFailsAPageOnlyIfItsReplicaIsNeeded() {
     a.store.write(new RowStore.Batch().put(KEY.toBytes(), new byte[20]));
     assertEquals(Failure.CORRUPT_ROW, failure(page(3)));
     assertEquals(Set.of("b", "c"), Await.result(page(2).toCompletableFuture()).keySet());
@@ -237,7 +238,7 @@ class QuorumOperationsTest {
   }
 
   @Test
-  void twoReplicasAreBroughtTogetherInBothDirections() throws Exception {
+  void antiEntropyRepairsBothReplicas() throws Exception {
     for (int i = 0; i < 2500; i++) {
       ReplicaKey key = new ReplicaKey(2, 7, ByteString.copyFromUtf8("k%05d".formatted(i)));
       a.writer().store(key.toBytes(), row(i % 3, "a"), Duration.ZERO);
@@ -258,7 +259,7 @@ class QuorumOperationsTest {
   }
 
   @Test
-  void aReplicaWithoutRowsTakesAllWithWhatWasDeleted() throws Exception {
+  void anEmptyReplicaReceivesAllRowsIncludingTombstones() throws Exception {
     for (int i = 0; i < 2500; i++) {
       ReplicaKey key = new ReplicaKey(2, 7, ByteString.copyFromUtf8("k%05d".formatted(i)));
       Row stored = i % 5 == 0 ? Row.tombstone(row(i, "a").version()) : row(i, "a".repeat(500));
@@ -286,7 +287,7 @@ class QuorumOperationsTest {
   }
 
   @Test
-  void aSilentReplicaDoesNotKeepTheLargeRowOfAFinishedRead() {
+  void anUnresponsiveReplicaDoesNotPinTheRowOfAFinishedRead() {
     replicas.values().forEach(replica -> replica.with(KEY, row(1, "v".repeat(100_000))));
     b.mute(true);
 

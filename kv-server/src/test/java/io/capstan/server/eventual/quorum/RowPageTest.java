@@ -27,14 +27,14 @@ class RowPageTest {
     return ByteString.copyFromUtf8(key);
   }
 
-  /** Such as {@code a1}: the key a, written at 1, of four bytes in all. */
+  /** Parses an entry of four bytes. For example, {@code a1} is key a, written at time 1. */
   private static RowPage.Entry entry(String text) {
     Stamp stamp = new Stamp(new HybridTime(text.charAt(1) - '0'), 0, 0, 0);
     return new RowPage.Entry(
         key(text.substring(0, 1)), Row.of(stamp, ByteString.copyFromUtf8(text + "!")));
   }
 
-  /** Rows, and behind a bar where the page ends. */
+  /** Parses a page: its rows, optionally followed by a bar and the next key. */
   private static RowPage page(String text) {
     String[] parts = text.split("\\|", 2);
     List<RowPage.Entry> rows =
@@ -63,34 +63,34 @@ class RowPageTest {
   }
 
   @Test
-  void ofEachKeyTheLatestRowOfAnyReplicaIsInThePage() {
+  void aMergedPageHasTheNewestRowOfEachKey() {
     assertEquals("a3 b2 c1", merged(9, MANY, "a1 b2", "a3 c1", "a2 b1"));
   }
 
   @Test
-  void aPageEndsWhereTheFirstOfThemEnds() {
+  void aMergedPageEndsAtTheEarliestPageBoundary() {
     assertEquals("a2 b1|c", merged(9, MANY, "a1 b1|c", "a2 b1 c1 d1|e", "a1 d1"));
     assertEquals("|b", merged(9, MANY, "|b", "b1 c1", "c1|d"));
   }
 
   @Test
-  void aPageEndsBeforeTheRowThatIsTooMany() {
+  void aMergedPageEndsAtTheRowLimit() {
     assertEquals("a1 b1|c", merged(2, MANY, "a1 d1|e", "b1 e1|f", "c1 f1|g"));
     assertEquals("a1 b1 c1", merged(3, MANY, "a1", "b1", "c1"));
   }
 
   @Test
-  void aPageEndsBehindTheRowThatReachesTheBytes() {
+  void aMergedPageEndsAfterTheRowThatReachesTheByteLimit() {
     assertEquals("a1 b1|c", merged(9, 5, "a1 d1|e", "b1 e1|f", "c1 f1|g"));
     assertEquals("a1 b1|c", merged(9, 8, "a1 b1 c1", "a1", "b1"));
     assertEquals("a1 b1 c1", merged(9, 9, "a1 b1 c1", "a1", "b1"));
     assertEquals("a1|b", merged(9, 1, "a1 b1", "a1", ""));
   }
 
-  /** Three replicas, each of which lacks rows, has old ones, and ends its pages where it likes. */
+  /** Each of three replicas has missing rows, stale rows and random page sizes. */
   @ParameterizedTest
   @EnumSource
-  void pageForPageEveryKeyIsSeenOnceAndAtItsLatest(ScanOrder order) {
+  void pagingReturnsTheNewestRowOfEveryKeyOnce(ScanOrder order) {
     for (int seed = 0; seed < 300; seed++) {
       Random random = new Random(seed);
       List<NavigableMap<String, String>> replicas = new ArrayList<>();
@@ -107,7 +107,7 @@ class RowPageTest {
       }
       assertEquals(
           String.join(" ", inOrder(latest, order).values()),
-          walked(replicas, order, random),
+          scanAll(replicas, order, random),
           "seed " + seed);
     }
   }
@@ -117,7 +117,7 @@ class RowPageTest {
     return order == ScanOrder.FORWARD ? rows : rows.descendingMap();
   }
 
-  private static String walked(
+  private static String scanAll(
       List<NavigableMap<String, String>> replicas, ScanOrder order, Random random) {
     List<String> seen = new ArrayList<>();
     String from = order == ScanOrder.FORWARD ? "a" : "z";
@@ -128,7 +128,7 @@ class RowPageTest {
       RowPage page =
           RowPage.merge(
               replicas.stream()
-                  .map(rows -> some(inOrder(rows, order), start, 1 + random.nextInt(5)))
+                  .map(rows -> replicaPage(inOrder(rows, order), start, 1 + random.nextInt(5)))
                   .toList(),
               order,
               rowsMax,
@@ -140,7 +140,7 @@ class RowPageTest {
     return String.join(" ", seen);
   }
 
-  private static RowPage some(NavigableMap<String, String> rows, String start, int count) {
+  private static RowPage replicaPage(NavigableMap<String, String> rows, String start, int count) {
     List<Map.Entry<String, String>> left = List.copyOf(rows.tailMap(start).entrySet());
     String shown =
         left.stream().limit(count).map(Map.Entry::getValue).collect(Collectors.joining(" "));

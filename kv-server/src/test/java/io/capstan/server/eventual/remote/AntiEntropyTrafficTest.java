@@ -12,7 +12,7 @@ class AntiEntropyTrafficTest {
   private final AntiEntropyTraffic bytes = new AntiEntropyTraffic();
 
   @Test
-  void aRequestAndItsAnswerAreCountedAndLeftAsTheyAre() {
+  void aRequestAndItsResponseAreCountedAndUnchanged() {
     ReplicaRequest.Builder request = ReplicaRequest.newBuilder().setKeyspaceIncarnation(7);
     ReplicaAnswer answer = ReplicaAnswer.newBuilder().setId(1_000).build();
     var answered =
@@ -28,7 +28,7 @@ class AntiEntropyTrafficTest {
   }
 
   @Test
-  void ofARequestThatFailsItsOwnBytesAreCounted() {
+  void theBytesOfAFailedRequestAreCounted() {
     var unused =
         bytes
             .counting(sent -> CompletableFuture.failedFuture(new IllegalStateException()))

@@ -36,7 +36,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Another node's replica answers as its own does. */
+/** Checks that a remote replica returns the same results as a local one. */
 class RemoteReplicaTest {
   private static final int KEYSPACE = 2;
 
@@ -76,7 +76,7 @@ class RemoteReplicaTest {
 
   @ParameterizedTest
   @EnumSource
-  void itsPagesAreInTheOrderAskedFor(ScanOrder order) {
+  void remotePagesMatchLocalPagesInEitherOrder(ScanOrder order) {
     fill();
     for (int rows = 1; rows < 4; rows++) {
       PageRequest request = request(order, rows);
@@ -179,7 +179,7 @@ class RemoteReplicaTest {
   }
 
   @Test
-  void whatAWriterHadSeenTravelsWithItsWrite() {
+  void theCodecPreservesTheSeenVersion() {
     Stamp seen = new Stamp(HybridTime.ofMillis(1), 0, 0, 0);
     Row write = Row.of(new Stamp(HybridTime.ofMillis(2), 0, 0, 0), text("v"));
     for (Row row : List.of(write, write.withSeen(seen))) {

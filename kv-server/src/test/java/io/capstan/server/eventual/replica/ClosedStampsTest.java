@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Up to when rows are closed, before and after a restart. */
+/** The cutoffs of tombstone GC, before and after a restart. */
 class ClosedStampsTest {
   private static final int KEYSPACE = 2;
 
@@ -36,7 +36,7 @@ class ClosedStampsTest {
   }
 
   @Test
-  void aRoundThatComesToNothingOpensTheRowsAgain() throws IOException {
+  void releasingARoundRemovesItsCutoff() throws IOException {
     closed.close(KEYSPACE, 1, PurgeHorizon.ofAll(100));
     closed.close(KEYSPACE, -2, PurgeHorizon.ofAll(70));
     expect(100, 0);
@@ -47,7 +47,7 @@ class ClosedStampsTest {
   }
 
   @Test
-  void whatIsPurgedStaysClosed() throws IOException {
+  void purgedStampsStayClosed() throws IOException {
     closed.close(KEYSPACE, 1, PurgeHorizon.ofAll(100));
     closed.close(KEYSPACE, 2, PurgeHorizon.ofAll(200));
     closed.decided(KEYSPACE, PurgeHorizon.ofAll(100), 0);
@@ -62,7 +62,7 @@ class ClosedStampsTest {
   }
 
   @Test
-  void aRoundWithoutOutcomeIsFoundAfterAWhileAlsoAfterARestart() throws IOException {
+  void anUndecidedRoundBecomesOverdueEvenAfterARestart() throws IOException {
     closed.close(KEYSPACE, 1, PurgeHorizon.ofAll(100));
     open();
     assertEquals(List.of(), closed.overdue(Duration.ofSeconds(1)));

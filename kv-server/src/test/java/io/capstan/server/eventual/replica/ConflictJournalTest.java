@@ -30,13 +30,13 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What one node keeps of the writes that have lost there. */
+/** One node's journal of writes that lost under last-write-wins. */
 class ConflictJournalTest {
   private static final int KEYSPACE = 2;
   private static final int BYTES_MAX = 3000;
 
   private final MemoryRowStore store = new MemoryRowStore();
-  private final int[] most = {100};
+  private final int[] entriesMax = {100};
   private ConflictJournal journal = start();
 
   @AfterEach
@@ -45,7 +45,8 @@ class ConflictJournalTest {
   }
 
   private ConflictJournal start() {
-    return new ConflictJournal(store, keyspace -> keyspace == KEYSPACE ? most[0] : 0, BYTES_MAX);
+    return new ConflictJournal(
+        store, keyspace -> keyspace == KEYSPACE ? entriesMax[0] : 0, BYTES_MAX);
   }
 
   private static Stamp at(long millis) {
@@ -57,7 +58,7 @@ class ConflictJournalTest {
     return new ReplicaKey(keyspace, Token.sliceOf(bytes.toByteArray()), bytes);
   }
 
-  /** A write at a time, by somebody who has seen the row as it was at another one; null: never. */
+  /** Returns a write whose writer had seen the version at {@code seen}, or none if null. */
   private static Row write(long millis, @Nullable Long seen) {
     return Row.of(at(millis), ByteString.copyFromUtf8("v" + millis))
         .withSeen(seen == null ? null : at(seen));
@@ -86,7 +87,7 @@ class ConflictJournalTest {
             Arrays.asList(new Stored[tasks.length]));
   }
 
-  /** Each in a batch of its own. */
+  /** Writes each row in a separate batch. */
   private void arrive(String key, Row... rows) {
     for (Row row : rows) {
       inOneBatch(task(key(KEYSPACE, key), row));
@@ -97,7 +98,7 @@ class ConflictJournalTest {
     return new ConflictPages(store, new SliceRows(store)).page(KEYSPACE, request.build());
   }
 
-  /** The values that were lost, in their order. */
+  /** Returns the losing values, in order. */
   private List<String> lost() {
     return lost(page(ListConflictsRequest.newBuilder()));
   }
@@ -109,7 +110,7 @@ class ConflictJournalTest {
   }
 
   @Test
-  void aWriteThatIsReplacedUnseenIsKeptAndSoIsOneThatComesTooLate() {
+  void blindlyOverwrittenAndSupersededWritesAreJournaled() {
     arrive("k", blind(5), blind(9), blind(7));
     assertEquals(List.of("v5", "v7"), lost());
     Conflict first = page(ListConflictsRequest.newBuilder()).getConflicts(0);
@@ -120,7 +121,7 @@ class ConflictJournalTest {
   }
 
   @Test
-  void severalWritesOfOneBatchAreKeptAsInBatchesOfTheirOwn() {
+  void conflictsWithinOneBatchAreJournaled() {
     ReplicaKey key = key(KEYSPACE, "k");
     inOneBatch(
         task(key, blind(5)), task(key, blind(9)), task(key, blind(7)), task(key, write(10, 9L)));
@@ -128,7 +129,7 @@ class ConflictJournalTest {
   }
 
   @Test
-  void aWriteThatItsSuccessorHadSeenIsNoConflictInWhateverOrderTheyCome() {
+  void causallyOrderedWritesDoNotConflictInAnyArrivalOrder() {
     arrive("in order", blind(5), write(6, 5L), write(7, 6L));
     journal = start();
     arrive("reversed", write(7, 6L), write(6, 5L), blind(5));
@@ -147,13 +148,13 @@ class ConflictJournalTest {
   }
 
   @Test
-  void whoHasSeenALaterWriteHasNotSeenTheOneBefore() {
+  void seeingALaterVersionDoesNotImplySeeingAnEarlierOne() {
     arrive("k", blind(5), write(9, 7L));
     assertEquals(List.of("v5"), lost());
   }
 
   @Test
-  void theSameWriteAgainMakesNoEntryAndALostOneHasOnlyOne() {
+  void duplicateWritesAddNoEntries() {
     arrive("k", blind(5), blind(5), blind(9), blind(5), blind(5));
     assertEquals(List.of("v5"), lost());
     journal = start();
@@ -163,8 +164,8 @@ class ConflictJournalTest {
   }
 
   @Test
-  void theOldestLeaveAndAreCounted() {
-    most[0] = 2;
+  void theOldestEntriesAreEvictedAndCounted() {
+    entriesMax[0] = 2;
     arrive("a", blind(5), blind(9));
     arrive("b", blind(4), blind(9));
     arrive("c", blind(3), blind(9));
@@ -173,17 +174,17 @@ class ConflictJournalTest {
   }
 
   @Test
-  void afterAStartItGoesOnAndEvictsWhatWasWrittenFirst() {
+  void afterARestartEntriesAreEvictedInTimestampOrder() {
     arrive("a", blind(5), blind(9));
     arrive("b", blind(4), blind(9));
-    most[0] = 2;
+    entriesMax[0] = 2;
     journal = start();
     arrive("c", blind(6), blind(9));
     assertEquals(List.of("v5", "v6"), lost());
   }
 
   @Test
-  void largeValuesLeaveWhenTheirBytesAreTooMany() {
+  void entriesOverTheByteLimitAreEvicted() {
     ByteString third = ByteString.copyFrom(new byte[BYTES_MAX / 3]);
     for (int i = 1; i <= 4; i++) {
       arrive("k", Row.of(at(i), third.concat(ByteString.copyFromUtf8("" + i))));
@@ -194,27 +195,27 @@ class ConflictJournalTest {
   }
 
   @Test
-  void aKeyspaceWithoutAJournalKeepsNothingAndOneThatIsTurnedOffForgets() {
+  void aDisabledJournalRecordsNothingAndIsCleared() {
     ReplicaKey other = key(KEYSPACE + 1, "k");
     inOneBatch(task(other, blind(5)), task(other, blind(9)));
     assertEquals(0, journal.journalled());
     arrive("k", blind(5), blind(9));
-    most[0] = 0;
+    entriesMax[0] = 0;
     journal.removeDropped(keyspace -> false);
     assertEquals(List.of(), lost());
     assertEquals(1, journal.evicted());
   }
 
   @Test
-  void nothingLeavesWhileItIsNotKnownHowMuchMayStay() {
+  void nothingIsEvictedWhileTheLimitIsUnknown() {
     arrive("k", blind(5), blind(9));
-    most[0] = -1;
+    entriesMax[0] = -1;
     journal.removeDropped(keyspace -> false);
     assertEquals(List.of("v5"), lost());
   }
 
   @Test
-  void itGoesWithItsKeyspaceAndWithASliceThatLeaves() {
+  void entriesAreRemovedWithTheirSliceOrKeyspace() {
     arrive("a", blind(5), blind(9));
     arrive("b", blind(4), blind(9));
     journal.removeSlice(key(KEYSPACE, "a").slice());
@@ -222,11 +223,11 @@ class ConflictJournalTest {
     assertEquals(1, journal.evicted());
     journal.removeDropped(keyspace -> keyspace == KEYSPACE);
     assertEquals(List.of(), lost());
-    assertEquals(1, journal.evicted(), "whoever drops a keyspace wants nothing of it");
+    assertEquals(1, journal.evicted(), "a drop does not count as an eviction");
   }
 
   @Test
-  void itIsReadPageByPageByKeyAndByPrefix() {
+  void conflictsAreListedByPageKeyAndPrefix() {
     List<String> keys = List.of("a", "a\0", "ab", "b");
     for (String key : keys) {
       arrive(key, blind(5), blind(6), blind(9));
@@ -247,7 +248,7 @@ class ConflictJournalTest {
   }
 
   @Test
-  void valuesAreCutAsWanted() {
+  void valuesAreTruncatedToTheRequestedLength() {
     arrive("k", blind(5), blind(9));
     Conflict cut = page(ListConflictsRequest.newBuilder().setValueBytesMax(1)).getConflicts(0);
     assertEquals("v", cut.getLost().getValue().toStringUtf8());

@@ -38,9 +38,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Three replicas, each with a writer, that are cut from each other time and again. Each write is
- * acknowledged by the writer's own replica, and reaches the others at once, or late and in another
- * order. In the end the journals are compared with what the writers had seen.
+ * Three replicas, each with a writer, under repeated partitions. Each write is acknowledged by the
+ * writer's own replica, and reaches the others immediately, or late and out of order. Finally, the
+ * journals are compared with the versions that the writers had seen.
  */
 class ConflictsOfReplicasTest {
   private static final int KEYSPACE = 2;
@@ -116,7 +116,7 @@ class ConflictsOfReplicasTest {
               });
     }
 
-    /** The lost values; deletes too may be in the journal. */
+    /** Returns the versions of the journaled values, without tombstones. */
     Set<Stamp> lost() {
       Set<Stamp> lost = new TreeSet<>();
       ConflictPages pages = new ConflictPages(store, new SliceRows(store));
@@ -193,9 +193,7 @@ class ConflictsOfReplicasTest {
     }
   }
 
-  /**
-   * What a comparison of the replicas does: it brings the latest rows, and not who had seen what.
-   */
+  /** Simulates anti-entropy, which transfers the newest rows without their seen versions. */
   private static void compare(List<Node> nodes) {
     for (int i = 0; i < KEYS; i++) {
       ReplicaKey key = key(i);
@@ -206,7 +204,7 @@ class ConflictsOfReplicasTest {
     }
   }
 
-  /** The values that nobody saw who wrote then, and that do not hold. */
+  /** Returns the versions that are not current and that no later writer had seen. */
   private Set<Stamp> losers(List<Node> nodes) {
     Set<Stamp> losers = new TreeSet<>(values);
     losers.removeAll(seenByWriters);
@@ -228,13 +226,13 @@ class ConflictsOfReplicasTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10})
-  void whereEachWriteReachesEachReplicaTheJournalOfEachHasTheLosersAndNothingElse(long seed) {
+  void withFullDeliveryEachJournalHasExactlyTheLosingWrites(long seed) {
     RandomGenerator random = Randoms.seeded(seed);
     List<Node> nodes = nodes(MANY, random);
     run(nodes, random, false);
     nodes.forEach(node -> node.takeMissed(random));
     Set<Stamp> losers = losers(nodes);
-    assertTrue(losers.size() > 10, "there is something to lose");
+    assertTrue(losers.size() > 10, "the run has enough conflicts");
     for (Node node : nodes) {
       assertEquals(losers, node.lost());
     }
@@ -242,7 +240,7 @@ class ConflictsOfReplicasTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10})
-  void whereWritesDoNotArriveAndNodesForgetEachLoserIsStillInAJournal(long seed) {
+  void everyLosingWriteIsJournaledDespiteMessageLossAndRestarts(long seed) {
     RandomGenerator random = Randoms.seeded(seed);
     List<Node> nodes = nodes(MANY, random);
     run(nodes, random, true);
@@ -255,7 +253,7 @@ class ConflictsOfReplicasTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10})
-  void aLoserThatIsInNoJournalIsCountedAsEvicted(long seed) {
+  void aLosingWriteInNoJournalIsCountedAsEvicted(long seed) {
     RandomGenerator random = Randoms.seeded(seed);
     List<Node> nodes = nodes(5, random);
     run(nodes, random, true);
@@ -265,7 +263,7 @@ class ConflictsOfReplicasTest {
     missing.removeAll(journalled(nodes));
     nodes.forEach(Node::restart);
     long evicted = nodes.stream().mapToLong(node -> node.evicted).sum();
-    assertTrue(!missing.isEmpty(), "some had to leave");
+    assertTrue(!missing.isEmpty(), "some entries were evicted");
     assertTrue(missing.size() <= evicted, () -> missing.size() + " are missing, not " + evicted);
   }
 }

@@ -94,7 +94,7 @@ class DroppedKeyspacesTest {
   }
 
   @Test
-  void theRowsOfDroppedKeyspacesGoAndThoseOfOthersStay() {
+  void onlyTheRowsOfDroppedKeyspacesAreRemoved() {
     Set<Integer> dropped = Set.of(2, 4, -1);
     for (int incarnation : new int[] {1, 2, 3, 4, -2, -1}) {
       for (int i = 0; i < 20; i++) {
@@ -111,10 +111,10 @@ class DroppedKeyspacesTest {
   }
 
   @Test
-  void hintsAreNoRowsAndStay() {
+  void hintsAreNotRemovedWithADroppedKeyspace() {
     HintStore hints = new HintStore(replica.store, replica.writer(), 10, 1 << 20, () -> true);
     hints.keep("n2", key(EVENTUAL, "k"), row());
-    Await.until("it is kept", () -> hints.total() == 1);
+    Await.until("the hint is stored", () -> hints.total() == 1);
     DroppedKeyspaces.remove(replica.store, incarnation -> true);
     assertEquals(1, hints.firstPage("n2", 10).size());
   }

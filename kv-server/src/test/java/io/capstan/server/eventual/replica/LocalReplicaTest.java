@@ -57,16 +57,16 @@ class LocalReplicaTest {
   }
 
   @Test
-  void aPageThatNobodyWaitsForAnyMoreIsNotRead() {
+  void aPageRequestThatExpiresInTheQueueIsRefused() {
     CompletionStage<RowPage> late = replica.page(REQUEST.within(100));
-    CompletionStage<RowPage> patient = replica.page(REQUEST);
+    CompletionStage<RowPage> noDeadline = replica.page(REQUEST);
     assertFalse(late.toCompletableFuture().isDone());
     millis = 100;
     while (!waiting.isEmpty()) {
       waiting.remove().run();
     }
     assertEquals(Failure.OVERLOADED, Await.code(late));
-    assertEquals(List.of(), Await.result(patient).rows());
+    assertEquals(List.of(), Await.result(noDeadline).rows());
   }
 
   @Test

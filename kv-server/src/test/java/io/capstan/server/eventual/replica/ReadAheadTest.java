@@ -24,7 +24,7 @@ class ReadAheadTest {
   private long readNanos;
   private long nowNanos;
 
-  /** In which every row takes a while to be read. */
+  /** A store in which every read advances the clock. */
   private final class SlowStore implements RowStore {
     private final RowStore rows = new MemoryRowStore();
 
@@ -77,7 +77,7 @@ class ReadAheadTest {
   }
 
   @Test
-  void rowsThatAreNotInMemoryAreReadByAllThreadsOnceEach() {
+  void slowRowsArePrefetchedOnceEachByAllThreads() {
     readNanos = 100_000;
     begin(100);
     assertEquals(ReadAhead.THREADS, others.size());
@@ -88,7 +88,7 @@ class ReadAheadTest {
   }
 
   @Test
-  void rowsInMemoryAndFewRowsAreLeftToTheWriter() {
+  void cachedRowsAndSmallBatchesAreNotPrefetched() {
     readNanos = 2_000;
     begin(100);
     assertEquals(List.of("k0", "k1"), read);
@@ -99,7 +99,7 @@ class ReadAheadTest {
   }
 
   @Test
-  void theWriterReadsTheRowsItselfWhenTheReadersHaveEnded() {
+  void prefetchingIsSkippedAfterTheExecutorShutsDown() {
     readNanos = 100_000;
     begin(
         100,

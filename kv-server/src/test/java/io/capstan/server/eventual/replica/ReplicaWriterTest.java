@@ -36,21 +36,21 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** When a write is answered, and what the disk has by then. */
+/** The acknowledgment and durability of replica writes. */
 @Timeout(60)
 class ReplicaWriterTest {
   private static final Duration AT_ONCE = Duration.ZERO;
   private static final Duration SOON = Duration.ofMillis(50);
   private static final Duration LATE = Duration.ofHours(1);
 
-  /** The incarnation whose rows keep the writer busy until the test says so. */
-  private static final int HOLDS_UP = 3;
+  /** The keyspace incarnation whose rows block the writer until the test releases it. */
+  private static final int BLOCKING_KEYSPACE = 3;
 
   private final Set<Integer> dropped = ConcurrentHashMap.newKeySet();
-  private final CountDownLatch heldUp = new CountDownLatch(1);
-  private final CountDownLatch goOn = new CountDownLatch(1);
-  private final AtomicLong looksAtTheTime = new AtomicLong();
-  private volatile long nanosPerLook;
+  private final CountDownLatch blocked = new CountDownLatch(1);
+  private final CountDownLatch resume = new CountDownLatch(1);
+  private final AtomicLong clockReads = new AtomicLong();
+  private volatile long nanosPerClockRead;
   private final MemoryRowStore disk = new MemoryRowStore();
   private final FaultyRowStore store = new FaultyRowStore(disk);
   private final ReplicaWriter writer =
@@ -76,13 +76,13 @@ class ReplicaWriterTest {
   }
 
   private long nanos() {
-    return Ticker.system().nanos() + looksAtTheTime.incrementAndGet() * nanosPerLook;
+    return Ticker.system().nanos() + clockReads.incrementAndGet() * nanosPerClockRead;
   }
 
   private boolean isDropped(int incarnation) {
-    if (incarnation == HOLDS_UP) {
-      heldUp.countDown();
-      Await.until("the writer may go on", () -> goOn.getCount() == 0);
+    if (incarnation == BLOCKING_KEYSPACE) {
+      blocked.countDown();
+      Await.until("the writer is released", () -> resume.getCount() == 0);
     }
     return dropped.contains(incarnation);
   }
@@ -108,7 +108,7 @@ class ReplicaWriterTest {
   }
 
   @Test
-  void onlyAnotherValueWithTheSameStampRaisesTheAlarm() {
+  void onlyADifferentValueWithTheSameStampIsAStampConflict() {
     for (Row row : List.of(row(2, "a"), row(2, "a"), row(1, "b"), row(3, "b"))) {
       var unused = store("k", row, AT_ONCE);
     }
@@ -118,26 +118,27 @@ class ReplicaWriterTest {
   }
 
   @Test
-  void anAnsweredWriteSurvivesACrash() {
+  void anAcknowledgedWriteSurvivesACrash() {
     Row row = row(1, "v");
-    // On the writer's thread, at the moment of the answer.
+    // The callback runs on the writer's thread, at the moment of the acknowledgment.
     var found =
         writer.store(key("k").toBytes(), row, AT_ONCE).thenApply(answered -> afterCrash("k"));
     assertEquals(Optional.of(row), Await.result(found));
   }
 
   @Test
-  void aWriteWhoseSyncFailsIsNotAcknowledgedAndNoneIsUntilTheDiskIsWell() {
+  void afterAFailedSyncWritesFailUntilTheDiskRecovers() {
     store.failFlushes(true);
     assertEquals(Failure.REPLICA_FAILED, refused("k", AT_ONCE));
     assertTrue(writer.failure().isPresent());
     assertFalse(replica.isReachable());
     assertEquals(Failure.REPLICA_FAILED, refused("other", LATE));
     assertEquals(Optional.empty(), afterCrash("k"));
-    assertEquals(Failure.REPLICA_FAILED, Await.code(replica.read(key("k"))), "it may be lost yet");
+    assertEquals(
+        Failure.REPLICA_FAILED, Await.code(replica.read(key("k"))), "the row is not durable");
     assertEquals(Optional.empty(), Await.result(replica.read(key("another"))));
     store.failFlushes(false);
-    Await.until("the disk is found well", () -> writer.failure().isEmpty());
+    Await.until("the disk has recovered", () -> writer.failure().isEmpty());
     store("after", row(1, "v"), AT_ONCE);
     assertTrue(afterCrash("after").isPresent());
   }
@@ -152,38 +153,38 @@ class ReplicaWriterTest {
   }
 
   @Test
-  void withASyncIntervalAWriteIsAnsweredBeforeItIsOnTheDisk() {
+  void withASyncIntervalAWriteIsAcknowledgedBeforeItIsDurable() {
     store("k", row(1, "v"), LATE);
     assertTrue(new SliceRows(store).get(key("k")).isPresent());
     assertEquals(Optional.empty(), afterCrash("k"));
   }
 
   @Test
-  void whenTheIntervalIsOverTheWriteIsOnTheDisk() {
+  void aWriteIsDurableAfterTheSyncInterval() {
     store("k", row(1, "v"), SOON);
-    Await.until("it is on the disk", () -> afterCrash("k").isPresent());
+    Await.until("the row is durable", () -> afterCrash("k").isPresent());
   }
 
   @Test
-  void oneWriteThatWantsTheDiskAtOnceBringsTheEarlierOnesWithIt() {
+  void anImmediateSyncAlsoPersistsEarlierWrites() {
     store("late", row(1, "v"), LATE);
     store("now", row(1, "v"), AT_ONCE);
     assertTrue(afterCrash("late").isPresent());
   }
 
   @Test
-  void aLateSyncThatFailsHoldsUpAllWritingAndTheWriterRestsMeanwhile() {
+  void aFailedDeferredSyncRefusesWritesWithoutBusyWaiting() {
     store.failFlushes(true);
     store("k", row(1, "v"), SOON);
     Await.until("the sync has failed", () -> writer.failure().isPresent());
     assertEquals(Failure.REPLICA_FAILED, refused("k", LATE));
-    long before = looksAtTheTime.get();
+    long before = clockReads.get();
     LockSupport.parkNanos(4 * SOON.toNanos());
-    assertTrue(looksAtTheTime.get() - before < 100, () -> "looked " + looksAtTheTime + " times");
+    assertTrue(clockReads.get() - before < 100, () -> "looked " + clockReads + " times");
   }
 
   @Test
-  void aRowThatCannotBeReadCostsNoOtherOneAndIsNotWrittenOver() {
+  void aCorruptRowIsNotOverwrittenAndAffectsNoOtherKey() {
     store("k", row(2, "damaged"), AT_ONCE);
     store.damage(key("k").toBytes());
     assertEquals(Failure.CORRUPT_ROW, refused("k", AT_ONCE));
@@ -192,7 +193,7 @@ class ReplicaWriterTest {
   }
 
   @Test
-  void aRowThatTheDiskDoesNotGiveBackIsRefusedAloneToo() {
+  void anUnreadableRowDoesNotFailTheWriter() {
     store("k", row(2, "lost"), AT_ONCE);
     store.refuseToRead(key("k").toBytes());
     assertEquals(Failure.CORRUPT_ROW, refused("k", AT_ONCE));
@@ -201,9 +202,9 @@ class ReplicaWriterTest {
   }
 
   @Test
-  void aRowThatCannotBeReadIsReplacedByWhatTheOthersHaveAndTheWrite() {
+  void aWriteRepairsACorruptRowFromPeers() {
     FakeReplica other = new FakeReplica().with(key("k"), row(3, "later"));
-    RepairingReplica mending =
+    RepairingReplica repairing =
         new RepairingReplica(
             replica,
             key -> new RepairingReplica.Others(List.of(other), 1),
@@ -212,17 +213,17 @@ class ReplicaWriterTest {
     store("k", row(2, "damaged"), AT_ONCE);
     store.damage(key("k").toBytes());
     other.outOfReach(true);
-    assertEquals(Failure.CORRUPT_ROW, Await.code(mending.store(key("k"), row(1, "v"))));
+    assertEquals(Failure.CORRUPT_ROW, Await.code(repairing.store(key("k"), row(1, "v"))));
     other.outOfReach(false);
-    Await.result(mending.store(key("k"), row(1, "v")));
-    assertEquals(Optional.of(row(3, "later")), Await.result(mending.read(key("k"))));
+    Await.result(repairing.store(key("k"), row(1, "v")));
+    assertEquals(Optional.of(row(3, "later")), Await.result(repairing.read(key("k"))));
     other.close();
   }
 
   @Test
-  void aDamagedRowThatNobodyAsksForIsReplacedWhenItsSliceIsRead() {
+  void computingASliceDigestRepairsACorruptRow() {
     try (FakeReplica other = new FakeReplica().with(key("k"), row(2, "whole"))) {
-      RepairingReplica mending =
+      RepairingReplica repairing =
           new RepairingReplica(
               replica,
               key -> new RepairingReplica.Others(List.of(other), 1),
@@ -230,15 +231,15 @@ class ReplicaWriterTest {
               slice -> RepairingReplica.Part.WHOLE);
       store("k", row(2, "whole"), AT_ONCE);
       store.write(new RowStore.Batch().put(key("k").toBytes(), new byte[20]));
-      var unused = Await.result(mending.sum(key("k").keyspaceIncarnation(), key("k").slice()));
+      var unused = Await.result(repairing.sum(key("k").keyspaceIncarnation(), key("k").slice()));
       assertEquals(Optional.of(row(2, "whole")), Await.result(replica.read(key("k"))));
     }
   }
 
   @Test
-  void aRowThatCannotBeReadForNowIsNotReplacedByAnOlderOne() {
+  void aTransientReadErrorDoesNotRollARowBack() {
     FakeReplica other = new FakeReplica().with(key("k"), row(2, "older"));
-    RepairingReplica mending =
+    RepairingReplica repairing =
         new RepairingReplica(
             replica,
             key -> new RepairingReplica.Others(List.of(other), 1),
@@ -246,23 +247,23 @@ class ReplicaWriterTest {
             slice -> RepairingReplica.Part.WHOLE);
     store("k", row(3, "only here"), AT_ONCE);
     store.failToReadForNow(key("k").toBytes());
-    assertEquals(Failure.REPLICA_FAILED, Await.code(mending.store(key("k"), row(1, "v"))));
+    assertEquals(Failure.REPLICA_FAILED, Await.code(repairing.store(key("k"), row(1, "v"))));
     store.readAgain();
-    assertEquals(Optional.of(row(3, "only here")), Await.result(mending.read(key("k"))));
+    assertEquals(Optional.of(row(3, "only here")), Await.result(repairing.read(key("k"))));
     other.close();
   }
 
   @Test
-  void aRowThatWaitsWhileItsKeyspaceIsDroppedIsRefusedAndLeavesNothing() throws Exception {
+  void aQueuedWriteToADroppedKeyspaceIsRefusedWithoutEffect() throws Exception {
     store("early", row(1, "v"), AT_ONCE);
-    byte[] slow = new ReplicaKey(HOLDS_UP, 7, ByteString.copyFromUtf8("slow")).toBytes();
-    var holdsUp = writer.store(slow, row(1, "v"), AT_ONCE);
-    heldUp.await();
+    byte[] slow = new ReplicaKey(BLOCKING_KEYSPACE, 7, ByteString.copyFromUtf8("slow")).toBytes();
+    var blocking = writer.store(slow, row(1, "v"), AT_ONCE);
+    blocked.await();
     var waiting = writer.store(key("late").toBytes(), row(1, "v"), AT_ONCE);
     dropped.add(2);
     writer.removeDropped();
-    goOn.countDown();
-    Await.result(holdsUp);
+    resume.countDown();
+    Await.result(blocking);
     assertEquals(Failure.KEYSPACE_GONE, Await.code(waiting));
     Await.until("the rows are gone", () -> new SliceRows(store).get(key("early")).isEmpty());
     assertEquals(Failure.KEYSPACE_GONE, refused("later", AT_ONCE));
@@ -270,7 +271,7 @@ class ReplicaWriterTest {
   }
 
   @Test
-  void theRowsOfADroppedKeyspaceGoWithoutAnotherWrite() {
+  void anIdleWriterRemovesTheRowsOfADroppedKeyspace() {
     store("k", row(1, "v"), AT_ONCE);
     dropped.add(2);
     writer.removeDropped();
@@ -278,7 +279,7 @@ class ReplicaWriterTest {
   }
 
   @Test
-  void whetherThereWasAValueIsJudgedByTheTimeOfTheWrite() {
+  void hadValueEvaluatesExpiryAtTheWritesTimestamp() {
     store("k", new Row(0, 2_000, stampAt(1_000), ByteString.copyFromUtf8("v")), AT_ONCE);
     assertTrue(store("k", row(1, "earlier"), AT_ONCE).hadValue());
     assertTrue(store("k", new Row(0, 2_000, stampAt(1_999), ByteString.EMPTY), AT_ONCE).hadValue());
@@ -286,7 +287,7 @@ class ReplicaWriterTest {
   }
 
   @Test
-  void whatWasAnsweredIsOnTheDiskOnceTheWriterIsClosed() {
+  void closeSyncsAllAcknowledgedWrites() {
     store("k", row(1, "v"), LATE);
     writer.close();
     assertTrue(afterCrash("k").isPresent());
@@ -294,13 +295,13 @@ class ReplicaWriterTest {
   }
 
   @Test
-  void tinyWritesBehindAHungDiskAreChargedForTheirCallers() throws Exception {
+  void queuedTinyWritesAreChargedAFixedOverhead() throws Exception {
     hang();
     int queued = 0;
     while (!replica.store(key("k"), row(1, "v")).toCompletableFuture().isDone()) {
       queued++;
     }
-    goOn.countDown();
+    resume.countDown();
 
     assertTrue(queued <= 512, queued + " writes in 1 MiB");
   }
@@ -314,7 +315,7 @@ class ReplicaWriterTest {
     boolean stalled = writer.stalls().isStalled();
     writer.stalls().setSteppedAside(true);
     var write = replica.store(key("k"), row(1, "v"));
-    goOn.countDown();
+    resume.countDown();
 
     assertTrue(stalled);
     assertFalse(replica.isReachable());
@@ -338,9 +339,9 @@ class ReplicaWriterTest {
         replica
             .store(new ReplicaKey(4, 7, ByteString.copyFromUtf8("small")), row(1, "v"))
             .thenApply(stored -> !deletes.get(39).toCompletableFuture().isDone());
-    nanosPerLook = LATE.toNanos(); // Every batch uses up its turn.
+    nanosPerClockRead = LATE.toNanos(); // Every batch uses up its turn.
     int before = store.written().size();
-    goOn.countDown();
+    resume.countDown();
 
     for (int i = 0; i < 80; i++) {
       assertEquals(i < 40, Await.result(deletes.get(i)).hadValue());
@@ -357,17 +358,18 @@ class ReplicaWriterTest {
     hang();
     var unused = writer.store(hint, CrdtRows.encode(Entries.removal(List.of(1L), 1)), AT_ONCE);
     var discarded = writer.removeHints(prefix, AT_ONCE);
-    goOn.countDown();
+    resume.countDown();
     Await.result(discarded);
 
     assertEquals(new HintTotals.Total(0, 0), writer.hints().of("n2"));
     assertNull(store.get(hint));
   }
 
-  /** Blocks the writer in the middle of a write until {@code goOn} is released. */
+  /** Blocks the writer in the middle of a write until {@code resume} is released. */
   private void hang() throws InterruptedException {
     var unused =
-        replica.store(new ReplicaKey(HOLDS_UP, 7, ByteString.copyFromUtf8("slow")), row(1, "v"));
-    heldUp.await();
+        replica.store(
+            new ReplicaKey(BLOCKING_KEYSPACE, 7, ByteString.copyFromUtf8("slow")), row(1, "v"));
+    blocked.await();
   }
 }

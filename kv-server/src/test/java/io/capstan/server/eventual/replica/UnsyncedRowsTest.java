@@ -27,7 +27,7 @@ class UnsyncedRowsTest {
   }
 
   @Test
-  void anAnswerWaitsForTheSyncOfARowThatItShows() {
+  void aResponseWaitsUntilItsRowsAreSynced() {
     rows.begin(List.of(write("a", Duration.ZERO), write("b", Duration.ofSeconds(1))));
     CompletableFuture<String> waits = read("c", "a");
     assertFalse(waits.isDone());
@@ -41,7 +41,7 @@ class UnsyncedRowsTest {
   }
 
   @Test
-  void answersThatWaitHaveABound() {
+  void waitingResponsesAreLimitedInBytes() {
     rows.begin(List.of(write("a", Duration.ZERO)));
     Stream<byte[]> shown = Stream.of("a".getBytes(UTF_8));
     var large = rows.once("large", 100 << 20, shown).toCompletableFuture();
@@ -50,7 +50,7 @@ class UnsyncedRowsTest {
   }
 
   @Test
-  void sumsWaitForAllThatTheyMayHaveCounted() {
+  void aDigestWaitsForAllUnsyncedRows() {
     rows.begin(List.of(write("a", Duration.ZERO)));
     var sum = rows.onceAll("sum").toCompletableFuture();
     assertFalse(sum.isDone());
@@ -59,7 +59,7 @@ class UnsyncedRowsTest {
   }
 
   @Test
-  void afterAFailedSyncARowIsShownOnceTheFilesAreOpenedAnew() {
+  void afterAFailedSyncARowIsUnreadableUntilASyncSucceeds() {
     rows.begin(List.of(write("a", Duration.ZERO)));
     CompletableFuture<String> waited = read("a");
     rows.failed(new IllegalStateException("as scripted"));

@@ -16,7 +16,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
-/** With whom a node merges a slice after it has lost rows, while the slice goes from n1 to n4. */
+/** The peers from which a node rebuilds a slice that is moving from n1 to n4. */
 class EventualSlicesTest {
   private static final KeyspaceSlice SLICE = new KeyspaceSlice(2, 0);
   private static final Slice BOTH_WRITTEN =
@@ -45,27 +45,27 @@ class EventualSlicesTest {
   }
 
   @Test
-  void whoHasYetToGetTheSliceCannotTellWhatWasLost() {
+  void aJoiningReplicaIsNoRebuildSourceBeforeReadsSwitch() {
     assertMerges("n2", BOTH_WRITTEN, "n1", "n3");
     assertMerges("n4", BOTH_WRITTEN, "n1", "n2", "n3");
   }
 
   @Test
-  void whoHasGotTheSliceCan() {
+  void aJoiningReplicaIsARebuildSourceAfterReadsSwitch() {
     assertMerges("n2", NEXT_READ, "n4", "n3");
     assertMerges("n4", NEXT_READ, "n2", "n3");
   }
 
   @Test
-  void whoLeavesTheSliceMergesItWithThoseThatHeldItToo() {
+  void aLeavingReplicaRebuildsFromTheOldReplicas() {
     assertMerges("n1", NEXT_READ, "n2", "n3");
   }
 
   @Test
-  void aNodeTakesNoRowsOfASliceThatItHasGivenAway() {
+  void aNonReplicaRefusesRequestsUnlessTheirEpochIsNewer() {
     EventualSlices gone = slices("n5", BOTH_WRITTEN);
     assertEquals(Failure.NOT_A_REPLICA, refusal(() -> gone.check(2, 0, 1)));
-    gone.check(2, 0, 2); // by a later placement, of which it has yet to hear
+    gone.check(2, 0, 2); // a newer epoch than the node knows
     slices("n4", BOTH_WRITTEN).check(2, 0, 1);
   }
 
@@ -74,7 +74,7 @@ class EventualSlicesTest {
   }
 
   @Test
-  void allWhoHoldSomeOfTheSliceAreCompared() {
+  void antiEntropyIncludesJoiningReplicas() {
     assertEquals(List.of(SLICE), slices("n2", BOTH_WRITTEN).shared("n4"));
     assertEquals(List.of(), slices("n2", BOTH_WRITTEN).shared("n5"));
   }

@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
-/** Whom a decision about deleted rows needs, when no other node answers. */
+/** Tombstone GC decisions while all other nodes are unreachable. */
 class MetadataDecisionsTest {
   private final MembershipView view = new MembershipView();
   private final MetadataGroup group =
@@ -51,7 +51,7 @@ class MetadataDecisionsTest {
   }
 
   @Test
-  void aRoundIsGivenUpWithoutTheOtherNodesAndNothingIsPurgedWithoutThem() {
+  void withPeersDownARoundCanBeAbandonedButNotCommitted() {
     assertEquals(Failure.VERSION_UNSUPPORTED, Await.code(propose(false)));
     assertEquals(0, entries.size());
     var unused = Await.result(propose(true));

@@ -73,7 +73,7 @@ class SliceDigestsTest {
   }
 
   @Test
-  void whoAskDuringARunShareTheNextAndMissNoRowThatWasThereBefore() {
+  void callersDuringARunShareTheNextRunAndSeeEarlierWrites() {
     var first = digests.take();
     for (int slice = 0; slice <= SLICE; slice++) {
       tasks.remove().run();
@@ -89,7 +89,7 @@ class SliceDigestsTest {
   }
 
   @Test
-  void deletedRowsThatMayBeGoneElsewhereDoNotCount() {
+  void tombstonesBeforeThePurgeHorizonAreExcluded() {
     row("a");
     Stamp stamp = new Stamp(HybridTime.ofMillis(1), 0, 0, 0);
     replica.with(
@@ -101,18 +101,18 @@ class SliceDigestsTest {
   }
 
   @Test
-  void aRunThatFailsKeepsNobodyFromTheNext() {
+  void aFailedRunDoesNotBlockTheNext() {
     var first = digests.take();
     replica.close();
     assertTrue(finish() > 0);
     assertTrue(first.toCompletableFuture().isCompletedExceptionally());
     var second = digests.take();
-    assertTrue(finish() > 0, "it was begun anew");
+    assertTrue(finish() > 0, "a new run has started");
     assertTrue(second.toCompletableFuture().isCompletedExceptionally());
   }
 
   @Test
-  void whoAsksAfterARunGetsANewOne() {
+  void aCallAfterARunStartsANewRun() {
     assertEquals(0, rows(finished(digests.take())));
     row("a");
     assertEquals(1, rows(finished(digests.take())));
@@ -124,12 +124,12 @@ class SliceDigestsTest {
   }
 
   @Test
-  void othersHaveTheirTurnBetweenTwoSlices() {
+  void aRunYieldsTheExecutorBetweenSlices() {
     var run = digests.take();
     tasks.add(() -> assertFalse(run.toCompletableFuture().isDone()));
     tasks.remove().run();
     tasks.remove().run();
-    assertFalse(tasks.isEmpty(), "the run goes on behind the other task");
+    assertFalse(tasks.isEmpty(), "the run continues after the other task");
     finish();
     assertTrue(run.toCompletableFuture().isDone());
   }

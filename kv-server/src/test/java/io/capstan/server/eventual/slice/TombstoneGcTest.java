@@ -53,12 +53,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What three nodes decide about a row that was deleted at 100, and what becomes of it. */
+/** Tombstone GC on three nodes, for a row that was deleted at time 100. */
 @Timeout(60)
 class TombstoneGcTest {
   private static final int KEYSPACE = ThreeHolders.KEYSPACE;
   private static final ReplicaKey KEY = new ReplicaKey(KEYSPACE, 0, ByteString.copyFromUtf8("k"));
-  private static final Duration KEPT = Duration.ofHours(1);
+  private static final Duration RETENTION = Duration.ofHours(1);
   private static final long WAIT_MILLIS = Duration.ofMinutes(1).toMillis();
 
   @TempDir private Path directory;
@@ -70,7 +70,7 @@ class TombstoneGcTest {
   private final Set<String> notClosing = new HashSet<>();
   private final List<PurgeDeleted> proposed = new ArrayList<>();
   private long youngestMillis = 100 + WAIT_MILLIS + 1;
-  private long questionNanos;
+  private long requestNanos;
   private long comparisonNanos;
   private int closings;
   private ClosedStamps closed;
@@ -81,16 +81,17 @@ class TombstoneGcTest {
     view.advance(ThreeHolders.metadata());
     for (FakeReplica each : replicas.values()) {
       each.with(KEY, Row.tombstone(new Stamp(HybridTime.ofMillis(100), 0, 0, 0)));
-      var unused = Await.result(each.sum(KEYSPACE, 0)); // it is known from then on what can go
+      var unused =
+          Await.result(each.sum(KEYSPACE, 0)); // loads the Merkle tree, which tracks tombstones
     }
     closed = ClosedStamps.of(FileOps.system(), directory, nanos::get);
     rounds =
         new TombstoneGc(
             view,
-            new Deciding(),
+            new ImmediateDecisions(),
             closed,
             () -> youngestMillis,
-            KEPT,
+            RETENTION,
             this::ask,
             node -> {
               nanos.addAndGet(comparisonNanos);
@@ -106,8 +107,8 @@ class TombstoneGcTest {
     replicas.values().forEach(FakeReplica::close);
   }
 
-  /** Carries out what is proposed. */
-  private final class Deciding implements Decisions {
+  /** A metadata group that applies each proposal immediately. */
+  private final class ImmediateDecisions implements Decisions {
     @Override
     public boolean isInitiator() {
       return true;
@@ -126,7 +127,7 @@ class TombstoneGcTest {
   }
 
   private CompletionStage<ReplicaAnswer> ask(String node, ReplicaRequest.Builder request) {
-    nanos.addAndGet(questionNanos);
+    nanos.addAndGet(requestNanos);
     closings += request.hasCloseStamps() && !request.getCloseStamps().getRelease() ? 1 : 0;
     if (earlierRelease.contains(node) || (request.hasCloseStamps() && notClosing.contains(node))) {
       return CompletableFuture.failedFuture(
@@ -150,7 +151,7 @@ class TombstoneGcTest {
   }
 
   @Test
-  void rowsThatAreDueWaitForMoreAndThenGoTogether() throws Exception {
+  void aRoundIsDelayedToBatchTombstones() throws Exception {
     youngestMillis--;
     rounds.run();
     assertEquals(List.of(), proposed);
@@ -171,8 +172,8 @@ class TombstoneGcTest {
   }
 
   @Test
-  void afterARoundThatTookLongThereIsNoneForLonger() throws Exception {
-    questionNanos = 1_000;
+  void thePauseAfterARoundIsNineTimesItsDuration() throws Exception {
+    requestNanos = 1_000;
     rounds.run();
     long tookNanos = nanos.get();
     assertEquals(1, proposed.size());
@@ -189,7 +190,7 @@ class TombstoneGcTest {
   }
 
   @Test
-  void whileOneNodeRunsAReleaseWithoutPurgesNoneClosesAnything() throws Exception {
+  void noRoundStartsWhileANodeLacksTombstoneGcSupport() throws Exception {
     earlierRelease.add("n3");
     rounds.run();
     assertEquals(List.of(), proposed);
@@ -199,7 +200,7 @@ class TombstoneGcTest {
   }
 
   @Test
-  void aRoundThatNobodyHasDecidedIsGivenUpThoughNoNodeAnswers() throws Exception {
+  void anOverdueRoundIsAbandonedEvenIfNoNodeResponds() throws Exception {
     earlierRelease.addAll(ThreeHolders.IDS);
     closed.close(KEYSPACE, 1, PurgeHorizon.ofAll(70));
     nanos.addAndGet(Duration.ofMinutes(2).toNanos());
@@ -213,14 +214,14 @@ class TombstoneGcTest {
   }
 
   @Test
-  void whileRowsAreComparedForLongNodesHearThatTheRoundGoesOn() throws Exception {
+  void aRoundIsRenewedDuringALongComparison() throws Exception {
     rounds.run();
     assertEquals(replicas.size(), closings);
     for (FakeReplica each : replicas.values()) {
       each.with(KEY, Row.tombstone(new Stamp(HybridTime.ofMillis(youngestMillis), 0, 0, 0)));
     }
     youngestMillis += WAIT_MILLIS + 1;
-    comparisonNanos = Duration.ofSeconds(7).toNanos(); // for each slice three times
+    comparisonNanos = Duration.ofSeconds(7).toNanos(); // charged three times per slice
     rounds.run();
     assertEquals(2, proposed.size());
     int slices = view.get().metadata().getSlicesCount();
@@ -241,7 +242,7 @@ class TombstoneGcTest {
   }
 
   @Test
-  void aNodeThatBeginsNoRoundsRemovesWhatOthersHaveDecidedOn() throws Exception {
+  void aNodeThatStartsNoRoundsStillAppliesPurgeDecisions() throws Exception {
     FakeReplica node = replica("n1");
     ManualScheduler timers = new ManualScheduler();
     TombstoneGcTask purges = purges(node, timers, Duration.ZERO);
@@ -256,10 +257,10 @@ class TombstoneGcTest {
   }
 
   @Test
-  void aNodeThatHasGotSlicesIsBoundByEarlierPurgesBeforeItCounts() throws Exception {
+  void aNewReplicaRecordsEarlierPurgesBeforeServing() throws Exception {
     FakeReplica node = new FakeReplica();
     ManualScheduler timers = new ManualScheduler();
-    TombstoneGcTask purges = purges(node, timers, KEPT);
+    TombstoneGcTask purges = purges(node, timers, RETENTION);
     rounds.run();
     purges.recordBeforeServing(new ClusterState(view.get().metadata()));
     assertEquals(youngestMillis, node.closed().purgedMillis(KEYSPACE, 0));

@@ -111,7 +111,7 @@ class AdminHttpTest {
   }
 
   @Test
-  void whatThePlaygroundIsSentIsAnsweredAsJsonThatNoBrowserTakesForAPage() throws Exception {
+  void thePlaygroundReturnsNosniffJsonAndRefusesOtherOrigins() throws Exception {
     String row = "{\"keyspace\":\"eventual\",\"verb\":\"put\",\"key\":\"<b>\"}";
     HttpRequest.Builder put =
         request("/api/playground")
@@ -127,7 +127,7 @@ class AdminHttpTest {
   }
 
   @Test
-  void aPageThatCannotBeMadeIsAnErrorAndNotAHangingConnection() throws Exception {
+  void aPageThatThrowsReturns500() throws Exception {
     AdminPages broken =
         new AdminPages(
             () -> {
@@ -146,7 +146,7 @@ class AdminHttpTest {
   }
 
   @Test
-  void aPortThatIsTakenIsRefusedWithThePortAndTheFlag() {
+  void aPortInUseIsReportedWithItsFlag() {
     HostPort taken = new HostPort("127.0.0.1", admin.port());
     var refusal =
         assertThrows(
@@ -172,7 +172,7 @@ class AdminHttpTest {
   }
 
   @Test
-  void whileAnotherNodeIsAskedNoThreadWaits() throws Exception {
+  void waitingForAPeerBlocksNoThread() throws Exception {
     List<CompletableFuture<HttpResponse<String>>> waiting = new ArrayList<>();
     for (int i = 0; i < 5; i++) {
       waiting.add(client.sendAsync(request("/api/cluster").build(), BodyHandlers.ofString()));

@@ -67,7 +67,7 @@ class ConsoleApiTest {
   }
 
   @Test
-  void aClusterThatIsWellHasNoAlarms() {
+  void aHealthyClusterHasNoAlarms() {
     assertShows("\"alarms\":[]");
     assertShows("\"cluster_id\":\"demo\",\"epoch\":7,\"answered_by\":\"n1\",\"moves_left\":1");
     assertShows(
@@ -76,7 +76,7 @@ class ConsoleApiTest {
   }
 
   @Test
-  void theLeaderOfTheLatestTermCountsAndReplicasLagBehindIt() {
+  void lagIsMeasuredAgainstTheLeaderOfTheLatestTerm() {
     assertShows("\"name\":\"shard 0\",\"leader\":\"n2\"");
     assertShows("{\"node\":\"n1\",\"placed\":true,\"lag_entries\":10,");
     assertShows("{\"node\":\"n2\",\"placed\":true,\"lag_entries\":0,");
@@ -103,7 +103,7 @@ class ConsoleApiTest {
   }
 
   @Test
-  void aSilentNodeStandsOutAndTheOthersAreShown() {
+  void anUnresponsiveNodeRaisesAnAlarm() {
     nodes.remove("n3");
     assertShows("\"alarms\":[\"Node n3 is not responding.\"]");
     assertShows("\"answers\":false,\"silent_because\":\"UNAVAILABLE: n3 is down\"}");
@@ -111,7 +111,7 @@ class ConsoleApiTest {
   }
 
   @Test
-  void whatIsWrongIsSaidInWords() {
+  void alarmsDescribeEachProblem() {
     nodes.put(
         "n1",
         ready()
@@ -137,7 +137,7 @@ class ConsoleApiTest {
   }
 
   @Test
-  void requestsAreToldAsTheNodesCountThem() {
+  void requestTotalsAreReportedPerNode() {
     RequestTotals totals =
         RequestTotals.newBuilder()
             .setKeyspace("orders")
@@ -156,7 +156,7 @@ class ConsoleApiTest {
   }
 
   @Test
-  void allWhoAskWithinASecondShareOneAnswer() {
+  void theResponseIsCachedForOneSecond() {
     String first = get("/api/cluster");
     nanos.set(999_000_000);
     assertSame(first, get("/api/cluster"));
@@ -167,7 +167,7 @@ class ConsoleApiTest {
   }
 
   @Test
-  void aNodeWithoutAClusterSaysSo() {
+  void aNodeWithoutAClusterRaisesAnAlarm() {
     state = new ClusterState(ClusterMetadata.getDefaultInstance());
     assertShows("\"alarms\":[\"Node n1 has not joined a cluster yet.\"]");
   }

@@ -56,7 +56,7 @@ class ConsoleFilesTest {
 
   /** Rejects content that the Content-Security-Policy blocks, and APIs that parse markup. */
   @Test
-  void nothingIsInlineOrFromElsewhereOrMadeOfMarkup() {
+  void filesUseNoInlineCodeExternalUrlsOrMarkupApis() {
     String page = text("console.html");
     assertFalse(Pattern.compile("<script>|<style|\\son[a-z]+=|\\sstyle=").matcher(page).find());
     for (String name : new String[] {"console.html", "console.css", "keys.css"}) {

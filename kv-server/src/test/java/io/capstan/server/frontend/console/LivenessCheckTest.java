@@ -9,23 +9,23 @@ import org.junit.jupiter.api.Test;
 
 class LivenessCheckTest {
   private final AtomicLong nanos = new AtomicLong(-5);
-  private final LivenessCheck pulse = new LivenessCheck(nanos::get);
+  private final LivenessCheck liveness = new LivenessCheck(nanos::get);
 
   @Test
   void aProcessThatIsStillStartingIsAlive() {
     pass(LivenessCheck.SILENCE_MAX.multipliedBy(10));
-    assertEquals(Optional.empty(), pulse.notLive());
+    assertEquals(Optional.empty(), liveness.notLive());
   }
 
   @Test
-  void aProcessIsAliveAsLongAsItBeatsAndAgainWhenItBeatsAgain() {
-    pulse.beat();
+  void livenessFailsWithoutHeartbeatsAndRecoversWithTheNext() {
+    liveness.beat();
     pass(LivenessCheck.SILENCE_MAX);
-    assertEquals(Optional.empty(), pulse.notLive());
+    assertEquals(Optional.empty(), liveness.notLive());
     pass(Duration.ofSeconds(1));
-    assertEquals(Optional.of("no background task has run for 31 s"), pulse.notLive());
-    pulse.beat();
-    assertEquals(Optional.empty(), pulse.notLive());
+    assertEquals(Optional.of("no background task has run for 31 s"), liveness.notLive());
+    liveness.beat();
+    assertEquals(Optional.empty(), liveness.notLive());
   }
 
   private void pass(Duration time) {

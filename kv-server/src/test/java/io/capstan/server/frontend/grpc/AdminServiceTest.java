@@ -60,7 +60,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Digests through gRPC, of a node with two shards, whose workers run when a test says so. */
+/** The admin service of a node with two shards, whose worker tasks the test runs manually. */
 @Timeout(60)
 class AdminServiceTest {
   private static final SliceDigest SLICE = SliceDigest.newBuilder().setSlice(7).setRows(3).build();
@@ -175,7 +175,7 @@ class AdminServiceTest {
   }
 
   /** The responses to one call. */
-  private static final class Told<T> implements StreamObserver<T> {
+  private static final class RecordingObserver<T> implements StreamObserver<T> {
     final Queue<T> answers = new ConcurrentLinkedQueue<>();
     final CompletableFuture<Void> end = new CompletableFuture<>();
 
@@ -208,51 +208,51 @@ class AdminServiceTest {
 
   @Test
   void everyShardsDigestIsSentInOrder() {
-    Told<DigestResponse> told = call();
+    RecordingObserver<DigestResponse> observer = call();
     runWork();
     second.complete(digest(1));
     first.complete(digest(0));
-    Await.result(told.end);
+    Await.result(observer.end);
     assertEquals(
         List.of(
             DigestResponse.newBuilder().setArmed(true).build(),
             DigestResponse.newBuilder().setDigest(digest(0)).build(),
             DigestResponse.newBuilder().setDigest(digest(1)).build(),
             DigestResponse.newBuilder().setSlice(SLICE).build()),
-        List.copyOf(told.answers));
+        List.copyOf(observer.answers));
     assertFalse(first.isCancelled() || second.isCancelled());
   }
 
   @Test
-  void aCallCancelledWhileItWaitsGivesItsDigestsUp() {
+  void cancelingAWaitingCallCancelsItsDigests() {
     Context.CancellableContext caller = Context.ROOT.withCancellation();
     caller.run(this::call);
     runWork();
     assertFalse(first.isCancelled());
     caller.cancel(null);
-    assertGivenUp();
+    assertDigestsCanceled();
   }
 
   @Test
-  void aCallCancelledBeforeItBeganGivesItsDigestsUp() {
+  void cancelingAQueuedCallCancelsItsDigests() {
     Context.CancellableContext caller = Context.ROOT.withCancellation();
     caller.run(this::call);
     caller.cancel(null);
     runWork();
-    assertGivenUp();
+    assertDigestsCanceled();
   }
 
   @Test
-  void whenOneShardFailsTheDigestsOfTheOthersAreGivenUp() {
-    Told<DigestResponse> told = call();
+  void aFailedShardCancelsTheOtherDigests() {
+    RecordingObserver<DigestResponse> observer = call();
     runWork();
     first.completeExceptionally(CapstanException.of(Failure.OVERLOADED, "too many"));
-    assertEquals(Failure.OVERLOADED, Await.code(told.end));
-    Await.until("the other is given up", second::isCancelled);
+    assertEquals(Failure.OVERLOADED, Await.code(observer.end));
+    Await.until("the other digest is canceled", second::isCancelled);
   }
 
   @Test
-  void aKeyspaceGetsAJournalOfConflictsOnceAllMembersKnowOfThem() {
+  void aConflictJournalIsRefusedUnlessAllMembersSupportIt() {
     view.introduce(List.of(Node.newBuilder().setId("n2").setAddress("h2:7400").build()));
     var journal = AlterKeyspaceRequest.newBuilder().setName("carts").setConflictJournal(7);
     var altered = AdminGrpc.newFutureStub(channel).alterKeyspace(journal.build());
@@ -282,22 +282,22 @@ class AdminServiceTest {
 
   private Failure raise(KnownUser user, long above) {
     var request = RaiseVersionsRequest.newBuilder().setKeyspace("orders").setAbove(above).build();
-    Told<AdjustedShards> told = new Told<>();
-    user.context().run(() -> service().raiseVersions(request, told));
+    RecordingObserver<AdjustedShards> observer = new RecordingObserver<>();
+    user.context().run(() -> service().raiseVersions(request, observer));
     while (!work.isEmpty()) {
       work.remove().run();
     }
-    return Await.code(told.end);
+    return Await.code(observer.end);
   }
 
-  private void assertGivenUp() {
-    Await.until("the digests are given up", () -> first.isCancelled() && second.isCancelled());
+  private void assertDigestsCanceled() {
+    Await.until("the digests are canceled", () -> first.isCancelled() && second.isCancelled());
   }
 
-  private Told<DigestResponse> call() {
-    Told<DigestResponse> told = new Told<>();
-    AdminGrpc.newStub(channel).digest(DigestRequest.newBuilder().setNonce(7).build(), told);
-    return told;
+  private RecordingObserver<DigestResponse> call() {
+    RecordingObserver<DigestResponse> observer = new RecordingObserver<>();
+    AdminGrpc.newStub(channel).digest(DigestRequest.newBuilder().setNonce(7).build(), observer);
+    return observer;
   }
 
   private void runWork() {

@@ -96,7 +96,7 @@ class DataServiceTest {
 
   private final List<Runnable> cleanups = new ArrayList<>();
 
-  /** How long each request seems to have waited for a worker. */
+  /** The simulated time that each request has waited for a worker. */
   private volatile long waitedNanos;
 
   /** The number of upcoming clock reads that throw. */
@@ -143,7 +143,7 @@ class DataServiceTest {
     workers.shutdownNow();
   }
 
-  /** A client's end of a pipeline that takes answers only when told to. */
+  /** The client side of a pipeline, with manual flow control. */
   private static final class Client extends ClientCall.Listener<ResponseFrame> {
     final Queue<ResponseFrame> frames = new ConcurrentLinkedQueue<>();
     final CompletableFuture<Status> closed = new CompletableFuture<>();
@@ -358,7 +358,7 @@ class DataServiceTest {
   }
 
   @Test
-  void aRefusedOperationIsAnAnswerAndThePipelineGoesOn() {
+  void aRefusedOperationDoesNotEndThePipeline() {
     Client client = new Client();
     ClientCall<RequestFrame, ResponseFrame> call = open(client);
     call.request(100);
@@ -372,7 +372,7 @@ class DataServiceTest {
   }
 
   @Test
-  void aRefusedWriteDoesNotHappenWhenItsFrameArrivesAgain() {
+  void aRefusedWriteIsNotAppliedWhenItsFrameIsDuplicated() {
     RequestFrame.Builder put = RequestFrame.newBuilder().setFormat(1).setNumber(1);
     put.addItemsBuilder()
         .setHeader(HEADER)
@@ -413,7 +413,7 @@ class DataServiceTest {
     assertTrue(latencySeconds() >= 10 * (1 + FRAME_ITEMS), node::scrape);
   }
 
-  /** Of all requests together. */
+  /** Returns the total latency of all requests. */
   private double latencySeconds() {
     return node.scrape()
         .lines()
@@ -436,7 +436,7 @@ class DataServiceTest {
   }
 
   @Test
-  void garbageEndsThePipelineWithAnErrorAndTheNodeGoesOnServing() {
+  void anUnparsableFrameEndsOnlyItsPipeline() {
     MethodDescriptor<byte[], ResponseFrame> raw =
         KeyValueGrpc.getPipelineMethod().toBuilder(
                 new Raw(), KeyValueGrpc.getPipelineMethod().getResponseMarshaller())
@@ -455,7 +455,7 @@ class DataServiceTest {
   }
 
   @Test
-  void aNodeThatStopsEndsAPipelineOnceWhatIsBegunIsAnswered() {
+  void shutdownEndsAPipelineAfterItsInFlightOperations() {
     CompletableFuture<Void> gate = new CompletableFuture<>();
     node.shard.readsWaitFor(gate);
     Client busy = new Client();
@@ -500,7 +500,7 @@ class DataServiceTest {
   }
 
   @Test
-  void aReadIsRefusedWhileTooManyBytesWaitForTheClientToReadThem() {
+  void readsAreRefusedWhileTheResponseBacklogIsFull() {
     node.row("k", new byte[1 << 20]);
     Client client = new Client();
     ClientCall<RequestFrame, ResponseFrame> call = open(client);
@@ -684,7 +684,7 @@ class DataServiceTest {
     return client;
   }
 
-  /** Sends bytes as they are. */
+  /** A marshaller that passes bytes through unchanged. */
   private static final class Raw implements MethodDescriptor.Marshaller<byte[]> {
     @Override
     public InputStream stream(byte[] value) {
@@ -703,16 +703,16 @@ class DataServiceTest {
 
   @Test
   void aClientThatDoesNotReadIsNotServedBeyondTheBound() {
-    node.row("k", new byte[64 << 10]); // a few answers fill the way to the client
+    node.row("k", new byte[64 << 10]); // a few responses fill the flow-control window
     Client client = new Client();
     ClientCall<RequestFrame, ResponseFrame> call = open(client);
     int frames = 40;
     for (int i = 0; i < frames; i++) {
       call.sendMessage(frame(i * FRAME_ITEMS).build());
     }
-    // The sender's own requests stop at the bound: what was begun stays there for good.
+    // The server stops requesting frames at the limit, because no response is consumed.
     Await.until("the server has begun", () -> asked() >= UNANSWERED_MAX);
-    get("k"); // the server has nothing else to do: an answer means that it is idle
+    get("k"); // a response to this call shows that the server is idle
     int begun = asked() - 1;
     assertTrue(begun < frames * FRAME_ITEMS / 2, () -> begun + " operations were served");
     call.request(frames * FRAME_ITEMS);

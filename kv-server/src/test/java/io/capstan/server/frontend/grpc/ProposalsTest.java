@@ -12,7 +12,7 @@ import io.capstan.v1.DropKeyspaceRequest;
 import io.capstan.v1.Node;
 import org.junit.jupiter.api.Test;
 
-/** What another node may bring into the metadata's log. */
+/** The validation of metadata commands that peers propose. */
 class ProposalsTest {
   private static final Node GOOD =
       Node.newBuilder()
@@ -26,7 +26,7 @@ class ProposalsTest {
           .build();
 
   @Test
-  void aWholeNodeAndANamedKeyspacePass() {
+  void validNodeAndKeyspaceCommandsAreAccepted() {
     Proposals.check(MetadataCommand.newBuilder().setAddNode(GOOD).build());
     var create = CreateKeyspaceRequest.newBuilder().setName("orders");
     Proposals.check(MetadataCommand.newBuilder().setCreateKeyspace(create).build());
@@ -35,7 +35,7 @@ class ProposalsTest {
   }
 
   @Test
-  void aKeyspaceGetsItsJournalOfConflictsOnceItIsThere() {
+  void aConflictJournalCannotBeSetAtKeyspaceCreation() {
     var create = CreateKeyspaceRequest.newBuilder().setName("carts");
     create.getOptionsBuilder().setConflictJournal(7);
     assertRefused(
@@ -43,19 +43,19 @@ class ProposalsTest {
   }
 
   @Test
-  void aCommandOfNoKnownKindIsRefused() {
+  void anUnknownCommandIsRefused() {
     assertRefused(Failure.OPERATION_UNSUPPORTED, MetadataCommand.getDefaultInstance());
   }
 
   @Test
-  void nobodyElseFormsTheCluster() {
+  void aBootstrapFromAPeerIsRefused() {
     var bootstrap = Bootstrap.newBuilder().setClusterId("demo");
     assertRefused(
         Failure.INVALID_ARGUMENT, MetadataCommand.newBuilder().setBootstrap(bootstrap).build());
   }
 
   @Test
-  void aNodeWithoutAProperIdIsRefused() {
+  void anInvalidNodeIdOrZoneIsRefused() {
     assertNodeRefused(GOOD.toBuilder().setId(""));
     assertNodeRefused(GOOD.toBuilder().setId("N.4"));
     assertNodeRefused(GOOD.toBuilder().setId("n".repeat(33)));
@@ -63,13 +63,13 @@ class ProposalsTest {
   }
 
   @Test
-  void aNodeWithoutItsDiskIsRefused() {
+  void anInvalidDiskIncarnationIsRefused() {
     assertNodeRefused(GOOD.toBuilder().clearIncarnation());
     assertNodeRefused(GOOD.toBuilder().setIncarnation("d4"));
   }
 
   @Test
-  void aNodeThatCannotBeCalledIsRefused() {
+  void anInvalidAddressIsRefused() {
     assertNodeRefused(GOOD.toBuilder().clearAddress());
     assertNodeRefused(GOOD.toBuilder().setAddress("h4"));
     assertNodeRefused(GOOD.toBuilder().setRaftAddress("h4:0"));

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** A peer that asks for more than it reads. */
+/** The server side of a replica stream whose peer is slow to read responses. */
 class ReplicaAnswerStreamTest {
   private static final int REQUESTS = 256;
   private static final int ANSWER_BYTES = 1 << 20;
@@ -65,7 +65,7 @@ class ReplicaAnswerStreamTest {
   }
 
   @Test
-  void pagesThatAreReadWhenTooManyBytesWaitAreRefused() {
+  void pagesThatOverflowTheBacklogAreRefused() {
     ask(REQUESTS, page());
     answerAll();
     peer.read();
@@ -75,7 +75,7 @@ class ReplicaAnswerStreamTest {
   }
 
   @Test
-  void whileTooManyBytesWaitNothingIsReadAndWritesAreTaken() {
+  void aFullBacklogRefusesReadsButAcceptsWrites() {
     ask(REQUESTS, page());
     answerAll();
     ask(1, page());
@@ -143,7 +143,7 @@ class ReplicaAnswerStreamTest {
     stream.onNext(frame.setFragment(fragment).setLastFragment(last).build());
   }
 
-  /** Takes nothing until it is told to. */
+  /** A peer that accepts no responses until {@link #read} is called. */
   private static final class SlowPeer extends ServerCallStreamObserver<ReplicaAnswers> {
     private final List<ReplicaAnswer> answers = new ArrayList<>();
     private final List<Failure> failures = new ArrayList<>();

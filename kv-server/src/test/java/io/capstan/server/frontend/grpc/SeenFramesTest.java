@@ -46,7 +46,7 @@ class SeenFramesTest {
   }
 
   @Test
-  void itAgreesWithASetOfAllNumbers() {
+  void randomSequencesMatchAReferenceSet() {
     SplittableRandom random = new SplittableRandom(1);
     Set<Long> all = new HashSet<>();
     long highest = 0;

@@ -120,7 +120,7 @@ class ValidationTest {
   }
 
   @Test
-  void aRangeToDeleteHasABound() {
+  void aRangeDeleteNeedsABound() {
     refuses(
         Failure.INVALID_ARGUMENT,
         "to delete every row",
@@ -155,7 +155,7 @@ class ValidationTest {
   }
 
   @Test
-  void aBatchHasOneToTheMostOperations() {
+  void emptyAndOversizedBatchesAreRefused() {
     String message = "batch operations: 513, limit BATCH_OPERATIONS_MAX = 512";
     refuses(Failure.LIMIT_EXCEEDED, message, writes(513));
     accepts(writes(512));
@@ -212,7 +212,7 @@ class ValidationTest {
   }
 
   @Test
-  void aScanAsksForAPageAndBoundsThatCanBeKeys() {
+  void scanLimitsAndBoundsAreValidated() {
     accepts(Operation.newBuilder().setScan(Scan.newBuilder().setStart(bytes(4097))));
     accepts(Operation.newBuilder().setScan(Scan.getDefaultInstance()));
     refuses(
@@ -230,7 +230,7 @@ class ValidationTest {
   }
 
   @Test
-  void aRequestHoldsAnOperation() {
+  void aRequestWithoutAnOperationIsRefused() {
     refuses(
         Failure.INVALID_ARGUMENT,
         "no operation, or one unknown to this node",
@@ -240,7 +240,7 @@ class ValidationTest {
   }
 
   @Test
-  void aQuestionForAnOutcomeNamesAWriteOfASession() {
+  void findOutcomeNeedsASessionAndAWrite() {
     var id = RequestId.newBuilder().setSession(1).setSequence(1).setFirstIncomplete(1);
     var remembered = OperationHeader.newBuilder().setRequestId(id);
     var put = Operation.newBuilder().setPut(Put.getDefaultInstance());
@@ -257,7 +257,7 @@ class ValidationTest {
   }
 
   @Test
-  void levelAndBoundMustFit() {
+  void theLevelAndTheStalenessBoundMustMatch() {
     var read = Operation.newBuilder().setGet(Get.newBuilder().setKey(KEY)).build();
     var header = OperationHeader.newBuilder();
     refuses("unknown level 77", header.setLevelValue(77), read);

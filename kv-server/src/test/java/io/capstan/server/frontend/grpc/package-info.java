@@ -1,4 +1,4 @@
-/** Tests of what the services accept, refuse and answer. */
+/** Tests of the gRPC services and their request validation. */
 @NullMarked
 package io.capstan.server.frontend.grpc;
 

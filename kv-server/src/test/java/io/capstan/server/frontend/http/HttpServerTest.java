@@ -66,7 +66,7 @@ class HttpServerTest {
   }
 
   @Test
-  void atTheConnectionLimitTheOldestMakesRoom() throws IOException {
+  void theOldestConnectionIsEvictedAtTheLimit() throws IOException {
     Socket oldest = send("");
     Socket second = send("GET /second HTTP/1.0\r\n");
     send("");
@@ -102,7 +102,7 @@ class HttpServerTest {
   }
 
   @Test
-  void aChunkedBodyIsInvitedAndTruncatedJustAboveTheLimit() throws IOException {
+  void aChunkedBodyGets100ContinueAndIsTruncatedAboveTheLimit() throws IOException {
     Socket socket =
         send(
             """

@@ -130,7 +130,7 @@ class StreamingTest implements HttpServer.Handler, BodyStream {
   }
 
   @Test
-  void theBodyOfARefusedRequestIsNotInvited() throws IOException {
+  void aRefusedRequestGetsNo100Continue() throws IOException {
     String head = "PUT /refused HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 9\r\n\r\n";
     assertTrue(rest(send(head)).startsWith("HTTP/1.1 401"));
     assertTrue(rest(post("/refused", 10 * BUDGET)).startsWith("HTTP/1.1 401"));

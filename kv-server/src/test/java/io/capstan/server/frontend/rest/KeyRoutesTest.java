@@ -168,7 +168,7 @@ class KeyRoutesTest {
           GET strong/key/k                                | 404 | PATH_UNKNOWN
           GET /api/playground/v1/keyspaces                | 403 | playground=true
           """)
-  void aMistakeIsNamed(String line, int status, String message) {
+  void anInvalidRequestIsRefusedWithTheReason(String line, int status, String message) {
     api.send(line, "").expect(status, message, "'outcome':'refused','retryable':false");
   }
 

@@ -105,7 +105,7 @@ class WatchRouteTest {
   }
 
   @Test
-  void aPositionThatWasDiscardedIsGone() throws IOException {
+  void aDiscardedPositionReturns410() throws IOException {
     String id;
     try (Watch watch = api.watch("eventual/watch")) {
       id = watch.next("ready").id();
@@ -118,7 +118,7 @@ class WatchRouteTest {
 
   @Test
   @Tag("slow") // History is kept for at least ten seconds.
-  void aCompactedRevisionIsGone() {
+  void aCompactedRevisionReturns410() {
     ApiClient.createWithHistory(node, "brief", 1);
     Await.until(
         "the first revision is compacted",

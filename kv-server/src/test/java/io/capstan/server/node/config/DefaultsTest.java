@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Pins every default: who changes one changes it here too, on purpose. */
+/** Pins every default, so that none changes by accident. */
 class DefaultsTest {
   private static final int MIB = 1 << 20;
 
@@ -19,13 +19,13 @@ class DefaultsTest {
           List.of("--node-id=n1", "--cluster-id=demo", "--initial-nodes=n1=127.0.0.1:7400"));
 
   @Test
-  void ofTheNode() {
+  void nodeDefaults() {
     assertEquals(
         new NodeConfig("n1", Path.of("capstan-data"), "default", 100, List.of()), config.node());
   }
 
   @Test
-  void ofTheCluster() {
+  void clusterDefaults() {
     InitialNode self = new InitialNode("n1", new HostPort("127.0.0.1", 7400));
     assertEquals(
         new ClusterConfig(
@@ -34,18 +34,18 @@ class DefaultsTest {
   }
 
   @Test
-  void ofTheListeners() {
+  void listenerDefaults() {
     assertEquals(
         new ListenConfig("127.0.0.1", "127.0.0.1", 7400, 7500, 7600, false), config.listen());
   }
 
   @Test
-  void ofTheConsole() {
+  void consoleDefaults() {
     assertEquals(new ConsoleConfig(false, Map.of(), Optional.empty()), config.console());
   }
 
   @Test
-  void ofRaft() {
+  void raftDefaults() {
     assertEquals(
         new RaftConfig(
             Duration.ofSeconds(1),
@@ -63,12 +63,12 @@ class DefaultsTest {
   }
 
   @Test
-  void ofTheStorage() {
+  void storageDefaults() {
     assertEquals(new StorageConfig(64L * MIB, 128L * MIB, 128L * MIB, 5), config.storage());
   }
 
   @Test
-  void ofTheLimits() {
+  void limitDefaults() {
     assertEquals(
         new Limits(
             4096,
@@ -85,7 +85,7 @@ class DefaultsTest {
   }
 
   @Test
-  void ofTheTimeouts() {
+  void timeoutDefaults() {
     assertEquals(
         new Timeouts(
             Duration.ofSeconds(30),
@@ -102,7 +102,7 @@ class DefaultsTest {
   }
 
   @Test
-  void ofTheLogFiles() {
+  void loggingDefaults() {
     assertEquals(
         new LogConfig(
             LogConfig.Level.INFO,
@@ -115,7 +115,7 @@ class DefaultsTest {
   }
 
   @Test
-  void ofTheTraces() {
+  void tracingDefaults() {
     assertEquals(new TraceConfig(Optional.empty()), config.trace());
   }
 }

@@ -36,7 +36,7 @@ class ServerConfigTest {
   }
 
   @Test
-  void aFlagTakesItsValueAfterAnEqualsSignOrASpaceOrStandsAloneForTrue() {
+  void flagsAcceptAnEqualsSignASpaceOrNoValue() {
     ServerConfig config =
         load("--zone", "z1", "--insecure", "--listen=0.0.0.0", "--advertise", "h");
     assertEquals("z1", config.node().zone());
@@ -50,7 +50,7 @@ class ServerConfigTest {
   }
 
   @Test
-  void anArgumentThatIsNoFlagIsRefused() {
+  void aPositionalArgumentIsRefused() {
     assertRefused("\"7400\" is not a flag", "--port=7400", "7400");
   }
 
@@ -73,12 +73,12 @@ class ServerConfigTest {
   }
 
   @Test
-  void anUnknownKeyThatIsNearNoneIsRefusedWithAHintToHelp() {
+  void anUnknownKeyWithoutANearMatchPointsToHelp() {
     assertRefused("there is no setting quantum-flux; --help lists", "--quantum-flux=1");
   }
 
   @Test
-  void otherVariablesAreNoneOfOurs() {
+  void variablesWithoutThePrefixAreIgnored() {
     environment.put("PORT", "many");
     assertEquals(7400, load().listen().port());
   }
@@ -112,7 +112,7 @@ class ServerConfigTest {
   }
 
   @Test
-  void anAddressThatOthersReachIsRefusedWithoutInsecure() {
+  void aNonLoopbackAddressIsRefusedWithoutInsecure() {
     for (String host : List.of("0.0.0.0", "192.0.2.1", "node1.example", "::")) {
       assertRefused("neither encrypted nor authenticated", "--listen=" + host);
     }
@@ -123,7 +123,7 @@ class ServerConfigTest {
   }
 
   @Test
-  void aWildcardIsRefusedAsTheAddressThatOthersCall() {
+  void aWildcardAddressCannotBeAdvertised() {
     assertRefused("Set --advertise", "--listen=0.0.0.0", "--insecure");
   }
 
@@ -133,7 +133,7 @@ class ServerConfigTest {
   }
 
   @Test
-  void portZeroIsRefusedBecauseOthersMustKnowThePortBeforeTheNodeListens() {
+  void portZeroIsRefused() {
     for (String flag : List.of("--port", "--raft-port", "--admin-port")) {
       assertRefused(flag + ": \"0\" is out of range; allowed: 1 to 65535", flag + "=0");
     }
@@ -151,7 +151,7 @@ class ServerConfigTest {
   }
 
   @Test
-  void aNodeThatIsNotAmongThoseThatFormTheClusterIsRefused() {
+  void aNodeMissingFromInitialNodesIsRefused() {
     assertRefusedExactly(
         "node-id is n9, but initial-nodes names only n1, n2",
         "--node-id=n9",
@@ -193,14 +193,14 @@ class ServerConfigTest {
   }
 
   @Test
-  void unitsReachTheRecords() {
+  void sizesAndDurationsAreParsedWithTheirUnits() {
     ServerConfig config = load("--storage-memtable=16MiB", "--timeout-drain=1min");
     assertEquals(16L << 20, config.storage().memtableBytes());
     assertEquals(Duration.ofMinutes(1), config.timeouts().drain());
   }
 
   @Test
-  void tracesGoToAUrlOrNowhere() {
+  void theTraceEndpointMustBeAnHttpUrlOrEmpty() {
     environment.put("CAPSTAN_TRACE_ENDPOINT", "");
     assertEquals(Optional.empty(), load().trace().endpoint());
     String url = "http://127.0.0.1:4318/v1/traces";

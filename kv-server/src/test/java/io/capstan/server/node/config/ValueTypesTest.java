@@ -20,7 +20,7 @@ class ValueTypesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"64", "64Mbit", "-1KiB", "1,5MiB", "", "MiB", "999999999TiB", "2TiB"})
-  void anyOtherSizeIsRefused(String text) {
+  void anInvalidSizeIsRefused(String text) {
     assertThrows(IllegalArgumentException.class, () -> ValueTypes.bytes("0", "1TiB").parse(text));
   }
 
@@ -32,7 +32,7 @@ class ValueTypesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"5", "2 weeks", "-1s", "2h", "s"})
-  void anyOtherDurationIsRefused(String text) {
+  void anInvalidDurationIsRefused(String text) {
     assertThrows(IllegalArgumentException.class, () -> ValueTypes.duration("0", "1h").parse(text));
   }
 
@@ -46,7 +46,7 @@ class ValueTypesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"host", ":7400", "host:", "host:0", "host:65536", "::1:7400", "a b:1"})
-  void anyOtherAddressIsRefused(String text) {
+  void anInvalidAddressIsRefused(String text) {
     assertThrows(IllegalArgumentException.class, () -> ValueTypes.hostPort().parse(text));
   }
 
@@ -59,7 +59,7 @@ class ValueTypesTest {
   }
 
   @Test
-  void aChoiceIsSpelledInAnyCase() {
+  void aChoiceIsCaseInsensitive() {
     var type = ValueTypes.oneOf(ReadMode.class);
     assertEquals(ReadMode.TERM_CHECK, type.parse("term-check"));
     assertEquals("term-check, barrier", type.allowed());
@@ -68,7 +68,7 @@ class ValueTypesTest {
   }
 
   @Test
-  void aPercentageMayHaveItsSign() {
+  void thePercentSignIsOptional() {
     var type = ValueTypes.percent(1, 50);
     assertEquals(5, type.parse("5%"));
     assertEquals(5, type.parse("5"));
@@ -78,7 +78,7 @@ class ValueTypesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "N1", "n_1", "n.1", "a23456789012345678901234567890123"})
-  void aNodeIdOfOtherCharactersOrLengthIsRefused(String text) {
+  void anInvalidNodeIdIsRefused(String text) {
     assertThrows(IllegalArgumentException.class, () -> ValueTypes.name().parse(text));
   }
 

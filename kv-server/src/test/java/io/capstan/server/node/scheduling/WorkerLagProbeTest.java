@@ -13,69 +13,69 @@ class WorkerLagProbeTest {
   private static final long MILLI = 1_000_000;
   private static final Duration LIMIT = Duration.ofSeconds(1);
 
-  /** Each look at the clock takes a millisecond. */
+  /** The clock, which advances by a millisecond on each read. */
   private final AtomicLong now = new AtomicLong();
 
   private final Ticker ticker = () -> now.addAndGet(MILLI);
   private final Queue<Runnable> waiting = new ArrayDeque<>();
-  private final WorkerLagProbe strain = new WorkerLagProbe(waiting::add, ticker);
+  private final WorkerLagProbe workerLag = new WorkerLagProbe(waiting::add, ticker);
 
   @Test
-  void workGoesOnAtOnceWhileRequestsAreQuick() {
-    strain.execute(() -> {});
+  void backgroundWorkIsNotPausedWithoutWorkerLag() {
+    workerLag.execute(() -> {});
     waiting.remove().run();
 
-    assertTrue(rested(40) <= 5);
+    assertTrue(pausedMillis(40) <= 5);
   }
 
   @Test
-  void whileRequestsHaveToWaitTheRestIsLongerThanTheWork() {
-    strain.execute(() -> {});
+  void underWorkerLagThePauseIsLongerThanTheWork() {
+    workerLag.execute(() -> {});
     now.addAndGet(50 * MILLI);
     waiting.remove().run();
-    strain.execute(() -> {});
+    workerLag.execute(() -> {});
     waiting.remove().run();
 
-    long rested = rested(40);
+    long pausedMillis = pausedMillis(40);
 
-    assertTrue(rested >= 120 && rested < 140, () -> rested + " ms");
+    assertTrue(pausedMillis >= 120 && pausedMillis < 140, () -> pausedMillis + " ms");
   }
 
   @Test
-  void workIsHeldUpNoLongerThanTheLimit() {
-    strain.execute(() -> {});
+  void thePauseIsCappedAtTheLimit() {
+    workerLag.execute(() -> {});
     now.addAndGet(50 * MILLI);
 
-    long rested = rested(100);
+    long pausedMillis = pausedMillis(100);
 
-    assertTrue(Math.abs(rested - LIMIT.toMillis()) <= 10, () -> rested + " ms");
+    assertTrue(Math.abs(pausedMillis - LIMIT.toMillis()) <= 10, () -> pausedMillis + " ms");
   }
 
   @Test
-  void littleWorkIsHeldUpForALittleTime() {
-    strain.execute(() -> {});
+  void shortWorkGetsAShortPause() {
+    workerLag.execute(() -> {});
     now.addAndGet(50 * MILLI);
 
-    long rested = rested(2);
+    long pausedMillis = pausedMillis(2);
 
-    assertTrue(rested >= 40 && rested <= 65, () -> rested + " ms");
+    assertTrue(pausedMillis >= 40 && pausedMillis <= 65, () -> pausedMillis + " ms");
   }
 
   @Test
-  void aDelayIsForgottenWhenNoMoreRequestsArrive() {
-    strain.execute(() -> {});
+  void lagExpiresWhenNoMoreRequestsArrive() {
+    workerLag.execute(() -> {});
     now.addAndGet(50 * MILLI);
     waiting.remove().run();
-    assertTrue(strain.isHigh());
+    assertTrue(workerLag.isHigh());
     now.addAndGet(5_000 * MILLI);
-    assertTrue(strain.isCalm());
+    assertTrue(workerLag.isCalm());
   }
 
-  private long rested(long workedMillis) {
+  private long pausedMillis(long workedMillis) {
     long started = now.get();
     now.addAndGet(workedMillis * MILLI);
     long ended = now.get();
-    assertTrue(strain.yieldToRequests(started, LIMIT));
+    assertTrue(workerLag.yieldToRequests(started, LIMIT));
     return (now.get() - ended) / MILLI;
   }
 }

@@ -48,7 +48,8 @@ class AuditTest {
   }
 
   @Test
-  void aNodeRecordsWhatWasGrantedToWhomAndTheOutcome(@TempDir Path directory) throws IOException {
+  void adminActionsAreAuditedWithTheirGrantsAndOutcomes(@TempDir Path directory)
+      throws IOException {
     try (TestNode node = new TestNode(directory)) {
       node.start();
       var admin = node.admin();
@@ -121,7 +122,7 @@ class AuditTest {
   }
 
   @Test
-  void textCannotPassForAnEventAnAddressOrACount() {
+  void inputCannotForgeAnEventAnAddressOrACount() {
     Audit.refusedUser(
         "x from elsewhere: y", "127.0.0.1", "succeeded: z", "(9 times in the minute before)");
 

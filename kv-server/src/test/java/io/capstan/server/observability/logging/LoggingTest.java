@@ -49,7 +49,7 @@ class LoggingTest {
   private final LoggerContext context = new LoggerContext();
   private Path directory = Path.of("");
 
-  /** Its name has what is a sign of its own in Logback's patterns. */
+  /** Creates a directory whose name has characters that are special in Logback's patterns. */
   @BeforeEach
   void make() throws IOException {
     directory = Files.createDirectory(temporary.resolve("100%25 %d"));
@@ -99,7 +99,7 @@ class LoggingTest {
   }
 
   @Test
-  void textIsOneLineForPeople() throws IOException {
+  void theTextFormatIsOneReadableLine() throws IOException {
     configure(Level.INFO, Format.TEXT);
     own().warn("node {} is slow", "n1");
     String line = lines("capstan.log").get(0);
@@ -107,7 +107,7 @@ class LoggingTest {
   }
 
   @Test
-  void ownEventsFollowTheConfiguredLevelAndThoseOfLibrariesStartAtWarn() throws IOException {
+  void capstanLogsAtTheConfiguredLevelAndLibrariesAtWarn() throws IOException {
     configure(Level.DEBUG, Format.TEXT);
     Logger library = context.getLogger("org.apache.ratis.server");
     own().debug("own debug");
@@ -120,7 +120,7 @@ class LoggingTest {
   }
 
   @Test
-  void fullFilesAreClosedAndOnlyTheLatestKept() throws IOException {
+  void fullFilesAreRotatedAndOnlyTheLatestKept() throws IOException {
     configure(Level.INFO, Format.TEXT);
     for (int i = 0; i < 200; i++) {
       own().info("event {} {}", i, "x".repeat(100));
@@ -167,7 +167,7 @@ class LoggingTest {
 
   @ParameterizedTest
   @CsvSource({"FILE,true,0", "STDOUT,false,2", "BOTH,true,2"})
-  void theAuditLogGoesWhereItIsConfiguredTo(AuditOutput output, boolean file, int printed)
+  void theAuditLogUsesTheConfiguredOutput(AuditOutput output, boolean file, int printed)
       throws IOException {
     PrintStream original = System.out;
     ByteArrayOutputStream out = new ByteArrayOutputStream();

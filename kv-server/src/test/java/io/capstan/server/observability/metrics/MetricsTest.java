@@ -96,7 +96,7 @@ class MetricsTest {
   }
 
   @Test
-  void requestsOfAKeyspaceAreSummedUpAsTheyAreScraped() {
+  void requestTotalsAreAggregatedByKeyspace() {
     metrics.requestsDone(KindCase.GET, Level.LEVEL_SESSION, "orders", 3_000_000, 1);
     metrics.requestsDone(KindCase.PUT, Level.LEVEL_UNSPECIFIED, "orders", 700_000_000, 1);
     metrics.requestsDone(KindCase.PUT, Level.LEVEL_UNSPECIFIED, "", 60_000_000_000L, 1);
@@ -125,7 +125,7 @@ class MetricsTest {
   }
 
   @Test
-  void staleReadsAreSummedUpByKeyspaceFromTheLatestRowOn() {
+  void readStalenessIsAggregatedByKeyspace() {
     metrics.staleness().compared("orders", 0);
     metrics.staleness().compared("orders", 1);
     metrics.staleness().compared("orders", 30_000);
@@ -175,7 +175,7 @@ class MetricsTest {
   }
 
   @Test
-  void aGaugeShowsItsSourceAsItIsWhenScraped() {
+  void aGaugeReadsItsSourceAtScrapeTime() {
     double[] leading = {1};
     metrics.watch(Metric.RAFT_LEADER, () -> leading[0]);
     assertScraped("capstan_raft_leader_groups 1.0");
@@ -191,7 +191,7 @@ class MetricsTest {
   }
 
   @Test
-  void aCounterOfOthersOutlivesAGarbageCollection() {
+  void aFunctionCounterSurvivesGarbageCollection() {
     long[] entries = {0};
     metrics.count(Metric.RAFT_ENTRIES, () -> entries[0]);
     entries[0] = 7;
@@ -200,7 +200,7 @@ class MetricsTest {
   }
 
   @Test
-  void aFailedRoundIsARoundToo() {
+  void aFailedReadRoundCountsInTheTotal() {
     metrics.readRoundDone(5);
     metrics.readRoundFailed(3);
     assertScraped("capstan_read_rounds_total 2");
@@ -294,7 +294,7 @@ class MetricsTest {
   }
 
   @Test
-  void gaugesOfPeersFollowTheirValuesAndLeaveWithThem() {
+  void peerGaugesTrackTheirValuesAndAreRemovedWithThePeer() {
     Map<String, Long> left = new HashMap<>(Map.of("n2", 7L, "n3", 1L));
     metrics.watchByPeer(Metric.EVENTUAL_UNCOMPARED_SLICES, () -> left);
     assertScraped("capstan_eventual_uncompared_slices{peer=\"n2\"} 7.0");

@@ -33,7 +33,7 @@ class RecentRequestsTest {
   }
 
   @Test
-  void whatThereIsNowNeedsNothingKept() {
+  void currentTotalsAreAvailableBeforeTheFirstSample() {
     requests.set(3);
     assertSample(0, 3, recent.now());
     assertEquals(List.of(recent.now()), recent.all());

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which requests are traced, by the text that came with them. */
+/** The parsing and sampling of traceparent headers. */
 class TraceContextTest {
   private static final String TRACE = "4bf92f3577b34da6a3ce929d0e0e4736";
   private static final String SPAN = "00f067aa0ba902b7";
@@ -57,12 +57,12 @@ class TraceContextTest {
         "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-00",
         "ключ-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-0",
       })
-  void textThatIsNoContextOrIsNotSampledIsIgnored(String traceparent) {
+  void anInvalidOrUnsampledTraceparentIsIgnored(String traceparent) {
     assertSame(Span.none(), tracing.sender(traceparent));
   }
 
   @Test
-  void whatANodeIsAskedForIsOfTheSameTrace() {
+  void aServerSpanContinuesTheCallersTrace() {
     Span sender = tracing.sender("00-" + TRACE + "-" + SPAN + "-01");
     SpanContext begun =
         TraceContext.parse(sender.begin(Span.Kind.SERVER, "put", "carts").traceparent());

@@ -17,14 +17,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * What a playground passes on, to a server that stands for another node and for what cuts links.
- */
+/** Playground requests proxied to a fake server that acts as a peer and as the link controller. */
 @Timeout(60)
 class ConsoleProxyTest {
   private static final String ROW = "{\"verb\":\"get\",\"key\":\"k\"}";
 
-  private final Queue<String> heard = new ConcurrentLinkedQueue<>();
+  private final Queue<String> received = new ConcurrentLinkedQueue<>();
   private final HttpServer other = listen();
   private final String address = "127.0.0.1:" + other.getAddress().getPort();
   private final Playground playground =
@@ -48,7 +46,7 @@ class ConsoleProxyTest {
     try (exchange) {
       String body = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
       String origin = exchange.getRequestHeaders().getOrDefault("Origin", List.of("")).get(0);
-      heard.add(exchange.getRequestMethod() + " " + exchange.getRequestURI() + origin + body);
+      received.add(exchange.getRequestMethod() + " " + exchange.getRequestURI() + origin + body);
       byte[] answer = "{\"heard\":true}".getBytes(UTF_8);
       exchange.sendResponseHeaders(200, answer.length);
       exchange.getResponseBody().write(answer);
@@ -61,14 +59,14 @@ class ConsoleProxyTest {
   }
 
   @Test
-  void whatIsAskedOfAnotherNodeIsPassedOnAsItIs() {
+  void aRequestForAnotherNodeIsForwardedUnchanged() {
     Reply reply = Playgrounds.send(playground, Playgrounds.posted("/api/playground/nodes/n2", ROW));
     assertEquals(new Reply(200, "{\"heard\":true}"), reply);
-    assertEquals(List.of("POST /api/playground" + ROW), List.copyOf(heard));
+    assertEquals(List.of("POST /api/playground" + ROW), List.copyOf(received));
   }
 
   @Test
-  void aNodeThatIsGoneDoesNotAnswer() {
+  void aRequestForAnUnreachableNodeReturns503() {
     other.stop(0);
     Reply reply = Playgrounds.send(playground, Playgrounds.posted("/api/playground/nodes/n2", ROW));
     assertEquals(503, reply.status());
@@ -85,25 +83,25 @@ class ConsoleProxyTest {
   }
 
   @Test
-  void linksAreCutAndHealedByWhoeverCan() {
+  void linkActionsAreForwardedToTheLinkController() {
     assertEquals(200, links("cut", "n2").status());
     assertEquals(200, links("pause", "n2").status());
     assertEquals(200, links("heal", "").status());
     assertEquals(200, Await.result(playground.get("/api/playground/links").orElseThrow()).status());
     assertEquals(
-        List.of("POST /cut/n2", "POST /pause/n2", "POST /heal", "GET /"), List.copyOf(heard));
+        List.of("POST /cut/n2", "POST /pause/n2", "POST /heal", "GET /"), List.copyOf(received));
   }
 
   @Test
-  void aNodePausesNeitherItselfNorOneThatThereIsNot() {
+  void selfPausesUnknownNodesAndUnknownActionsAreRefused() {
     assertEquals(400, links("pause", "n1").status());
     assertEquals(400, links("cut", "n9").status());
     assertEquals(400, links("burn", "n2").status());
-    assertEquals(List.of(), List.copyOf(heard));
+    assertEquals(List.of(), List.copyOf(received));
   }
 
   @Test
-  void theLinksOfAnotherClusterCannotBeCut() {
+  void linkActionsAreRefusedWithoutALinkController() {
     PostRequest cut =
         Playgrounds.posted("/api/playground/links", "{\"action\":\"cut\",\"node\":\"n2\"}");
     Reply reply = Playgrounds.send(Playgrounds.on(), cut);

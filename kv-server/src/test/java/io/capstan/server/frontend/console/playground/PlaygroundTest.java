@@ -20,7 +20,7 @@ class PlaygroundTest {
   private final Playground playground = Playgrounds.on();
 
   @Test
-  void aRowThatWasPutIsGotWithAReceiptOfWhoAnswered() {
+  void aRowIsWrittenReadAndDeletedWithReceipts() {
     String put = rows("'keyspace':'eventual','verb':'put','key':'k','value':'v','quorum':'all'");
     assertHas(put, "'asked':'n1','mode':'eventual','holders':[");
     assertHas(put, "'superseded':false");
@@ -33,14 +33,14 @@ class PlaygroundTest {
   }
 
   @Test
-  void markupInKeysAndValuesComesBackAsTheTextThatItIs() {
+  void markupInKeysAndValuesIsReturnedVerbatim() {
     String row = "'keyspace':'eventual','key':\"" + MARKUP + "\"";
     rows(row + ",'verb':'put','value':\"" + MARKUP + "\"");
     assertHas(rows(row + ",'verb':'get'"), "'value':\"" + MARKUP + "\"");
   }
 
   @Test
-  void bytesThatAreNoTextAreEscaped() {
+  void binaryValuesAreEscaped() {
     byte[] bytes = {'a', (byte) 0xFF};
     Playground withBytes = new Playgrounds().with("--playground=true").withRow("k", bytes).open();
     Reply reply = Playgrounds.send(withBytes, row("'keyspace':'strong','verb':'get','key':'k'"));
@@ -48,7 +48,7 @@ class PlaygroundTest {
   }
 
   @Test
-  void whatTheCoordinatorRefusesIsAnAnswerWithItsCode() {
+  void aCoordinatorErrorIsReturnedWithItsCode() {
     String strong = rows("'keyspace':'eventual','verb':'get','key':'k','level':'strong'");
     assertHas(strong, "'error':{'code':'LEVEL_UNSUPPORTED','message':'keyspace 'eventual'");
     String unknown = rows("'keyspace':'none','verb':'get','key':'k'");
@@ -57,7 +57,7 @@ class PlaygroundTest {
   }
 
   @Test
-  void aSessionIsCarriedFromAnswerToAnswer() {
+  void aReturnedSessionTokenIsAcceptedInTheNextRequest() {
     String put = rows("'keyspace':'strong','verb':'put','key':'k','value':'v'");
     Matcher session = Pattern.compile("\"session\":\"([^\"]+)\"").matcher(put);
     assertTrue(session.find(), put);
@@ -67,7 +67,7 @@ class PlaygroundTest {
   }
 
   @Test
-  void whatIsMalformedIsRefusedWithTheReason() {
+  void malformedRequestsAreRefusedWithTheReason() {
     assertRefused(400, "\"verb\" must be get, put or delete", "'keyspace':'strong','key':'k'");
     assertRefused(400, "\"verb\" cannot be \"drop\"", "'verb':'drop'");
     assertRefused(400, "\"level\" cannot be \"best\"", "'verb':'get','level':'best'");
@@ -79,13 +79,13 @@ class PlaygroundTest {
   }
 
   @Test
-  void aRequestThatIsTooLongIsNotRead() {
+  void anOversizedRequestIsRefused() {
     PostRequest much = Playgrounds.posted(Playground.ROWS, "x".repeat(PostRequest.BODY_MAX + 1));
     assertRefused(playground, much, 400, "more than 65536 bytes");
   }
 
   @Test
-  void aNodeThatWasNotToldToWritesNothing() {
+  void aDisabledPlaygroundRefusesWrites() {
     Playground off = Playgrounds.off();
     PostRequest put = Playgrounds.posted(Playgrounds.HOST, "", JSON, "");
     assertRefused(off, put, 403, "playground=true");
@@ -93,7 +93,7 @@ class PlaygroundTest {
   }
 
   @Test
-  void aPageFromElsewhereMayDoNothing() {
+  void crossOriginRequestsAreRefused() {
     String own = Playgrounds.HOST;
     assertServed(Playgrounds.posted(own, "http://" + own, JSON, ""));
     assertServed(Playgrounds.posted("localhost:7600", "", JSON + "; charset=utf-8", ""));
@@ -115,7 +115,7 @@ class PlaygroundTest {
   }
 
   @Test
-  void aNodeIsKnownByTheNameThatItAdvertises() {
+  void theAdvertisedHostNameIsAccepted() {
     Playground named =
         new Playgrounds().with("--playground=true", "--advertise=DB1.example").open();
     PostRequest put = Playgrounds.posted("db1.example:7600", "http://db1.example:7600", JSON, "");
@@ -123,7 +123,7 @@ class PlaygroundTest {
   }
 
   @Test
-  void onAClusterWithUsersATokenMayDoWhatItsRoleAllows() {
+  void withAuthenticationATokenIsLimitedToItsRole() {
     KnownUser reader = KnownUser.of("ann", Role.ROLE_READ, "eventual");
     KnownUser writer = KnownUser.of("bob", Role.ROLE_WRITE, "eventual");
     Playground secured =
@@ -148,7 +148,7 @@ class PlaygroundTest {
     return reply.json();
   }
 
-  /** With apostrophes for the quotation marks outside of texts that have those. */
+  /** Builds a request in which ' stands for ", except within double-quoted strings. */
   private static PostRequest row(String fields) {
     StringBuilder json = new StringBuilder();
     String[] parts = fields.split("\"", -1);

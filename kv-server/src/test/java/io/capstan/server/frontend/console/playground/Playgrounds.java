@@ -35,12 +35,12 @@ public final class Playgrounds {
   private final Access access = new Access(this::state, InstantSource.system());
   private final CheckedOperations operations = new CheckedOperations(node.coordinator, access);
 
-  /** One that was not turned on. */
+  /** Returns a disabled playground. */
   public static Playground off() {
     return new Playgrounds().open();
   }
 
-  /** One that was. */
+  /** Returns an enabled playground. */
   public static Playground on() {
     return new Playgrounds().with("--playground=true").open();
   }
@@ -50,13 +50,13 @@ public final class Playgrounds {
     return this;
   }
 
-  /** The keyspace {@code strong} has this row. */
+  /** Adds a row to the keyspace {@code strong}. */
   Playgrounds withRow(String key, byte[] value) {
     node.row(key, value);
     return this;
   }
 
-  /** The cluster serves these users alone. */
+  /** Enables authentication, with these users. */
   Playgrounds withUsers(KnownUser... known) {
     users.addAll(List.of(known));
     return with("--tls-ca=ca.crt", "--tls-cert=node.crt", "--tls-key=node.key");
@@ -95,7 +95,7 @@ public final class Playgrounds {
     return new ClusterState(metadata.build());
   }
 
-  /** What the page of this node sends to a path. */
+  /** Returns a same-origin request. */
   static PostRequest posted(String path, String body) {
     return new PostRequest(
         path,
@@ -107,7 +107,7 @@ public final class Playgrounds {
         ByteString.copyFromUtf8(body));
   }
 
-  /** The same from another page, or to another name of this node. */
+  /** Returns a put request with the given headers. */
   static PostRequest posted(String host, String origin, String contentType, String authorization) {
     ByteString body =
         ByteString.copyFromUtf8(
