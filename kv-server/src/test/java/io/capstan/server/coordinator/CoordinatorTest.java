@@ -44,7 +44,7 @@ class CoordinatorTest {
   private final OneNode node = new OneNode();
 
   @Test
-  void aWriteGoesIntoTheLogOfItsShardAndComesBackWithASessionPart() {
+  void aWriteIsLoggedInItsShardAndReturnsASessionToken() {
     OperationResponse response = node.execute(OneNode.header().setWantReceipt(true), put("k", "v"));
     assertTrue(response.outcome().hasPut());
     assertEquals(1, node.shard.written.get(0).getKeyspaceIncarnation());
@@ -108,7 +108,7 @@ class CoordinatorTest {
   }
 
   @Test
-  void withHashTagsASessionCountsOnlyForWhoNamesTheShardOfTheTag() {
+  void withHashTagsSessionRequestsMustNameTheShardOfTheTag() {
     CreateKeyspaceRequest create =
         CreateKeyspaceRequest.newBuilder()
             .setName("tagged")
@@ -142,7 +142,7 @@ class CoordinatorTest {
   }
 
   @Test
-  void aCompareAndSetThatIsNotAppliedShowsTheRowAsItIsNow() {
+  void aFailedCompareAndSetReturnsTheCurrentRowOnRequest() {
     ByteString met = ByteString.copyFrom(new LogVersion(5, 0).toBytes());
     node.shard.answering(WriteOutcome.newBuilder().setVersion(met).build());
     node.row("k", new byte[] {'v'});
@@ -163,7 +163,7 @@ class CoordinatorTest {
   }
 
   @Test
-  void beforeThereIsAClusterNothingIsServed() {
+  void requestsAreRefusedBeforeTheClusterForms() {
     node.metadata = ClusterMetadata.getDefaultInstance();
     assertRefused(Failure.UNAVAILABLE, "not formed or joined", node.outcome(get("k")));
   }
@@ -179,7 +179,7 @@ class CoordinatorTest {
   }
 
   @Test
-  void aDroppedKeyspaceIsGoneForThoseWhoKnewItAndUnknownForOthers() {
+  void aDroppedKeyspaceIsGoneByIncarnationAndUnknownByName() {
     node.change(
         MetadataCommand.newBuilder()
             .setDropKeyspace(DropKeyspaceRequest.newBuilder().setName("strong"))
@@ -198,7 +198,7 @@ class CoordinatorTest {
   }
 
   @Test
-  void aKeyspaceThatThisNodeHasNotHeardOfIsTriedAgain() {
+  void aNewerKeyspaceIncarnationIsRefusedAsEpochStale() {
     var newer = OneNode.header().setKeyspace("new").setKeyspaceIncarnation(9);
     assertRefused(
         Failure.EPOCH_STALE,
@@ -207,7 +207,7 @@ class CoordinatorTest {
   }
 
   @Test
-  void aRequestThatKnowsALaterEpochIsTriedAgainUnlessItTakesWhatThereIs() {
+  void aNewerEpochIsRefusedExceptForEventualReads() {
     var later = RequestContext.newBuilder().setEpoch(node.metadata.getEpoch() + 1).build();
     for (Operation operation : List.of(put("k", "v"), get("k"), openSession(0))) {
       assertRefused(
@@ -223,7 +223,7 @@ class CoordinatorTest {
   }
 
   @Test
-  void aShardOfOtherNodesIsRefusedWithOneOfThem() {
+  void aNonReplicaRedirectsToAReplica() {
     var moved = node.metadata.toBuilder();
     for (int id = 0; id < 2; id++) {
       moved.getShardsBuilder(id).clearReplicas().addReplicas("n2");
@@ -235,7 +235,7 @@ class CoordinatorTest {
   }
 
   @Test
-  void aShardThatIsStillOpeningIsTriedAgain() {
+  void aShardThatIsStillOpeningIsUnavailable() {
     node.replicas.clear();
     assertRefused(Failure.UNAVAILABLE, "still opening", node.outcome(put("k", "v")));
   }
@@ -261,7 +261,7 @@ class CoordinatorTest {
   }
 
   @Test
-  void aFullDiskRefusesWhatGrowsAndServesTheRest() {
+  void aFullDiskRefusesOnlyWritesThatAddData() {
     node.row("k", text("v").toByteArray());
     node.fillDisk();
     for (Operation grows : List.of(put("k", "v"), increment("k", 1), batch(put("k", "v")))) {
@@ -297,7 +297,7 @@ class CoordinatorTest {
   }
 
   @Test
-  void theOutcomeOfAWriteIsToldInTheWordsOfItsKind() {
+  void findOutcomeReturnsTheResultTypeOfTheOriginalWrite() {
     node.shard.answering(WriteOutcome.newBuilder().setApplied(true).setNumber(7).build());
     var id = RequestId.newBuilder().setSession(5).setSequence(3).setFirstIncomplete(2).build();
     var header = OneNode.header().clearKeyspace().setRequestId(id);
@@ -327,7 +327,7 @@ class CoordinatorTest {
   }
 
   @Test
-  void namesThatSendersMakeUpAreNoLabelsOfMetrics() {
+  void unknownKeyspaceNamesDoNotBecomeMetricLabels() {
     var other = RequestContext.newBuilder().setClusterId("other").build();
     for (int i = 0; i < 100; i++) {
       var header = OneNode.header().setKeyspace("made-up-" + i);
@@ -353,7 +353,7 @@ class CoordinatorTest {
   }
 
   @Test
-  void aReadOfAStoreThatIsOpenedAgainMeanwhileIsTriedAgain() {
+  void aReadIsUnavailableWhileTheStoreReopens() {
     node.closeRows();
     assertRefused(Failure.UNAVAILABLE, "try again", node.outcome(get("k")));
   }

@@ -79,7 +79,7 @@ class EventualBurstsTest {
     nodes.n2.mute(true);
     var burst = burst(20, "eventual", i -> large("put"));
 
-    nodes.letPass(TIMEOUT);
+    nodes.advance(TIMEOUT);
 
     assertEquals(Failure.OUTCOME_UNKNOWN, Await.code(burst.get(0)));
     assertEquals(Failure.OVERLOADED, Await.code(burst.get(19)));
@@ -122,14 +122,14 @@ class EventualBurstsTest {
   }
 
   @Test
-  void aReadNeitherJoinsNorWaitsOutOneThatHasStarted() {
+  void aReadNeitherJoinsNorWaitsForASlowReadInFlight() {
     nodes.n2.mute(true);
     var slow = burst(1, "carts", i -> get(MAP.row()));
     nodes.n2.mute(false);
     await(burst(1, "carts", i -> nodes.add(MAP, "other", copyFromUtf8("new"), List.of())));
 
     var next = burst(1, "carts", i -> get(MAP.row()));
-    nodes.letPass(Duration.ofMillis(100));
+    nodes.advance(Duration.ofMillis(100));
 
     assertEquals(List.of("new", "old"), values(next));
     nodes.n2.answerLate();
@@ -139,19 +139,19 @@ class EventualBurstsTest {
   @Test
   void readsThatShareAStateKeepTheirOwnDeadlines() {
     nodes.n2.mute(true);
-    var hasty =
+    var shortDeadline =
         nodes.start(
             header(Level.LEVEL_EVENTUAL, Quorum.QUORUM_MAJORITY),
             get(MAP.row()),
             Duration.ofSeconds(1));
-    var patient = burst(1, "carts", i -> get(MAP.row()));
+    var longDeadline = burst(1, "carts", i -> get(MAP.row()));
 
-    nodes.letPass(TIMEOUT.minusSeconds(1));
+    nodes.advance(TIMEOUT.minusSeconds(1));
     runTasks();
     nodes.n2.answerLate();
 
-    assertEquals(Failure.UNAVAILABLE, Await.code(hasty));
-    assertEquals(List.of("old"), values(patient));
+    assertEquals(Failure.UNAVAILABLE, Await.code(shortDeadline));
+    assertEquals(List.of("old"), values(longDeadline));
   }
 
   private Operation.Builder large(String kind) {

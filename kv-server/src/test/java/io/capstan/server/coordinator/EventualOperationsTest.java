@@ -85,7 +85,7 @@ class EventualOperationsTest {
   }
 
   @Test
-  void whatIsPutIsReadWithItsStampAndIsOnBothReplicas() {
+  void aPutReachesBothReplicasAndIsReadWithItsStamp() {
     ByteString stamp = stamp(0);
     var put = run(header().setStamp(stamp), put("k", "v")).outcome().getPut();
     assertEquals(stamp, put.getVersion());
@@ -98,7 +98,7 @@ class EventualOperationsTest {
   }
 
   @Test
-  void anAnswerSaysWhichOfItsRowsFewerThanAMajorityHave() {
+  void aResponseMarksRowsWithoutAMajorityAsUnsettled() {
     OperationHeader.Builder one = header().setQuorum(Quorum.QUORUM_ONE);
     assertTrue(isSettled(run(header(), put("k", "v"))));
     assertTrue(isSettled(run(header(), get("k"))));
@@ -113,7 +113,7 @@ class EventualOperationsTest {
   }
 
   @Test
-  void whoHasSeenSettledRowsIsAnsweredByAMajorityThoughOneWouldDo() {
+  void aSessionWithSettledRowsReadsAMajorityAtQuorumOne() {
     SessionToken empty = new ClusterState(node.metadata).newSession();
     Stamp stamp = new Stamp(HybridTime.ofMillis(1), 1, 2, 3);
     SessionToken seen = empty.mergeSettled(empty.withStamp(INCARNATION, 7, stamp));
@@ -128,7 +128,7 @@ class EventualOperationsTest {
     List<String> keys = IntStream.range(0, 20).mapToObj(i -> "k" + i).toList();
     int before = node.workersTasks.get();
     run(header(), batchGet(keys));
-    assertTrue(node.workersTasks.get() > before, "whoever brought the last answer went on");
+    assertTrue(node.workersTasks.get() > before, "no worker continued the batch");
   }
 
   @Test
@@ -154,7 +154,7 @@ class EventualOperationsTest {
   }
 
   @Test
-  void aRowIsGoneWhenItsTimeIsUpAndARetryDoesNotProlongIt() {
+  void aRowExpiresAfterItsTtlAndARetryDoesNotExtendIt() {
     ByteString stamp = stamp(0);
     Operation.Builder put = put("k", "v").toBuilder();
     put.getPutBuilder().setTtlMillis(1000);
@@ -168,7 +168,7 @@ class EventualOperationsTest {
   }
 
   @Test
-  void aStampTooFarOffIsRefusedBeforeAnyReplicaGetsIt() {
+  void aSkewedStampIsRefusedBeforeReplication() {
     assertEquals(Failure.CLOCK_SKEW, refused(header().setStamp(stamp(5001)), put("k", "v")));
     assertEquals(Failure.STAMP_TOO_OLD, refused(header().setStamp(stamp(-35_001)), put("k", "v")));
     assertEquals(Optional.empty(), node.n1.held(key("k")));
@@ -177,7 +177,7 @@ class EventualOperationsTest {
 
   @ParameterizedTest
   @ValueSource(longs = {10_000, -10_000})
-  void aNodeWhoseClockIsOffGivesNoStampAndLetsNonePass(long error) {
+  void aNodeWithASkewedClockRefusesStampedAndUnstampedWrites(long error) {
     node.compareClocks("n2", "n3");
     ByteString right = stamp(0);
     node.clockErrorMillis = error;
@@ -199,7 +199,7 @@ class EventualOperationsTest {
   }
 
   @Test
-  void aNodeWhoseClockIsOffSaysOfNoRowWhetherItHasExpired() {
+  void aNodeWithASkewedClockRefusesReadsOfRowsWithATtl() {
     node.compareClocks("n2", "n3");
     Operation.Builder put = put("brief", "v").toBuilder();
     put.getPutBuilder().setTtlMillis(8_000);
@@ -216,7 +216,7 @@ class EventualOperationsTest {
   }
 
   @Test
-  void aNodeThatHasNotComparedItsClockYetTakesNoWrites() {
+  void writesAreRefusedBeforeTheFirstClockComparison() {
     node.compared.addAll(List.of("n2", "n3"));
     assertEquals(Failure.UNAVAILABLE, refused(header(), put("k", "v")));
     node.compareClocks();
@@ -224,7 +224,7 @@ class EventualOperationsTest {
   }
 
   @Test
-  void afterAPurgeByClocksThatWereAheadWritesAreRefusedUntilItsTimeHasCome() {
+  void writesAreRefusedWhileTheGcHorizonIsInTheFuture() {
     Purge purge =
         Purge.newBuilder()
             .setKeyspaceIncarnation(INCARNATION)
@@ -245,14 +245,14 @@ class EventualOperationsTest {
   }
 
   @Test
-  void aWriteIsCheckedAgainstThePurgeOfItsOwnSlice() {
+  void aWriteIsCheckedAgainstTheGcHorizonOfItsOwnSlice() {
     purgeSliceOf("k", node.nowMillis + 60_000);
     assertEquals(Failure.CLOCK_SKEW, refused(header(), put("k", "v")));
     assertTrue(run(header(), put("other", "v")).outcome().hasPut());
   }
 
   @Test
-  void aSessionFloorEndsOnlyWithThePurgeOfItsOwnSlice() {
+  void aSessionFloorEndsOnlyAtTheGcHorizonOfItsOwnSlice() {
     Stamp seen = new Stamp(HybridTime.ofMillis(node.nowMillis - 1_000), 1, 2, 3);
     SessionToken session = new ClusterState(node.metadata).newSession();
     for (String key : List.of("k", "other")) {
@@ -265,13 +265,13 @@ class EventualOperationsTest {
   }
 
   @Test
-  void aStampThatIsNoneIsRefused() {
+  void aMalformedStampIsRefused() {
     OperationHeader.Builder garbage = header().setStamp(ByteString.copyFromUtf8("garbage"));
     assertEquals(Failure.INVALID_ARGUMENT, refused(garbage, put("k", "v")));
   }
 
   @Test
-  void withOneReplicaAwayAMajorityOfTwoIsUnavailableAndOneServes() {
+  void withOneOfTwoReplicasDownOnlyQuorumOneSucceeds() {
     node.n2.outOfReach(true);
     assertEquals(Failure.UNAVAILABLE, refused(header(), put("k", "v")));
     OperationHeader.Builder one = header().setQuorum(Quorum.QUORUM_ONE).setWantReceipt(true);
@@ -288,7 +288,7 @@ class EventualOperationsTest {
 
   @Test
   @Timeout(30)
-  void aRefusalSaysHowManyReplicasItTakesWhoIsThereAndWhatToDo() {
+  void aQuorumErrorNamesTheQuorumTheReplicasAndARemedy() {
     OperationResponse put = run(header(), put("k", "v"));
     node.n2.outOfReach(true);
     int slice = Token.sliceOf(key("k").key().toByteArray());
@@ -308,7 +308,7 @@ class EventualOperationsTest {
   }
 
   @Test
-  void aRefusalAtQuorumOneAdvisesNoSmallerOne() {
+  void anErrorAtQuorumOneDoesNotSuggestASmallerQuorum() {
     node.n1.outOfReach(true);
     node.n2.outOfReach(true);
     OperationHeader.Builder one = header().setQuorum(Quorum.QUORUM_ONE);
@@ -320,7 +320,7 @@ class EventualOperationsTest {
   }
 
   @Test
-  void aScanAtQuorumOneGoesRoundThisNodesOwnReplica() {
+  void aScanAtQuorumOneBypassesAnUnresponsiveLocalReplica() {
     run(header(), put("k", "v"));
     node.n1.mute(true);
     OperationHeader.Builder one = header().setQuorum(Quorum.QUORUM_ONE).setWantReceipt(true);
@@ -331,7 +331,7 @@ class EventualOperationsTest {
   }
 
   @Test
-  void aWorkerMergesAPageAndLooksAtTheClockOnceForAllItsRows() {
+  void aPageTakesOneWorkerTaskAndOneClockRead() {
     Operation.Builder put = put("k", "v").toBuilder();
     put.getPutBuilder().setTtlMillis(8_000);
     for (String key : List.of("a", "b", "c")) {
@@ -340,16 +340,16 @@ class EventualOperationsTest {
     }
     OperationHeader.Builder eventual = header().setLevel(Level.LEVEL_EVENTUAL);
     int tasks = node.workersTasks.get();
-    int looks = node.clockLooks.get();
+    int clockReads = node.clockReads.get();
     assertEquals(3, run(eventual, scan(10, ByteString.EMPTY)).outcome().getScan().getRowsCount());
     assertEquals(1, node.workersTasks.get() - tasks);
-    assertEquals(1, node.clockLooks.get() - looks);
+    assertEquals(1, node.clockReads.get() - clockReads);
     assertTrue(run(eventual, batchGet(List.of("a", "b"))).outcome().hasBatchGet());
-    assertEquals(2, node.clockLooks.get() - looks);
+    assertEquals(2, node.clockReads.get() - clockReads);
   }
 
   @Test
-  void aScanHasTheRowsOfAsManyReplicasAsARead() {
+  void aScanUsesTheSameQuorumAsAGet() {
     node.n2.with(key("k"), newer("theirs"));
     OperationHeader.Builder eventual = header().setLevel(Level.LEVEL_EVENTUAL);
     Operation all = scan(10, ByteString.EMPTY);
@@ -373,7 +373,7 @@ class EventualOperationsTest {
   }
 
   @Test
-  void aSessionNeverReadsOlderThanItWrote() {
+  void aSessionReadsItsOwnWritesOrIsRefused() {
     OperationResponse put = run(header(), put("k", "mine"));
     ByteString token = put.header().getSession();
     OperationHeader.Builder one =
@@ -392,7 +392,7 @@ class EventualOperationsTest {
   }
 
   @Test
-  void boundedAsksSoManyThatOneHasEveryAcknowledgedWrite() {
+  void aBoundedReadOverlapsEveryWriteQuorum() {
     run(header().setQuorum(Quorum.QUORUM_ONE), put("k", "v"));
     OperationHeader.Builder bounded =
         header()
@@ -406,7 +406,7 @@ class EventualOperationsTest {
   }
 
   @Test
-  void whatAnEventualKeyspaceCannotDoIsRefusedByName() {
+  void strongReadsAndIncrementsAreRefusedAsUnsupported() {
     assertEquals(
         Failure.LEVEL_UNSUPPORTED, refused(header().setLevel(Level.LEVEL_STRONG), get("k")));
     assertEquals(Failure.OPERATION_UNSUPPORTED, refused(header(), increment("k", 1)));
@@ -419,7 +419,7 @@ class EventualOperationsTest {
   }
 
   @Test
-  void severalKeysAreReadInTheirOrder() {
+  void aBatchGetReturnsResultsInRequestOrder() {
     run(header(), put("a", "1"));
     run(header(), put("b", "2"));
     var results = run(header(), batchGet(List.of("b", "x", "a"))).outcome().getBatchGet();
@@ -439,13 +439,13 @@ class EventualOperationsTest {
   }
 
   @Test
-  void whatASessionWritesAfterAScanIsLaterThanWhatThePageWasMadeOf() {
+  void aWriteAfterAScanSupersedesTheScannedRows() {
     run(header().setStamp(stamp(4000)), put("ahead", "v"));
     for (Operation write : List.of(delete("ahead"), put("ahead", "v"))) {
       OperationHeader.Builder eventual = header().setLevel(Level.LEVEL_EVENTUAL);
-      ByteString told = run(eventual, scan(10, ByteString.EMPTY)).header().getSession();
-      assertFalse(told.isEmpty(), "a page says how late its rows are, also when all are deleted");
-      SessionToken session = SessionToken.parse(told.toByteArray());
+      ByteString token = run(eventual, scan(10, ByteString.EMPTY)).header().getSession();
+      assertFalse(token.isEmpty(), "a page returns a token even if all its rows are deleted");
+      SessionToken session = SessionToken.parse(token.toByteArray());
       Stamper client = new Stamper(Randoms.seeded(1));
       session.latestStamp().ifPresent(client::seen);
       ByteString later = ByteString.copyFrom(client.next(node.nowMillis).toBytes());
@@ -455,17 +455,17 @@ class EventualOperationsTest {
   }
 
   @Test
-  void whatAPageShowsMakesNoLaterPageNeedAllReplicas() {
+  void aScanTokenDoesNotMakeLaterScansNeedAllReplicas() {
     run(header(), put("k", "v"));
     OperationHeader.Builder one = header().setQuorum(Quorum.QUORUM_ONE);
-    ByteString told = run(one, scan(10, ByteString.EMPTY)).header().getSession();
+    ByteString token = run(one, scan(10, ByteString.EMPTY)).header().getSession();
     node.n2.outOfReach(true);
-    OperationResponse next = run(one.setSession(told), scan(10, ByteString.EMPTY));
+    OperationResponse next = run(one.setSession(token), scan(10, ByteString.EMPTY));
     assertEquals(1, next.outcome().getScan().getRowsCount());
   }
 
   @Test
-  void aBatchOfRowsThatNoFrameCanCarryIsRefused() {
+  void aBatchGetOverTheResponseLimitIsRefused() {
     String large = "v".repeat(1_000_000);
     List<String> keys = keys(9);
     keys.forEach(key -> run(header(), put(key, large)));
@@ -475,7 +475,7 @@ class EventualOperationsTest {
   }
 
   @Test
-  void aScanIsInKeyOrderOverAllSlicesAndLeavesOutWhatIsDeleted() {
+  void aScanMergesAllSlicesInKeyOrderAndSkipsTombstones() {
     for (int i = 0; i < 30; i++) {
       run(header(), put("k%02d".formatted(i), "v"));
     }
@@ -548,7 +548,7 @@ class EventualOperationsTest {
   }
 
   @Test
-  void aWholeTokenBindsOnlyTheKeyspaceWhoseStampsWereEvicted() {
+  void evictedFloorsApplyOnlyToTheirOwnKeyspace() {
     run(header(), put("k", "v"));
     node.n2.outOfReach(true);
     for (Operation read : List.of(get("k"), scan(10, ByteString.EMPTY))) {
@@ -571,9 +571,9 @@ class EventualOperationsTest {
   }
 
   @Test
-  void aLateReplicaIsRepairedByARead() {
+  void readRepairUpdatesAStaleReplica() {
     node.n1.with(key("k"), newer("v"));
     assertEquals("v", read("k").getValue().toStringUtf8());
-    Await.until("n2 has it", () -> node.n2.held(key("k")).isPresent());
+    Await.until("n2 has the row", () -> node.n2.held(key("k")).isPresent());
   }
 }

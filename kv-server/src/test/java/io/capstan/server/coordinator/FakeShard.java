@@ -17,9 +17,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** A log that answers every command alike, and remembers what it was asked for. */
+/** A shard log that records its requests and returns the same outcome for every command. */
 public final class FakeShard implements ShardLog {
-  /** A permission that was asked for. */
+  /** The arguments of one {@link #readPoint} call. */
   public record Asked(Level level, long floor, long boundMillis) {}
 
   public final List<Command> written = new ArrayList<>();
@@ -35,18 +35,18 @@ public final class FakeShard implements ShardLog {
     return this;
   }
 
-  /** Like a replica that has just been opened. */
+  /** Resets the indexes to those of a newly opened replica. */
   public void hasAppliedNothing() {
     applied = -1;
     visible = -1;
   }
 
-  /** Every read waits until the gate opens. */
+  /** Delays every read until the given future completes. */
   public void readsWaitFor(CompletableFuture<Void> open) {
     gate = open;
   }
 
-  /** Leads from now on: a tick does this. */
+  /** Makes this replica the leader, and runs the given effect on each tick. */
   public void ticksWith(Runnable effect) {
     tick = Optional.of(effect);
   }

@@ -89,7 +89,7 @@ public final class OneNode {
   public final FakeShard shard = new FakeShard();
   public final Coordinator coordinator;
 
-  /** What the coordinator knows of the cluster; a test may change it. */
+  /** The coordinator's cluster metadata, which a test may replace. */
   public ClusterMetadata metadata = formed("n1", "n2");
 
   /** The keyspaces whose drop the shards have applied. */
@@ -107,7 +107,7 @@ public final class OneNode {
   public final FakeReplica n2 = new FakeReplica();
   private final Map<String, FakeReplica> peers = Map.of("n1", n1, "n2", n2);
 
-  /** The time, which every clock shows but for its error. */
+  /** The true time, without this node's clock error. */
   public long nowMillis = START_MILLIS;
 
   /** How far this node's wall clock is ahead. */
@@ -119,11 +119,11 @@ public final class OneNode {
   /** The executor of STRONG reads. */
   public Executor readers = Runnable::run;
 
-  /** What the workers were given so far. */
+  /** The number of tasks submitted to the workers. */
   final AtomicInteger workersTasks = new AtomicInteger();
 
-  /** How often this node looked at its wall clock. */
-  final AtomicInteger clockLooks = new AtomicInteger();
+  /** The number of times that this node has read its wall clock. */
+  final AtomicInteger clockReads = new AtomicInteger();
 
   /** The metadata against which completed operations check their placement. */
   public final MembershipView view = new MembershipView();
@@ -187,7 +187,7 @@ public final class OneNode {
         ticker);
   }
 
-  /** Of replicas on n1 and n2. */
+  /** Creates the EVENTUAL operations, with replicas on n1 and n2. */
   private EventualOperations eventual() {
     ScheduledExecutorService timers = Threads.scheduler("test-timer");
     FakeReplica self = n1;
@@ -230,11 +230,11 @@ public final class OneNode {
   }
 
   private Instant now() {
-    clockLooks.incrementAndGet();
+    clockReads.incrementAndGet();
     return Instant.ofEpochMilli(nowMillis + clockErrorMillis);
   }
 
-  /** What the coordinator knows of the cluster now. */
+  /** Returns the coordinator's current view of the cluster. */
   public ClusterState state() {
     return new ClusterState(metadata);
   }
@@ -295,12 +295,12 @@ public final class OneNode {
     return metrics.scrape();
   }
 
-  /** Puts a row where its key belongs. */
+  /** Stores a row directly in the shard that owns its key. */
   public void row(String key, byte[] value) {
     row(key, value, 0);
   }
 
-  /** Puts a row that expires where its key belongs. */
+  /** Stores an expiring row directly in the shard that owns its key. */
   public void row(String key, byte[] value, long expiryMillis) {
     ByteString bytes = ByteString.copyFromUtf8(key);
     int shardId = shardOf(bytes);
@@ -314,7 +314,7 @@ public final class OneNode {
     return state.shardOf(state.keyspace("strong", 0), key.toByteArray()).getId();
   }
 
-  /** What a tick leaves in every shard. */
+  /** Sets the time of every shard, as a tick would. */
   public void shardTime(long millis) {
     RowStore.Batch batch = new RowStore.Batch();
     AppliedRecord record =
@@ -334,7 +334,7 @@ public final class OneNode {
     rows.write(new RowStore.Batch().put(diskKey, new byte[20]));
   }
 
-  /** What a node does to its rows as it opens them again. */
+  /** Closes the row store, as a node does before reopening it. */
   void closeRows() {
     rows.close();
   }

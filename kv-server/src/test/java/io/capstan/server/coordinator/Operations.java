@@ -15,7 +15,7 @@ import io.capstan.v1.Touch;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Short words for operations in tests. */
+/** Factory methods for operations in tests. */
 public final class Operations {
   private Operations() {}
 
@@ -68,14 +68,14 @@ public final class Operations {
     return Operation.newBuilder().setOpenSession(OpenSession.newBuilder().setShard(shard)).build();
   }
 
-  /** Asks what became of a write of this kind. */
+  /** Returns a lookup of the outcome of a write of the given kind. */
   static Operation findOutcome(int shard, Operation write) {
     return Operation.newBuilder()
         .setFindOutcome(FindOutcome.newBuilder().setShard(shard).setWrite(write))
         .build();
   }
 
-  /** A batch of the writes among some operations. */
+  /** Returns a batch of the given writes. */
   public static Operation batch(Operation... writes) {
     var batch = BatchWrite.newBuilder();
     for (Operation write : writes) {
@@ -97,7 +97,7 @@ public final class Operations {
     return operation.build();
   }
 
-  /** Keys {@code k0}, {@code k1}, … as a test needs many. */
+  /** Returns the keys {@code k0}, {@code k1}, and so on. */
   public static List<String> keys(int count) {
     return IntStream.range(0, count).mapToObj(i -> "k" + i).toList();
   }

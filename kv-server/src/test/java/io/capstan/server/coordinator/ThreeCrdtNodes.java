@@ -183,7 +183,7 @@ public final class ThreeCrdtNodes implements AutoCloseable {
         .toCompletableFuture();
   }
 
-  void letPass(Duration time) {
+  void advance(Duration time) {
     long later = nanos + time.toNanos();
     nanos = later;
     timers.tick();

@@ -1,4 +1,4 @@
-/** Tests of the way of one operation through a node. */
+/** Tests of request coordination within one node. */
 @NullMarked
 package io.capstan.server.coordinator;
 

@@ -14,7 +14,7 @@ import io.capstan.log.v1.Write;
 import io.capstan.version.LogVersion;
 import java.util.List;
 
-/** Short words for commands in tests. */
+/** Factory methods for log commands in tests. */
 public final class Commands {
   private Commands() {}
 
@@ -38,7 +38,7 @@ public final class Commands {
     return Write.newBuilder().setKey(text(key)).setIncrement(delta).build();
   }
 
-  /** One that gives a new number a life. */
+  /** Returns an increment that sets a TTL only if it creates the row. */
   public static Write incrementOrBegin(String key, long delta, long ttlMillis) {
     return Write.newBuilder()
         .setKey(text(key))
@@ -89,7 +89,6 @@ public final class Commands {
     return Write.newBuilder().setKey(text(key)).setCompareAndSet(change).build();
   }
 
-  /** The write, whose row lives so long. */
   public static Write withTtl(Write write, long ttlMillis) {
     return write.toBuilder().setTtlMillis(ttlMillis).build();
   }
@@ -110,7 +109,7 @@ public final class Commands {
     return Batch.newBuilder().addAllWrites(List.of(writes)).build();
   }
 
-  /** The command as a request of a session. */
+  /** Returns the command with the given request id. */
   public static Command by(long session, long sequence, long firstIncomplete, Command command) {
     return command.toBuilder()
         .setSession(session)
@@ -123,7 +122,7 @@ public final class Commands {
     return Command.newBuilder().setOpenSession(OpenSession.getDefaultInstance()).build();
   }
 
-  /** Asks what became of a request of a session. */
+  /** Returns a lookup of the outcome of a request. */
   public static Command findOutcome(long session, long sequence, long firstIncomplete) {
     Command question =
         Command.newBuilder().setFindOutcome(FindOutcome.getDefaultInstance()).build();

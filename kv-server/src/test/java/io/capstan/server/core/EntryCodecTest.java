@@ -33,7 +33,7 @@ class EntryCodecTest {
   }
 
   @Test
-  void theBytesOfAQuestionForAnOutcomeNeverChange() {
+  void theBytesOfAFindOutcomeCommandNeverChange() {
     assertEquals(
         "01" + "120a10800818022001c20200",
         HexFormat.of().formatHex(EntryCodec.encode(entry(0, findOutcome(1024, 2, 1)))));
@@ -64,7 +64,7 @@ class EntryCodecTest {
   }
 
   @Test
-  void anEntryComesBackFromAnyKindOfBuffer() {
+  void anEntryDecodesFromHeapReadOnlyAndDirectBuffers() {
     byte[] bytes = HexFormat.of().parseHex(BYTES);
     ByteBuffer direct = ByteBuffer.allocateDirect(bytes.length).put(bytes).flip();
 
@@ -75,7 +75,7 @@ class EntryCodecTest {
   }
 
   @Test
-  void nothingOfADecodedEntryRefersToTheBuffer() {
+  void aDecodedEntryDoesNotAliasTheBuffer() {
     ByteBuffer bytes = ByteBuffer.wrap(EntryCodec.encode(ENTRY));
     ShardEntry decoded = EntryCodec.decode(bytes);
     bytes.putLong(bytes.limit() - 8, 0);
@@ -85,7 +85,7 @@ class EntryCodecTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "00", "04", "01ff", "0112ff"})
-  void bytesThatAreNoEntryAreNotRead(String hex) {
+  void malformedEntriesAreRejected(String hex) {
     ByteBuffer bytes = ByteBuffer.wrap(HexFormat.of().parseHex(hex));
 
     assertThrows(UnknownCommandException.class, () -> EntryCodec.decode(bytes));

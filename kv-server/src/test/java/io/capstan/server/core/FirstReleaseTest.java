@@ -20,7 +20,7 @@ class FirstReleaseTest {
   private static final ByteString VALUE = ByteString.copyFromUtf8("v");
 
   @Test
-  void itKnowsWhatItsOwnClientsSend() {
+  void release1KnowsItsOwnCommands() {
     List<Write> writes =
         List.of(
             Write.newBuilder().setPut(VALUE).build(),
@@ -38,7 +38,7 @@ class FirstReleaseTest {
   }
 
   @Test
-  void itStopsAtWhatIsNew() {
+  void release1DoesNotKnowLaterCommands() {
     List<Write> writes =
         List.of(
             Write.newBuilder().setIncrementOrBegin(1).build(),

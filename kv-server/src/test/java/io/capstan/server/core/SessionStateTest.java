@@ -30,7 +30,7 @@ class SessionStateTest {
   }
 
   @Test
-  void whatIsBelowTheFirstIncompleteIsForgottenAndRefused() {
+  void sequencesBelowTheFirstIncompleteAreDiscardedAndRefused() {
     run(1, 1);
     run(2, 1);
     run(3, 3);
@@ -80,7 +80,7 @@ class SessionStateTest {
   }
 
   @Test
-  void aRecordBringsTheSameStateBack() {
+  void theStateRoundTripsThroughItsRecord() {
     run(2, 2);
     run(5, 2);
     state.touch(7_000);

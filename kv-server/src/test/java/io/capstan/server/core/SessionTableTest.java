@@ -22,7 +22,7 @@ class SessionTableTest {
   private final SessionTable table = new SessionTable();
 
   @Test
-  void aSessionIsForWhoeverOpenedItAndForTheAdministrator() {
+  void onlyTheOwnerAndTheAdministratorMayUseASession() {
     table.open(8, "ann", 1_000, SAME_USER);
 
     assertEquals(DeduplicationResult.FRESH, table.admit(8, "ann", 1, 1, 1_000));
@@ -40,7 +40,7 @@ class SessionTableTest {
   }
 
   @Test
-  void aSessionIdleForExactlyTheLimitLives() {
+  void aSessionExpiresOnlyAfterTheIdleLimit() {
     table.open(7, "", 1_000, SAME_USER);
 
     table.expire(1_000 + HOUR);
@@ -62,7 +62,7 @@ class SessionTableTest {
   }
 
   @Test
-  void oneSessionTooManyEvictsTheOneUsedLongestAgo() {
+  void aFullTableEvictsTheLeastRecentlyUsedSession() {
     for (long session = 1; session <= SessionTable.SESSIONS_MAX; session++) {
       table.open(session, "", 100, SAME_USER);
     }
@@ -76,7 +76,7 @@ class SessionTableTest {
   }
 
   @Test
-  void changesTellEachSessionOnceAsItIsNow() {
+  void takeChangesReturnsTheLatestStateOfEachChangedSession() {
     table.open(7, "", 10, SAME_USER);
     table.open(8, "", 20, SAME_USER);
     table.takeChanges();
@@ -94,7 +94,7 @@ class SessionTableTest {
   }
 
   @Test
-  void aRestoredTableEvictsAsTheOldOneWould() {
+  void aRestoredTableKeepsItsExpiryOrder() {
     table.open(1, "", 10, SAME_USER);
     table.open(2, "", 5, SAME_USER);
     table.admit(2, "", 1, 1, 20);

@@ -51,13 +51,13 @@ class TransitionTest {
   }
 
   @Test
-  void aPutDoesNotDependOnTheRowThatIsThere() {
+  void aPutDoesNotDependOnTheCurrentRow() {
     assertFalse(Transition.readsCurrent(put("k", "new")));
     assertEquals(apply(put("k", "new"), null), apply(put("k", "new"), row(1, "old")));
   }
 
   @Test
-  void aDeleteTakesTheRowAwayAndSaysThatItExisted() {
+  void aDeleteRemovesTheRowAndReportsThatItExisted() {
     AppliedWrite applied = apply(delete("k"), row(1, "old"));
 
     assertEquals(Effect.REMOVE, applied.effect());
@@ -66,7 +66,7 @@ class TransitionTest {
   }
 
   @Test
-  void aDeleteOfAnAbsentKeyIsDoneAndChangesNothing() {
+  void aDeleteOfAnAbsentKeySucceedsWithoutEffect() {
     AppliedWrite applied = apply(delete("k"), null);
 
     assertEquals(Effect.NONE, applied.effect());
@@ -75,7 +75,7 @@ class TransitionTest {
   }
 
   @Test
-  void aCompareAndSetHoldsForTheVeryVersionOnly() {
+  void aCompareAndSetRequiresTheExactVersion() {
     assertTrue(
         apply(putIfVersion("k", version(1, 0), "new"), row(1, "old")).outcome().getApplied());
     assertFalse(
@@ -85,7 +85,7 @@ class TransitionTest {
   }
 
   @Test
-  void aCompareAndSetThatDoesNotHoldNamesTheVersionThatIsThere() {
+  void aFailedCompareAndSetReturnsTheCurrentVersion() {
     AppliedWrite present = apply(putIfAbsent("k", "new"), row(1, "old"));
     AppliedWrite absent = apply(putIfVersion("k", version(1, 0), "new"), null);
 
@@ -97,7 +97,7 @@ class TransitionTest {
 
   @ParameterizedTest
   @CsvSource({"old, true", "'', false", "ol, false", "older, false"})
-  void aCompareAndSetHoldsForTheVeryValueOnly(String expected, boolean applied) {
+  void aCompareAndSetRequiresTheExactValue(String expected, boolean applied) {
     assertEquals(
         applied, apply(putIfValue("k", expected, "new"), row(1, "old")).outcome().getApplied());
     assertFalse(apply(putIfValue("k", expected, "new"), null).outcome().getApplied());
@@ -110,20 +110,20 @@ class TransitionTest {
   }
 
   @Test
-  void aCompareAndSetMayWantAnyRow() {
+  void putIfPresentAppliesOnlyToAnExistingRow() {
     assertTrue(apply(putIfPresent("k", "new"), row(1, "old")).outcome().getApplied());
     assertEquals(
         WriteOutcome.getDefaultInstance(), apply(putIfPresent("k", "new"), null).outcome());
   }
 
   @Test
-  void aCompareAndSetOfAnAbsentKeyStores() {
+  void putIfAbsentCreatesAMissingRow() {
     assertEquals(
         new Effect.Store(Row.of(NOW, text("new"))), apply(putIfAbsent("k", "new"), null).effect());
   }
 
   @Test
-  void aCompareAndSetMayDeleteAndThenThereIsNoVersion() {
+  void aConditionalDeleteRemovesTheRowAndReturnsNoVersion() {
     AppliedWrite applied = apply(deleteIfVersion("k", version(1, 0)), row(1, "old"));
 
     assertEquals(Effect.REMOVE, applied.effect());
@@ -148,7 +148,7 @@ class TransitionTest {
   }
 
   @Test
-  void anIncrementTakesAnAbsentRowForZero() {
+  void anIncrementTreatsAnAbsentRowAsZero() {
     assertEquals(-7, apply(increment("k", -7), null).outcome().getNumber());
   }
 
@@ -169,7 +169,7 @@ class TransitionTest {
         "-9223372036854775809",
         "000000000000000000001"
       })
-  void anIncrementOfSomethingElseIsRefusedAndChangesNothing(String before) {
+  void anIncrementOfANonNumericValueIsRefused(String before) {
     AppliedWrite applied = apply(increment("k", 1), row(1, before));
 
     assertEquals(ErrorCode.ERROR_CODE_NOT_A_NUMBER, applied.outcome().getError());
@@ -192,7 +192,7 @@ class TransitionTest {
   }
 
   @Test
-  void aWriteThatThisReleaseDoesNotKnowIsNoOutcomeButAnException() {
+  void anUnknownKindOfWriteThrows() {
     Write unknown = Write.newBuilder().setKey(text("k")).build();
     Write noUpdate =
         Commands.compareAndSet("k", CompareAndSet.newBuilder().setAbsent(true).build());
@@ -220,7 +220,7 @@ class TransitionTest {
   }
 
   @Test
-  void aBatchWithAMismatchChangesNothingAndEndsWithIt() {
+  void aBatchStopsAtAFailedConditionAndChangesNothing() {
     BatchApplied applied =
         applyBatch(
             batch(put("a", "1"), putIfAbsent("k", "2"), put("b", "3")),
@@ -234,7 +234,7 @@ class TransitionTest {
   }
 
   @Test
-  void aBatchWithARefusedWriteIsRefusedAndSaysWhich() {
+  void aRefusedBatchIdentifiesTheFailedWrite() {
     BatchApplied applied =
         applyBatch(
             batch(put("a", "1"), increment("k", 2)), Map.of(text("k"), row(1, "not a number")));
@@ -254,7 +254,7 @@ class TransitionTest {
     "9223372036854774808, 9223372036854775807",
     "-1, 9223372036854775807"
   })
-  void aRowLivesFromShardTimeOnAndNeverLongerThanTimeItself(long ttl, long expiry) {
+  void expiryIsShardTimePlusTtlAndSaturatesOnOverflow(long ttl, long expiry) {
     Row expected = new Row(0, expiry, NOW, text("new"));
     for (Write write : List.of(put("k", "new"), putIfAbsent("k", "new"))) {
       assertEquals(new Effect.Store(expected), apply(withTtl(write, ttl), null).effect());
@@ -283,7 +283,7 @@ class TransitionTest {
   }
 
   @Test
-  void aRowIsThereUntilItsExpiry() {
+  void aRowExistsUntilItsExpiry() {
     Row last = expiring(TIME + 1, "7");
 
     assertTrue(apply(delete("k"), last).outcome().getExisted());
@@ -291,7 +291,7 @@ class TransitionTest {
   }
 
   @Test
-  void anIncrementLeavesTheRowItsExpiryAndAPutTakesItAway() {
+  void anIncrementKeepsTheExpiryAndAPutClearsIt() {
     Row numbered = expiring(TIME + 5, "7");
 
     assertEquals(
@@ -302,7 +302,7 @@ class TransitionTest {
   }
 
   @Test
-  void anIncrementGivesALifeToANewNumberOnly() {
+  void anIncrementSetsItsTtlOnlyOnANewRow() {
     assertEquals(
         new Effect.Store(new Row(0, TIME + 9, NOW, text("1"))),
         apply(incrementOrBegin("k", 1, 9), null).effect());
@@ -315,7 +315,7 @@ class TransitionTest {
   }
 
   @Test
-  void aTouchGivesARowThatIsThereAnotherLifeAndLeavesItsValue() {
+  void aTouchReplacesTheTtlAndKeepsTheValue() {
     for (Row there : List.of(row(1, "7"), expiring(TIME + 5, "7"))) {
       AppliedWrite touched = apply(touch("k", 9), there);
       assertEquals(new Effect.Store(new Row(0, TIME + 9, NOW, text("7"))), touched.effect());
@@ -327,7 +327,7 @@ class TransitionTest {
   }
 
   @Test
-  void aGetAndSetIsAPutOrADeleteThatTellsWhatWasThere() {
+  void getAndSetAndGetAndDeleteReturnTheOldValue() {
     AppliedWrite set = apply(withTtl(getAndSet("k", "new"), 9), row(1, "old"));
     AppliedWrite deleted = apply(getAndDelete("k"), row(1, "old"));
 
@@ -344,7 +344,7 @@ class TransitionTest {
   }
 
   @Test
-  void anOldValueThatIsTooLargeToBeRememberedStaysWhereItIs() {
+  void aGetAndSetIsRefusedIfTheOldValueIsTooLarge() {
     String longest = "x".repeat(Limits.OLD_VALUE_BYTES_MAX);
     for (Write write : List.of(getAndSet("k", "new"), getAndDelete("k"))) {
       assertTrue(apply(write, row(1, longest)).outcome().getApplied());

@@ -1,4 +1,4 @@
-/** Tests of what commands mean, and the commands that other tests build on. */
+/** Tests of command semantics, and command factories for other tests. */
 @NullMarked
 package io.capstan.server.core;
 

@@ -13,10 +13,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A store whose disk fails on demand, and which remembers what was written and which views are
- * open.
- */
+/** A store with injectable disk faults, which tracks its writes and open views. */
 public final class FaultyRowStore implements RowStore {
   private final RowStore store;
   private final List<Batch> written = new ArrayList<>();
@@ -32,36 +29,36 @@ public final class FaultyRowStore implements RowStore {
   }
 
   /**
-   * Fails one write, and leaves nothing of it.
+   * Makes one write fail without any effect.
    *
-   * @param nth 1: the next write
+   * @param nth the write to fail, where 1 is the next one
    */
   public void failWrite(int nth) {
     writesUntilFailure = nth;
   }
 
-  /** From now on, or no longer, nothing written gets to the disk. */
+  /** Sets whether flushes fail. */
   public void failFlushes(boolean fail) {
     flushFails = fail;
   }
 
-  /** From now on the row of this key lies in a block that is damaged. */
+  /** Makes reads of the key fail with a checksum mismatch. */
   public void damage(byte[] key) {
     failToRead(key, FaultyRowStore::checksumMismatch);
   }
 
-  /** From now on the row of this key lies in a block that the disk does not give back. */
+  /** Makes reads of the key fail with an I/O error. */
   public void refuseToRead(byte[] key) {
     failToRead(
         key, () -> new StoreUnreadableException("planted", new IOException("Input/output error")));
   }
 
-  /** Until {@link #readAgain} the row of this key cannot be read, though its block is whole. */
+  /** Makes reads of the key fail with a transient error until {@link #readAgain}. */
   public void failToReadForNow(byte[] key) {
     failToRead(key, () -> new StoreException("planted", new IOException("Too many open files")));
   }
 
-  /** All rows can be read from now on. */
+  /** Clears the injected read failure. */
   public void readAgain() {
     unreadable = new byte[0];
   }
@@ -85,7 +82,7 @@ public final class FaultyRowStore implements RowStore {
     return List.copyOf(scanStarts);
   }
 
-  /** Views that nobody has closed yet. */
+  /** Returns the number of open views. */
   public int openViews() {
     return openViews.size();
   }

@@ -27,7 +27,7 @@ class LayoutTest {
       "01" + "81" + "0102030405060708" + "0d" + "01000000000000000900000003" + "76616c7565";
 
   @Test
-  void keysHaveTheirBytes() {
+  void theKeyEncodingIsStable() {
     assertEquals("01a0b0c0d002036b6579", hex(ROW_KEY));
     assertEquals("020000000002030000000000000401", hex(KEYS.session(0x401).toBytes()));
     assertEquals("03000000000203", hex(KEYS.applied().toBytes()));
@@ -39,7 +39,7 @@ class LayoutTest {
   }
 
   @Test
-  void aKeyComesBackFromItsBytes() {
+  void keysRoundTripAndMalformedKeysAreRejected() {
     assertEquals(KEYS.row(0xA0B0C0D0, text("key")), RowKey.parse(ROW_KEY));
     assertEquals(0x401, ShardKeys.sessionOf(KEYS.session(0x401).toBytes()).id());
     SessionKey guest = new SessionKey(0xFFFE, 0x401);
@@ -53,7 +53,7 @@ class LayoutTest {
   }
 
   @Test
-  void theEndOfAPrefixCarriesOverFullBytes() {
+  void thePrefixEndCarriesPastMaximalBytes() {
     RowKey last = new RowKey(Kind.ROW, -1, RowKey.SHARD_MAX, ByteString.EMPTY);
 
     assertEquals("02", hex(last.toPrefixEndBytes()));
@@ -61,7 +61,7 @@ class LayoutTest {
   }
 
   @Test
-  void aKeyOutsideItsFieldsIsRefused() {
+  void outOfRangeKeyFieldsAreRejected() {
     assertThrows(IllegalArgumentException.class, () -> new ShardKeys(RowKey.SHARD_MAX + 1));
     assertThrows(IllegalArgumentException.class, () -> new ShardKeys(-1));
     assertThrows(
@@ -69,7 +69,7 @@ class LayoutTest {
   }
 
   @Test
-  void aRowHasItsBytesAndComesBack() {
+  void theRowEncodingIsStableAndRoundTrips() {
     byte[] value = RowCodec.encode(ROW_KEY, ROW);
 
     assertEquals(ROW_BYTES + "e49ffe0c", hex(value));
@@ -77,7 +77,7 @@ class LayoutTest {
   }
 
   @Test
-  void everyTruncationOfARowIsNoticed() {
+  void everyTruncationOfARowIsDetected() {
     byte[] value = RowCodec.encode(ROW_KEY, ROW);
 
     for (int length = 0; length < value.length; length++) {
@@ -87,7 +87,7 @@ class LayoutTest {
   }
 
   @Test
-  void everyFlippedBitOfARowIsNoticed() {
+  void everyBitFlipInARowIsDetected() {
     byte[] value = RowCodec.encode(ROW_KEY, ROW);
 
     for (int bit = 0; bit < value.length * 8; bit++) {
@@ -98,7 +98,7 @@ class LayoutTest {
   }
 
   @Test
-  void aRowUnderAnotherKeyIsNoticedAndTheMessageNamesTheKey() {
+  void aRowUnderTheWrongKeyIsReportedAsCorruptWithThatKey() {
     byte[] value = RowCodec.encode(ROW_KEY, ROW);
     byte[] otherKey = KEYS.row(1, text("key")).toBytes();
 
@@ -109,7 +109,7 @@ class LayoutTest {
   }
 
   @Test
-  void aSoundEnvelopeAroundSomethingElseIsNoticed() {
+  void aWrongPayloadTypeIsDetectedDespiteAValidChecksum() {
     byte[] noRow = RecordCodec.encode(ROW_KEY, AppliedRecord.newBuilder().setTerm(1).build());
     byte[] noRecord = RowCodec.encode(ROW_KEY, ROW);
 
@@ -120,7 +120,7 @@ class LayoutTest {
   }
 
   @Test
-  void aSessionRecordHasItsBytesAndComesBack() {
+  void theSessionRecordEncodingIsStableAndRoundTrips() {
     byte[] key = KEYS.session(0x401).toBytes();
     SessionRecord row =
         SessionRecord.newBuilder()
@@ -139,7 +139,7 @@ class LayoutTest {
   }
 
   @Test
-  void anAppliedRecordHasItsBytesAndComesBack() {
+  void theAppliedRecordEncodingIsStableAndRoundTrips() {
     byte[] key = KEYS.applied().toBytes();
     AppliedRecord row =
         AppliedRecord.newBuilder()
@@ -157,7 +157,7 @@ class LayoutTest {
   }
 
   @Test
-  void decodingLeavesTheValueAsItIs() {
+  void decodingDoesNotModifyItsInput() {
     byte[] value = RowCodec.encode(ROW_KEY, ROW);
     byte[] before = value.clone();
 

@@ -18,7 +18,7 @@ class MemoryRowStoreTest extends RowStoreContract {
   }
 
   @Test
-  void aCrashLosesWhatWasNotFlushed() {
+  void aCrashLosesUnflushedWrites() {
     write(new RowStore.Batch().put(b("a"), b("1")));
 
     assertNull(afterCrash().get(b("a")));

@@ -18,18 +18,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What every {@link RowStore} does. */
+/** Contract tests for every {@link RowStore} implementation. */
 public abstract class RowStoreContract {
   private static final PageLimit ALL = new PageLimit(1000, 1 << 20);
 
-  /** Empty, and closed by the subclass. */
+  /** Returns the store under test, which starts empty. The subclass closes it. */
   protected abstract RowStore store();
 
-  /** What is found after a crash that loses all that was not flushed. */
+  /** Returns the store as recovered from a crash that loses all unflushed writes. */
   protected abstract RowStore afterCrash();
 
   @Test
-  void whatWasPutIsThere() {
+  void aGetReturnsTheStoredValue() {
     write(new Batch().put(b("k"), b("v")));
 
     assertEquals("v", get("k"));
@@ -44,7 +44,7 @@ public abstract class RowStoreContract {
   }
 
   @Test
-  void laterChangesOfABatchHold() {
+  void laterChangesInABatchWin() {
     write(
         new Batch()
             .put(b("a"), b("1"))
@@ -63,17 +63,17 @@ public abstract class RowStoreContract {
   }
 
   @Test
-  void aRangeIsDeletedFromItsFirstKeyUpToItsEndExcluded() {
+  void aRangeDeletionIncludesItsStartAndExcludesItsEnd() {
     write(new Batch().put(b("a"), b("1")).put(b("b"), b("1")).put(b("c"), b("1")));
     write(new Batch().deleteRange(b("a"), b("c")));
 
     assertEquals(List.of("c=1"), scan(b("a"), b("z"), ALL));
   }
 
-  /** Of a thousand rows half are deleted, among them all between two ranges. */
+  /** About half of 1,000 rows are deleted, including all rows between some of the ranges. */
   @ParameterizedTest
   @EnumSource
-  void rangesReadTogetherHaveWhatEachHasAlone(ScanOrder order) {
+  void scanEachMatchesSeparateScans(ScanOrder order) {
     Random random = new Random(1);
     Batch rows = new Batch();
     for (int i = 0; i < 1000; i++) {
@@ -131,7 +131,7 @@ public abstract class RowStoreContract {
   }
 
   @Test
-  void aScanTakesTheFirstKeyAndNotTheLast() {
+  void aScanIncludesItsStartAndExcludesItsEnd() {
     write(new Batch().put(b("a"), b("1")).put(b("b"), b("2")).put(b("c"), b("3")));
 
     assertEquals(List.of("a=1", "b=2"), scan(b("a"), b("c"), ALL));
@@ -140,7 +140,7 @@ public abstract class RowStoreContract {
   }
 
   @Test
-  void aReverseScanHasTheSameRangeFromTheLastKeyOn() {
+  void aReverseScanCoversTheSameRangeInDescendingOrder() {
     write(new Batch().put(b("a"), b("1")).put(b("b"), b("2")).put(b("c"), b("3")));
     write(new Batch().put(b("cc"), b("4")).put(b("d"), b("5")).delete(b("d")));
 
@@ -156,7 +156,7 @@ public abstract class RowStoreContract {
   }
 
   @Test
-  void aReverseScanStopsWhereRangesWereDeleted() {
+  void aReverseScanSkipsDeletedRanges() {
     write(new Batch().put(b("a"), b("1")).put(b("b"), b("2")).put(b("c"), b("3")));
     store().flush();
     write(new Batch().deleteRange(b("b"), b("d")).put(b("bb"), b("4")));
@@ -166,7 +166,7 @@ public abstract class RowStoreContract {
   }
 
   @Test
-  void aPageEndsAtItsRowsOrBehindTheRowThatFillsItsBytes() {
+  void aPageEndsAtItsRowOrByteLimit() {
     write(new Batch().put(b("a"), b("1")).put(b("b"), b("22")).put(b("c"), b("3")));
 
     assertEquals(List.of("a=1", "b=22"), scan(b("a"), b("z"), new PageLimit(2, 100)));
@@ -176,7 +176,7 @@ public abstract class RowStoreContract {
   }
 
   @Test
-  void entriesAreReadToTheEndWhateverThePages() {
+  void iterationReturnsAllEntriesAtAnyPageSize() {
     write(new Batch().put(b("a"), b("1")).put(b("b"), b("22")).put(b("c"), b("3")));
 
     for (PageLimit page :
@@ -196,7 +196,7 @@ public abstract class RowStoreContract {
   }
 
   @Test
-  void aViewStaysAsItWas() {
+  void aViewIsIsolatedFromLaterWrites() {
     write(new Batch().put(b("a"), b("old")).put(b("b"), b("old")));
     try (RowStore.View view = store().snapshot()) {
       write(new Batch().put(b("a"), b("new")).delete(b("b")).put(b("c"), b("new")));
@@ -210,7 +210,7 @@ public abstract class RowStoreContract {
   }
 
   @Test
-  void valuesHandedOutAreCopies() {
+  void valuesAreCopiedOnWriteAndRead() {
     byte[] written = b("value");
     write(new Batch().put(b("k"), written));
     written[0] = 'X';
@@ -224,7 +224,7 @@ public abstract class RowStoreContract {
   }
 
   @Test
-  void aCrashLeavesAtLeastWhatWasFlushed() {
+  void flushedWritesSurviveACrash() {
     write(new Batch().put(b("a"), b("1")));
     store().flush();
     write(new Batch().put(b("b"), b("2")));

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class VersionKeyTest {
   private static final int KEYSPACE = 0xA0B0C0D0;
 
-  /** In their order. */
+  /** User keys in ascending order. */
   private static final List<ByteString> KEYS =
       List.of(key(0), key(0, 0), key(0, 1), key(1), key('a'), key('a', 0), key('a', 1), key('b'));
 
@@ -31,7 +31,7 @@ class VersionKeyTest {
   }
 
   @Test
-  void aKeyHasItsBytes() {
+  void theKeyEncodingIsStable() {
     assertEquals(
         "32a0b0c0d00000"
             + "61000162"
@@ -44,7 +44,7 @@ class VersionKeyTest {
   }
 
   @Test
-  void aKeyComesBackFromItsBytes() {
+  void aKeyRoundTrips() {
     for (ByteString key : KEYS) {
       VersionKey version = at(key, 7);
       assertEquals(version, VersionKey.parse(RowKey.parse(version.toRowKey().toBytes())));
@@ -66,7 +66,7 @@ class VersionKeyTest {
   }
 
   @Test
-  void aPrefixHasTheKeysThatBeginWithIt() {
+  void encodingPreservesKeyPrefixes() {
     for (ByteString prefix : KEYS) {
       for (ByteString key : KEYS) {
         ByteString version = at(key, 7).toRowKey().rest();

@@ -15,64 +15,64 @@ class AdaptiveLimitTest {
   private static final Duration TARGET = Duration.ofMillis(100);
   private static final long SLOW = TARGET.toNanos() * 2;
   private static final long QUICK = TARGET.toNanos() / 2;
-  private static final int CROWD = 5_000;
+  private static final int CONCURRENCY = 5_000;
 
   private final AdaptiveLimit limit = new AdaptiveLimit(TARGET);
   private long now = -1_000_000_000; // a ticker has no origin
 
   @Test
-  void aStallHalvesItOnceHoweverManyItDelays() {
-    roundTrip(SLOW, CROWD);
+  void oneStallHalvesTheLimitOnlyOnce() {
+    roundTrip(SLOW, CONCURRENCY);
 
     assertEquals(OPERATIONS_MAX / 2, limit.get(now));
   }
 
   @Test
-  void lastingSlownessLowersItToTheMinimum() {
+  void sustainedHighLatencyLowersTheLimitToTheMinimum() {
     for (int trip = 0; trip < 10; trip++) {
-      roundTrip(SLOW, CROWD);
+      roundTrip(SLOW, CONCURRENCY);
     }
 
     assertEquals(OPERATIONS_MIN, limit.get(now));
   }
 
   @Test
-  void fewSlowOperationsAreNoOverload() {
+  void aFewSlowOperationsDoNotLowerTheLimit() {
     roundTrip(SLOW, OPERATIONS_MIN);
 
     assertEquals(OPERATIONS_MAX, limit.get(now));
   }
 
   @Test
-  void slowScansBesideAShardThatIsDownAreNoOverload() {
+  void occasionalSlowScansAtHighConcurrencyDoNotLowerTheLimit() {
     for (int scan = 0; scan < 1_000; scan++) {
       now += TimeUnit.SECONDS.toNanos(3);
-      limit.served(now - SLOW, now, CROWD);
+      limit.served(now - SLOW, now, CONCURRENCY);
       assertEquals(OPERATIONS_MAX, limit.get(now));
     }
   }
 
   @Test
-  void aTargetOfZeroTurnsItOff() {
+  void aTargetOfZeroDisablesTheLimit() {
     AdaptiveLimit off = new AdaptiveLimit(Duration.ZERO);
-    for (int answer = 0; answer < CROWD; answer++) {
-      off.served(0, SLOW, CROWD);
+    for (int answer = 0; answer < CONCURRENCY; answer++) {
+      off.served(0, SLOW, CONCURRENCY);
     }
 
     assertEquals(OPERATIONS_MAX, off.get(SLOW));
   }
 
   @Test
-  void itGrowsWhileItIsUsedAndAnswersAreQuick() {
-    lastingSlownessLowersItToTheMinimum();
+  void theLimitGrowsWhileItIsReachedAndLatencyIsLow() {
+    sustainedHighLatencyLowersTheLimitToTheMinimum();
     roundTrip(QUICK, OPERATIONS_MIN);
 
     assertEquals(OPERATIONS_MIN + OPERATIONS_MIN / ANSWERS_PER_STEP, limit.get(now));
   }
 
   @Test
-  void itIsForgottenOnceNothingHasBeenRefusedForAWhile() {
-    lastingSlownessLowersItToTheMinimum();
+  void theLimitResetsAfterAPeriodWithoutRefusals() {
+    sustainedHighLatencyLowersTheLimitToTheMinimum();
     now += CALM_NANOS;
     limit.refused(now);
     now += CALM_NANOS;
@@ -81,34 +81,34 @@ class AdaptiveLimitTest {
     now++;
     limit.refused(now); // at the maximum
     assertEquals(OPERATIONS_MAX, limit.get(now));
-    roundTrip(SLOW, CROWD);
+    roundTrip(SLOW, CONCURRENCY);
     assertEquals(OPERATIONS_MAX / 2, limit.get(now));
   }
 
   @Test
-  void inFrontOfAQueueItKeepsLatencyNearTheTarget() {
-    long nanosEach = 20_000; // so the target is met with 5,000 under way
+  void theLimitKeepsQueueingLatencyNearTheTarget() {
+    long nanosEach = 20_000; // so the target is met with 5,000 in flight
     long longest = 0;
     int lowest = OPERATIONS_MAX;
     for (int trip = 0; trip < 200; trip++) {
-      int underWay = limit.get(now);
+      int inFlight = limit.get(now);
       limit.refused(now);
-      roundTrip(underWay * nanosEach, underWay);
+      roundTrip(inFlight * nanosEach, inFlight);
       if (trip >= 10) {
-        longest = Math.max(longest, underWay * nanosEach);
-        lowest = Math.min(lowest, underWay);
+        longest = Math.max(longest, inFlight * nanosEach);
+        lowest = Math.min(lowest, inFlight);
       }
     }
 
     assertTrue(longest < TARGET.toNanos() * 11 / 10, "latency " + longest);
-    assertTrue(lowest >= CROWD / 2, "limit " + lowest);
+    assertTrue(lowest >= CONCURRENCY / 2, "limit " + lowest);
   }
 
-  private void roundTrip(long latency, int underWay) {
+  private void roundTrip(long latency, int inFlight) {
     long began = now;
     now += latency;
-    for (int answer = 0; answer < underWay; answer++) {
-      limit.served(began, now, underWay);
+    for (int answer = 0; answer < inFlight; answer++) {
+      limit.served(began, now, inFlight);
     }
   }
 }

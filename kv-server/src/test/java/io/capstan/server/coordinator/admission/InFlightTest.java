@@ -26,7 +26,7 @@ class InFlightTest {
   private long now;
 
   @Test
-  void whatDoesNotFitIsRefusedWithTheLimitAndTakesNoRoom() {
+  void anOperationOverTheByteLimitIsRefusedAndNotCounted() {
     InFlight inFlight = new InFlight(2L * BYTES, TARGET, () -> now);
     enter(inFlight, "busy", GET, now);
 
@@ -48,7 +48,7 @@ class InFlightTest {
   }
 
   @Test
-  void anAnsweredOperationMakesRoom() {
+  void aCompletedOperationReleasesItsBytes() {
     InFlight inFlight = new InFlight(BYTES, TARGET, () -> now);
     enter(inFlight, "busy", GET, now);
     leave(inFlight, "busy", GET, true, now, now);
@@ -58,7 +58,7 @@ class InFlightTest {
   }
 
   @Test
-  void whileOperationsAreSlowFurtherOnesAreRefusedButNotWatchesOrRenewals() {
+  void loadSheddingExemptsWatchesAndLeaseRenewals() {
     InFlight inFlight = afterSlowAnswers(true);
     for (int taken = 0; taken < AdaptiveLimit.OPERATIONS_MIN; taken++) {
       enter(inFlight, "busy", GET, now);
@@ -76,7 +76,7 @@ class InFlightTest {
   }
 
   @Test
-  void operationsThatFailLateAreNoOverload() {
+  void slowFailuresDoNotLowerTheLimit() {
     assertEquals(AdaptiveLimit.OPERATIONS_MAX, afterSlowAnswers(false).operationsMax());
   }
 
@@ -96,17 +96,17 @@ class InFlightTest {
     }
   }
 
-  /** Enough round trips to halve the limit down to its minimum. */
+  /** Simulates enough slow round trips to lower the limit to its minimum if they succeed. */
   private InFlight afterSlowAnswers(boolean succeeded) {
     InFlight inFlight = new InFlight(Long.MAX_VALUE, TARGET, () -> now);
-    int crowd = 2 * AdaptiveLimit.OPERATIONS_MIN;
+    int concurrency = 2 * AdaptiveLimit.OPERATIONS_MIN;
     for (int trip = 0; trip < 6; trip++) {
       long began = now;
-      for (int taken = 0; taken < crowd; taken++) {
+      for (int taken = 0; taken < concurrency; taken++) {
         enter(inFlight, "busy", GET, began);
       }
       now += 2 * TARGET.toNanos();
-      for (int answered = 0; answered < crowd; answered++) {
+      for (int answered = 0; answered < concurrency; answered++) {
         leave(inFlight, "busy", GET, succeeded, began, now);
       }
     }

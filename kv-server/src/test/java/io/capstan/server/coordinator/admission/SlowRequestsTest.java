@@ -44,7 +44,7 @@ class SlowRequestsTest {
   }
 
   @Test
-  void aSlowRequestIsWrittenWithTheSlowestReplicaFirstAndWithoutItsKey() {
+  void aSlowRequestIsLoggedWithReplicaLatenciesButNoKey() {
     note(800);
 
     assertEquals(1, lines.list.size());
@@ -55,14 +55,14 @@ class SlowRequestsTest {
   }
 
   @Test
-  void aQuickOneIsNot() {
+  void aRequestBelowTheThresholdIsNotLogged() {
     note(499);
 
     assertTrue(lines.list.isEmpty());
   }
 
   @Test
-  void tenASecondAreWrittenAtMost() {
+  void atMostTenRequestsPerSecondAreLogged() {
     for (int i = 0; i < 100; i++) {
       note(800);
     }

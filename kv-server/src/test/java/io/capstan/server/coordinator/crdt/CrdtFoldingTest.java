@@ -74,7 +74,7 @@ class CrdtFoldingTest {
   }
 
   @Test
-  void aRepetitionThatMissedTheMarkerCountsOnce() {
+  void aRetryThatMissedTheMarkerCountsOnce() {
     nodes.addOnce(HITS, "a", 10);
     nodes.fold(HITS);
     ReplicaKey row = nodes.key(Part.request(HITS.key(), text("a")).row());
@@ -268,7 +268,7 @@ class CrdtFoldingTest {
   }
 
   @Test
-  void onlyAFailedFoldIsCountedAsOne() {
+  void onlyFailedFoldsIncrementTheFailureCount() {
     nodes.contribute(HITS, 1, 1, 5);
     nodes.only(nodes.n1, nodes.n2);
     assertThrows(CompletionException.class, () -> nodes.fold(HITS));

@@ -83,7 +83,7 @@ class CrdtOperationsTest {
   }
 
   @Test
-  void aReplicaThatMissedUpdatesNeverShowsNothing() {
+  void aReplicaThatMissedAnUpdateReturnsOldAndNewValuesAsSiblings() {
     long id = nodes.add(CART, "", "old");
     nodes.only(nodes.n1);
     id = nodes.add(CART, "", "missed", id);
@@ -106,7 +106,7 @@ class CrdtOperationsTest {
   }
 
   @Test
-  void whatOneMajorityHasShownEveryMajorityShows() {
+  void sessionReadsAreMonotonicAcrossMajorities() {
     nodes.only(nodes.n1);
     nodes.contribute(HITS, 1, 1, 5);
     nodes.addOnce(HITS, "order", 10);
@@ -140,7 +140,7 @@ class CrdtOperationsTest {
   }
 
   @Test
-  void withASyncIntervalASessionKeepsNeedingAllReplicasAndIsToldWhy() {
+  void withASyncIntervalSessionReadsNeedAllReplicas() {
     try (ThreeCrdtNodes unsynced =
         new ThreeCrdtNodes(KeyspaceOptions.newBuilder().setSyncIntervalMillis(100).build())) {
       OperationResponse added =
@@ -191,7 +191,7 @@ class CrdtOperationsTest {
   }
 
   @Test
-  void aDeletionLeavesWhatItDidNotObserve() {
+  void aDeletionKeepsUnobservedAdditions() {
     nodes.contribute(HITS, 1, 1, 100);
     nodes.addOnce(HITS, "seen", 20);
     Operation.Builder deletion = nodes.deletion(HITS);
@@ -331,7 +331,7 @@ class CrdtOperationsTest {
   }
 
   @Test
-  void aPurgeCheckGivesEveryReplicaTheOldUpdatesThatALaterStampHides() throws Exception {
+  void theTombstoneGcCheckRepairsUpdatesHiddenByALaterStamp() throws Exception {
     nodes.only(nodes.n1);
     nodes.add(CART, "", "old");
     nodes.nowMillis += 1000;

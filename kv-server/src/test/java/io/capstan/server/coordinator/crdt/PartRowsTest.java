@@ -84,7 +84,7 @@ class PartRowsTest {
 
   @ParameterizedTest
   @CsvSource({"1, false", "2, false", "1000, false", "1, true", "3, true", "1000, true"})
-  void aScanShowsEveryEntryOnceWhateverItsPages(int limit, boolean reverse) {
+  void aScanReturnsEveryEntryOnceAtAnyPageSize(int limit, boolean reverse) {
     nodes.add(TAGS, "a", "a");
     putPart(TAGS, "b", "b");
     nodes.add(TAGS, "c", "c", putPart(TAGS, "c", "replaced"));
@@ -104,7 +104,7 @@ class PartRowsTest {
   }
 
   @Test
-  void aScanOfOneNameOrOfKeysOnlySeesTheState() {
+  void nameAndKeysOnlyScansIncludeEntriesOfTheStateRow() {
     nodes.add(TAGS, "a", "1");
     nodes.add(TAGS, "b", "2");
     assertEquals(List.of("2"), texts(scan(PartKey.prefix(TAGS.key(), TAGS.kind(), text("b")))));
@@ -112,7 +112,7 @@ class PartRowsTest {
   }
 
   @Test
-  void bothKindsOfClientsReplaceEachOthersValues() {
+  void release2AndCurrentClientsReplaceEachOthersValues() {
     nodes.add(CART, "", "new");
     ByteString shown = scan(CART.prefix()).get(0).getKey();
     long old = putPart(CART, "", "old");
@@ -123,7 +123,7 @@ class PartRowsTest {
   }
 
   @Test
-  void release2AloneWritesNoStateAndMeetsNoLimit() {
+  void release2WritesCreateNoStateRowAndBypassItsSizeLimit() {
     for (int i = 0; i < 9; i++) {
       nodes.run(
           put(
@@ -148,7 +148,7 @@ class PartRowsTest {
   }
 
   @Test
-  void deletingTheScannedRowsDeletesACounterForGood() {
+  void deletingTheScannedRowsDeletesACounterPermanently() {
     nodes.contribute(HITS, 1, 1, 100);
     nodes.addOnce(HITS, "order", 10);
     scan(HITS.prefix()).forEach(row -> nodes.run(delete(row.getKey())));
@@ -174,7 +174,7 @@ class PartRowsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
-  void aRestoredRequestIdCountsOnceHoweverFarItsFoldHasCome(int folds) {
+  void aRestoredRequestIdCountsOnceAtEveryFoldStage(int folds) {
     nodes.addOnce(HITS, "order", 10);
     for (int fold = 0; fold < folds; fold++) {
       nodes.fold(HITS);

@@ -31,7 +31,7 @@ import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Slices take a step of their move while an operation is under way. */
+/** Operations whose slice changes its placement while they are in flight. */
 class PlacementRetriesTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
   private static final Operation GET =
@@ -54,31 +54,31 @@ class PlacementRetriesTest {
 
   @BeforeEach
   void form() {
-    know(1, STAYS);
+    publishPlacement(1, STAYS);
   }
 
   @Test
-  void aReadIsMadeAgainByTheNewPlacement() {
+  void aReadIsRetriedWithTheNewPlacement() {
     assertSame(DONE, Await.result(run(GET, BOTH_WRITTEN, CompletableFuture.completedFuture(DONE))));
     assertEquals(List.of(1L, 2L), epochs);
   }
 
   @Test
-  void aWriteThatTheNextReplicasHaveTooIsNotMadeAgain() {
-    know(2, BOTH_WRITTEN);
+  void aWriteThatReachedThePendingReplicasIsNotRetried() {
+    publishPlacement(2, BOTH_WRITTEN);
     assertSame(DONE, Await.result(run(PUT, MOVED, CompletableFuture.completedFuture(DONE))));
     assertEquals(List.of(2L), epochs);
   }
 
   @Test
-  void whatMayBeStoredIsNotSaidToBeRefused() {
+  void aRefusedRetryIsUnknownForAWriteAndDefiniteForARead() {
     CompletionStage<OperationResponse> refused =
         CompletableFuture.failedFuture(CapstanException.of(Failure.NOT_A_REPLICA, "not here"));
     assertEquals(Failure.OUTCOME_UNKNOWN, Await.code(run(PUT, BOTH_WRITTEN, refused)));
     assertEquals(Failure.NOT_A_REPLICA, Await.code(run(GET, MOVED, refused)));
   }
 
-  /** The slice takes a step during the first attempt, which succeeds. */
+  /** Runs an operation whose placement changes during its first, successful attempt. */
   private CompletionStage<OperationResponse> run(
       Operation operation, Slice step, CompletionStage<OperationResponse> second) {
     OperationRequest request =
@@ -98,12 +98,12 @@ class PlacementRetriesTest {
           if (state != first) {
             return second;
           }
-          know(first.epoch() + 1, step);
+          publishPlacement(first.epoch() + 1, step);
           return CompletableFuture.completedFuture(DONE);
         });
   }
 
-  private void know(long epoch, Slice slice) {
+  private void publishPlacement(long epoch, Slice slice) {
     ClusterMetadata.Builder metadata =
         ClusterMetadata.newBuilder()
             .setClusterId("test")

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Timeout;
 /** A keyspace with linearizable registers, coordinated by n1 of two replicas. */
 @Timeout(60)
 class RegistersTest {
-  /** Of {@link OneNode}. */
+  /** The maximum clock skew that {@link OneNode} tolerates. */
   private static final long CLOCK_SKEW_MAX_MILLIS = 5000;
 
   private final OneNode node = new OneNode();
@@ -91,7 +91,7 @@ class RegistersTest {
   }
 
   @Test
-  void whatAReadShowsIsOnAMajorityFromThenOn() {
+  void aStrongReadWritesItsResultBackToAMajority() {
     node.n2.with(key("k"), row(0, "of one replica"));
     OperationResponse read = run(header(), get("k"));
     assertEquals("of one replica", read.outcome().getGet().getValue().toStringUtf8());
@@ -108,7 +108,7 @@ class RegistersTest {
   }
 
   @Test
-  void whatAMajorityCannotStoreIsNotShown() {
+  void aStrongReadIsUnavailableIfItsWriteBackFails() {
     node.n2.with(key("k"), row(0, "of one replica"));
     node.n1.full(true);
     assertEquals(Failure.UNAVAILABLE, refused(header(), get("k")));
@@ -119,7 +119,7 @@ class RegistersTest {
   }
 
   @Test
-  void aWriteWithoutAStampIsLaterThanWhatIsThere() {
+  void anUnstampedWriteSupersedesTheCurrentRow() {
     node.n2.with(key("k"), row(4000, "of a writer whose clock is ahead"));
     OperationResponse put = run(header(), put("k", "later"));
     assertFalse(put.outcome().getPut().getSuperseded());
@@ -130,18 +130,18 @@ class RegistersTest {
   }
 
   @Test
-  void whoAsksForTheLatestStampIsToldThatOfADeletedRowToo() {
+  void aStampOnlyGetReturnsTheStampOfATombstone() {
     node.n2.with(key("k"), Row.tombstone(stamp(7)));
-    Operation.Builder question = get("k").toBuilder();
-    question.getGetBuilder().setStampOnly(true);
-    OperationResponse told = run(header(), question.build());
-    assertEquals(GetResult.getDefaultInstance(), told.outcome().getGet());
-    SessionToken seen = SessionToken.parse(told.header().getSession().toByteArray());
+    Operation.Builder stampOnly = get("k").toBuilder();
+    stampOnly.getGetBuilder().setStampOnly(true);
+    OperationResponse response = run(header(), stampOnly.build());
+    assertEquals(GetResult.getDefaultInstance(), response.outcome().getGet());
+    SessionToken seen = SessionToken.parse(response.header().getSession().toByteArray());
     assertEquals(Optional.of(stamp(7)), seen.latestStamp());
   }
 
   @Test
-  void aWriteThatWouldBreakTheOrderIsRefused() {
+  void aWriteThatWouldBreakLinearizabilityIsRefused() {
     ByteString stamp = ByteString.copyFrom(stamp(0).toBytes());
     assertEquals(
         Failure.VERSION_UNSUPPORTED, refused(header().setStamp(stamp), put("k", "not asked")));
@@ -163,7 +163,7 @@ class RegistersTest {
     assertEquals("v", read());
     node.nowMillis += 1000;
     assertEquals("", read());
-    node.nowMillis -= 500; // as by the clock of another node
+    node.nowMillis -= 500; // simulates a node with a slower clock
     assertEquals("", read());
     assertTrue(node.n2.held(key("k")).orElseThrow().isDeleted());
     assertFalse(run(header(), put("k", "again")).outcome().getPut().getSuperseded());
@@ -171,7 +171,7 @@ class RegistersTest {
   }
 
   @Test
-  void whatHasExpiredForEveryNodeIsLeftAsItIs() {
+  void aRowExpiredBeyondTheClockSkewNeedsNoTombstone() {
     Operation.Builder put = put("k", "v").toBuilder();
     put.getPutBuilder().setTtlMillis(1000);
     run(header(), put.build());
@@ -186,7 +186,7 @@ class RegistersTest {
   }
 
   @Test
-  void aRefusalAdvisesNoSmallerQuorum() {
+  void aQuorumErrorDoesNotSuggestASmallerQuorum() {
     node.n2.outOfReach(true);
     OperationHeader.Builder asked =
         header().setStamp(ByteString.copyFrom(stamp(0).toBytes())).setStampIsLater(true);
@@ -198,7 +198,7 @@ class RegistersTest {
   }
 
   @Test
-  void aScanIsNotStrongAndSaysSo() {
+  void aScanRefusesLevelStrongAndDefaultsToSession() {
     run(header(), put("k", "v"));
     Operation.Builder scan = Operation.newBuilder();
     scan.getScanBuilder().addSlices(key("k").slice());

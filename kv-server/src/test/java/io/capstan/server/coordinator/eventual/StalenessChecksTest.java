@@ -63,7 +63,7 @@ class StalenessChecksTest {
           Runnable::run,
           10);
 
-  /** What all replicas have together; empty: one of them does not answer. */
+  /** The merged result of all replicas, or empty if one of them does not respond. */
   private Optional<ReadResult> latest = Optional.empty();
 
   private final class Replicas implements SliceQuorums {
@@ -112,7 +112,7 @@ class StalenessChecksTest {
   }
 
   @Test
-  void aGetIsAsStaleAsTheWriteIsOldThatItMissed() {
+  void stalenessIsTheAgeOfTheMissedWrite() {
     replicasHave(Row.of(stamp(BEGAN - 250), ByteString.EMPTY));
     compare(stamp(BEGAN - 250));
     compare(stamp(BEGAN - 9_000));
@@ -121,14 +121,14 @@ class StalenessChecksTest {
   }
 
   @Test
-  void whatWasWrittenSinceSaysNothing() {
+  void aSampleIsDiscardedIfTheRowWasWrittenAfterTheGet() {
     replicasHave(Row.of(stamp(BEGAN + 1), ByteString.EMPTY));
     compare(stamp(BEGAN - 9_000));
     assertEquals(List.of(), compared);
   }
 
   @Test
-  void whoFindsNoRowWhereOneWasDeletedHasMissedNothing() {
+  void aMissOnADeletedOrAbsentRowIsNotStale() {
     replicasHave(Row.tombstone(stamp(BEGAN - 250)));
     compare(null);
     replicasHave(null);
@@ -137,7 +137,7 @@ class StalenessChecksTest {
   }
 
   @Test
-  void whileAReplicaDoesNotAnswerAGetWaits() {
+  void checksAreDeferredWhileAReplicaIsUnavailable() {
     compare(stamp(BEGAN - 9_000));
     compare(stamp(BEGAN - 9_000));
     assertEquals(List.of(), compared);
@@ -148,7 +148,7 @@ class StalenessChecksTest {
   }
 
   @Test
-  void soManyGetsASecondAreCompared() {
+  void checksAreRateLimitedByCountAndSize() {
     assertEquals(OptionalLong.of(BEGAN), checks.begin());
     assertEquals(OptionalLong.empty(), checks.begin());
     nowNanos += Duration.ofMillis(100).toNanos();

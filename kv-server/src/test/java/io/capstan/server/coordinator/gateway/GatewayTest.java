@@ -108,7 +108,7 @@ class GatewayTest {
   }
 
   @Test
-  void aWriteWithAKeyIsRepeatedAndThenRefusedOnlyByTheLog() {
+  void aKeyedWriteIsRetriedAndStaysUnknownUntilTheLogDecides() {
     header.setIdempotencyKey("a");
     assertNull(failureOf(INCREMENT, OUTCOME_UNKNOWN));
     assertEquals(List.of(0, 1), nodes.incarnations);

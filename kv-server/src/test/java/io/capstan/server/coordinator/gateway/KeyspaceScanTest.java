@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Merged paging over shards in memory, which may end their pages early as tombstones make them. */
+/** Merged paging over in-memory shards, which may return short pages as tombstones would cause. */
 class KeyspaceScanTest {
   private static final ClusterState CLUSTER = new OneNode().state();
 
@@ -50,7 +50,7 @@ class KeyspaceScanTest {
   }
 
   @Test
-  void pagesAreFullAndManyShardsCostLittleMore() {
+  void pagesAreFullAndReadAmplificationIsBounded() {
     assertEquals(List.copyOf(fill(64, 10_000)), scanAll(100, false));
     assertEquals(100, pages);
     assertTrue(rowsRead < 8 * 10_000, "rows read: " + rowsRead);

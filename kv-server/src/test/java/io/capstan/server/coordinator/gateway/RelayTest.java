@@ -78,7 +78,7 @@ class RelayTest {
   }
 
   @Test
-  void aBatchThatASplitSeparatedKeepsItsOutcomeAndOtherwiseCommitsAcrossShards() {
+  void aBatchAppliesOnceAcrossASplitAndAMerge() {
     long session = openSession();
     var batch = Operation.newBuilder();
     keys("e")

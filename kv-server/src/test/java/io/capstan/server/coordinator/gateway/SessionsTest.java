@@ -56,7 +56,7 @@ class SessionsTest {
   }
 
   @Test
-  void onlyASettledRowThatIsAsNewClearsAFloor() {
+  void onlyASettledRowAtOrAboveAFloorClearsIt() {
     seeRow(1, 5, false);
     seeRow(1, 5, false);
     seeRow(1, 4, true);

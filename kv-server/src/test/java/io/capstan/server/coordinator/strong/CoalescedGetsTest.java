@@ -35,7 +35,7 @@ class CoalescedGetsTest {
   }
 
   @Test
-  void aGetUnderALaterIndexLooksAgain() {
+  void aGetAtALaterIndexRepeatsTheLookup() {
     write("old");
     Flushes.after(
         () -> {
@@ -71,7 +71,7 @@ class CoalescedGetsTest {
   }
 
   @Test
-  void nothingOutlivesTheSeries() {
+  void lookupsAreSharedOnlyWithinOneFlushScope() {
     write("first");
     Flushes.after(() -> assertEquals("first", read(1, 5, ReadPoint.Path.TERM_CHECK)));
     write("second");

@@ -34,7 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Which level a read gets, and what it answers. */
+/** The consistency levels and results of reads in STRONG keyspaces. */
 class StrongReadsTest {
   private static final RequestContext NO_CONTEXT = RequestContext.getDefaultInstance();
   private static final OperationHeader STRONG =
@@ -87,14 +87,14 @@ class StrongReadsTest {
   }
 
   @Test
-  void aSessionReadWaitsForWhatItsTokenHasSeenOfThisShard() {
+  void aSessionReadWaitsForTheTokensFloorOfItsShard() {
     SessionToken token = empty.withStrong(lineage, 17).withStrong(lineage + 1, 99);
     assertAsked(Level.LEVEL_SESSION, 17, with(token));
     assertAsked(Level.LEVEL_STRONG, 0, with(token).setLevel(Level.LEVEL_STRONG));
   }
 
   @Test
-  void aTokenThatHasForgottenThisShardMakesAStrongRead() {
+  void anOverflowedTokenUpgradesTheReadToStrong() {
     SessionToken token = empty;
     for (int other = 1; token.strongFloor(lineage) != SessionToken.READ_STRONG; other++) {
       assertFalse(other > 10_000, "the token never overflows");
@@ -108,7 +108,7 @@ class StrongReadsTest {
   }
 
   @Test
-  void theBoundGoesWithTheRead() {
+  void theStalenessBoundIsPassedToTheShard() {
     var header = OneNode.header().setLevel(Level.LEVEL_BOUNDED).setMaxStalenessMillis(250);
     read(header);
     assertEquals(new FakeShard.Asked(Level.LEVEL_BOUNDED, 0, 250), node.shard.asked.get(0));
@@ -138,7 +138,7 @@ class StrongReadsTest {
   }
 
   @Test
-  void theSessionPartOfAReadIsWhatWasVisibleAfterIt() {
+  void theTokenOfAReadHasTheVisibleIndex() {
     node.row("k", text("v").toByteArray());
     OperationResponse response = read(OneNode.header());
     assertEquals(text("v"), response.outcome().getGet().getValue());
@@ -147,7 +147,7 @@ class StrongReadsTest {
   }
 
   @Test
-  void aBatchAnswersInTheOrderOfItsKeys() {
+  void aBatchGetReturnsOneResultForEachRepeatedKey() {
     node.row("k", text("v").toByteArray());
     var results = node.outcome(batchGet(List.of("k", "k", "k"))).getBatchGet();
     assertEquals(3, results.getResultsCount());
@@ -155,7 +155,7 @@ class StrongReadsTest {
   }
 
   @Test
-  void aRowThatHasExpiredByTheClockAndNotInTheLogIsNotAnswered() {
+  void aFollowerRefusesARowExpiredByItsClockButNotByShardTime() {
     node.row("k", text("v").toByteArray(), node.nowMillis);
     for (Operation read : READS) {
       Outcome refused = node.outcome(read);
@@ -169,7 +169,7 @@ class StrongReadsTest {
   }
 
   @Test
-  void theLeaderLetsTheLogDecideWhetherARowHasExpiredAndReadsAgain() {
+  void theLeaderDecidesExpiryWithATickAndRereads() {
     node.row("k", text("v").toByteArray(), node.nowMillis);
     for (Operation read : READS) {
       node.shardTime(0);
@@ -191,7 +191,7 @@ class StrongReadsTest {
   }
 
   @Test
-  void aReadThatTheDropOvertakesIsToldThatTheKeyspaceIsGone() {
+  void aReadThatRacesWithADropFailsWithKeyspaceGone() {
     node.row("k", text("v").toByteArray());
     CompletableFuture<Void> gate = new CompletableFuture<>();
     node.shard.readsWaitFor(gate);

@@ -54,7 +54,7 @@ class StrongWritesTest {
   }
 
   @Test
-  void everyWriteBecomesTheLogsForm() {
+  void everyWriteIsConvertedToALogCommand() {
     assertEquals(Commands.put("k", "v"), command(put("k", "v")).getWrite());
     assertEquals(Commands.delete("k"), command(delete("k")).getWrite());
     assertEquals(Commands.increment("k", -4), command(increment("k", -4)).getWrite());
@@ -68,7 +68,7 @@ class StrongWritesTest {
   }
 
   @Test
-  void aRangeToDeleteGoesThroughTheLog() {
+  void aRangeDeletionAndItsOutcomeAreConverted() {
     DeleteRange.Builder range =
         DeleteRange.newBuilder().setPrefix(text("p")).setStart(text("p1")).setEnd(text("p9"));
     Operation operation = Operation.newBuilder().setDeleteRange(range.setShard(2)).build();
@@ -86,7 +86,7 @@ class StrongWritesTest {
   }
 
   @Test
-  void everyConditionAndUpdateOfCompareAndSetBecomesTheLogsForm() {
+  void everyCompareAndSetVariantIsConvertedToALogCommand() {
     var absent = CompareAndSet.newBuilder().setAbsent(true).setValue(text("v"));
     assertEquals(Commands.putIfAbsent("k", "v"), command(compareAndSet(absent)).getWrite());
     var version = CompareAndSet.newBuilder().setVersion(VERSION).setValue(text("v"));
@@ -103,7 +103,7 @@ class StrongWritesTest {
   }
 
   @Test
-  void theLifeOfARowGoesIntoTheLog() {
+  void theTtlIsCopiedToTheLogCommand() {
     Put.Builder put = Put.newBuilder().setKey(text("k")).setValue(text("v")).setTtlMillis(7);
     var change = CompareAndSet.newBuilder().setAbsent(true).setValue(text("v")).setTtlMillis(9);
     Operation single = Operation.newBuilder().setPut(put).build();
@@ -117,7 +117,7 @@ class StrongWritesTest {
   }
 
   @Test
-  void everyOutcomeComesBackInTheFormOfItsOperation() {
+  void everyOutcomeIsConvertedToTheResultTypeOfItsOperation() {
     WriteOutcome done =
         WriteOutcome.newBuilder()
             .setApplied(true)
@@ -142,7 +142,7 @@ class StrongWritesTest {
   }
 
   @Test
-  void theOutcomesOfABatchComeBackInItsOrder() {
+  void batchResultsAreInRequestOrder() {
     WriteOutcome part = WriteOutcome.newBuilder().setVersion(VERSION).setNumber(6).build();
     WriteOutcome done =
         WriteOutcome.newBuilder().setApplied(true).addParts(part).addParts(part).build();
@@ -171,7 +171,7 @@ class StrongWritesTest {
   }
 
   @Test
-  void onlyWhatCanMakeTheDataGrowCountsAsGrowing() {
+  void onlyWritesThatCanAddDataCountAsGrowing() {
     assertTrue(StrongWrites.grows(put("k", "")));
     assertTrue(StrongWrites.grows(increment("k", 1)));
     assertTrue(StrongWrites.grows(compareAndSet(CompareAndSet.newBuilder())));
@@ -183,7 +183,7 @@ class StrongWritesTest {
   }
 
   @Test
-  void readsAreNoWrites() {
+  void isWriteDistinguishesWritesFromReads() {
     assertFalse(StrongWrites.isWrite(get("k")));
     assertFalse(StrongWrites.isWrite(Operations.batchGet(List.of("a"))));
     assertTrue(StrongWrites.isWrite(put("k", "v")));
@@ -191,7 +191,7 @@ class StrongWritesTest {
   }
 
   @Test
-  void theLongestValueOfABatchCounts() {
+  void longestValueIsTheMaximumOverAllWrites() {
     var swap = CompareAndSet.newBuilder().setAbsent(true).setValue(text("12345"));
     assertEquals(5, StrongWrites.longestValue(batch(put("a", "1"), compareAndSet(swap))));
     assertEquals(3, StrongWrites.longestValue(put("a", "123")));

@@ -87,7 +87,7 @@ class AbandonedIntentsTest {
   }
 
   @Test
-  void nothingThatMustSeeATransactionPassesItsIntentsUntilTheyAreRecovered() {
+  void abandonedIntentsBlockConflictingRequestsUntilRecovery() {
     ByteString aborted = node.keyIn(1);
     node.dropped = command -> command.hasResolve() || command.hasDecide();
     assertRefused(

@@ -105,7 +105,7 @@ class TransactTest {
   }
 
   @Test
-  void oneShardAndQuietReadsNeedNoIntent() {
+  void singleShardWritesAndUncontendedReadsNeedNoIntent() {
     node.dropped = TransactionCommand::hasPrepare;
 
     assertTrue(node.transact(add(a, 1), add(node.keyIn(0), 1)).getApplied());

@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
  * after later runs, which covers delays and deposed leaders.
  *
  * @param queue the migrations in the metadata
- * @param echoes duplicated steps that the network may deliver at any later time
+ * @param duplicates duplicated steps that the network may deliver at any later time
  */
 record MigrationModel(
-    List<Side> shards, List<Migration> queue, Set<Run> runs, List<Sent> echoes, Budget budget) {
+    List<Side> shards, List<Migration> queue, Set<Run> runs, List<Sent> duplicates, Budget budget) {
   private static final SliceRange SLICE = SliceRanges.between(1, 2);
   private static final int ABSENT = -1;
 
@@ -46,7 +46,7 @@ record MigrationModel(
   record Sent(int shard, MigrationStep step, int counter) {}
 
   /** The events that may still happen. The counter counts down, so it must equal {@code writes}. */
-  record Budget(int runs, int writes, int echoes) {}
+  record Budget(int runs, int writes, int duplicates) {}
 
   static MigrationModel initial(Budget budget) {
     Migration.Builder migration = Migration.newBuilder().setSlices(SLICE);
@@ -103,18 +103,18 @@ record MigrationModel(
         next.add(replace(run, run.at.completed(), null));
       }
     }
-    for (Sent echo : echoes) {
+    for (Sent duplicate : duplicates) {
       next.add(
           new MigrationModel(
-              with(echo.shard, deliver(echo, rules)), queue, runs, List.of(), budget));
+              with(duplicate.shard, deliver(duplicate, rules)), queue, runs, List.of(), budget));
     }
     for (int shard = 0; shard < 2 && budget.writes > 0; shard++) {
       Side side = shards.get(shard);
       if (side.serves()) {
-        Budget left = new Budget(budget.runs, budget.writes - 1, budget.echoes);
+        Budget left = new Budget(budget.runs, budget.writes - 1, budget.duplicates);
         next.add(
             new MigrationModel(
-                with(shard, new Side(side.state, left.writes)), queue, runs, echoes, left));
+                with(shard, new Side(side.state, left.writes)), queue, runs, duplicates, left));
       }
     }
     if (!queue.isEmpty() && budget.runs > 0) {
@@ -131,8 +131,8 @@ record MigrationModel(
         shards,
         queue,
         Set.copyOf(more),
-        echoes,
-        new Budget(budget.runs - 1, budget.writes, budget.echoes));
+        duplicates,
+        new Budget(budget.runs - 1, budget.writes, budget.duplicates));
   }
 
   private List<MigrationModel> advance(Run run, Rules rules) {
@@ -152,9 +152,10 @@ record MigrationModel(
     Side side = deliver(sent, rules);
     MigrationRun at = side == null ? null : run.at.accepted(side.state);
     Set<Run> after = replace(run, copies && at != null ? at.completed() : at, null).runs;
-    MigrationModel once = new MigrationModel(with(sent.shard, side), queue, after, echoes, budget);
-    Budget left = new Budget(budget.runs, budget.writes, budget.echoes - 1);
-    return left.echoes < 0
+    MigrationModel once =
+        new MigrationModel(with(sent.shard, side), queue, after, duplicates, budget);
+    Budget left = new Budget(budget.runs, budget.writes, budget.duplicates - 1);
+    return left.duplicates < 0
         ? List.of(once)
         : List.of(once, new MigrationModel(once.shards, queue, after, List.of(sent), left));
   }
@@ -192,7 +193,7 @@ record MigrationModel(
   }
 
   private MigrationModel withQueue(List<Migration> other) {
-    return new MigrationModel(shards, other, runs, echoes, budget);
+    return new MigrationModel(shards, other, runs, duplicates, budget);
   }
 
   private MigrationModel replace(Run run, @Nullable MigrationRun at, @Nullable Integer read) {
@@ -201,6 +202,6 @@ record MigrationModel(
     if (at != null && at.stage() != Stage.DONE) {
       after.add(new Run(run.migration, at, read));
     }
-    return new MigrationModel(shards, queue, Set.copyOf(after), echoes, budget);
+    return new MigrationModel(shards, queue, Set.copyOf(after), duplicates, budget);
   }
 }

@@ -33,7 +33,7 @@ class LastWriteWinsTest {
   }
 
   @Test
-  void theLaterStampHoldsWhicheverArrivesFirst() {
+  void theLaterStampWinsInEitherArrivalOrder() {
     Row early = row(1, 9, "early");
     Row late = row(2, 1, "late");
     assertEquals(late, LastWriteWins.merge(early, late).row());
@@ -43,19 +43,19 @@ class LastWriteWinsTest {
   }
 
   @Test
-  void aTombstoneHoldsAgainstAnEarlierValueAndGivesWayToALaterOne() {
+  void aTombstoneBeatsAnEarlierValueAndLosesToALaterOne() {
     Row deleted = Row.tombstone(new Stamp(new HybridTime(5), 0, 0, 0));
     assertEquals(deleted, LastWriteWins.merge(deleted, row(4, 0, "old")).row());
     assertEquals(row(6, 0, "new"), LastWriteWins.merge(deleted, row(6, 0, "new")).row());
   }
 
   @Test
-  void theSameRowAgainIsKnown() {
+  void aDuplicateRowIsReportedAsKnown() {
     assertEquals(Fate.KNOWN, LastWriteWins.merge(row(1, 1, "a"), row(1, 1, "a")).fate());
   }
 
   @Test
-  void twoRowsUnderOneStampAreAConflictThatEveryReplicaSettlesAlike() {
+  void aStampCollisionResolvesIdenticallyInEitherOrder() {
     var here = LastWriteWins.merge(row(1, 1, "a"), row(1, 1, "b"));
     var there = LastWriteWins.merge(row(1, 1, "b"), row(1, 1, "a"));
     assertEquals(Fate.CONFLICT, here.fate());
@@ -63,21 +63,21 @@ class LastWriteWinsTest {
     assertEquals(here.row(), there.row());
   }
 
-  /** Every release must settle it alike, for replicas of two releases hold the same rows. */
+  /** The tie-break must never change, because replicas of different releases must converge. */
   @Test
-  void ofTwoValuesUnderOneStampTheOneHoldsThatIsLargerAsUnsignedBytes() {
+  void aStampTieIsWonByTheLargerValueInUnsignedOrder() {
     Comparator<ByteString> order = ByteString.unsignedLexicographicalComparator();
     RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(8);
     for (int round = 0; round < ROUNDS; round++) {
       ByteString a = value(random);
       ByteString b = value(random);
       Stamp stamp = new Stamp(new HybridTime(1), 0, 1, 0);
-      ByteString holds = LastWriteWins.merge(Row.of(stamp, a), Row.of(stamp, b)).row().payload();
-      assertEquals(order.compare(a, b) > 0 ? a : b, holds);
+      ByteString winner = LastWriteWins.merge(Row.of(stamp, a), Row.of(stamp, b)).row().payload();
+      assertEquals(order.compare(a, b) > 0 ? a : b, winner);
     }
   }
 
-  /** Twenty equal bytes, often, and up to two of three others. */
+  /** Returns 20 zero bytes followed by up to two bytes from an alphabet of three. */
   private static ByteString value(RandomGenerator random) {
     byte[] bytes = new byte[20 + random.nextInt(3)];
     for (int i = random.nextInt(20, 23); i < bytes.length; i++) {
@@ -87,7 +87,7 @@ class LastWriteWinsTest {
   }
 
   @Test
-  void anyOrderAndNumberOfArrivalsLeadsToOneRow() {
+  void mergesConvergeDespiteRedeliveryInAnyOrder() {
     RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(7);
     for (int round = 0; round < ROUNDS; round++) {
       List<Row> rows =
@@ -112,7 +112,7 @@ class LastWriteWinsTest {
   }
 
   @Test
-  void anAbsentRowGivesWay() {
+  void anAbsentRowLosesToAnyRow() {
     assertNull(LastWriteWins.later(null, null));
     assertEquals(row(1, 1, "a"), LastWriteWins.later(null, row(1, 1, "a")));
     assertEquals(row(1, 1, "a"), LastWriteWins.later(row(1, 1, "a"), null));

@@ -27,7 +27,7 @@ class PageQuorumTest {
   }
 
   @Test
-  void asManyAreAskedAsAreNeededAndTheirPagesAreTheAnswer() {
+  void aPageQueriesAQuorumAndCompletesWithItsResponses() {
     PageQuorum page = page(2);
     assertEquals(List.of(new Ask("a"), new Ask("b")), page.begin());
     assertEquals(List.of(), page.answered("b"));
@@ -37,7 +37,7 @@ class PageQuorumTest {
   }
 
   @Test
-  void insteadOfOneThatIsLostAnotherIsAsked() {
+  void aFailedReplicaIsReplacedByAnother() {
     PageQuorum page = page(2);
     page.begin();
     assertEquals(List.of(new Ask("c")), page.lost("a"));
@@ -46,7 +46,7 @@ class PageQuorumTest {
   }
 
   @Test
-  void aSlowOneIsHedgedByOneMoreEachTimeAndItsLateAnswerIsNoNews() {
+  void eachHedgeAddsAReplicaAndLateResponsesAreIgnored() {
     PageQuorum page = page(1);
     page.begin();
     assertEquals(List.of(new Ask("b")), page.hedge());
@@ -58,7 +58,7 @@ class PageQuorumTest {
   }
 
   @Test
-  void asManyMoreAreAskedAsAnswersAreMissing() {
+  void aHedgeQueriesOneReplicaPerMissingResponse() {
     PageQuorum page = new PageQuorum(List.of(new Need(List.of("a", "b", "c", "d", "e"), 3)));
     assertEquals(List.of(new Ask("a"), new Ask("b"), new Ask("c")), page.begin());
     page.answered("b");
@@ -68,7 +68,7 @@ class PageQuorumTest {
   }
 
   @Test
-  void withTooFewLeftThePageIsRefusedWithoutWaitingForTheRest() {
+  void aPageFailsFastOnceAQuorumIsImpossible() {
     PageQuorum page = page(3);
     page.begin();
     assertEquals(List.of(new Refused(need(3), Set.of("c"))), page.lost("c"));
@@ -76,7 +76,7 @@ class PageQuorumTest {
   }
 
   @Test
-  void timeThatIsUpRefusesAndNamesThoseThatWereAsked() {
+  void aTimeoutRefusesThePageAndNamesTheSilentReplicas() {
     PageQuorum page = page(2);
     page.begin();
     page.answered("a");
@@ -84,7 +84,7 @@ class PageQuorumTest {
   }
 
   @Test
-  void slicesOfDifferentReplicasAreEachServedByTheirOwn() {
+  void eachReplicaSetNeedsItsOwnQuorum() {
     Need left = new Need(List.of("a", "b", "c"), 2);
     Need right = new Need(List.of("a", "c", "d"), 2);
     PageQuorum page = new PageQuorum(List.of(left, right, left));
@@ -96,20 +96,22 @@ class PageQuorumTest {
   }
 
   @Test
-  void moreThanAllOrFewerThanOneCannotBeNeeded() {
+  void aQuorumSizeOutOfRangeIsRejected() {
     assertThrows(IllegalArgumentException.class, () -> need(4));
     assertThrows(IllegalArgumentException.class, () -> need(0));
   }
 
-  /** Every course of answers, losses and hedges over two slices that share two replicas. */
+  /**
+   * Explores sequences of responses, failures and hedges over two slices that share two replicas.
+   */
   @Test
-  void inEveryCourseThereIsOneEndAndAnAnswerRestsOnEnoughOfEachSlice() {
+  void everyFourEventSequenceEndsOnceAndRespectsEachQuorum() {
     exploreAll(4);
   }
 
   @Test
   @Tag("slow")
-  void theSameHoldsForCoursesOfFiveSteps() {
+  void everyFiveEventSequenceEndsOnceAndRespectsEachQuorum() {
     exploreAll(5);
   }
 
@@ -120,22 +122,22 @@ class PageQuorumTest {
     }
   }
 
-  private static void explore(List<Need> needs, List<String> course, int steps) {
-    check(needs, course);
-    if (course.size() == steps) {
+  private static void explore(List<Need> needs, List<String> sequence, int steps) {
+    check(needs, sequence);
+    if (sequence.size() == steps) {
       return;
     }
     for (String step : List.of("+a", "+b", "+c", "+d", "-a", "-b", "-c", "-d", "hedge")) {
-      List<String> longer = new ArrayList<>(course);
+      List<String> longer = new ArrayList<>(sequence);
       longer.add(step);
       explore(needs, longer, steps);
     }
   }
 
-  private static void check(List<Need> needs, List<String> course) {
+  private static void check(List<Need> needs, List<String> sequence) {
     PageQuorum page = new PageQuorum(needs);
     List<PageEffect> effects = new ArrayList<>(page.begin());
-    for (String step : course) {
+    for (String step : sequence) {
       effects.addAll(
           switch (step.charAt(0)) {
             case '+' -> page.answered(step.substring(1));
@@ -145,13 +147,13 @@ class PageQuorumTest {
     }
     effects.addAll(page.expired());
     long ends = effects.stream().filter(e -> !(e instanceof Ask)).count();
-    assertEquals(1, ends, () -> needs + " " + course + effects);
-    assertEquals(effects.size(), effects.stream().distinct().count(), course::toString);
+    assertEquals(1, ends, () -> needs + " " + sequence + effects);
+    assertEquals(effects.size(), effects.stream().distinct().count(), sequence::toString);
     if (effects.get(effects.size() - 1) instanceof Answer answer) {
       for (Need need : needs) {
         long have = need.replicas().stream().filter(answer.nodes()::contains).count();
-        assertTrue(have >= need.count(), () -> needs + " " + course + effects);
-        assertTrue(course.containsAll(answer.nodes().stream().map(node -> "+" + node).toList()));
+        assertTrue(have >= need.count(), () -> needs + " " + sequence + effects);
+        assertTrue(sequence.containsAll(answer.nodes().stream().map(node -> "+" + node).toList()));
       }
     }
   }

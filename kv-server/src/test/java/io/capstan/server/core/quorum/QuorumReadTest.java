@@ -34,7 +34,7 @@ class QuorumReadTest {
   }
 
   @Test
-  void asManyAreAskedAsAreNeededAndTheNewerRowIsTheAnswer() {
+  void aReadQueriesAQuorumAndReturnsTheNewestRowAfterRepair() {
     QuorumRead read = read(2);
     assertEquals(List.of(new Ask("a"), new Ask("b")), read.begin());
     assertEquals(List.of(), read.answered("b", NEW));
@@ -43,7 +43,7 @@ class QuorumReadTest {
   }
 
   @Test
-  void aRowThatCannotBeSettledIsAnsweredAllTheSame() {
+  void aRowIsReturnedUnsettledIfReadRepairFailsOrIsSlow() {
     QuorumRead refused = read(2);
     refused.begin();
     refused.answered("b", NEW);
@@ -72,7 +72,7 @@ class QuorumReadTest {
   }
 
   @Test
-  void thatThereIsNoRowNeedsAsManyAnswersAsARow() {
+  void anAbsentRowAlsoNeedsAQuorum() {
     QuorumRead read = read(2);
     read.begin();
     assertEquals(List.of(), read.answered("a", null));
@@ -80,7 +80,7 @@ class QuorumReadTest {
   }
 
   @Test
-  void insteadOfOneThatIsLostAnotherIsAsked() {
+  void aFailedReplicaIsReplacedByAnother() {
     QuorumRead read = read(2);
     read.begin();
     assertEquals(List.of(new Ask("c")), read.lost("a"));
@@ -89,7 +89,7 @@ class QuorumReadTest {
   }
 
   @Test
-  void withTooFewLeftTheReadIsRefused() {
+  void aReadIsRefusedOnceAQuorumIsImpossible() {
     QuorumRead read = read(2);
     read.begin();
     read.lost("a");
@@ -97,7 +97,7 @@ class QuorumReadTest {
   }
 
   @Test
-  void aSlowOneIsHedgedAndRepairedWhenItAnswersAtLast() {
+  void aSlowReplicaIsHedgedAndRepairedAfterItsLateResponse() {
     QuorumRead read = read(1);
     assertEquals(List.of(new Ask("a")), read.begin());
     assertEquals(List.of(new Ask("b")), read.hedge());
@@ -107,7 +107,7 @@ class QuorumReadTest {
   }
 
   @Test
-  void asManyMoreAreAskedAsAnswersAreMissing() {
+  void aHedgeQueriesOneReplicaPerMissingResponse() {
     QuorumRead read = new QuorumRead(List.of("a", "b", "c", "d", "e"), 3, SessionFloor.NONE);
     assertEquals(List.of(new Ask("a"), new Ask("b"), new Ask("c")), read.begin());
     read.answered("b", NEW);
@@ -117,7 +117,7 @@ class QuorumReadTest {
   }
 
   @Test
-  void aLateAnswerThatIsNewerRepairsTheOthersOnceEach() {
+  void aNewerLateResponseTriggersReadRepair() {
     QuorumRead read = read(1);
     read.begin();
     read.hedge();
@@ -126,7 +126,7 @@ class QuorumReadTest {
   }
 
   @Test
-  void aSessionIsAnsweredOnceItsOwnStampIsSeenAndTheRestIsAskedForIt() {
+  void aSessionReadQueriesMoreReplicasUntilItsFloorIsMet() {
     QuorumRead read = new QuorumRead(THREE, 1, exact(NEW));
     read.begin();
     assertEquals(List.of(new Ask("b"), new Ask("c")), read.answered("a", OLD));
@@ -136,7 +136,7 @@ class QuorumReadTest {
   }
 
   @Test
-  void aSessionIsRefusedWhenNobodyHasWhatItSaw() {
+  void aSessionReadIsRefusedIfNoReplicaMeetsItsFloor() {
     QuorumRead read = new QuorumRead(THREE, 1, exact(NEW));
     read.begin();
     read.answered("a", OLD);
@@ -164,7 +164,7 @@ class QuorumReadTest {
   }
 
   @Test
-  void timeThatIsUpRefusesUnlessEnoughAnswered() {
+  void aTimeoutWithoutAQuorumRefusesTheRead() {
     QuorumRead read = read(2);
     read.begin();
     read.answered("a", OLD);
@@ -173,14 +173,14 @@ class QuorumReadTest {
   }
 
   @Test
-  void moreThanAllOrFewerThanOneCannotBeNeeded() {
+  void aQuorumSizeOutOfRangeIsRejected() {
     assertThrows(IllegalArgumentException.class, () -> read(4));
     assertThrows(IllegalArgumentException.class, () -> read(0));
   }
 
-  /** Every course of answers and losses, with each replica old, new or empty. */
+  /** Explores sequences of responses and failures, with each replica stale, current or empty. */
   @Test
-  void inEveryCourseThereIsAtMostOneAnswerAndItRestsOnEnoughAndReachesTheFloor() {
+  void everyEventSequenceEndsOnceAndRespectsTheQuorumAndFloor() {
     for (SessionFloor floor : List.of(SessionFloor.NONE, exact(NEW), evicted(NEW))) {
       for (int needed = 1; needed <= 3; needed++) {
         explore(needed, floor, new ArrayList<>());
@@ -188,24 +188,24 @@ class QuorumReadTest {
     }
   }
 
-  private static void explore(int needed, SessionFloor floor, List<String> course) {
-    check(needed, floor, course);
-    if (course.size() == 4) {
+  private static void explore(int needed, SessionFloor floor, List<String> sequence) {
+    check(needed, floor, sequence);
+    if (sequence.size() == 4) {
       return;
     }
     for (String what : List.of("old", "new", "none", "lost", "hedge")) {
       for (String node : what.equals("hedge") ? List.of("a") : THREE) {
-        List<String> longer = new ArrayList<>(course);
+        List<String> longer = new ArrayList<>(sequence);
         longer.add(what + " " + node);
         explore(needed, floor, longer);
       }
     }
   }
 
-  private static void check(int needed, SessionFloor floor, List<String> course) {
+  private static void check(int needed, SessionFloor floor, List<String> sequence) {
     QuorumRead read = new QuorumRead(THREE, needed, floor);
     List<ReadEffect> effects = new ArrayList<>(read.begin());
-    for (String step : course) {
+    for (String step : sequence) {
       String node = step.substring(step.length() - 1);
       effects.addAll(
           switch (step.split(" ", 2)[0]) {
@@ -219,7 +219,7 @@ class QuorumReadTest {
     }
     effects.addAll(read.expired());
     long ends = effects.stream().filter(e -> e instanceof Answer || e instanceof Refused).count();
-    assertEquals(1, ends, () -> needed + " " + floor + course + effects);
+    assertEquals(1, ends, () -> needed + " " + floor + sequence + effects);
     for (ReadEffect effect : effects) {
       if (effect instanceof Answer answer) {
         assertTrue(answer.answered().size() >= needed);

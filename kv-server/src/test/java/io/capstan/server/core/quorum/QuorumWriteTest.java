@@ -19,7 +19,7 @@ class QuorumWriteTest {
   private static final List<String> THREE = List.of("a", "b", "c");
 
   @Test
-  void aWriteGoesToEveryReplicaAndIsAnsweredByTheSecond() {
+  void aWriteGoesToAllReplicasAndCompletesAtTheQuorum() {
     QuorumWrite write = new QuorumWrite(THREE, 2);
     assertEquals(List.of(new Send("a"), new Send("b"), new Send("c")), write.begin(THREE));
     assertEquals(List.of(), write.stored("b", false, true));
@@ -29,21 +29,21 @@ class QuorumWriteTest {
   }
 
   @Test
-  void whoCannotBeReachedGetsAHintAndTheOthersAreAsked() {
+  void anUnreachableReplicaGetsAHintInsteadOfTheWrite() {
     QuorumWrite write = new QuorumWrite(THREE, 2);
     assertEquals(
         List.of(new Send("a"), new Hint("b"), new Send("c")), write.begin(Set.of("a", "c")));
   }
 
   @Test
-  void withTooFewInReachNothingIsSentAndTheWriteIsRefused() {
+  void aWriteWithoutAReachableQuorumIsRefusedUnsent() {
     QuorumWrite write = new QuorumWrite(THREE, 2);
     assertEquals(List.of(new Refused(Set.of("a"))), write.begin(Set.of("a", "elsewhere")));
     assertTrue(write.isOver());
   }
 
   @Test
-  void onceSentAWriteThatTooFewStoreIsUnknownAndNeverRefused() {
+  void aSentWriteThatMissesItsQuorumHasAnUnknownOutcome() {
     QuorumWrite write = new QuorumWrite(THREE, 2);
     write.begin(THREE);
     write.stored("a", false, false);
@@ -52,7 +52,7 @@ class QuorumWriteTest {
   }
 
   @Test
-  void timeThatIsUpGivesHintsToThoseStillWaitedFor() {
+  void aTimeoutCreatesHintsForThePendingReplicas() {
     QuorumWrite write = new QuorumWrite(THREE, 3);
     write.begin(THREE);
     write.stored("c", false, false);
@@ -61,7 +61,7 @@ class QuorumWriteTest {
   }
 
   @Test
-  void aLaterWriteOnOneReplicaIsToldOfIfItAnswersInTime() {
+  void aWriteIsSupersededIfAQuorumMemberHasALaterRow() {
     QuorumWrite write = new QuorumWrite(THREE, 2);
     write.begin(THREE);
     write.stored("a", true, false);
@@ -69,14 +69,14 @@ class QuorumWriteTest {
   }
 
   @Test
-  void moreThanAllOrFewerThanOneCannotBeNeeded() {
+  void aQuorumSizeOutOfRangeIsRejected() {
     assertThrows(IllegalArgumentException.class, () -> new QuorumWrite(THREE, 4));
     assertThrows(IllegalArgumentException.class, () -> new QuorumWrite(THREE, 0));
   }
 
-  /** Every course of up to seven events, repeated and late ones too. */
+  /** Explores all sequences of up to four events, including duplicate and late ones. */
   @Test
-  void inEveryCourseThereIsOneAnswerAndEachReplicaStoredOrHasAHint() {
+  void everyEventSequenceEndsOnceWithEachReplicaWrittenOrHinted() {
     List<String> events =
         List.of("stored a", "stored b", "stored c", "lost a", "lost b", "lost c", "expired");
     for (int needed = 1; needed <= 3; needed++) {
@@ -86,19 +86,19 @@ class QuorumWriteTest {
     }
   }
 
-  private static void explore(int needed, int reachable, List<String> left, List<String> course) {
-    check(needed, reachable, course);
-    if (course.size() == 4) {
+  private static void explore(int needed, int reachable, List<String> left, List<String> sequence) {
+    check(needed, reachable, sequence);
+    if (sequence.size() == 4) {
       return;
     }
     for (String event : left) {
-      List<String> longer = new ArrayList<>(course);
+      List<String> longer = new ArrayList<>(sequence);
       longer.add(event);
       explore(needed, reachable, left, longer);
     }
   }
 
-  private static void check(int needed, int reachable, List<String> course) {
+  private static void check(int needed, int reachable, List<String> sequence) {
     QuorumWrite write = new QuorumWrite(THREE, needed);
     Set<String> inReach = new HashSet<>();
     for (int i = 0; i < 3; i++) {
@@ -108,7 +108,7 @@ class QuorumWriteTest {
     }
     List<WriteEffect> effects = new ArrayList<>(write.begin(inReach));
     Set<String> storedBy = new HashSet<>();
-    for (String event : course) {
+    for (String event : sequence) {
       String node = event.substring(event.length() - 1);
       if (event.startsWith("stored")) {
         boolean counts = inReach.contains(node) && !effects.contains(new Hint(node));
@@ -125,7 +125,7 @@ class QuorumWriteTest {
         effects.stream()
             .filter(effect -> !(effect instanceof Send) && !(effect instanceof Hint))
             .count();
-    assertEquals(1, answers, () -> needed + " " + inReach + course + effects);
+    assertEquals(1, answers, () -> needed + " " + inReach + sequence + effects);
     for (WriteEffect effect : effects) {
       if (effect instanceof Done done) {
         assertTrue(done.stored().size() >= needed && storedBy.containsAll(done.stored()));
@@ -136,7 +136,7 @@ class QuorumWriteTest {
     }
     for (String node : THREE) {
       long hints = effects.stream().filter(new Hint(node)::equals).count();
-      assertEquals(storedBy.contains(node) ? 0 : 1, hints, () -> node + course + effects);
+      assertEquals(storedBy.contains(node) ? 0 : 1, hints, () -> node + sequence + effects);
     }
   }
 }

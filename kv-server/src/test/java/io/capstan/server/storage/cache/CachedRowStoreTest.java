@@ -163,7 +163,7 @@ class CachedRowStoreTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aSlowLoadDoesNotOutliveAChange(boolean dropsKeyspace) throws Exception {
+  void aSlowLoadDoesNotCacheAStaleValue(boolean dropsKeyspace) throws Exception {
     store.write(new Batch().put(KEY, OLD));
     Batch change = dropsKeyspace ? drop(1) : new Batch().put(KEY, NEW);
     Thread writer = Threads.daemon("test-writer", () -> store.write(change));

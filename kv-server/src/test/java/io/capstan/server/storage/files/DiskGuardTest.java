@@ -22,7 +22,7 @@ class DiskGuardTest {
   }
 
   @Test
-  void writesAreRefusedBelowTheReserveAndAllowedAgainOnlyAPointAboveIt() {
+  void writesStopBelowTheReserveAndResumeWithHysteresis() {
     DiskGuard guard = guard();
     assertAt(guard, 500, true);
     assertAt(guard, 499, false);
@@ -40,7 +40,7 @@ class DiskGuardTest {
   }
 
   @Test
-  void theAnswerChangesOnlyWithACheck() {
+  void writesAllowedChangesOnlyAfterACheck() {
     DiskGuard guard = guard();
     disk.free(0);
     assertTrue(guard.writesAllowed());
@@ -61,7 +61,7 @@ class DiskGuardTest {
   }
 
   @Test
-  void aDiskThatCannotBeMeasuredChangesNothing() {
+  void aFailedMeasurementKeepsThePreviousState() {
     DiskGuard guard = guard();
     assertAt(guard, 400, false);
     disk.free(TOTAL);
@@ -84,7 +84,7 @@ class DiskGuardTest {
   }
 
   @Test
-  void theMeasurementsAndTheReserveAreInTheRefusal() {
+  void theRefusalReportsFreeSpaceAndTheReserve() {
     DiskGuard guard = guard();
     assertAt(guard, 12, false);
     assertEquals(TOTAL, guard.totalBytes());
@@ -95,7 +95,7 @@ class DiskGuardTest {
   }
 
   @Test
-  void whatTheNodeMayWriteUnaskedIsReservedWhereTheShareIsLess() {
+  void theByteReserveAppliesIfItExceedsThePercentage() {
     DiskGuard guard = guard(disk, new DiskReserve(5, 2000));
     assertAt(guard, 2000, true);
     assertAt(guard, 1999, false);
@@ -103,14 +103,14 @@ class DiskGuardTest {
   }
 
   @Test
-  void aSmallDiskKeepsThreeQuartersForRows() {
+  void theReserveIsCappedAtAQuarterOfTheDisk() {
     DiskGuard guard = guard(disk, new DiskReserve(5, 10 * TOTAL));
     assertAt(guard, 2500, true);
     assertAt(guard, 2499, false);
   }
 
   @Test
-  void aClosedGuardChecksNoMore() {
+  void aClosedGuardStopsChecking() {
     DiskGuard guard = guard();
     guard.close();
     assertAt(guard, 0, true);

@@ -34,30 +34,30 @@ class DowngradeGuardTest {
   }
 
   @Test
-  void aNewNodeHasNowhereToGoBackTo() throws IOException {
+  void aNewNodeCannotDowngrade() throws IOException {
     assertFalse(DowngradeGuard.of(files, directory).isOpen());
-    hasRows();
-    assertFalse(DowngradeGuard.of(files, directory).isOpen());
-  }
-
-  @Test
-  void aDirectoryOfALaterReleaseHasNowhereToGoBackTo() throws IOException {
-    hasRows();
-    laterReleaseRuns();
+    createRowStore();
     assertFalse(DowngradeGuard.of(files, directory).isOpen());
   }
 
   @Test
-  void whoseRowsWereMovedAwayIsKnownByTheLogs() throws IOException {
+  void aDirectoryOfALaterReleaseCannotDowngrade() throws IOException {
+    createRowStore();
+    simulateLaterRelease();
+    assertFalse(DowngradeGuard.of(files, directory).isOpen());
+  }
+
+  @Test
+  void aRelease1DirectoryWithoutRowsIsRecognizedByItsRaftLogs() throws IOException {
     Files.createDirectory(directory.raft().resolve("group"));
     assertTrue(DowngradeGuard.of(files, directory).isOpen());
   }
 
   @Test
-  void aNodeOfTheFirstReleaseCanGoBackUntilSomebodyClosesTheWay() throws IOException {
-    hasRows();
+  void aRelease1NodeCanDowngradeUntilTheGuardIsClosed() throws IOException {
+    createRowStore();
     assertTrue(DowngradeGuard.of(files, directory).isOpen());
-    laterReleaseRuns();
+    simulateLaterRelease();
     DowngradeGuard again = DowngradeGuard.of(files, directory);
     assertEquals(
         Optional.of(Failure.VERSION_UNSUPPORTED),
@@ -69,18 +69,18 @@ class DowngradeGuardTest {
   }
 
   @Test
-  void aNodeThatWentOnAloneCannotGoBack() throws IOException {
-    hasRows();
+  void aNodeWithAReplacedIdentityCannotDowngrade() throws IOException {
+    createRowStore();
     directory.replaceIdentity(Identity.create("demo", "n1", new SplittableRandom(2)));
     assertFalse(DowngradeGuard.of(files, directory).isOpen());
   }
 
-  private void hasRows() throws IOException {
+  private void createRowStore() throws IOException {
     Files.createFile(directory.eventual().resolve("CURRENT"));
   }
 
-  /** It makes this file as it opens its rows. */
-  private void laterReleaseRuns() throws IOException {
+  /** Creates the file that later releases write when they open the row store. */
+  private void simulateLaterRelease() throws IOException {
     Files.createFile(root.resolve("eventual.synced"));
   }
 }

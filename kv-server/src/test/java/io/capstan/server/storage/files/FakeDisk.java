@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** A disk whose fill level a test sets, and which it can break; and files in memory. */
+/** An in-memory file system with adjustable free space and injectable failures. */
 public final class FakeDisk implements FileOps {
   private final Map<Path, byte[]> files = new ConcurrentHashMap<>();
   private final long totalBytes;

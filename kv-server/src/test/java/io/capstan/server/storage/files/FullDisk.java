@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 
-/** The machine's files on a disk that is as full, or as slow, as a test wants it to be. */
+/** The real file system, on a disk that a test can make appear full or hung. */
 public final class FullDisk implements FileOps {
   private static final long TOTAL_BYTES = 1_000_000;
 
@@ -15,12 +15,12 @@ public final class FullDisk implements FileOps {
   private volatile CountDownLatch answering = new CountDownLatch(0);
   private volatile boolean blockedCaller;
 
-  /** Nothing is free any more. */
+  /** Reports no free space from now on. */
   public void fill() {
     usableBytes = 0;
   }
 
-  /** Everything is free again. */
+  /** Reports the whole disk as free from now on. */
   public void empty() {
     usableBytes = TOTAL_BYTES;
   }

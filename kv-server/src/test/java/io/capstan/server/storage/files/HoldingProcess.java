@@ -42,7 +42,7 @@ final class HoldingProcess implements AutoCloseable {
     return process.pid();
   }
 
-  /** Kills it at once, so that it gives nothing back itself. */
+  /** Kills the process, so that it cannot release its lock or clean up. */
   @Override
   public void close() {
     process.destroyForcibly();
@@ -61,7 +61,7 @@ final class HoldingProcess implements AutoCloseable {
             () -> Identity.create(clusterId, nodeId, new SplittableRandom(1)),
             ProcessHandle.current().pid())) {
       System.out.println("open");
-      // Ends with the test's process, should nobody kill this one.
+      // Exits with the test's JVM if this process is never killed.
       int unused = System.in.read();
     }
   }

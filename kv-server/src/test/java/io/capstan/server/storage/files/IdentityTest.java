@@ -22,14 +22,14 @@ class IdentityTest {
   }
 
   @Test
-  void whatIsWrittenIsRead() {
+  void anIdentityRoundTrips() {
     assertEquals(Optional.of(IDENTITY), Identity.parse(IDENTITY.toBytes()));
     Identity later = new Identity("demo", "n1", "00000000deadbeef", 2);
     assertEquals(Optional.of(later), Identity.parse(later.toBytes()));
   }
 
   @Test
-  void everyFlippedBitAndEveryMissingEndIsNoticed() {
+  void everyBitFlipAndTruncationIsDetected() {
     byte[] bytes = IDENTITY.toBytes();
     for (int bit = 0; bit < bytes.length * 8; bit++) {
       byte[] damaged = bytes.clone();

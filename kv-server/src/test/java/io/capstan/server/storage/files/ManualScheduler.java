@@ -7,7 +7,7 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** A scheduler that runs its tasks when the test says so, on the test's thread. */
+/** A scheduler that runs its tasks only in {@link #tick}, on the calling thread. */
 public final class ManualScheduler extends ScheduledThreadPoolExecutor {
   private record Task(Runnable task, ScheduledFuture<?> handle) {}
 
@@ -36,7 +36,7 @@ public final class ManualScheduler extends ScheduledThreadPoolExecutor {
     return handle;
   }
 
-  /** How many tasks are to run once, and have not. */
+  /** Returns the number of pending one-shot tasks. */
   public int waiting() {
     return once.size();
   }

@@ -36,7 +36,7 @@ class NodeDirectoryTest {
   }
 
   @Test
-  void theIdentityOutlivesTheProcessAndThePidDoesNot() throws IOException {
+  void closingKeepsTheIdentityAndDeletesThePidFile() throws IOException {
     open("demo", "n1").close();
     assertFalse(Files.exists(root().resolve("pid")));
     try (NodeDirectory again = open("demo", "n1")) {
@@ -45,7 +45,7 @@ class NodeDirectoryTest {
   }
 
   @Test
-  void aSecondUserIsRefusedWithTheProcessIdOfTheFirst() throws IOException {
+  void aSecondOpenIsRefusedWithTheOwnersProcessId() throws IOException {
     try (NodeDirectory first = open("demo", "n1")) {
       assertRefused("is in use by process 4711. Stop that one", "demo", "n1");
       assertTrue(Files.exists(first.root().resolve("pid")));
@@ -62,7 +62,7 @@ class NodeDirectoryTest {
   }
 
   @Test
-  void aRefusalGivesTheLockBack() throws IOException {
+  void aRefusedOpenReleasesTheLock() throws IOException {
     open("demo", "n1").close();
     assertRefused("belongs to node n1", "demo", "n2");
     open("demo", "n1").close();
@@ -83,7 +83,7 @@ class NodeDirectoryTest {
   }
 
   @Test
-  void aDamagedIdentityIsRefusedAndLeftAlone() throws IOException {
+  void aCorruptIdentityIsRefusedAndNotModified() throws IOException {
     open("demo", "n1").close();
     writeIdentity("format=1\n".getBytes(UTF_8));
     assertRefused("IDENTITY is corrupt", "demo", "n1");
@@ -99,7 +99,7 @@ class NodeDirectoryTest {
   }
 
   @Test
-  void aStartThatWasCutShortBeforeTheIdentityIsRepeated() throws IOException {
+  void aDirectoryOpensAfterACrashBeforeItsIdentityWasWritten() throws IOException {
     Files.createDirectories(root().resolve("logs"));
     Files.writeString(root().resolve("IDENTITY.tmp"), "form");
     Files.createFile(root().resolve("LOCK"));

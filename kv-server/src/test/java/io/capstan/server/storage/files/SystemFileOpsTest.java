@@ -20,7 +20,7 @@ class SystemFileOpsTest {
   private final FileOps files = FileOps.system();
 
   @Test
-  void aFileIsReplacedWholeAndLeavesNoTemporaryOne() throws IOException {
+  void anAtomicWriteReplacesTheFileAndLeavesNoTemporaryFile() throws IOException {
     Path file = directory.resolve("f");
     files.writeAtomically(file, "a long first content".getBytes(UTF_8));
     files.writeAtomically(file, "short".getBytes(UTF_8));
@@ -38,13 +38,13 @@ class SystemFileOpsTest {
   }
 
   @Test
-  void aFileThatIsNotThereReadsAsNoneAndDeletesWithoutError() throws IOException {
+  void aMissingFileReadsAsAbsentAndDeletesWithoutError() throws IOException {
     assertEquals(Optional.empty(), files.read(directory.resolve("none")));
     files.delete(directory.resolve("none"));
   }
 
   @Test
-  void directoriesAreMadeWithThoseAboveThem() throws IOException {
+  void createDirectoriesCreatesParentsAndIsIdempotent() throws IOException {
     Path deep = directory.resolve("a/b/c");
     files.createDirectories(deep);
     files.createDirectories(deep);
@@ -52,7 +52,7 @@ class SystemFileOpsTest {
   }
 
   @Test
-  void aLockIsHeldOnceAndGivenBack() throws IOException {
+  void aLockIsExclusiveUntilReleased() throws IOException {
     Path file = directory.resolve("LOCK");
     FileOps.Lock lock = files.lock(file).orElseThrow();
     assertTrue(files.lock(file).isEmpty());
@@ -61,7 +61,7 @@ class SystemFileOpsTest {
   }
 
   @Test
-  void theDiskHasASizeAndNoMoreSpaceThanThat() throws IOException {
+  void usableSpaceDoesNotExceedTotalSpace() throws IOException {
     assertTrue(files.totalBytes(directory) > 0);
     assertTrue(files.usableBytes(directory) <= files.totalBytes(directory));
   }

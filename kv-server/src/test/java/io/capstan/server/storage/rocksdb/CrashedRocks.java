@@ -21,11 +21,11 @@ public final class CrashedRocks {
   private CrashedRocks() {}
 
   /**
-   * Copies the files; nobody may write to the store meanwhile.
+   * Copies the files; the store must not be written concurrently.
    *
-   * <p>RocksDB compacts in the background all the same, which swaps files. It writes a file once or
-   * appends to it, so a copy is of one moment when names and lengths were the same before it and
-   * after it; any other copy is thrown away and made again.
+   * <p>RocksDB still replaces files in background compactions. It writes a file once or appends to
+   * it, so a copy is consistent if names and lengths were the same before it and after it; any
+   * other copy is discarded and retried.
    */
   public static Path copy(Path directory, Path target) {
     try {
@@ -36,13 +36,13 @@ public final class CrashedRocks {
         }
         delete(target);
       }
-      throw new IllegalStateException(directory + " never stood still");
+      throw new IllegalStateException(directory + " kept changing during the copy");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  /** Flips a bit at the beginning of each file of rows. */
+  /** Flips a bit near the start of each SST file. */
   public static void damageTables(Path directory) throws IOException {
     for (Path file : files(directory)) {
       if (file.toString().endsWith(".sst")) {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a store with a log of its own says when some of what was synced is gone. */
+/** Detection of lost synced writes in a store with a write-ahead log (WAL). */
 class LostBatchesTest {
   private static final byte[] VALUE = new byte[100];
   private static final int BATCHES = 10;
@@ -27,7 +27,7 @@ class LostBatchesTest {
   @TempDir Path temporary;
   private Path store;
 
-  /** The files of a killed process, which had synced some batches. */
+  /** Creates the files of a process that was killed after syncing some batches. */
   @BeforeEach
   void crash() throws IOException {
     Path running = temporary.resolve("running");
@@ -71,7 +71,7 @@ class LostBatchesTest {
 
   private void assertLoses(int firstLost, int lastLost) {
     assertThrows(StoreCorruptException.class, this::open);
-    assertThrows(StoreCorruptException.class, this::open, "it says so again");
+    assertThrows(StoreCorruptException.class, this::open, "a second open also fails");
     try (RocksRowStore rows = RocksRowStore.open(store, RocksOptions.EVENTUAL.salvaging())) {
       assertHas(rows, firstLost, lastLost);
     }
@@ -91,7 +91,7 @@ class LostBatchesTest {
     }
   }
 
-  private void assertWhole() {
+  private void assertIntact() {
     for (int start = 0; start < 3; start++) {
       try (RocksRowStore rows = open()) {
         assertHas(rows, BATCHES, BATCHES);
@@ -100,60 +100,60 @@ class LostBatchesTest {
   }
 
   @Test
-  void aKillLosesNothingAndSoDoManyStarts() {
-    assertWhole();
+  void aKillAndRepeatedRestartsLoseNothing() {
+    assertIntact();
   }
 
   @Test
-  void aRecordThatWasNotWrittenToItsEndIsCutOffBecauseNobodyWasToldOfIt() throws IOException {
+  void anIncompleteUnacknowledgedRecordIsDiscarded() throws IOException {
     byte[] log = Files.readAllBytes(log());
-    // The beginning of the first record again, as if it had been the next one's.
+    // Appends the start of the first record to simulate an incomplete one.
     Files.write(log(), Arrays.copyOf(log, 60), StandardOpenOption.APPEND);
-    assertWhole();
+    assertIntact();
   }
 
   @Test
-  void whatALossOfPowerLeftOfAnUnsyncedRecordIsCutOff() throws IOException {
+  void anUnsyncedRecordTornByPowerLossIsDiscarded() throws IOException {
     byte[] torn = Arrays.copyOf(Files.readAllBytes(log()), 100);
     torn[50] ^= 1;
     Files.write(log(), torn, StandardOpenOption.APPEND);
     Files.write(log(), new byte[1000], StandardOpenOption.APPEND);
-    assertWhole();
+    assertIntact();
   }
 
   @Test
-  void aLogThatIsCutOffBeforeWhatWasSyncedIsNoticed() throws IOException {
+  void aWalTruncatedWithinASyncedRecordIsDetected() throws IOException {
     truncate(10);
     assertLoses(BATCHES - 1, BATCHES - 1);
   }
 
   @Test
-  void aLogThatEndsBetweenTwoRecordsIsNoticed() throws IOException {
+  void aWalTruncatedAtARecordBoundaryIsDetected() throws IOException {
     truncate(log().toFile().length() / BATCHES * 3);
     assertLoses(BATCHES - 3, BATCHES - 1);
   }
 
-  /** RocksDB leaves out the rest of the damaged block of 32 KiB, which is all there is here. */
+  /** RocksDB skips the rest of the corrupt 32 KiB block, which here is the rest of the WAL. */
   @Test
-  void damageInTheMiddleOfTheLogIsNoticed() throws IOException {
+  void corruptionInTheMiddleOfTheWalIsDetected() throws IOException {
     overwrite(log(), log().toFile().length() / BATCHES * 4 + 30, (byte) 0x55);
     assertLoses(4, BATCHES - 1);
   }
 
   @Test
-  void damageToTheLastRecordIsNoticed() throws IOException {
+  void corruptionOfTheLastRecordIsDetected() throws IOException {
     overwrite(log(), log().toFile().length() - 20, (byte) 0x55);
     assertLoses(BATCHES - 1, BATCHES - 1);
   }
 
   @Test
-  void aStoreThatIsGoneIsNoticed() throws IOException {
+  void aMissingStoreIsDetected() throws IOException {
     Files.move(store, temporary.resolve("away"));
     assertLoses(0, BATCHES - 1);
   }
 
   @Test
-  void olderFilesInThePlaceOfNewerOnesAreNoticed() throws IOException {
+  void aRollbackToOlderFilesIsDetected() throws IOException {
     Path older = CrashedRocks.copy(store, temporary.resolve("older"));
     try (RocksRowStore rows = open()) {
       rows.write(new Batch().put(new byte[] {2}, VALUE));
@@ -165,9 +165,9 @@ class LostBatchesTest {
   }
 
   @Test
-  void aStoreFromBeforeMarksWereKeptOpens() throws IOException {
+  void aStoreWithoutASyncMarkerOpensAndCreatesOne() throws IOException {
     Files.delete(temporary.resolve("store.synced"));
-    assertWhole();
+    assertIntact();
     assertTrue(Files.exists(temporary.resolve("store.synced")));
   }
 }

@@ -32,10 +32,10 @@ class RocksLibraryTest {
 
   @Test
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc")
-  void itLeavesNoFileBehindWhenTheProcessIsKilled() throws IOException {
+  void theLibraryFileIsDeletedOnceLoaded() throws IOException {
     RocksLibrary.load();
     String maps = Files.readString(Path.of("/proc/self/maps"));
-    assertTrue(maps.contains("librocksdbjni"), "it is loaded");
+    assertTrue(maps.contains("librocksdbjni"), "the library is loaded");
     List<Path> mapped;
     try (Stream<String> lines = maps.lines()) {
       mapped =

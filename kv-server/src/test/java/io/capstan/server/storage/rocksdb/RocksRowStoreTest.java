@@ -35,17 +35,17 @@ import org.rocksdb.Status;
 class RocksRowStoreTest extends RowStoreContract {
   @TempDir Path temporary;
   private RocksRowStore store;
-  private RocksRowStore back;
+  private RocksRowStore recovered;
 
   @BeforeEach
   void open() {
     store = RocksRowStore.open(directory(), RocksOptions.STRONG);
-    back = store;
+    recovered = store;
   }
 
   @AfterEach
   void close() {
-    back.close();
+    recovered.close();
     store.close();
   }
 
@@ -60,7 +60,7 @@ class RocksRowStoreTest extends RowStoreContract {
   }
 
   @Test
-  void rowsThatAreInMemoryStillCountForItsSize() {
+  void diskBytesIncludesMemtables() {
     Batch rows = new Batch();
     for (int i = 0; i < 1_000; i++) {
       rows.put(b("row-" + i), new byte[1_000]);
@@ -75,7 +75,7 @@ class RocksRowStoreTest extends RowStoreContract {
   }
 
   @Test
-  void filesWhoseKeysOverlapAllCountForTheSizeOfACopy() {
+  void fileBytesIncludesAllOverlappingFiles() {
     SplittableRandom random = new SplittableRandom(1);
     for (int file = 0; file < 2; file++) {
       Batch rows = new Batch();
@@ -91,50 +91,50 @@ class RocksRowStoreTest extends RowStoreContract {
   }
 
   @Test
-  void withoutItsOwnLogACrashLosesWhatWasNotFlushed() {
+  void withoutAWalACrashLosesUnflushedWrites() {
     write(new Batch().put(b("a"), b("1")));
 
     assertNull(afterCrash().get(b("a")));
   }
 
   @Test
-  void withItsOwnLogACrashLosesNothingThatWasFlushed() {
+  void withAWalFlushedWritesSurviveACrash() {
     store.close();
     RocksOptions logged = RocksOptions.EVENTUAL;
     store = RocksRowStore.open(temporary.resolve("logged"), logged);
     write(new Batch().put(b("a"), b("1")));
     store.flush();
 
-    back =
+    recovered =
         RocksRowStore.open(
             CrashedRocks.copy(temporary.resolve("logged"), temporary.resolve("copy")), logged);
 
-    assertEquals("1", s(back.get(b("a"))));
+    assertEquals("1", s(recovered.get(b("a"))));
   }
 
   @Test
-  void aCheckpointStaysAsItIs() throws IOException {
+  void aCheckpointIsIsolatedFromLaterWrites() throws IOException {
     write(new Batch().put(b("a"), b("1")).put(b("b"), b("1")));
     Path checkpoint = temporary.resolve("checkpoint");
     store.checkpoint(checkpoint);
     write(new Batch().put(b("a"), b("2")).delete(b("b")));
     store.flush();
 
-    back = RocksRowStore.openCheckpoint(checkpoint);
+    recovered = RocksRowStore.openCheckpoint(checkpoint);
 
-    assertEquals("1", s(back.get(b("a"))));
-    assertEquals("1", s(back.get(b("b"))));
+    assertEquals("1", s(recovered.get(b("a"))));
+    assertEquals("1", s(recovered.get(b("b"))));
   }
 
   @Test
-  void aFileWithRowsHasOneFingerprintInAllCheckpoints() throws IOException {
+  void anSstFileHasTheSameFingerprintInAllCheckpoints() throws IOException {
     write(new Batch().put(b("a"), b("1")));
     store.checkpoint(temporary.resolve("first"));
     write(new Batch().put(b("a"), b("2")));
     store.checkpoint(temporary.resolve("second"));
 
-    List<CheckpointFile> first = withRows(temporary.resolve("first"));
-    List<CheckpointFile> second = withRows(temporary.resolve("second"));
+    List<CheckpointFile> first = sstFiles(temporary.resolve("first"));
+    List<CheckpointFile> second = sstFiles(temporary.resolve("second"));
 
     assertEquals(1, first.size());
     assertEquals(2, second.size());
@@ -142,7 +142,7 @@ class RocksRowStoreTest extends RowStoreContract {
     assertNotEquals(second.get(0).getFingerprint(), second.get(1).getFingerprint());
   }
 
-  private static List<CheckpointFile> withRows(Path checkpoint) throws IOException {
+  private static List<CheckpointFile> sstFiles(Path checkpoint) throws IOException {
     return CheckpointFiles.list(checkpoint).stream()
         .filter(file -> !file.getFingerprint().isEmpty())
         .toList();
@@ -159,7 +159,7 @@ class RocksRowStoreTest extends RowStoreContract {
   }
 
   @Test
-  void aTruncatedFileIsNoticedWhenTheStoreOpens() throws IOException {
+  void aTruncatedSstFileIsDetectedOnOpenOrRead() throws IOException {
     Path file = flushedFile();
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       channel.truncate(channel.size() / 2);
@@ -169,23 +169,23 @@ class RocksRowStoreTest extends RowStoreContract {
   }
 
   @Test
-  void aMissingFileIsNoticedWhenTheStoreOpens() throws IOException {
+  void aMissingSstFileIsDetectedOnOpenOrRead() throws IOException {
     Files.delete(flushedFile());
 
     assertCorruptAtOpenOrRead();
   }
 
   @Test
-  void aFlippedBitInARowsBlockIsNoticedWhenItIsRead() throws IOException {
+  void aBitFlipInADataBlockIsDetectedOnOpenOrRead() throws IOException {
     Path file = flushedFile();
     CrashedRocks.flipAt(file, 20);
 
     assertCorruptAtOpenOrRead();
   }
 
-  /** RocksDB merges files in the background, and refuses all writes when one cannot be read. */
+  /** RocksDB refuses all writes after a background compaction fails to read a file. */
   @Test
-  void oneDamagedFileCostsNoWritesOnceTheStoreIsOpenedAgain() throws IOException {
+  void aReopenedStoreAcceptsWritesDespiteACorruptFile() throws IOException {
     Path logged = temporary.resolve("logged");
     RocksOptions small = new RocksOptions(64 << 10, 2, 1 << 20, true);
     for (int file = 0; file < 3; file++) {
@@ -195,13 +195,13 @@ class RocksRowStoreTest extends RowStoreContract {
         }
       }
     }
-    RocksRowStore.open(logged, small).close(); // what the log had is in a file now
-    Path damaged =
+    RocksRowStore.open(logged, small).close(); // flushes the WAL to an SST file
+    Path corrupt =
         CrashedRocks.files(logged).stream()
             .filter(file -> file.toString().endsWith(".sst"))
             .findFirst()
             .orElseThrow();
-    CrashedRocks.flipAt(damaged, 20);
+    CrashedRocks.flipAt(corrupt, 20);
 
     try (RocksRowStore rows = RocksRowStore.open(logged, small)) {
       assertThrows(StoreCorruptException.class, () -> writeMegabytes(rows));
@@ -211,7 +211,7 @@ class RocksRowStoreTest extends RowStoreContract {
     }
   }
 
-  /** As RocksDB words what a merge of files has met, when a write is refused for it. */
+  /** The inputs are the errors with which RocksDB refuses writes after a failed compaction. */
   @ParameterizedTest
   @CsvSource({
     "Corruption, None, block checksum mismatch, true",
@@ -220,10 +220,10 @@ class RocksRowStoreTest extends RowStoreContract {
     "IOError, None, While open a file for appending: /d/000012.sst: Too many open files, false",
     "IOError, None, While fsync: /d/000012.sst: Input/output error, false",
   })
-  void onlyAFileThatCannotBeReadIsTakenForDamaged(
-      Status.Code code, Status.SubCode subCode, String state, boolean damaged) {
+  void onlyChecksumAndReadErrorsCountAsAnUnreadableFile(
+      Status.Code code, Status.SubCode subCode, String state, boolean corrupt) {
     RocksDBException failure = new RocksDBException(state, new Status(code, subCode, state));
-    assertEquals(damaged, OpenRocks.isUnreadableFile(failure));
+    assertEquals(corrupt, OpenRocks.isUnreadableFile(failure));
   }
 
   private static void writeMegabytes(RocksRowStore rows) {
@@ -248,7 +248,7 @@ class RocksRowStoreTest extends RowStoreContract {
   }
 
   @Test
-  void closingWhileOthersReadEndsThemWithAnExceptionAndNotTheProcess() throws Exception {
+  void closingFailsConcurrentReadersWithoutCrashingTheJvm() throws Exception {
     write(new Batch().put(b("a"), b("1")));
     CountDownLatch reading = new CountDownLatch(2);
     AtomicReference<Throwable> ends = new AtomicReference<>();
@@ -302,8 +302,9 @@ class RocksRowStoreTest extends RowStoreContract {
   }
 
   private RocksRowStore afterCrash(RocksOptions options) {
-    back = RocksRowStore.open(CrashedRocks.copy(directory(), temporary.resolve("copy")), options);
-    return back;
+    recovered =
+        RocksRowStore.open(CrashedRocks.copy(directory(), temporary.resolve("copy")), options);
+    return recovered;
   }
 
   private Path directory() {

@@ -46,10 +46,10 @@ class SalvageTest {
         store.write(batch);
       }
     }
-    RocksRowStore.open(directory, OPTIONS).close(); // what the log had is in a file now
+    RocksRowStore.open(directory, OPTIONS).close(); // flushes the WAL to an SST file
   }
 
-  private void damageNewValues(long offset) throws IOException {
+  private void corruptNewValues(long offset) throws IOException {
     List<Path> tables =
         CrashedRocks.files(directory).stream()
             .filter(file -> file.toString().endsWith(".sst"))
@@ -74,8 +74,8 @@ class SalvageTest {
 
   @ParameterizedTest
   @ValueSource(longs = {20, 10_000, 40_000})
-  void aDamagedBlockCostsItsOwnRowsAndShowsNoOverwrittenValue(long offset) throws IOException {
-    damageNewValues(offset);
+  void salvageLosesOnlyTheCorruptBlockAndResurrectsNoOldValue(long offset) throws IOException {
+    corruptNewValues(offset);
     Map<String, String> left;
     try (RocksRowStore store = RocksRowStore.open(directory, OPTIONS)) {
       assertEquals(Optional.empty(), store.damage());
@@ -96,8 +96,8 @@ class SalvageTest {
   }
 
   @Test
-  void theStoreStaysAsItWasWhenTheLossCannotBeNoted() throws IOException {
-    damageNewValues(20);
+  void theStoreIsUnchangedIfTheLossCannotBeRecorded() throws IOException {
+    corruptNewValues(20);
     try (RocksRowStore store = RocksRowStore.open(directory, OPTIONS)) {
       assertThrows(
           IllegalStateException.class,
@@ -113,7 +113,7 @@ class SalvageTest {
   }
 
   @Test
-  void aCrashBetweenTheTwoRenamesLeavesTheCopy() throws IOException {
+  void aCrashBetweenTheTwoRenamesRecoversTheSalvagedCopy() throws IOException {
     SalvageFiles files = new SalvageFiles(directory);
     try (RocksRowStore copy = RocksRowStore.open(files.copy(), OPTIONS)) {
       copy.write(new Batch().put("key".getBytes(UTF_8), "copied".getBytes(UTF_8)));

@@ -53,19 +53,19 @@ class DigestMarksTest {
   }
 
   @Test
-  void anyDifferenceInRowsOrRequestMemoryShows() {
+  void theDigestCoversRowsAndTheDeduplicationTable() {
     Replica base = new Replica(new MemoryRowStore());
     base.apply(openSession(), in(KEYSPACE, put("a", "1")));
     Replica otherValue = new Replica(new MemoryRowStore());
     otherValue.apply(openSession(), in(KEYSPACE, put("a", "2")));
     Replica otherKeyspace = new Replica(new MemoryRowStore());
     otherKeyspace.apply(openSession(), in(-1, put("a", "1")));
-    Replica otherMemory = new Replica(new MemoryRowStore());
-    otherMemory.apply(openSession(), by(1024, 1, 1, in(KEYSPACE, put("a", "1"))));
+    Replica otherSessions = new Replica(new MemoryRowStore());
+    otherSessions.apply(openSession(), by(1024, 1, 1, in(KEYSPACE, put("a", "1"))));
 
     Digest digest = base.digest();
 
-    for (Replica other : List.of(otherValue, otherKeyspace, otherMemory)) {
+    for (Replica other : List.of(otherValue, otherKeyspace, otherSessions)) {
       Digest otherDigest = other.digest();
       assertEquals(1, otherDigest.rows());
       assertNotEquals(digest.sha256(), otherDigest.sha256());
@@ -73,7 +73,7 @@ class DigestMarksTest {
   }
 
   @Test
-  void otherShardsOfTheStoreDoNotCount() {
+  void theDigestExcludesOtherShards() {
     Replica alone = new Replica(new MemoryRowStore());
     Replica crowded = new Replica(store);
     for (int shard : new int[] {KEYS.shard() - 1, KEYS.shard() + 1}) {
@@ -91,14 +91,14 @@ class DigestMarksTest {
   }
 
   @Test
-  void theDigestIsOfTheStateAtTheMarkWhateverComesLater() {
+  void theDigestExcludesWritesAfterTheMark() {
     ShardApplier applier = applier();
     Replica expected = new Replica(new MemoryRowStore());
     CompletableFuture<Digest> digest = marks.arm(99);
     apply(applier, 1, in(KEYSPACE, put("a", "1")));
     apply(applier, 2, mark(99));
     apply(applier, 3, in(KEYSPACE, put("a", "2")));
-    assertFalse(digest.isDone(), "hashing is the executor's");
+    assertFalse(digest.isDone(), "hashing runs on the executor");
 
     assertEquals(1, store.openViews());
 
@@ -119,7 +119,7 @@ class DigestMarksTest {
   }
 
   @Test
-  void severalMayWaitForOneMark() {
+  void waitersForOneMarkShareADigest() {
     CompletableFuture<Digest> one = marks.arm(1);
     CompletableFuture<Digest> two = marks.arm(1);
     apply(applier(), 1, mark(1));
@@ -130,7 +130,7 @@ class DigestMarksTest {
   }
 
   @Test
-  void oneTooManyIsRefusedAsOverloaded() {
+  void aMarkOverTheLimitIsRefusedAsOverloaded() {
     armAll();
 
     CompletionException failure =
@@ -141,7 +141,7 @@ class DigestMarksTest {
   }
 
   @Test
-  void aDigestBeingHashedStillHoldsItsPlace() {
+  void aDigestInProgressCountsTowardTheLimit() {
     armAll();
     apply(applier(), 1, mark(0));
 
@@ -151,7 +151,7 @@ class DigestMarksTest {
   }
 
   @Test
-  void cancellingGivesThePlaceBackAndTheMarkIsUnarmed() {
+  void cancellationFreesTheSlotAndDisarmsTheMark() {
     List<CompletableFuture<Digest>> armed = armAll();
     armed.get(0).cancel(false);
 
@@ -173,7 +173,7 @@ class DigestMarksTest {
   }
 
   @Test
-  void aFailureToHashIsTheWaitersAndNotTheReplicas() {
+  void aHashingFailureFailsTheDigestButNotTheReplica() {
     DigestMarks rejecting =
         new DigestMarks(
             store,
@@ -193,7 +193,7 @@ class DigestMarksTest {
   }
 
   @Test
-  void aStoreThatIsGoneFailsTheDigest() {
+  void aClosedStoreFailsTheDigest() {
     CompletableFuture<Digest> digest = marks.arm(1);
     apply(applier(), 1, mark(1));
     store.close();

@@ -39,7 +39,7 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Rows that expire, in one replica: by shard time alone (protocols.md R9). */
+/** Row expiry in one replica, which depends only on shard time (protocols.md R9). */
 class ExpiryTest {
   private static final long NOW = 1_000_000;
   private static final ScanLimit ALL = new ScanLimit(1000, 1 << 20, false);
@@ -49,7 +49,7 @@ class ExpiryTest {
   private final Replica replica = new Replica(store);
 
   @Test
-  void aRowIsReadWithItsExpiryUntilShardTimeGetsThere() {
+  void aRowIsReadableUntilShardTimeReachesItsExpiry() {
     at(NOW, in(KEYSPACE, withTtl(put("k", "v"), 10)));
     assertEquals(NOW + 10, read("k").orElseThrow().expiryMillis());
 
@@ -60,18 +60,18 @@ class ExpiryTest {
   }
 
   @Test
-  void aRowThatIsStillOnDiskHasExpiredForEveryRead() {
+  void anExpiredRowStillOnDiskIsInvisibleToReads() {
     fill(1_000, 10);
     at(NOW + 10);
 
-    assertTrue(onDisk("key-00999"), "not taken away yet");
+    assertTrue(onDisk("key-00999"), "not deleted yet");
     assertNull(replica.rows.get(KEYSPACE, text("key-00999")));
     assertEquals(Optional.empty(), read("key-00999"));
     assertEquals(List.of(), scan(ALL).rows());
   }
 
   @Test
-  void aRowThatIsStillOnDiskHasExpiredForEveryCommand() {
+  void anExpiredRowStillOnDiskIsInvisibleToCommands() {
     fill(1_000, 10);
     List<WriteOutcome> outcomes =
         at(
@@ -81,7 +81,7 @@ class ExpiryTest {
             in(KEYSPACE, putIfAbsent("key-00997", "new")),
             batchIn(KEYSPACE, increment("key-00996", 2), delete("key-00995")));
 
-    assertTrue(onDisk("key-00994"), "not taken away yet");
+    assertTrue(onDisk("key-00994"), "not deleted yet");
     assertFalse(outcomes.get(0).getExisted());
     assertEquals(1, outcomes.get(1).getNumber());
     assertTrue(outcomes.get(2).getApplied());
@@ -93,7 +93,7 @@ class ExpiryTest {
   }
 
   @Test
-  void anEntryTakesAwaySomeAndInTheOrderOfTheirExpiry() {
+  void anEntryDeletesABoundedNumberOfRowsInExpiryOrder() {
     fill(1_000, 10);
     at(NOW, in(KEYSPACE, withTtl(put("first", "v"), 5)));
     at(NOW + 10);
@@ -101,14 +101,14 @@ class ExpiryTest {
     assertFalse(onDisk("first"));
     assertFalse(onDisk("key-00254"));
     assertTrue(onDisk("key-00255"));
-    assertTrue(replica.applier.expiryDue(0), "more is to be done");
+    assertTrue(replica.applier.expiryDue(0), "expired rows remain");
     drain();
     assertEquals(0, replica.digest().rows());
-    assertEquals(List.of(), notes());
+    assertEquals(List.of(), expiryIndexKeys());
   }
 
   @Test
-  void anEntryTakesAwayMoreRowsThanItMakes() {
+  void anEntryDeletesMoreExpiredRowsThanItWrites() {
     fill(1_000, 10);
     Write[] writes =
         IntStream.range(0, 500).mapToObj(i -> put("new-" + i, "v")).toArray(Write[]::new);
@@ -119,7 +119,7 @@ class ExpiryTest {
   }
 
   @Test
-  void aClockThatIsBehindNeitherRevivesARowNorShortensAnothersLife() {
+  void aSlowClockNeitherRevivesARowNorShortensATtl() {
     at(NOW, in(KEYSPACE, withTtl(put("k", "v"), 10)));
     at(NOW + 10);
     at(NOW - 50, in(KEYSPACE, withTtl(put("other", "v"), 40)));
@@ -129,7 +129,7 @@ class ExpiryTest {
   }
 
   @Test
-  void shardTimeAndNotesOutliveARestart() {
+  void shardTimeAndTheExpiryIndexSurviveARestart() {
     at(NOW, in(KEYSPACE, withTtl(put("k", "v"), 10)), in(-1, withTtl(put("k", "w"), 20)));
 
     Replica restarted = new Replica(memory);
@@ -143,7 +143,7 @@ class ExpiryTest {
   }
 
   @Test
-  void aRetryOfAPutWhoseRowHasExpiredIsAnsweredAndMakesNoRow() {
+  void aRetriedPutDoesNotRecreateItsExpiredRow() {
     long session = replica.apply(entry(NOW, openSession())).get(0).getNumber();
     Command request = by(session, 1, 1, in(KEYSPACE, withTtl(put("k", "v"), 10)));
     WriteOutcome first = at(NOW, request).get(0);
@@ -156,7 +156,7 @@ class ExpiryTest {
   }
 
   @Test
-  void whateverReplacesARowTakesItsNoteAlong() {
+  void overwritesAndDeletesUpdateTheExpiryIndex() {
     at(
         NOW,
         in(KEYSPACE, withTtl(put("kept", "v"), 10)),
@@ -174,7 +174,7 @@ class ExpiryTest {
         List.of(
             ByteString.copyFrom(KEYS.expiry(KEYSPACE, NOW + 10, text("counted")).toBytes()),
             ByteString.copyFrom(KEYS.expiry(KEYSPACE, NOW + 15, text("prolonged")).toBytes())),
-        notes());
+        expiryIndexKeys());
     at(NOW + 10);
     assertEquals("for ever", replica.get("kept"));
     assertEquals("v", replica.get("prolonged"));
@@ -185,7 +185,7 @@ class ExpiryTest {
   }
 
   @Test
-  void aRowThatIsMadeTwiceInAnEntryHasOneNote() {
+  void aRowWrittenTwiceInOneEntryIsIndexedOnce() {
     at(
         NOW,
         in(KEYSPACE, withTtl(put("k", "1"), 10)),
@@ -195,11 +195,11 @@ class ExpiryTest {
 
     assertEquals(
         List.of(ByteString.copyFrom(KEYS.expiry(KEYSPACE, NOW + 20, text("k")).toBytes())),
-        notes());
+        expiryIndexKeys());
   }
 
   @Test
-  void aRowMayComeBackInTheEntryThatTakesItAway() {
+  void aRowCanBeRecreatedInTheEntryThatExpiresIt() {
     at(NOW, in(KEYSPACE, withTtl(put("k", "old"), 10)));
     at(NOW + 10, in(KEYSPACE, withTtl(putIfAbsent("k", "new"), 10)));
 
@@ -207,12 +207,12 @@ class ExpiryTest {
     at(NOW + 19);
     assertTrue(read("k").isPresent());
     at(NOW + 20);
-    assertEquals(List.of(), notes());
+    assertEquals(List.of(), expiryIndexKeys());
     assertFalse(onDisk("k"));
   }
 
   @Test
-  void theDropOfAKeyspaceTakesItsNotesAndNoOthers() {
+  void aDropClearsOnlyTheExpiryIndexOfItsKeyspace() {
     at(
         NOW,
         in(KEYSPACE, withTtl(put("k", "v"), 10)),
@@ -221,13 +221,13 @@ class ExpiryTest {
 
     assertEquals(
         List.of(ByteString.copyFrom(KEYS.expiry(KEYSPACE + 1, NOW + 10, text("k")).toBytes())),
-        notes());
+        expiryIndexKeys());
     at(NOW + 20);
     assertNull(replica.get(KEYSPACE + 1, "k"));
   }
 
   @Test
-  void nothingIsDueInAShardWhoseRowsLastForEver() {
+  void noExpiryIsDueWithoutRowsThatHaveATtl() {
     at(NOW, in(KEYSPACE, put("k", "v")));
     assertFalse(replica.applier.expiryDue(Long.MAX_VALUE - 1));
 
@@ -237,36 +237,36 @@ class ExpiryTest {
 
     at(NOW + 5, in(KEYSPACE, put("k", "for ever")));
     at(NOW + 10);
-    assertFalse(replica.applier.expiryDue(NOW + 11), "once looked for in vain");
+    assertFalse(replica.applier.expiryDue(NOW + 11), "an empty lookup clears the due time");
   }
 
   @Test
-  void rowsThatLastForEverCostNoLookUpAndLeaveNoNote() {
+  void putsWithoutATtlNeedNoLookupOrIndexEntry() {
     at(NOW, in(KEYSPACE, put("k", "v")));
     byte[] corrupt = KEYS.row(KEYSPACE, text("k")).toBytes();
     memory.write(new RowStore.Batch().put(corrupt, new byte[20]));
 
     at(NOW, in(KEYSPACE, put("k", "w")));
     assertEquals("w", replica.get("k"));
-    assertEquals(List.of(), notes());
+    assertEquals(List.of(), expiryIndexKeys());
   }
 
   @Test
-  void theDigestCoversWhenRowsExpire() {
+  void theDigestCoversExpiryTimesAndTheirIndex() {
     Replica other = new Replica(new MemoryRowStore());
     at(NOW, in(KEYSPACE, withTtl(put("k", "v"), 10)));
     other.apply(entry(NOW, in(KEYSPACE, withTtl(put("k", "v"), 11))));
     assertNotEquals(replica.digest().sha256(), other.digest().sha256());
 
-    byte[] note = KEYS.expiry(KEYSPACE, NOW + 10, text("k")).toBytes();
+    byte[] indexEntry = KEYS.expiry(KEYSPACE, NOW + 10, text("k")).toBytes();
     ByteString before = replica.digest().sha256();
     Replica lost = new Replica(memory);
-    memory.write(new RowStore.Batch().delete(note));
+    memory.write(new RowStore.Batch().delete(indexEntry));
     assertNotEquals(before, lost.digest().sha256());
   }
 
   @Test
-  void aNoteThatTheRowDoesNotBearOutStopsTheReplica() {
+  void anIndexEntryThatContradictsItsRowStopsTheReplica() {
     at(NOW, in(KEYSPACE, withTtl(put("k", "v"), 10)));
     byte[] wrong = KEYS.expiry(KEYSPACE, NOW + 5, text("k")).toBytes();
     memory.write(new RowStore.Batch().put(wrong, new byte[0]));
@@ -277,7 +277,7 @@ class ExpiryTest {
   }
 
   @Test
-  void aFailedWriteLosesNoNote() {
+  void aFailedWriteLosesNoIndexEntry() {
     at(NOW, in(KEYSPACE, withTtl(put("k", "v"), 10)));
     store.failWrite(1);
     assertThrows(RuntimeException.class, () -> at(NOW + 10));
@@ -289,7 +289,7 @@ class ExpiryTest {
   }
 
   @Test
-  void aScanPassesExpiredRowsAndEndsAPageAmongVeryMany() {
+  void aScanSkipsABoundedNumberOfExpiredRowsPerPage() {
     for (int batch = 0; batch < 25; batch++) {
       fill(batch, 1_000, 10);
     }
@@ -312,7 +312,7 @@ class ExpiryTest {
     return replica.apply(entry(timeMillis, commands));
   }
 
-  /** So many rows, each a number, in one entry. */
+  /** Writes the given number of numeric rows in one entry. */
   private void fill(int rows, long ttlMillis) {
     fill(0, rows, ttlMillis);
   }
@@ -352,11 +352,11 @@ class ExpiryTest {
     return memory.get(KEYS.row(KEYSPACE, text(key)).toBytes()) != null;
   }
 
-  /** The keys of all notes, of whichever keyspace. */
-  private List<ByteString> notes() {
+  /** Returns the keys of the expiry index of all keyspaces. */
+  private List<ByteString> expiryIndexKeys() {
     try (RowStore.View view = memory.snapshot()) {
       return view.scan(new byte[] {6}, new byte[] {7}, new PageLimit(10_000, 1 << 30)).stream()
-          .map(note -> ByteString.copyFrom(note.key()))
+          .map(indexEntry -> ByteString.copyFrom(indexEntry.key()))
           .toList();
     }
   }

@@ -21,19 +21,19 @@ import io.capstan.v1.ErrorCode;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Questions for the outcome of a write, as entries of the log. */
+/** Lookups of a write's outcome, applied as log entries. */
 class FindOutcomeTest {
   private final MemoryRowStore store = new MemoryRowStore();
   private final Replica replica = new Replica(store);
   private final long session = replica.openSession();
   private final Command write = by(session, 1, 1, in(KEYSPACE, increment("n", 1)));
-  private final Command question = findOutcome(session, 1, 1);
+  private final Command lookup = findOutcome(session, 1, 1);
 
   @Test
-  void aWriteThatHappenedIsToldWithWhatItAnswered() {
+  void aLookupReturnsTheOutcomeOfAnAppliedWrite() {
     WriteOutcome first = replica.one(write);
-    assertEquals(first, replica.one(question));
-    assertEquals(first, replica.one(question));
+    assertEquals(first, replica.one(lookup));
+    assertEquals(first, replica.one(lookup));
   }
 
   @Test
@@ -41,22 +41,22 @@ class FindOutcomeTest {
     WriteOutcome first =
         replica.one(by(session, 1, 1, batchIn(KEYSPACE, put("a", "1"), increment("n", 2))));
     assertEquals(2, first.getPartsCount());
-    assertEquals(first, replica.one(question));
+    assertEquals(first, replica.one(lookup));
   }
 
   @Test
-  void aWriteThatHadNotHappenedNeverWillAlsoAfterARestart() {
-    assertEquals(ErrorCode.ERROR_CODE_FENCED, replica.one(question).getError());
+  void aLookupFencesAnUnappliedWriteAcrossRestarts() {
+    assertEquals(ErrorCode.ERROR_CODE_FENCED, replica.one(lookup).getError());
     assertEquals(ErrorCode.ERROR_CODE_FENCED, replica.one(write).getError());
     Replica restarted = new Replica(store);
     assertEquals(ErrorCode.ERROR_CODE_FENCED, restarted.one(write).getError());
-    assertEquals(ErrorCode.ERROR_CODE_FENCED, restarted.one(question).getError());
+    assertEquals(ErrorCode.ERROR_CODE_FENCED, restarted.one(lookup).getError());
     assertNull(restarted.get("n"));
   }
 
   @Test
-  void insideOneEntryTheOrderDecides() {
-    List<WriteOutcome> asked = replica.apply(question, write);
+  void commandOrderWithinAnEntryDecidesWhetherAWriteIsFenced() {
+    List<WriteOutcome> asked = replica.apply(lookup, write);
     assertEquals(asked.get(0), asked.get(1));
     assertNull(replica.get("n"));
 
@@ -68,19 +68,19 @@ class FindOutcomeTest {
   }
 
   @Test
-  void nothingIsToldOfWhatTheShardHasForgotten() {
+  void aLookupOfADiscardedOutcomeFailsAsExpired() {
     replica.one(write);
     replica.one(by(session, 2, 2, in(KEYSPACE, increment("n", 1))));
-    assertEquals(ErrorCode.ERROR_CODE_DUPLICATE_EXPIRED, replica.one(question).getError());
+    assertEquals(ErrorCode.ERROR_CODE_DUPLICATE_EXPIRED, replica.one(lookup).getError());
 
     replica.apply(entry(10 * SessionTable.IDLE_MILLIS_MAX));
-    assertEquals(ErrorCode.ERROR_CODE_SESSION_EXPIRED, replica.one(question).getError());
+    assertEquals(ErrorCode.ERROR_CODE_SESSION_EXPIRED, replica.one(lookup).getError());
     assertEquals(
         ErrorCode.ERROR_CODE_SESSION_EXPIRED, replica.one(findOutcome(0, 1, 1)).getError());
   }
 
   @Test
-  void theQuestionMovesTheWindowAsTheWriteWouldHave() {
+  void aLookupAdvancesTheSessionWindowLikeItsWrite() {
     long far = 2L + Limits.SESSION_WINDOW;
     assertEquals(
         ErrorCode.ERROR_CODE_FENCED, replica.one(findOutcome(session, far, far)).getError());
@@ -93,6 +93,6 @@ class FindOutcomeTest {
   void theOutcomeOutlivesTheKeyspace() {
     WriteOutcome first = replica.one(write);
     replica.one(drop(KEYSPACE));
-    assertEquals(first, replica.one(question));
+    assertEquals(first, replica.one(lookup));
   }
 }

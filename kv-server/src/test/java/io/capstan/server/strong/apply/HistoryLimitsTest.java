@@ -27,11 +27,11 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What a history does with much, and with what is old. */
+/** Size limits and compaction in a keyspace with history. */
 class HistoryLimitsTest {
   private static final long LEASE = 7;
 
-  /** A key prefix with which a row counts as 32. */
+  /** A key prefix so long that one row counts as 32 toward an entry's limit. */
   private static final String LONG = "k".repeat(4_000);
 
   private final HistoryReplica history =
@@ -64,7 +64,7 @@ class HistoryLimitsTest {
 
   @Test
   @Tag("slow")
-  void aLeaseWithMoreRowsThanAnEntryTakesEndsInSteps() {
+  void aLeaseOverTheEntryLimitIsRevokedInSteps() {
     history.write(
         HistoryWrite.newBuilder().setGrant(Lease.newBuilder().setId(LEASE).setTtlMillis(5_000)));
     put("k", 12_000, LEASE);
@@ -89,7 +89,7 @@ class HistoryLimitsTest {
 
   @Test
   @Tag("slow")
-  void whatDoesNotFitIntoAnEntryIsDoneWhenItIsSentAgain() {
+  void aWriteThatOverflowsItsEntrySucceedsOnRetry() {
     List.of("a", "b", "c").forEach(prefix -> put(prefix, 9_000, 0));
     long session = history.replica.openSession();
     Command third = Commands.by(session, 1, 1, history.command(delete("c")));
@@ -192,7 +192,7 @@ class HistoryLimitsTest {
   }
 
   @Test
-  void aPageEndsWithinARevisionOnlyWhenThatIsTooLarge() {
+  void aPageSplitsOnlyAnOversizedRevision() {
     put("a", 600, 0);
     put("b", 600, 0);
     put("c", 1_200, 0);
@@ -203,7 +203,7 @@ class HistoryLimitsTest {
   }
 
   @Test
-  void anIncrementKeepsTheLeaseAndAPutEndsIt() {
+  void anIncrementKeepsTheLeaseAndAPutDetachesIt() {
     history.write(
         HistoryWrite.newBuilder().setGrant(Lease.newBuilder().setId(LEASE).setTtlMillis(5_000)));
     put("k", 2, LEASE);
@@ -223,7 +223,7 @@ class HistoryLimitsTest {
   }
 
   @Test
-  void aWaiterIsWokenByItsKeysAloneAndSkipsTheOthers() {
+  void aWaiterIsWokenOnlyByChangesToItsKeys() {
     put("a", 1, 0);
     ChangeWaiters waiters = history.replica.applier.waiters();
     long hour = Duration.ofHours(1).toNanos();

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A history done the slow and obvious way: a copy of all rows for each revision. */
+/** A reference model of a keyspace with history, which copies all rows for each revision. */
 final class HistoryModel {
   final List<Change> changes = new ArrayList<>();
   private final List<TreeMap<ByteString, RowRevision>> revisions =
@@ -97,22 +97,22 @@ final class HistoryModel {
       TransactionResult.Builder result = TransactionResult.newBuilder().setSucceeded(holds);
       for (Transaction.Step step :
           holds ? transaction.getThenList() : transaction.getOtherwiseList()) {
-        TransactionResult.Step.Builder told = result.addStepsBuilder();
+        TransactionResult.Step.Builder stepResult = result.addStepsBuilder();
         if (step.hasRange()) {
           List<RowRevision> found = rows(step.getRange().getKeys(), rows);
-          told.getRangeBuilder().addAllRows(found).setCount(found.size());
+          stepResult.getRangeBuilder().addAllRows(found).setCount(found.size());
         } else if (step.hasPut()) {
-          put(step.getPut(), told.getWrittenBuilder());
+          put(step.getPut(), stepResult.getWrittenBuilder());
         } else if (step.hasDelete()) {
-          delete(step.getDelete().getKeys(), told.getWrittenBuilder());
+          delete(step.getDelete().getKeys(), stepResult.getWrittenBuilder());
         } else {
-          told.setNested(of(step.getNested()));
+          stepResult.setNested(of(step.getNested()));
         }
       }
       return result.build();
     }
 
-    private void put(Transaction.Put put, TransactionResult.Written.Builder told) {
+    private void put(Transaction.Put put, TransactionResult.Written.Builder stepResult) {
       ByteString key = put.getKey();
       require(
           written.stream().noneMatch(keys -> KeyRanges.contains(keys, key)),
@@ -131,15 +131,15 @@ final class HistoryModel {
           Change.newBuilder().setRevision(revision() + 1).setKey(key).setAfter(after);
       if (before != null) {
         change.setBefore(before);
-        told.addBefore(before);
+        stepResult.addBefore(before);
       }
-      told.setRows(1);
+      stepResult.setRows(1);
       rows.put(key, after.build());
       made.add(change.build());
       written.add(KeyRanges.one(key));
     }
 
-    private void delete(KeyRange keys, TransactionResult.Written.Builder told) {
+    private void delete(KeyRange keys, TransactionResult.Written.Builder stepResult) {
       require(
           made.stream()
               .noneMatch(change -> change.hasAfter() && KeyRanges.contains(keys, change.getKey())),
@@ -153,7 +153,7 @@ final class HistoryModel {
                 .setKey(row.getKey())
                 .setBefore(row)
                 .build());
-        told.setRows(told.getRows() + 1).addBefore(row);
+        stepResult.setRows(stepResult.getRows() + 1).addBefore(row);
       }
     }
 

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Random requests lead to the same in a replica as in {@link HistoryModel}. */
+/** Comparison of a replica with {@link HistoryModel} under random requests. */
 class HistoryModelTest {
   private static final List<String> KEYS = List.of("a", "a\0", "a\0\1", "a\1", "ab", "b", "c");
 

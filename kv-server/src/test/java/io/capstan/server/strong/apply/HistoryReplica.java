@@ -25,7 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/** A replica with one keyspace with history, with verbs. */
+/** A test driver for a replica that has one keyspace with history. */
 final class HistoryReplica {
   final RowStore store = new MemoryRowStore();
   Replica replica = new Replica(store);
@@ -67,7 +67,7 @@ final class HistoryReplica {
     return read(HistoryView::head);
   }
 
-  /** From pages of at most so many rows. */
+  /** Reads all rows of a range, in pages of at most {@code limit} rows. */
   List<RowRevision> rows(KeyRange keys, long revision, int limit) {
     Range first = Range.newBuilder().setKeys(keys).setRevision(revision).setLimit(limit).build();
     RangeResult page = RangeResult.newBuilder().setNext(first).build();

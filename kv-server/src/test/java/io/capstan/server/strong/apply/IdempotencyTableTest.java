@@ -69,7 +69,7 @@ class IdempotencyTableTest {
   }
 
   @Test
-  void aCopyOutlivesTheKeyspaceOfTheFirstStep() {
+  void aCopiedRecordSurvivesADropOfTheFirstStepsKeyspace() {
     WriteOutcome first = replica.one(payment(70, KEYSPACE));
     replica.apply(Commands.drop(70));
     replica = new Replica(store);

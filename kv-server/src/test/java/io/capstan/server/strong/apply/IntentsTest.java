@@ -154,7 +154,7 @@ class IntentsTest {
   }
 
   @Test
-  void aReadNoticesAnIntentThatCameAndWent() {
+  void aReadDetectsAnIntentPreparedAndResolvedMeanwhile() {
     long stamp = locks.stamp();
     LockQueue.Turn read = locks.enter(READ, false);
     assertNull(read.obstacle());

@@ -14,10 +14,9 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * A log of random entries as several clients might cause it, from index 1: writes of every kind on
- * few keys, retries of requests new and old, questions for their outcome, ids that are unknown, too
- * low and too high, drops of keyspaces, rows that expire, clocks of leaders that jump. The last
- * entry leaves a row. The same seed gives the same log.
+ * A deterministic generator of random logs, starting at index 1. A log has writes of every kind on
+ * a few keys, retries, outcome lookups, invalid request ids, keyspace drops, TTLs and leader clock
+ * jumps. Its last entry always writes a row.
  */
 final class RandomLog {
   private static final int KEYS = 8;
@@ -63,7 +62,7 @@ final class RandomLog {
       entry.addCommands(command(entries.size() + 1, position));
     }
     clockMillis += random.nextInt(-500, 1_000);
-    if (one(60)) {
+    if (oneIn(60)) {
       clockMillis += SessionTable.IDLE_MILLIS_MAX / 2;
     }
     entries.add(entry.setTimeMillis(clockMillis).build());
@@ -75,40 +74,40 @@ final class RandomLog {
   }
 
   private Command command(long index, int position) {
-    if (clients.isEmpty() || one(30)) {
+    if (clients.isEmpty() || oneIn(30)) {
       clients.add(new Client(SessionTable.idOf(index, position)));
       return Commands.openSession();
     }
-    if (one(100)) {
+    if (oneIn(100)) {
       return Commands.drop(keyspace++);
     }
-    if (one(50)) {
+    if (oneIn(50)) {
       return Commands.mark(random.nextLong());
     }
     Command write =
-        one(20) ? deleteRange() : one(4) ? batch() : Commands.in(anyKeyspace(), write());
-    return one(5) ? write : request(clients.get(random.nextInt(clients.size())), write);
+        oneIn(20) ? deleteRange() : oneIn(4) ? batch() : Commands.in(anyKeyspace(), write());
+    return oneIn(5) ? write : request(clients.get(random.nextInt(clients.size())), write);
   }
 
   private Command request(Client client, Command write) {
-    if (!client.sent.isEmpty() && one(3)) {
+    if (!client.sent.isEmpty() && oneIn(3)) {
       Command sent = client.sent.get(random.nextInt(client.sent.size()));
-      return one(4)
+      return oneIn(4)
           ? Commands.findOutcome(client.session, sent.getSequence(), sent.getFirstIncomplete())
           : sent;
     }
-    if (one(20)) { // before the write arrives
+    if (oneIn(20)) { // before the write arrives
       return Commands.findOutcome(client.session, client.sent.size() + 1L, client.firstIncomplete);
     }
-    if (one(40)) {
+    if (oneIn(40)) {
       return Commands.by(client.session + 1, 1, 1, write);
     }
-    if (one(40)) {
+    if (oneIn(40)) {
       long tooFar = client.firstIncomplete + Limits.SESSION_WINDOW;
       return Commands.by(client.session, tooFar, client.firstIncomplete, write);
     }
     long sequence = client.sent.size() + 1L;
-    if (one(4)) {
+    if (oneIn(4)) {
       client.firstIncomplete = random.nextLong(client.firstIncomplete, sequence + 1);
     }
     client.sent.add(Commands.by(client.session, sequence, client.firstIncomplete, write));
@@ -118,11 +117,11 @@ final class RandomLog {
   private Command deleteRange() {
     DeleteRange.Builder range =
         DeleteRange.newBuilder()
-            .setPrefix(Commands.text(one(3) ? "k" + random.nextInt(KEYS) : "k"));
-    if (one(2)) {
+            .setPrefix(Commands.text(oneIn(3) ? "k" + random.nextInt(KEYS) : "k"));
+    if (oneIn(2)) {
       range.setStart(Commands.text("k" + random.nextInt(KEYS)));
     }
-    if (one(2)) {
+    if (oneIn(2)) {
       range.setEnd(Commands.text("k" + random.nextInt(KEYS)));
     }
     return Commands.deleteRangeIn(anyKeyspace(), range);
@@ -156,7 +155,7 @@ final class RandomLog {
     };
   }
 
-  /** With luck that of a row. */
+  /** Returns a recent version, which may match that of a row. */
   private ByteString recentVersion() {
     return Commands.version(Math.max(1, entries.size() - random.nextInt(4)), random.nextInt(4));
   }
@@ -165,7 +164,7 @@ final class RandomLog {
     return Math.max(1, keyspace + random.nextInt(-1, 2));
   }
 
-  private boolean one(int in) {
+  private boolean oneIn(int in) {
     return random.nextInt(in) == 0;
   }
 }

@@ -27,7 +27,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Deletions of ranges, in one replica: step by step, so that no entry takes long. */
+/** Range deletions in one replica, which proceed in steps to bound the work per entry. */
 class RemovedRangeTest {
   private static final long NOW = 1_000_000;
 
@@ -35,7 +35,7 @@ class RemovedRangeTest {
   private final Replica replica = new Replica(store);
 
   @Test
-  void aRangeGoesInStepsOfAThousandRowsInTheOrderOfTheirKeys() {
+  void aRangeIsDeletedInKeyOrderAThousandRowsAtATime() {
     fill("a:", 2_500, "v");
     fill("b:", 3, "v");
 
@@ -53,7 +53,7 @@ class RemovedRangeTest {
   }
 
   @Test
-  void theRangesOfAnEntryShareWhatItMayRemove() {
+  void rangeDeletionsInOneEntryShareItsBudget() {
     fill("a:", 600, "v");
     fill("b:", 600, "v");
 
@@ -65,7 +65,7 @@ class RemovedRangeTest {
   }
 
   @Test
-  void largeRowsGoInSmallerSteps() {
+  void largeRowsAreDeletedInSmallerSteps() {
     fill("a:", 100, "v".repeat(1 << 17));
 
     WriteOutcome first = at(NOW, range("a:", "")).get(0);
@@ -74,7 +74,7 @@ class RemovedRangeTest {
   }
 
   @Test
-  void theNotesOfRowsThatExpireGoWithThemAndExpiredRowsDoNotCount() {
+  void aDeletionUpdatesTheExpiryIndexAndDoesNotCountExpiredRows() {
     at(
         NOW,
         in(KEYSPACE, withTtl(put("a:1", "v"), 10)),
@@ -84,13 +84,13 @@ class RemovedRangeTest {
     assertEquals(1, at(NOW + 10, range("a:", "")).get(0).getNumber());
     assertEquals(
         List.of(ByteString.copyFrom(KEYS.expiry(KEYSPACE, NOW + 30, text("b")).toBytes())),
-        notes());
+        expiryIndexKeys());
     at(NOW + 30);
     assertEquals(0, replica.digest().rows());
   }
 
   @Test
-  void whatTheSameEntryWroteBeforeIsRemovedAndWhatItWritesAfterStays() {
+  void aDeletionRemovesEarlierButNotLaterWritesOfItsEntry() {
     fill("a:", 2, "v");
 
     List<WriteOutcome> outcomes =
@@ -104,11 +104,11 @@ class RemovedRangeTest {
     assertEquals(2, outcomes.get(2).getNumber());
     assertEquals("again", replica.get("a:00001"));
     assertEquals(1, replica.digest().rows());
-    assertEquals(List.of(), notes());
+    assertEquals(List.of(), expiryIndexKeys());
   }
 
   @Test
-  void aRetryIsToldWhatWasRemovedAndRemovesNothing() {
+  void aRetryReturnsTheFirstOutcomeAndDeletesNothing() {
     long session = at(NOW, openSession()).get(0).getNumber();
     fill("a:", 3, "v");
     Command request = by(session, 1, 1, range("a:", ""));
@@ -138,13 +138,16 @@ class RemovedRangeTest {
     return replica.apply(entry(timeMillis, commands));
   }
 
-  private List<ByteString> notes() {
-    var notes = KEYS.expiries(KEYSPACE);
+  private List<ByteString> expiryIndexKeys() {
+    var expiryIndexKeys = KEYS.expiries(KEYSPACE);
     return store
         .snapshot()
-        .scan(notes.toBytes(), notes.toPrefixEndBytes(), new PageLimit(1_000, 1 << 20))
+        .scan(
+            expiryIndexKeys.toBytes(),
+            expiryIndexKeys.toPrefixEndBytes(),
+            new PageLimit(1_000, 1 << 20))
         .stream()
-        .map(note -> ByteString.copyFrom(note.key()))
+        .map(indexEntry -> ByteString.copyFrom(indexEntry.key()))
         .toList();
   }
 }

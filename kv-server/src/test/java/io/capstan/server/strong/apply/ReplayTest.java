@@ -43,7 +43,7 @@ class ReplayTest {
 
   @ParameterizedTest(name = "seed {0}")
   @MethodSource("seeds")
-  void everyWayThroughALogGivesTheSameDigest(long seed) {
+  void replayGivesTheSameDigestAcrossStoresCrashesAndRestarts(long seed) {
     List<ShardEntry> log = RandomLog.of(seed, ENTRIES);
 
     Digest expected = replayed(new MemoryRowStore(), log);
@@ -56,19 +56,19 @@ class ReplayTest {
   }
 
   @Test
-  void theLanguageOfANodeIsNoPartOfItsReplica() {
+  void replicatedStateDoesNotDependOnTheLocale() {
     Locale before = Locale.getDefault();
     Digest expected = withRefusals();
     try {
       Locale.setDefault(Locale.forLanguageTag("ar-EG-u-nu-arab"));
-      assertNotEquals("1", String.format("%d", 1), "a language with digits of its own");
+      assertNotEquals("1", String.format("%d", 1), "the locale has non-ASCII digits");
       assertEquals(expected, withRefusals());
     } finally {
       Locale.setDefault(before);
     }
   }
 
-  /** A replica that remembers refusals with numbers in their words. */
+  /** Returns the digest of a replica whose stored error messages contain numbers. */
   private static Digest withRefusals() {
     Replica replica = new Replica(new MemoryRowStore());
     long session = replica.openSession();
@@ -124,7 +124,7 @@ class ReplayTest {
     replayUpTo(replica, log, CRASHED);
   }
 
-  /** Applies what the store does not have yet. */
+  /** Applies the entries that the store lacks, and returns the digest. */
   private static Digest replayed(RowStore store, List<ShardEntry> log) {
     Replica replica = new Replica(store);
     replayUpTo(replica, log, log.size());

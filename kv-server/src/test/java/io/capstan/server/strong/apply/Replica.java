@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** One replica of a shard on a store, with verbs; it hashes on the calling thread. */
+/** A test driver for one replica of a shard. Digests are computed on the calling thread. */
 public final class Replica {
   public static final long TERM = 1;
   public static final ShardKeys KEYS = new ShardKeys(3);
@@ -26,7 +26,7 @@ public final class Replica {
   public final ShardRows rows;
   private final ShardRows kept;
 
-  /** Restores what the store holds. */
+  /** Restores the replica from the store. */
   public Replica(RowStore store) {
     marks = new DigestMarks(store, KEYS, Runnable::run);
     applier = new ShardApplier(store, KEYS, marks);
@@ -61,13 +61,13 @@ public final class Replica {
     return get(KEYSPACE, key);
   }
 
-  /** What the store has that has not expired, also of a keyspace that was dropped. */
+  /** Returns the stored, unexpired value, even if its keyspace was dropped. */
   public @Nullable String get(int keyspace, String key) {
     Row row = kept.get(keyspace, ByteString.copyFromUtf8(key));
     return row == null ? null : row.payload().toStringUtf8();
   }
 
-  /** Marks the log and hashes the replica there. */
+  /** Applies a mark, and returns the digest at that position. */
   public Digest digest() {
     CompletableFuture<Digest> digest = marks.arm(99);
     apply(Commands.mark(99));

@@ -51,7 +51,7 @@ class SessionEvictionTest {
   }
 
   @Test
-  void aReplicaThatRestartsEvictsAsOneThatDoesNot() {
+  void evictionIsDeterministicAcrossRestarts() {
     MemoryRowStore store = new MemoryRowStore();
     Replica restarted = new Replica(store);
     Random random = new Random(1);

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The replica against a slow, obvious model, over random logs. */
+/** Comparison of a replica with a reference model over random logs. */
 class ShardApplierModelTest {
   private static final int ENTRIES = 400;
 
@@ -35,7 +35,7 @@ class ShardApplierModelTest {
 
   @ParameterizedTest(name = "seed {0}")
   @MethodSource("seeds")
-  void everyOutcomeAndEveryRowIsTheModels(long seed) {
+  void allOutcomesAndRowsMatchTheModel(long seed) {
     MemoryRowStore store = new MemoryRowStore();
     Replica replica = new Replica(store);
     SlowModel model = new SlowModel();
@@ -46,7 +46,7 @@ class ShardApplierModelTest {
       List<WriteOutcome> expected = model.apply(i + 1, log.get(i));
       assertEquals(expected, withoutMessages(outcomes), "seed " + seed + ", entry " + (i + 1));
       if (i % 40 == 7) {
-        replica = new Replica(store); // what is in memory alone must not matter
+        replica = new Replica(store); // losing in-memory state must not matter
       }
     }
     assertEquals(model.rows, rows(replica, model.rows.keySet()), "seed " + seed);
@@ -77,7 +77,7 @@ class ShardApplierModelTest {
             ErrorCode.ERROR_CODE_SEQUENCE_TOO_FAR,
             ErrorCode.ERROR_CODE_FENCED),
         seen);
-    assertTrue(swapped, "a compare-and-set by version held");
+    assertTrue(swapped, "a compare-and-set by version succeeded");
   }
 
   private static boolean hasSwap(ShardEntry entry, List<WriteOutcome> outcomes) {

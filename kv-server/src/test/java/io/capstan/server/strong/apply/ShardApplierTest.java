@@ -51,12 +51,12 @@ class ShardApplierTest {
   private final Replica replica = new Replica(store);
 
   @Test
-  void anEmptyStoreStandsBeforeTheFirstEntry() {
+  void anEmptyStoreHasNoAppliedPosition() {
     assertEquals(LogPosition.NOTHING, replica.applier.position());
   }
 
   @Test
-  void thatTheRowsAreCompleteIsTakenBackOnDiskBeforeTheNextEntry(@TempDir Path directory) {
+  void theCompleteFlagIsDurablyClearedBeforeTheNextEntry(@TempDir Path directory) {
     Path disk = directory.resolve("disk");
     try (RowStore rocks = RocksRowStore.open(disk, RocksOptions.STRONG)) {
       Replica stopped = new Replica(rocks);
@@ -79,7 +79,7 @@ class ShardApplierTest {
   }
 
   @Test
-  void itIsTakenBackOnDiskAlsoWhenTheDiskRefusedThatAtFirst(@TempDir Path directory) {
+  void theCompleteFlagIsDurablyClearedAfterAFailedFlush(@TempDir Path directory) {
     Path disk = directory.resolve("disk");
     try (RowStore rocks = RocksRowStore.open(disk, RocksOptions.STRONG)) {
       Replica stopped = new Replica(rocks);
@@ -161,7 +161,7 @@ class ShardApplierTest {
   }
 
   @Test
-  void aRefusedCommandIsRememberedToo() {
+  void aRefusedCommandIsAlsoDeduplicated() {
     long session = replica.openSession();
     replica.apply(in(KEYSPACE, put("n", "no number")));
     Command request = by(session, 1, 1, in(KEYSPACE, increment("n", 1)));
@@ -174,7 +174,7 @@ class ShardApplierTest {
   }
 
   @Test
-  void anUnknownSessionIsNeverApplied() {
+  void aWriteInAnUnknownSessionIsRefused() {
     WriteOutcome outcome = replica.one(by(77, 1, 1, in(KEYSPACE, put("k", "v"))));
 
     assertEquals(ErrorCode.ERROR_CODE_SESSION_EXPIRED, outcome.getError());
@@ -195,7 +195,7 @@ class ShardApplierTest {
   }
 
   @Test
-  void requestMemorySurvivesARestart() {
+  void theDeduplicationTableSurvivesARestart() {
     long session = replica.openSession();
     Command request = by(session, 1, 1, in(KEYSPACE, increment("n", 1)));
     WriteOutcome first = replica.one(request);
@@ -222,7 +222,7 @@ class ShardApplierTest {
   }
 
   @Test
-  void shardTimeNeverGoesBackAlsoAfterARestart() {
+  void shardTimeIsMonotonicAcrossARestart() {
     long session = replica.apply(entry(9_000_000, openSession())).get(0).getNumber();
 
     Replica restarted = new Replica(memory);
@@ -263,7 +263,7 @@ class ShardApplierTest {
   }
 
   @Test
-  void aRetryOfAWriteFromBeforeTheDropIsToldThatItHappened() {
+  void aRetryAfterADropReturnsTheOriginalOutcome() {
     long session = replica.openSession();
     Command before = by(session, 1, 1, in(KEYSPACE, put("k", "v")));
     WriteOutcome first = replica.one(before);
@@ -276,7 +276,7 @@ class ShardApplierTest {
   }
 
   @Test
-  void anEntryIsOneBatchWithEachTouchedSessionOnceAndThePosition() {
+  void anEntryWritesItsRowsSessionsAndPositionInOneBatch() {
     long session = replica.openSession();
     long idle = replica.openSession();
     replica.apply(
@@ -362,7 +362,7 @@ class ShardApplierTest {
   }
 
   @Test
-  void anEmptyEntryIsPassedInMemoryAndRecordedWithTheNextOne() {
+  void anEmptyEntrysPositionIsPersistedOnlyWithTheNextEntry() {
     replica.apply(in(KEYSPACE, put("k", "v")));
     replica.applier.advance(new LogPosition(2, 5));
 
@@ -375,7 +375,7 @@ class ShardApplierTest {
   }
 
   @Test
-  void shardsOfOneStoreDoNotMeet() {
+  void shardsInOneStoreAreIsolated() {
     ShardKeys otherKeys = new ShardKeys(KEYS.shard() + 1);
     ShardApplier other = new ShardApplier(memory, otherKeys, replica.marks);
     other.restore();

@@ -10,7 +10,7 @@ import io.capstan.server.strong.log.LogPosition;
 import java.util.Arrays;
 import java.util.List;
 
-/** Shard entries as bytes, and a state that says yes to everything. */
+/** Helpers that create commands, parse shard entries, and fake successful outcomes. */
 public final class ShardEntries {
   private ShardEntries() {}
 
@@ -35,7 +35,7 @@ public final class ShardEntries {
     }
   }
 
-  /** Success for each command; the version is the command's key, so that answers tell apart. */
+  /** Returns a success for each command, with its key as the version to identify the outcome. */
   public static ShardApplied applied(LogPosition at, byte[] entry) {
     return applied(at, parse(entry));
   }

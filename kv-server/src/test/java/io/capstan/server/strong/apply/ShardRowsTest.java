@@ -72,7 +72,7 @@ class ShardRowsTest {
   }
 
   @Test
-  void severalRowsAreReadInTheOrderAskedWithTheirPosition() {
+  void getAllReturnsRowsInRequestOrderWithTheLogPosition() {
     replica.apply(in(KEYSPACE, put("a", "1")), in(KEYSPACE, put("b", "2")));
 
     At<List<Optional<Row>>> read =
@@ -85,7 +85,7 @@ class ShardRowsTest {
   }
 
   @Test
-  void moreBytesThanOneAnswerCarriesAreRefusedAndNoViewStaysOpen() {
+  void anOversizedGetAllIsRefusedAndLeaksNoView() {
     String value = "v".repeat(1 << 20);
     List<ByteString> keys = new ArrayList<>();
     for (String key : List.of("a", "b", "c", "d")) {
@@ -103,7 +103,7 @@ class ShardRowsTest {
   }
 
   @Test
-  void theRowsOfADroppedKeyspaceAreRefusedAndNeverTakenForAbsent() {
+  void readsOfADroppedKeyspaceFailWithKeyspaceGone() {
     replica.apply(in(KEYSPACE, put("k", "v")), in(KEYSPACE + 1, put("k", "other")));
     replica.apply(drop(KEYSPACE));
 
@@ -127,7 +127,7 @@ class ShardRowsTest {
   }
 
   @Test
-  void aDropIsKnownBeforeTheFirstRowIsGone() {
+  void readsSeeADropBeforeAnyRowIsDeleted() {
     replica.apply(in(KEYSPACE, put("k", "v")));
     store.failWrite(1);
     assertThrows(StoreException.class, () -> replica.apply(drop(KEYSPACE)));
@@ -137,13 +137,13 @@ class ShardRowsTest {
   }
 
   @Test
-  void aShardThatHasAppliedNothingReadsAtNothing() {
+  void aReadOfAnEmptyShardHasNoLogPosition() {
     assertEquals(LogPosition.NOTHING, replica.rows.getAll(KEYSPACE, List.of(text("k"))).position());
   }
 
   @Test
-  void aPositionNeverLiesAboutRowsThatChangeMeanwhile() throws InterruptedException {
-    // Every entry stores its own index, so what is read must name the position it is read at.
+  void thePositionMatchesTheRowsUnderConcurrentWrites() throws InterruptedException {
+    // Every entry stores its own index, so each value must equal the position of its read.
     AtomicBoolean stop = new AtomicBoolean();
     replica.apply(in(KEYSPACE, put("n", "1")));
     Thread writer =
@@ -179,7 +179,7 @@ class ShardRowsTest {
   }
 
   @Test
-  void aScanTakesItsStartAndNotItsEnd() {
+  void aScanIncludesItsStartAndExcludesItsEnd() {
     fill("a", "b", "ba", "bb", "c");
 
     assertEquals(List.of("b", "ba"), keys(scan("", "b", "bb", ALL)));
@@ -190,7 +190,7 @@ class ShardRowsTest {
   }
 
   @Test
-  void aFullPageSaysWhereTheNextOneStarts() {
+  void aFullPageReturnsAContinuationKey() {
     fill("a", "b", "c");
     ScanLimit two = new ScanLimit(2, 1 << 20, false);
 
@@ -204,14 +204,14 @@ class ShardRowsTest {
   }
 
   @Test
-  void aPageThatTakesTheLastRowIsTheLastOne() {
+  void aFullLastPageHasNoContinuationKey() {
     fill("a", "b");
 
     assertNull(scan("", "", "", new ScanLimit(2, 1 << 20, false)).next());
   }
 
   @Test
-  void aPageEndsBehindTheRowThatFillsItsBytes() {
+  void aPageEndsAfterTheRowThatReachesTheByteLimit() {
     replica.apply(
         in(KEYSPACE, put("a", "12345")),
         in(KEYSPACE, put("b", "12345")),
@@ -243,7 +243,7 @@ class ShardRowsTest {
   }
 
   @Test
-  void pagesTogetherHaveEveryRowOnce() {
+  void pagingReturnsEveryRowOnce() {
     String[] keys = new String[2_500];
     for (int i = 0; i < keys.length; i++) {
       keys[i] = "key-%05d".formatted(i);
@@ -266,7 +266,7 @@ class ShardRowsTest {
   }
 
   @Test
-  void aReverseScanIsPagedFromTheLastKeyOn() {
+  void aReverseScanIsPagedInDescendingOrder() {
     fill("a", "ba", "bb", "bc", "c");
     ScanRange range = new ScanRange(KEYSPACE, text("b"), text(""), text("bc"), ScanOrder.REVERSE);
     Page page = replica.rows.scan(range, new ScanLimit(1, 100, false)).rows();

@@ -70,7 +70,7 @@ class ShardTimeTest {
   @Test
   void aResetRevivesNothingThatHasExpiredEvenIfItIsStillOnDisk() {
     grant(10_000);
-    int rows = 1000; // more than two entries remove
+    int rows = 1000; // too many for two entries to delete
     shard.apply(
         IntStream.range(0, rows).mapToObj(i -> put("row" + i, 10_000)).toArray(Command[]::new));
     tick(shard.nowMillis + YEAR);
@@ -100,7 +100,7 @@ class ShardTimeTest {
   }
 
   @Test
-  void anEntryOfRelease2EndsALeaseAsItAlwaysDid() {
+  void aRelease2EntryCountsAllElapsedTimeAgainstLeases() {
     grant(20_000);
 
     tick(shard.nowMillis + 60_000);
@@ -139,7 +139,7 @@ class ShardTimeTest {
   }
 
   @Test
-  void aRecoveryContinuesFromTheClockAndNotFromItsGapInTheLog() {
+  void versionsAfterARecoveryFollowTheClockNotTheLogIndex() {
     putWithHistory();
 
     shard.replica.applier.moveTo(new LogPosition(1, 1L << 40), List.of(KEYSPACE), 2_000);
@@ -149,7 +149,7 @@ class ShardTimeTest {
   }
 
   @Test
-  void theFloorIsAboveWhatIsKnownWhateverTheClockSays() {
+  void theVersionFloorExceedsKnownVersionsForAnyClock() {
     long known = 1_800_000_000_000_000L;
     for (long clock : new long[] {0, known / 1000, known / 1000 + 1, Long.MAX_VALUE}) {
       long floor = VersionFloor.above(known, clock);

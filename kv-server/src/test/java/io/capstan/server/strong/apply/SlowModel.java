@@ -20,8 +20,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A shard as one would tell it to a newcomer: a map of rows, and every outcome that any request
- * ever had. Nothing is bounded, shared with the real one, or fast. Outcomes have no messages.
+ * A reference model of a shard: a map of rows and the outcome of every request. The model is
+ * unbounded and independent of the real implementation. Its outcomes have no messages.
  */
 final class SlowModel {
   final Map<RowId, Value> rows = new HashMap<>();
@@ -111,7 +111,7 @@ final class SlowModel {
         : batch(keyspace, command.getBatch().getWritesList(), version);
   }
 
-  /** The logs have ranges of a few rows, which go at once. */
+  /** Deletes a range in one step, because the generated ranges have only a few rows. */
   private WriteOutcome deleteRange(int keyspace, DeleteRange range) {
     int before = rows.size();
     rows.keySet()

@@ -7,13 +7,13 @@ import java.time.Instant;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A runtime whose clocks stand still until they are moved; its timers are real. */
+/** A runtime with manually advanced clocks and real timers. */
 public final class FakeRuntime implements AutoCloseable {
   public final AtomicLong nanos = new AtomicLong(1_000);
   public final AtomicLong wallMillis = new AtomicLong(1_700_000_000_000L);
   private final ScheduledExecutorService timers = Threads.scheduler("fake-timers");
 
-  /** Callers' work runs on the thread that completes it. */
+  /** Returns a runtime that runs callbacks on the completing thread. */
   public ReplicaRuntime runtime() {
     return new ReplicaRuntime(
         nanos::get,

@@ -67,7 +67,7 @@ class AppliedIndexTest {
   }
 
   @Test
-  void theEndOfTheReplicaEndsEveryWaitAndTheFirstReasonStays() {
+  void stoppingFailsAllWaitersWithTheFirstCause() {
     CompletableFuture<LogPosition> waiting = waitFor(1);
     applied.stop(CapstanException.of(Failure.REPLICA_FAILED, "first"));
     applied.stop(CapstanException.of(Failure.UNAVAILABLE, "second"));
@@ -84,7 +84,7 @@ class AppliedIndexTest {
   }
 
   @Test
-  void whoHadMoreBeforeWaitsForItWhateverIsAskedFor() {
+  void allWaitersBlockUntilThePreRestartPositionIsRegained() {
     applied.advance(at(3));
     applied.regain(at(9));
     CompletableFuture<LogPosition> waiting = waitFor(2);
@@ -99,7 +99,7 @@ class AppliedIndexTest {
   }
 
   @Test
-  void whatALaterLeaderCutOffIsNotWaitedFor() {
+  void entriesTruncatedByALaterLeaderAreNotAwaited() {
     applied.advance(at(3));
     applied.regain(at(9));
     CompletableFuture<LogPosition> waiting = waitFor(0);
@@ -113,7 +113,7 @@ class AppliedIndexTest {
   }
 
   @Test
-  void whoHasAllThatItHadIsNotBehind() {
+  void aReplicaAtItsPreRestartPositionIsCaughtUp() {
     applied.advance(at(3));
     applied.regain(at(3));
     assertNull(applied.catchUpError());

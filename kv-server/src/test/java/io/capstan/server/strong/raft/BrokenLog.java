@@ -6,7 +6,7 @@ import java.nio.channels.FileChannel;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 
-/** Makes a replica's log fail at its next write, as a disk would that is full or gone. */
+/** Makes the next write to a replica's log fail, as on a full or failed disk. */
 public final class BrokenLog {
   private BrokenLog() {}
 

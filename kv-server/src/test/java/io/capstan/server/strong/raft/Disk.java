@@ -31,22 +31,22 @@ public final class Disk {
   private boolean unreadable;
   private int restored;
 
-  /** The applier fails at the entry of this text. */
+  /** Makes the applier fail on the entry with the given text. */
   public synchronized void poison(String entry) {
     poison = entry;
   }
 
-  /** The applier fails so at its next entry, and no more. */
+  /** Makes the applier throw the given exception once, on its next entry. */
   public synchronized void failAtNextEntry(RuntimeException failure) {
     next = failure;
   }
 
-  /** The applier waits at its next entry until {@link #release}. */
+  /** Blocks the applier at its next entry until {@link #release}. */
   public void hold() {
     released = new CountDownLatch(1);
   }
 
-  /** The applier waits no longer. */
+  /** Unblocks the applier. */
   public void release() {
     released.countDown();
   }
@@ -69,14 +69,14 @@ public final class Disk {
     unreadable = true;
   }
 
-  /** What a crash leaves when only the first {@code count} entries were flushed. */
+  /** Simulates a crash in which only the first {@code count} entries were flushed. */
   public synchronized void loseAllAfter(int count) {
     entries.subList(count, entries.size()).clear();
     positions.subList(count, positions.size()).clear();
     position = count == 0 ? LogPosition.NOTHING : positions.get(count - 1);
   }
 
-  /** The last entry that was applied was another than the one in the log. */
+  /** Changes the term of the last applied entry, so that it disagrees with the log. */
   public synchronized void wasOfTerm(long term) {
     position = new LogPosition(term, position.index());
   }
@@ -129,7 +129,7 @@ public final class Disk {
     return applier((at, entry) -> entries().size());
   }
 
-  /** How often a replica was opened on these rows. */
+  /** Returns the number of times that a replica was opened on these rows. */
   public synchronized int restored() {
     return restored;
   }
@@ -167,12 +167,12 @@ public final class Disk {
     position = at;
   }
 
-  /** Makes what a submitter gets. */
+  /** A function that computes the result of an applied entry. */
   public interface Applying {
     Object result(LogPosition at, byte[] entry);
   }
 
-  /** Reads a shard entry as the state of a shard does, and answers each command with success. */
+  /** Returns a factory of appliers that parse shard entries and report success for each command. */
   public static Function<Disk, LogApplier> commands() {
     return disk -> disk.applier(ShardEntries::applied);
   }

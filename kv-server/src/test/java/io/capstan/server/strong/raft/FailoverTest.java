@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Leaders that go, in a group whose election timeouts are too long to matter. */
+/** Leader failover in a group whose election timeouts are too long to trigger it. */
 @Tag("slow")
 class FailoverTest {
   @TempDir Path directory;
@@ -29,24 +29,24 @@ class FailoverTest {
   @BeforeEach
   void start() {
     cluster = new RaftCluster(directory);
-    RaftSettings patient =
+    RaftSettings longTimeouts =
         cluster
             .settings()
             .withElections(
                 new RaftSettings.Elections(
                     Duration.ofMillis(300),
                     Duration.ofHours(1),
-                    // All are up by then: who fails to be elected does not try again for long.
+                    // All nodes must be up by then, because a failed election is retried very late.
                     Duration.ofMillis(600),
                     Duration.ofMillis(1800)));
     for (String id : List.of("n1", "n2", "n3")) {
-      cluster.node(id).settings = patient;
+      cluster.node(id).settings = longTimeouts;
       cluster.node(id).transport = network.transport();
     }
     cluster.startAll();
     cluster.submit("before");
     Await.until(
-        "the election is over for long",
+        "all roles are stable",
         () -> cluster.running().allMatch(node -> isSettled(node.group().division())));
   }
 
@@ -95,12 +95,12 @@ class FailoverTest {
   }
 
   @Test
-  void aFollowerThatIsMistakenDeposesNobody() {
+  void aSpuriousElectionDoesNotDeposeTheLeader() {
     RaftCluster.Node leader = cluster.awaitLeader();
     long term = leader.group().term();
     RaftServer.Division mistaken = followers().findFirst().orElseThrow();
     Candidacy.startElection(mistaken, term);
-    Await.until("it follows again", () -> leads(leader, mistaken));
+    Await.until("the candidate is a follower again", () -> leads(leader, mistaken));
     assertEquals(2, cluster.submit("after"));
     assertTrue(leader.group().leads(term));
   }
@@ -121,7 +121,7 @@ class FailoverTest {
   }
 
   @Test
-  void aLeaderWithoutFollowersStopsAllTheSame() {
+  void aLeaderWithoutFollowersStillStops() {
     RaftCluster.Node leader = cluster.awaitLeader();
     cluster.running().filter(node -> node != leader).toList().stream()
         .map(node -> node.spec.nodeId())

@@ -46,7 +46,7 @@ class KilledLogTest {
     RaftLog log = start();
     LongStream.range(0, 3).forEach(index -> append(log, 1, index));
     append(log, 2, 3);
-    Await.until("all are on disk", () -> log.getFlushIndex() == 3);
+    Await.until("all entries are flushed", () -> log.getFlushIndex() == 3);
     cluster.stop("n1");
     Path current =
         new RaftDirectory(cluster.node("n1").storage, RaftCluster.FINGERPRINT)
@@ -70,33 +70,35 @@ class KilledLogTest {
     var unused = log.append(List.of(PlayedVoter.entry(term, index)));
   }
 
-  /** The length of a segment of the closed one's first entries. */
+  /**
+   * Returns the length of the closed segment up to the end of its first {@code entries} entries.
+   */
   private int lengthOf(int entries) {
     return HEADER_BYTES + (closedBytes.length - HEADER_BYTES) / 3 * entries;
   }
 
-  private static void cut(Path file, long bytes) throws IOException {
+  private static void truncate(Path file, long bytes) throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       channel.truncate(bytes);
     }
   }
 
   @Test
-  void aClosedSegmentWhoseEndWasBeingCutOffIsOpenedAtTheCut() throws IOException {
+  void anInterruptedTruncationOfAClosedSegmentIsRecovered() throws IOException {
     Files.delete(open);
-    cut(closed, lengthOf(2));
+    truncate(closed, lengthOf(2));
     RaftLog log = start();
     assertEquals(2, log.getNextIndex());
     append(log, 3, 2);
-    Await.until("the next is on disk", () -> log.getFlushIndex() == 2);
+    Await.until("the next entry is flushed", () -> log.getFlushIndex() == 2);
     cluster.stop("n1");
     assertEquals(3, start().getLastEntryTermIndex().getTerm());
   }
 
   @Test
-  void aClosedSegmentThatEndsWithinAnEntryIsDamaged() throws IOException {
+  void aClosedSegmentThatEndsWithinAnEntryIsCorrupt() throws IOException {
     Files.delete(open);
-    cut(closed, lengthOf(2) + 1);
+    truncate(closed, lengthOf(2) + 1);
     RaftCluster.Node node = cluster.node("n1");
     try (RaftHost host = cluster.host(node, cluster.settings(), Disk::counter)) {
       String message = String.valueOf(assertThrows(IOException.class, host::start).getMessage());
@@ -106,7 +108,7 @@ class KilledLogTest {
   }
 
   @Test
-  void aNewSegmentThatHasNoEntryYetIsBegunAgain() throws IOException {
+  void aLogOpensWithAnEmptyOrPartlyCreatedLastSegment() throws IOException {
     byte[] zeros = new byte[1 << 10];
     byte[] halfAHeader = Arrays.copyOf(Arrays.copyOf(openBytes, HEADER_BYTES / 2), 1 << 10);
     byte[] header = Arrays.copyOf(openBytes, HEADER_BYTES);
@@ -124,14 +126,14 @@ class KilledLogTest {
     RaftLog log = start();
     assertEquals(3, log.getNextIndex());
     append(log, 2, 3);
-    Await.until("the next is on disk", () -> log.getFlushIndex() == 3);
+    Await.until("the next entry is flushed", () -> log.getFlushIndex() == 3);
   }
 
   @Test
-  void aLogWithoutAnOpenSegmentGoesOn() throws IOException {
+  void aLogWithoutAnOpenSegmentAcceptsAppends() throws IOException {
     Files.delete(open);
     RaftLog log = start();
     append(log, 2, 3);
-    Await.until("the next is on disk", () -> log.getFlushIndex() == 3);
+    Await.until("the next entry is flushed", () -> log.getFlushIndex() == 3);
   }
 }

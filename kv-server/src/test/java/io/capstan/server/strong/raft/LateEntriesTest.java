@@ -21,9 +21,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A replica that stood for election in term 1 when the leader of that term sent it an entry. Ratis
- * accepts the entry, and does not put it into the log before the replica's election has ended: that
- * takes until the silent voters have hung up.
+ * A candidate in term 1 that receives an entry from the leader of that term. Ratis accepts the
+ * entry but appends it only after the election ends, which happens when the silent voters
+ * disconnect.
  */
 @Timeout(60)
 class LateEntriesTest {
@@ -62,7 +62,9 @@ class LateEntriesTest {
     cluster.close();
   }
 
-  /** Lets the late entry go on when the other voter has its answer, or does not get one before. */
+  /**
+   * Releases the delayed entry once the given reply arrives or times out, and returns the reply.
+   */
   private <T> T overtake(CompletableFuture<T> answer) {
     CompletableFuture.anyOf(
             answer,
@@ -75,14 +77,14 @@ class LateEntriesTest {
   }
 
   @Test
-  void anEntryIsNotAcknowledgedWhenACandidateWithoutItHasGotTheVote() {
+  void aCandidateThatLacksAnAcceptedEntryIsDeniedTheVote() {
     RequestVoteReplyProto vote = overtake(second.stand(2));
     assertEquals(AppendResult.SUCCESS, Await.result(late).getResult());
     assertFalse(vote.getServerReply().getSuccess(), "the next leader may lack the entry");
   }
 
   @Test
-  void anEntryOfAnOldLeaderDoesNotReplaceAnAcknowledgedOneOfTheNext() {
+  void anOldLeadersDelayedEntryDoesNotOverwriteAnAcknowledgedOne() {
     assertEquals(AppendResult.SUCCESS, overtake(second.appendFirst(2)).getResult());
     late.handle((answer, failure) -> "it has gone on").join();
     assertEquals(2, log.getTermIndex(0).getTerm());

@@ -34,8 +34,8 @@ import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 
 /**
- * A voter that a test plays: it sends one real replica what the test says, and accepts connections
- * without ever answering on them.
+ * A scripted voter that sends requests to one real replica. It accepts connections but never
+ * responds on them.
  */
 public final class PlayedVoter implements AutoCloseable {
   private final RaftPeerSpec self;
@@ -57,7 +57,7 @@ public final class PlayedVoter implements AutoCloseable {
     return new InetSocketAddress(endpoint.host(), endpoint.port());
   }
 
-  /** What waits for an answer of this voter learns that there will be none. */
+  /** Closes the listening socket, which fails the pending requests to this voter. */
   void hangUp() {
     try {
       silent.close();
@@ -181,7 +181,7 @@ public final class PlayedVoter implements AutoCloseable {
     channel.shutdownNow();
   }
 
-  /** The first answer. */
+  /** An observer that captures the first reply. */
   private static final class Answer<T> implements StreamObserver<T> {
     final CompletableFuture<T> future = new CompletableFuture<>();
 

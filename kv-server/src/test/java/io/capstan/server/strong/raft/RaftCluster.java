@@ -165,7 +165,7 @@ public final class RaftCluster implements AutoCloseable {
         .withElections(new RaftSettings.Elections(STABLE.min(), STABLE.max(), delay, delay));
   }
 
-  /** On all nodes at once: each waits for most of the time. */
+  /** Runs a step on all nodes in parallel, because the steps mostly wait. */
   private void onAll(Consumer<String> step) {
     CompletableFuture.allOf(
             nodes.keySet().stream()
@@ -199,7 +199,7 @@ public final class RaftCluster implements AutoCloseable {
     return node;
   }
 
-  /** One more node, with a replica that can be added to the voters. */
+  /** Starts another node, whose replica can be added to the voters. */
   public Node startNewcomer(String id) throws IOException {
     Node node = node(id, directory);
     RaftHost host = host(node, node.settings, Disk::counter);
@@ -248,7 +248,7 @@ public final class RaftCluster implements AutoCloseable {
     node.host = Optional.empty();
   }
 
-  /** Makes both followers fail at one entry: they are gone before the leader can notice. */
+  /** Makes both followers fail on the same entry, so that both stop before the leader notices. */
   public void stopOthersAtOnce(Node leader) {
     List<Node> others = running().filter(node -> node != leader).toList();
     others.forEach(node -> node.disk.poison("poison"));
@@ -299,7 +299,7 @@ public final class RaftCluster implements AutoCloseable {
         .filter(node -> node.group().leaderNodeId().equals(leader.spec.nodeId()));
   }
 
-  /** Submits at whoever leads, again while it certainly did not happen. */
+  /** Submits an entry to the current leader, and retries after definite failures. */
   public Object submit(String entry) {
     for (int attempt = 0; ; attempt++) {
       CompletableFuture<Object> submitted =
@@ -319,7 +319,7 @@ public final class RaftCluster implements AutoCloseable {
     return runtime.ticker().nanos() + Duration.ofSeconds(seconds).toNanos();
   }
 
-  /** Asks the nodes of this cluster as the network would; a node that is down fails. */
+  /** Returns an in-process transport for leadership confirmation. Calls to stopped nodes fail. */
   public PeerTerms peers() {
     return (nodeId, request) ->
         node(nodeId)

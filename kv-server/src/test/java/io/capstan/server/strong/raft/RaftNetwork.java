@@ -63,7 +63,8 @@ public final class RaftNetwork implements RaftTransport.Interceptor {
   private volatile Consumer<String> configurationListener = leader -> {};
 
   /**
-   * Sets who is told the sender of each new configuration entry. No copy of it arrives meanwhile.
+   * Sets the listener that receives the sender of each new configuration entry. The entry is not
+   * delivered until the listener returns.
    */
   public void onConfiguration(Consumer<String> listener) {
     configurationListener = listener;

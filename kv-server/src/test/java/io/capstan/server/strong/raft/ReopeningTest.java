@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Replicas that had to leave their group, and whether they come back without a restart. */
+/** Recovery of failed replicas without a process restart. */
 @Timeout(90)
 @Tag("slow")
 class ReopeningTest {
@@ -45,12 +45,12 @@ class ReopeningTest {
     cluster.close();
   }
 
-  /** What a node does every second. */
+  /** Reopens failed replicas, as a node does every second. */
   private void reopen(RaftCluster.Node node) {
     node.host.orElseThrow().reopen(rowsReopened::incrementAndGet);
   }
 
-  private void awaitBack(RaftCluster.Node node, String... entries) {
+  private void awaitRejoined(RaftCluster.Node node, String... entries) {
     Await.until(
         "the replica has all entries",
         () -> {
@@ -62,11 +62,11 @@ class ReopeningTest {
   }
 
   private static void awaitClosed(RaftCluster.Node node) {
-    Await.until("the replica has left", () -> node.group().remedy().isPresent());
+    Await.until("the replica has closed", () -> node.group().remedy().isPresent());
   }
 
   @Test
-  void aReplicaWhoseLogCouldNotBeWrittenTakesPartAgain() {
+  void aReplicaRejoinsAfterALogWriteFailure() {
     RaftCluster.Node node = cluster.awaitFollower();
     node.logDisk =
         () -> {
@@ -76,29 +76,29 @@ class ReopeningTest {
     awaitClosed(node);
     node.logDisk = LogDisk.SYSTEM;
     cluster.submit("third");
-    awaitBack(node, "first", "second", "third");
+    awaitRejoined(node, "first", "second", "third");
     cluster.submit("fourth");
-    awaitBack(node, "first", "second", "third", "fourth");
+    awaitRejoined(node, "first", "second", "third", "fourth");
     assertEquals(0, rowsReopened.get());
   }
 
   @Test
-  void aLeaderWhoseServerRatisHasClosedIsSaidToHaveStoppedAndTakesPartAgain() throws IOException {
+  void aLeaderWhoseServerRatisClosedReportsItAndRejoins() throws IOException {
     RaftCluster.Node node = cluster.awaitLeader();
     BrokenLog.division(node.group()).getRaftServer().close();
     assertEquals("was closed by the Raft library", node.group().status().failure());
     reopen(node);
     cluster.submit("second");
-    awaitBack(node, "first", "second");
+    awaitRejoined(node, "first", "second");
   }
 
   @Test
-  void aGroupThatRatisHasClosedIsSaidToHaveStoppedAndTakesPartAgain() {
+  void aReplicaWhoseGroupRatisClosedReportsItAndRejoins() {
     RaftCluster.Node node = cluster.awaitFollower();
     BrokenLog.division(node.group()).close();
     assertEquals("was closed by the Raft library", node.group().status().failure());
     cluster.submit("second");
-    awaitBack(node, "first", "second");
+    awaitRejoined(node, "first", "second");
   }
 
   @Test
@@ -114,17 +114,17 @@ class ReopeningTest {
   }
 
   @Test
-  void whenRowsCannotBeWrittenTheirStoreIsOpenedAgainToo() {
+  void aRowWriteFailureAlsoReopensTheStore() {
     RaftCluster.Node node = cluster.awaitFollower();
     node.disk.failAtNextEntry(new StoreException("Too many open files", new IOException()));
     cluster.submit("second");
     awaitClosed(node);
-    awaitBack(node, "first", "second");
+    awaitRejoined(node, "first", "second");
     assertEquals(1, rowsReopened.get());
   }
 
   @Test
-  void aReplicaWhoseLogWasDamagedMeanwhileStaysClosedAndSaysWhy() throws IOException {
+  void aReplicaWhoseLogWasDeletedStaysClosedAndReportsWhy() throws IOException {
     RaftCluster.Node node = cluster.awaitFollower();
     Await.until("it has the entry", () -> node.disk.entries().size() == 1);
     BrokenLog.division(node.group()).close();
@@ -136,25 +136,25 @@ class ReopeningTest {
   }
 
   @Test
-  void whenRowsAreOpenedAgainADamagedLogKeepsOnlyItsOwnGroupClosed() throws IOException {
+  void afterAStoreReopensAMissingLogKeepsOnlyItsOwnGroupClosed() throws IOException {
     RaftCluster.Node node = cluster.awaitFollower();
     RaftHost host = node.host.orElseThrow();
-    long whole = RaftCluster.LINEAGE + 1;
-    RaftGroup before = host.open(new GroupSpec(whole, List.of(node.spec)));
+    long intact = RaftCluster.LINEAGE + 1;
+    RaftGroup before = host.open(new GroupSpec(intact, List.of(node.spec)));
     node.disk.failAtNextEntry(new StoreException("Too many open files", new IOException()));
     cluster.submit("second");
     awaitClosed(node);
     deleteLog(node);
     int restored = node.disk.restored();
     Await.until(
-        "the damaged one is tried again, alone",
+        "only the failed group is retried",
         () -> {
           reopen(node);
           return node.disk.restored() >= restored + 3;
         });
-    RaftGroup after = host.group(whole).orElseThrow();
+    RaftGroup after = host.group(intact).orElseThrow();
     assertNotSame(before, after);
-    Await.until("the other leads", after::leads);
+    Await.until("the intact group has a leader", after::leads);
     assertFalse(node.group().running());
     assertEquals(1, rowsReopened.get());
   }
@@ -169,10 +169,10 @@ class ReopeningTest {
     RaftCluster.Node node = cluster.awaitFollower();
     Await.until("it has all entries", () -> node.disk.entries().size() == 3);
     BrokenLog.division(node.group()).close();
-    damageFirstSegment(node);
+    corruptFirstSegment(node);
     int restored = node.disk.restored();
     Await.until(
-        "it was tried again",
+        "reopening was retried",
         () -> {
           reopen(node);
           return node.disk.restored() >= restored + 2;
@@ -188,7 +188,7 @@ class ReopeningTest {
         .anyMatch(each -> each.getName().startsWith(replica + "-" + thread));
   }
 
-  private static void damageFirstSegment(RaftCluster.Node node) throws IOException {
+  private static void corruptFirstSegment(RaftCluster.Node node) throws IOException {
     Path log = node.storage.resolve(new UUID(RaftCluster.FINGERPRINT, RaftCluster.LINEAGE) + "");
     try (Stream<Path> files = Files.list(log.resolve("current"))) {
       Path first = files.filter(file -> file.toString().contains("log_0-")).findFirst().get();

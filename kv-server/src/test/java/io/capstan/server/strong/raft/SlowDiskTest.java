@@ -67,7 +67,7 @@ class SlowDiskTest {
     assertFalse(hung.group().campaigns().mayCampaign());
 
     repaired.complete(true);
-    Await.until("it returns", () -> !hung.stalls.hasSteppedAside());
+    Await.until("the node returns to service", () -> !hung.stalls.hasSteppedAside());
     Await.until("it catches up", () -> hung.disk.entries().contains("during"));
   }
 
@@ -80,7 +80,7 @@ class SlowDiskTest {
 
     cluster.stop(leader.spec.nodeId());
 
-    Await.until("it returns", () -> !hung.stalls.hasSteppedAside());
+    Await.until("the node returns to service", () -> !hung.stalls.hasSteppedAside());
     assertTrue(hung.stalls.isStalled());
     assertFalse(hung.group().campaigns().standsAside());
   }
@@ -110,9 +110,9 @@ class SlowDiskTest {
 
     IntStream.range(0, 100).forEach(i -> cluster.submit("entry"));
 
-    Await.until("there is none", () -> !hasSuccessor.getAsBoolean());
+    Await.until("there is no successor", () -> !hasSuccessor.getAsBoolean());
     others.get(1).disk.release();
-    Await.until("there is one again", hasSuccessor);
+    Await.until("there is a successor again", hasSuccessor);
   }
 
   @Test

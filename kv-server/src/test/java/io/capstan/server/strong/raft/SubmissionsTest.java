@@ -29,7 +29,7 @@ class SubmissionsTest {
   }
 
   @Test
-  void aRefusalStaysWhatItWas() {
+  void aRefusalPropagatesUnchanged() {
     CompletionStage<Object> outcome = submissions.watch(() -> answer);
     answer.completeExceptionally(CapstanException.of(Failure.NOT_LEADER, "elsewhere"));
     assertEquals(Failure.NOT_LEADER, Await.code(outcome));

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a follower that leads nobody says of its log while the end of it is cut off. */
+/** The flushed index that a follower reports during a log truncation. */
 @Timeout(60)
 class TruncationTest {
   private static final long OLD_TERM = 1_000;
@@ -61,8 +61,7 @@ class TruncationTest {
   }
 
   @Test
-  void anEntryInPlaceOfOneThatIsCutOffIsNotSaidToBeOnDiskWhileTheDiskHangs()
-      throws InterruptedException {
+  void aReplacementEntryIsNotReportedAsFlushedWhileTheDiskHangs() throws InterruptedException {
     long first = log.getNextIndex();
     for (long index = first; index < first + 3; index++) {
       append(OLD_TERM, index);
@@ -75,16 +74,16 @@ class TruncationTest {
     append(NEW_TERM, first + 1);
 
     assertEquals(first + 2, log.getNextIndex());
-    assertTrue(log.getFlushIndex() > first, "Ratis counts what is to be cut off");
+    assertTrue(log.getFlushIndex() > first, "Ratis still counts the truncated entries");
     assertEquals(first, machine.flushedIndex(log));
     append(NEW_TERM, first + 2);
     append(NEWEST_TERM, first + 2);
-    assertEquals(first, machine.flushedIndex(log), "the entry before those is not there either");
+    assertEquals(first, machine.flushedIndex(log), "the preceding entry is also unflushed");
 
     released.countDown();
     Await.until("the new entries are on disk", () -> machine.flushedIndex(log) == first + 2);
     assertEquals(NEWEST_TERM, log.getLastEntryTermIndex().getTerm());
     append(NEWEST_TERM, first + 3);
-    Await.until("the next is too", () -> machine.flushedIndex(log) == first + 3);
+    Await.until("the next entry is on disk", () -> machine.flushedIndex(log) == first + 3);
   }
 }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Replicas of a group move to other nodes. */
+/** Membership changes that move a group's replicas to other nodes. */
 @Tag("slow")
 class VoterChangeTest {
   @TempDir Path directory;
@@ -38,7 +38,7 @@ class VoterChangeTest {
   }
 
   @Test
-  void aNewNodeTakesThePlaceOfOneThatIsGone() throws IOException {
+  void aNewNodeReplacesAStoppedVoter() throws IOException {
     String leader = cluster.awaitLeader().spec.nodeId();
     List<String> others = others(leader);
     cluster.stop(others.get(0));
@@ -46,15 +46,15 @@ class VoterChangeTest {
 
     replace(others.get(0));
 
-    // The majority needs the new one now.
+    // From here on, a majority requires the new node.
     cluster.stop(others.get(1));
     cluster.submit("last");
-    Await.until("n4 has all", () -> cluster.entries("n4").equals(cluster.entries(leader)));
+    Await.until("n4 has all entries", () -> cluster.entries("n4").equals(cluster.entries(leader)));
     assertEquals(21, cluster.entries("n4").size());
   }
 
   @Test
-  void aLeaderIsReplacedByTheOneThatItHandsOverTo() throws IOException {
+  void aLeaderCanBeRemovedOnlyAfterALeadershipTransfer() throws IOException {
     RaftCluster.Node leader = cluster.awaitLeader();
     assertThrows(
         IllegalArgumentException.class,
@@ -71,11 +71,11 @@ class VoterChangeTest {
     cluster.stop(leader.spec.nodeId());
 
     cluster.submit("last");
-    Await.until("n4 has all", () -> cluster.entries("n4").size() == 21);
+    Await.until("n4 has all entries", () -> cluster.entries("n4").size() == 21);
   }
 
   @Test
-  void whoeverIsWrongAboutTheVotersChangesNothing() throws IOException {
+  void aChangeWithTheWrongExpectedVotersHasNoEffect() throws IOException {
     RaftCluster.Node leader = cluster.awaitLeader();
     cluster.startNewcomer("n4");
     CapstanException refusal =

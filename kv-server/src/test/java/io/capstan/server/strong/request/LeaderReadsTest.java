@@ -78,7 +78,7 @@ class LeaderReadsTest {
 
   @Test
   void aMajorityInTheLeadersTermConfirmsARead() {
-    LeaderReads reads = reads(leader, batcher(leader), cluster.peers(), patient());
+    LeaderReads reads = reads(leader, batcher(leader), cluster.peers(), longTimeout());
     ReadPoint point = Await.result(reads.confirm(cluster.inSeconds(30)));
     assertEquals(ReadPoint.Path.TERM_CHECK, point.path());
     assertEquals(leader.group().term(), point.term());
@@ -114,7 +114,7 @@ class LeaderReadsTest {
           }
           return answer;
         };
-    LeaderReads reads = reads(leader, batcher(leader), held, patient());
+    LeaderReads reads = reads(leader, batcher(leader), held, longTimeout());
     List<CompletionStage<ReadPoint>> asked = new ArrayList<>();
     asked.add(reads.confirm(cluster.inSeconds(30)));
     for (int i = 0; i < 50; i++) {
@@ -143,7 +143,7 @@ class LeaderReadsTest {
               ? queued.thenCompose(go -> cluster.peers().termCheck(node, request))
               : new CompletableFuture<>();
         };
-    LeaderReads reads = reads(leader, batcher(leader), peers, patient());
+    LeaderReads reads = reads(leader, batcher(leader), peers, longTimeout());
     CompletionStage<ReadPoint> first = reads.confirm(cluster.inSeconds(30));
     CompletionStage<ReadPoint> second = reads.confirm(cluster.inSeconds(30));
     queued.complete(true);
@@ -167,7 +167,7 @@ class LeaderReadsTest {
               batcher(leader),
               peers,
               RaftCluster.CLUSTER_ID,
-              patient(),
+              longTimeout(),
               fake.runtime());
       List<Integer> requests = new ArrayList<>();
       for (int round = 0; round < 5; round++) {
@@ -200,13 +200,13 @@ class LeaderReadsTest {
   }
 
   @Test
-  void silentPeersDoNotConfirmAndTheLogDoes() {
+  void aReadFallsBackToTheLogIfPeersAreSilent() {
     LeaderReads reads = reads((node, request) -> new CompletableFuture<>());
     assertEquals(ReadPoint.Path.LOG, Await.result(reads.confirm(cluster.inSeconds(30))).path());
   }
 
   @Test
-  void aPeerThatCannotEvenBeAskedHoldsNothingUp() {
+  void aReadFallsBackToTheLogIfPeerCallsThrow() {
     LeaderReads reads =
         reads(
             (node, request) -> {
@@ -216,7 +216,7 @@ class LeaderReadsTest {
   }
 
   @Test
-  void oneSilentPeerIsNotMissed() {
+  void leadershipIsConfirmedDespiteOneSilentPeer() {
     AtomicInteger asked = new AtomicInteger();
     LeaderReads reads =
         reads(
@@ -226,13 +226,13 @@ class LeaderReadsTest {
                 asked.getAndIncrement() % 2 == 0
                     ? new CompletableFuture<>()
                     : cluster.peers().termCheck(node, request),
-            patient());
+            longTimeout());
     assertEquals(
         ReadPoint.Path.TERM_CHECK, Await.result(reads.confirm(cluster.inSeconds(30))).path());
   }
 
   @Test
-  void inBarrierModeEveryReadGoesThroughTheLogAndNobodyIsAsked() {
+  void barrierModeReadsThroughTheLogWithoutQueryingPeers() {
     WriteBatcher batcher = batcher(leader);
     LeaderReads reads =
         reads(
@@ -247,28 +247,29 @@ class LeaderReadsTest {
   }
 
   @Test
-  void learningHowFreshReplicasAreWritesNothingInBarrierModeEither() {
+  void freshnessProbesWriteNoEntryEvenInBarrierMode() {
     ShardSettings settings = barrierMode();
     String clusterId = RaftCluster.CLUSTER_ID;
     ReplicaRuntime runtime = cluster.runtime();
     try (StrongShard shard =
         StrongShard.start(leader.group(), cluster.peers(), clusterId, settings, runtime)) {
-      FreshnessHandler answerer =
+      FreshnessHandler handler =
           new FreshnessHandler(lineage -> Optional.of(shard), clusterId, runtime);
       FreshnessRequest followers =
           FreshnessRequest.newBuilder()
               .setClusterId(clusterId)
               .addGroups(RaftCluster.LINEAGE)
               .build();
-      assertTrue(Await.result(answerer.answer(followers)).getIndices(0).getConfirmed());
+      assertTrue(Await.result(handler.answer(followers)).getIndices(0).getConfirmed());
       new FreshnessProbe(
               leader.spec.nodeId(),
               clusterId,
               () -> List.of(shard),
-              (node, request) -> answerer.answer(request),
+              (node, request) -> handler.answer(request),
               runtime)
           .probe();
-      Await.until("the leader knows", () -> shard.stalenessBoundMillis().isPresent());
+      Await.until(
+          "the leader has a staleness bound", () -> shard.stalenessBoundMillis().isPresent());
       assertEquals(0, shard.batcher().entryCount());
     }
   }
@@ -304,7 +305,7 @@ class LeaderReadsTest {
           }
           return answer;
         };
-    var read = reads(leader, batcher(leader), late, patient()).confirm(cluster.inSeconds(60));
+    var read = reads(leader, batcher(leader), late, longTimeout()).confirm(cluster.inSeconds(60));
     stopOthers();
     Await.until("the leader has stepped down", () -> leader.group().refusal() != null);
     release(answers, 2);
@@ -340,7 +341,9 @@ class LeaderReadsTest {
     }
   }
 
-  /** With each answer changed, no term check may succeed; the log still can. */
+  /**
+   * Asserts that altered responses do not confirm leadership, so the read falls back to the log.
+   */
   private void assertGoesThroughTheLog(UnaryOperator<TermCheckResponse> change) {
     PeerTerms changed =
         (node, request) -> cluster.peers().termCheck(node, request).thenApply(change);
@@ -378,7 +381,7 @@ class LeaderReadsTest {
     due.forEach(Runnable::run);
   }
 
-  private static ShardSettings patient() {
+  private static ShardSettings longTimeout() {
     return settings(ShardSettings.defaults().readMode(), Await.LONGEST);
   }
 

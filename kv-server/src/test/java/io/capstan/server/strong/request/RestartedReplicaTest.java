@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a replica serves of its own rows after it was stopped (protocols.md R13). */
+/** Local reads on a restarted replica (protocols.md R13). */
 class RestartedReplicaTest {
   private static final List<String> ALL = List.of("n1", "n2", "n3");
 
@@ -40,7 +40,7 @@ class RestartedReplicaTest {
   }
 
   @Test
-  void aReplicaShowsNothingUntilItHasAllThatItHadBeforeACrash() {
+  void aReplicaRefusesReadsUntilItRegainsItsPreCrashState() {
     cluster.submit("order paid");
     cluster.submit("account 0");
     Await.until("n1 has both", () -> cluster.entries("n1").size() == 2);
@@ -63,7 +63,7 @@ class RestartedReplicaTest {
   }
 
   @Test
-  void aReplicaThatHasAllOfItsLogServesAlone() {
+  void aFullyAppliedReplicaServesLocalReadsWithoutAQuorum() {
     cluster.submit("order paid");
     Await.until("n1 has it", () -> cluster.entries("n1").size() == 1);
     ALL.forEach(cluster::stop);

@@ -32,14 +32,14 @@ final class SharedTermChecksTest {
   }
 
   @Test
-  void aLaterCheckNeverJoinsARequestThatHasLeft() {
+  void aLaterCheckNeverJoinsARequestInFlight() {
     check(1);
     check(2);
     assertEquals(2, sent.size());
   }
 
   @Test
-  void theAnswerToAnotherRequestCountsForNone() {
+  void aResponseWithTheWrongNonceFailsAllChecks() {
     Flushes.after(() -> List.of(1, 2).forEach(this::check));
     answer.complete(TermCheckResponse.newBuilder().setNonce(7).build());
     assertTrue(checks.stream().allMatch(CompletableFuture::isCompletedExceptionally));

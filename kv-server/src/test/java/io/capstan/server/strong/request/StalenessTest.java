@@ -20,7 +20,7 @@ class StalenessTest {
   }
 
   @Test
-  void nothingIsKnownBeforeTheFirstProof() {
+  void thereIsNoBoundBeforeTheFirstProof() {
     assertEquals(OptionalLong.empty(), staleness.boundMillis());
   }
 
@@ -35,14 +35,14 @@ class StalenessTest {
   }
 
   @Test
-  void aSuspendedMachineIsSeenOnTheWallClock() {
+  void theBoundIncludesTimeThatTheMachineWasSuspended() {
     staleness.proved(staleness.mark());
     fake.wallMillis.addAndGet(60_000);
     assertBetween(60_000, 60_100);
   }
 
   @Test
-  void aWallClockThatIsSetBackHidesNothing() {
+  void aBackwardClockJumpDoesNotLowerTheBound() {
     staleness.proved(staleness.mark());
     fake.nanos.addAndGet(Duration.ofSeconds(2).toNanos());
     fake.wallMillis.addAndGet(-3_600_000);
@@ -50,7 +50,7 @@ class StalenessTest {
   }
 
   @Test
-  void aLateProofOfAnOlderMarkDoesNotTakeBackANewerOne() {
+  void aLateProofDoesNotReplaceANewerOne() {
     Staleness.Mark older = staleness.mark();
     fake.advance(Duration.ofMillis(500));
     staleness.proved(staleness.mark());

@@ -82,7 +82,7 @@ class StrongShardTest {
   }
 
   @Test
-  void manyWritesAtOnceShareFewEntries() {
+  void concurrentWritesAreBatchedIntoFewEntries() {
     List<CompletionStage<CommandResult>> writes = new ArrayList<>();
     for (int i = 0; i < 500; i++) {
       writes.add(leader.write(ShardEntries.put("k" + i), cluster.inSeconds(30)));
@@ -96,7 +96,7 @@ class StrongShardTest {
   }
 
   @Test
-  void aFollowerTakesNoWrite() {
+  void aFollowerRefusesWrites() {
     assertEquals(
         Failure.NOT_LEADER,
         Await.code(follower.write(ShardEntries.put("k"), cluster.inSeconds(30))));
@@ -110,7 +110,7 @@ class StrongShardTest {
   }
 
   @Test
-  void aSessionReadWaitsForWhatTheSessionHasSeen() {
+  void aSessionReadWaitsForItsFloor() {
     CommandResult written =
         Await.result(leader.write(ShardEntries.put("k"), cluster.inSeconds(30)));
     long floor = written.position().index();
@@ -132,7 +132,7 @@ class StrongShardTest {
   }
 
   @Test
-  void aSessionThatHasForgottenItsFloorReadsStrong() {
+  void aSessionReadWithAnEvictedFloorIsUpgradedToStrong() {
     long floor = StrongShard.FLOOR_READ_STRONG;
     assertEquals(Failure.NOT_LEADER, Await.code(read(follower, Level.LEVEL_SESSION, floor, 0)));
     assertEquals(
@@ -141,14 +141,14 @@ class StrongShardTest {
   }
 
   @Test
-  void anEventualReadAsksNobody() {
+  void anEventualReadIsServedLocally() {
     ReadPoint point = Await.result(read(follower, Level.LEVEL_EVENTUAL, 0, 0));
     assertEquals(ReadPoint.Path.LOCAL, point.path());
     assertEquals(OptionalLong.empty(), point.stalenessBoundMillis());
   }
 
   @Test
-  void aTickIsAnEntryOfTheLeaderAndAFollowerNamesIt() {
+  void theLeaderLogsATickAndAFollowerRedirectsIt() {
     long before = leader.visibleIndex();
     ReadPoint point = Await.result(leader.tick(cluster.inSeconds(30)));
     assertEquals(ReadPoint.Path.LOG, point.path());
@@ -210,7 +210,8 @@ class StrongShardTest {
   @Test
   void aLeadersOwnBoundComesFromItsOwnConfirmation() {
     probe(leader);
-    Await.until("the leader knows", () -> leader.stalenessBoundMillis().isPresent());
+    Await.until(
+        "the leader has a staleness bound", () -> leader.stalenessBoundMillis().isPresent());
   }
 
   @Test
@@ -229,16 +230,16 @@ class StrongShardTest {
             held,
             cluster.runtime())
         .probe();
-    FreshnessResponse refused = Await.result(answerer(follower).answer(asked.get(0)));
+    FreshnessResponse refused = Await.result(freshnessHandler(follower).answer(asked.get(0)));
     assertFalse(refused.getIndices(0).getConfirmed());
     long named = refused.getIndices(0).getIndex();
     Await.result(follower.group().awaitApplied(named, cluster.inSeconds(30)));
-    delivered.complete(refused); // the probe takes it on this thread
+    delivered.complete(refused); // the probe handles the response on this thread
     assertEquals(OptionalLong.empty(), follower.stalenessBoundMillis());
   }
 
   @Test
-  void aFreshnessAnswerNamesAnIndexThatCoversWhatWasAcknowledged() {
+  void theFreshnessIndexCoversAllAcknowledgedWrites() {
     long written =
         Await.result(leader.write(ShardEntries.put("k"), cluster.inSeconds(30))).position().index();
     FreshnessRequest request =
@@ -248,7 +249,7 @@ class StrongShardTest {
             .addGroups(RaftCluster.LINEAGE)
             .addGroups(12345)
             .build();
-    var answer = Await.result(answerer(leader).answer(request));
+    var answer = Await.result(freshnessHandler(leader).answer(request));
     assertEquals(3, answer.getNonce());
     assertTrue(answer.getIndices(0).getConfirmed());
     assertTrue(answer.getIndices(0).getIndex() >= written);
@@ -301,11 +302,11 @@ class StrongShardTest {
         RaftCluster.CLUSTER_ID,
         () -> List.of(shard),
         (node, request) ->
-            answerer(Optional.ofNullable(shards.get(node)).orElseThrow()).answer(request),
+            freshnessHandler(Optional.ofNullable(shards.get(node)).orElseThrow()).answer(request),
         cluster.runtime());
   }
 
-  private FreshnessHandler answerer(StrongShard shard) {
+  private FreshnessHandler freshnessHandler(StrongShard shard) {
     return new FreshnessHandler(
         lineage -> lineage == shard.group().lineage() ? Optional.of(shard) : Optional.empty(),
         RaftCluster.CLUSTER_ID,

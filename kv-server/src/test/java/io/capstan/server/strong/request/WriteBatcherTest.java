@@ -63,16 +63,16 @@ class WriteBatcherTest {
   }
 
   @Test
-  void whatArrivesWhileAnEntryIsOnItsWayGoesIntoTheNextOneTogether() {
+  void writesQueuedBehindAnEntryInFlightShareTheNextEntry() {
     CompletionStage<CommandResult> first = write("first");
-    Handed one = log.next();
+    Submission one = log.next();
     List<CompletionStage<CommandResult>> rest = new ArrayList<>();
     for (int i = 0; i < 50; i++) {
       rest.add(write("k" + i));
     }
     one.succeed(10);
     assertEquals(new LogPosition(1, 10), Await.result(first).position());
-    Handed two = log.next();
+    Submission two = log.next();
     assertEquals(50, two.entry().getCommandsCount());
     two.succeed(11);
     for (int i = 0; i < 50; i++) {
@@ -87,10 +87,10 @@ class WriteBatcherTest {
   @Test
   void anEntryHasAtMost512Commands() {
     writeTogether(1);
-    Handed one = log.next();
+    Submission one = log.next();
     writeTogether(600);
     one.succeed(1);
-    Handed two = log.next();
+    Submission two = log.next();
     assertEquals(512, two.entry().getCommandsCount());
     two.succeed(2);
     assertEquals(88, log.next().entry().getCommandsCount());
@@ -99,14 +99,14 @@ class WriteBatcherTest {
   @Test
   void anEntryIsFullAtHalfAMebibyteButTakesOneLargerCommandAlone() {
     write("first");
-    Handed one = log.next();
+    Submission one = log.next();
     ByteString third = ByteString.copyFrom(new byte[200 << 10]);
     List.of("a", "b", "c").forEach(key -> write(ShardEntries.put(key, third)));
     write(ShardEntries.put("large", ByteString.copyFrom(new byte[1 << 20])));
     one.succeed(1);
     List<Integer> sizes = new ArrayList<>();
     for (int index = 2; index <= 4; index++) {
-      Handed next = log.next();
+      Submission next = log.next();
       sizes.add(next.entry().getCommandsCount());
       next.succeed(index);
     }
@@ -120,7 +120,7 @@ class WriteBatcherTest {
   }
 
   @Test
-  void aFullQueueRefusesDefinitelyAndSaysWhenToComeBack() {
+  void aFullQueueRefusesAsOverloadedWithARetryDelay() {
     writeTogether(1);
     log.next();
     writeTogether(PipelinePolicy.LARGE_BATCH);
@@ -132,7 +132,7 @@ class WriteBatcherTest {
   }
 
   @Test
-  void aQueueThatIsFullOfBytesRefusesToo() {
+  void aQueueAtItsByteLimitRefusesWrites() {
     write("first");
     log.next();
     ByteString large = ByteString.copyFrom(new byte[1 << 20]);
@@ -141,13 +141,13 @@ class WriteBatcherTest {
   }
 
   @Test
-  void aRequestThatArrivedTwiceIsNotRefusedWhileItsTwinMayHappen() {
+  void aSessionWriteIsNotRefusedWhileItsDuplicateIsInFlight() {
     Command once = ShardEntries.put("k").toBuilder().setSession(7).setSequence(1).build();
     batcher.write(once, fake.in(LONG));
     log.next();
-    CompletionStage<CommandResult> twin = batcher.write(once, fake.in(Duration.ofMillis(100)));
+    CompletionStage<CommandResult> duplicate = batcher.write(once, fake.in(Duration.ofMillis(100)));
     fake.advance(Duration.ofMillis(101));
-    assertEquals(Failure.OUTCOME_UNKNOWN, Await.code(twin));
+    assertEquals(Failure.OUTCOME_UNKNOWN, Await.code(duplicate));
   }
 
   @Test
@@ -163,23 +163,23 @@ class WriteBatcherTest {
   }
 
   @Test
-  void aCommandWhoseDeadlinePassesInTheQueueCertainlyNeverHappens() {
+  void aCommandThatTimesOutInTheQueueIsNeverSubmitted() {
     write("first");
-    Handed one = log.next();
+    Submission one = log.next();
     CompletionStage<CommandResult> late =
         batcher.write(ShardEntries.put("late"), fake.in(Duration.ofMillis(100)));
     fake.advance(Duration.ofMillis(200));
     assertEquals(Failure.UNAVAILABLE, Await.code(late));
     CompletionStage<CommandResult> next = write("next");
     one.succeed(1);
-    Handed two = log.next();
+    Submission two = log.next();
     assertEquals(List.of(ShardEntries.put("next")), two.entry().getCommandsList());
     two.succeed(2);
     Await.result(next);
   }
 
   @Test
-  void aCommandWhoseDeadlinePassesOnItsWayMayHaveHappened() {
+  void aCommandThatTimesOutInFlightHasAnUnknownOutcome() {
     CompletionStage<CommandResult> late =
         batcher.write(ShardEntries.put("late"), fake.in(Duration.ofMillis(100)));
     log.next();
@@ -188,9 +188,9 @@ class WriteBatcherTest {
   }
 
   @Test
-  void anUnknownEntryMakesEachOfItsCommandsUnknown() {
+  void anEntrysUnknownOutcomePropagatesToAllItsCommands() {
     write("first");
-    Handed one = log.next();
+    Submission one = log.next();
     CompletionStage<CommandResult> a = write("a");
     CompletionStage<CommandResult> b = write("b");
     one.succeed(1);
@@ -207,7 +207,7 @@ class WriteBatcherTest {
   }
 
   @Test
-  void aResultOfAnotherSizeIsNotTakenForSuccess() {
+  void aResultWithTheWrongOutcomeCountIsTreatedAsUnknown() {
     CompletionStage<CommandResult> write = write("k");
     log.next().promise().complete(new ShardApplied(List.of(), new LogPosition(1, 1)));
     assertEquals(Failure.OUTCOME_UNKNOWN, Await.code(write));
@@ -219,7 +219,7 @@ class WriteBatcherTest {
   @Test
   void aBarrierAloneMakesAnEntryWithoutCommands() {
     CompletionStage<LogPosition> barrier = batcher.barrier(fake.in(LONG));
-    Handed one = log.next();
+    Submission one = log.next();
     assertEquals(0, one.entry().getCommandsCount());
     assertFalse(barrier.toCompletableFuture().isDone());
     one.succeed(5);
@@ -227,32 +227,32 @@ class WriteBatcherTest {
   }
 
   @Test
-  void aBarrierNeverRidesInAnEntryThatIsAlreadyOnItsWay() {
+  void aBarrierNeverJoinsAnEntryInFlight() {
     write("first");
-    Handed one = log.next();
+    Submission one = log.next();
     CompletionStage<LogPosition> barrier = batcher.barrier(fake.in(LONG));
     one.succeed(1);
-    Handed two = log.next();
+    Submission two = log.next();
     assertFalse(barrier.toCompletableFuture().isDone());
     two.succeed(2);
     assertEquals(2, Await.result(barrier).index());
   }
 
   @Test
-  void aBarrierOfAnUnknownEntryIsMerelyUnavailable() {
+  void aBarrierWithAnUnknownOutcomeFailsAsUnavailable() {
     CompletionStage<LogPosition> barrier = batcher.barrier(fake.in(LONG));
     log.next().fail(Failure.OUTCOME_UNKNOWN);
     assertEquals(Failure.UNAVAILABLE, Await.code(barrier));
   }
 
   @Test
-  void closingRefusesWhatWaitsAndLeavesUnknownWhatIsOnItsWay() {
-    CompletionStage<CommandResult> onItsWay = write("first");
+  void closingRefusesQueuedWritesAndLeavesInFlightOnesUnknown() {
+    CompletionStage<CommandResult> inFlight = write("first");
     log.next();
     CompletionStage<CommandResult> waiting = write("second");
     batcher.close();
     assertEquals(Failure.UNAVAILABLE, Await.code(waiting));
-    assertEquals(Failure.OUTCOME_UNKNOWN, Await.code(onItsWay));
+    assertEquals(Failure.OUTCOME_UNKNOWN, Await.code(inFlight));
     assertEquals(Failure.UNAVAILABLE, Await.code(write("third")));
   }
 
@@ -288,9 +288,9 @@ class WriteBatcherTest {
   @Test
   void pipelinedEntriesHaveIndependentOutcomes() {
     var first = write("first");
-    Handed one = log.next();
+    Submission one = log.next();
     var barrier = pipelined(() -> batcher.barrier(fake.in(LONG)));
-    Handed two = log.next();
+    Submission two = log.next();
     var third = pipelined(() -> write("third"));
     log.next().fail(Failure.OUTCOME_UNKNOWN);
     assertEquals(Failure.OUTCOME_UNKNOWN, Await.code(third));
@@ -344,21 +344,21 @@ class WriteBatcherTest {
       return Duration.ZERO;
     }
 
-    private final BlockingQueue<Handed> handed = new LinkedBlockingQueue<>();
+    private final BlockingQueue<Submission> submissions = new LinkedBlockingQueue<>();
 
     @Override
     public CompletionStage<Object> submit(byte[] entry) {
-      Handed next = new Handed(ShardEntries.parse(entry), new CompletableFuture<>());
-      handed.add(next);
+      Submission next = new Submission(ShardEntries.parse(entry), new CompletableFuture<>());
+      submissions.add(next);
       onSubmit.run();
       return next.promise();
     }
 
-    Handed next() {
+    Submission next() {
       try {
-        Handed next = handed.poll(Await.LONGEST.toSeconds(), TimeUnit.SECONDS);
+        Submission next = submissions.poll(Await.LONGEST.toSeconds(), TimeUnit.SECONDS);
         if (next == null) {
-          throw new AssertionError("no entry was handed over");
+          throw new AssertionError("no entry was submitted");
         }
         return next;
       } catch (InterruptedException e) {
@@ -367,7 +367,7 @@ class WriteBatcherTest {
     }
   }
 
-  private record Handed(ShardEntry entry, CompletableFuture<Object> promise) {
+  private record Submission(ShardEntry entry, CompletableFuture<Object> promise) {
     void succeed(long index) {
       promise.complete(ShardEntries.applied(new LogPosition(1, index), entry));
     }

@@ -13,7 +13,7 @@ class CompletionsTest {
   private final Completions completions = new Completions(tasks::add);
 
   @Test
-  void completionsOfOneSeriesShareATask() {
+  void completionsInOneFlushScopeShareATask() {
     Flushes.after(
         () -> {
           completions.add(1, () -> ran.add(1));

@@ -32,7 +32,7 @@ class ShardTurnsTest {
   }
 
   @Test
-  void nobodyWaitsWhileThereIsCpuToSpare() {
+  void noShardWaitsUnlessTheCpuIsSaturated() {
     saturated = false;
 
     assertTrue(a.acquire() && b.acquire() && c.acquire());
@@ -65,7 +65,7 @@ class ShardTurnsTest {
   }
 
   @Test
-  void saturationBeginsAtAHigherLoadThanItEnds() {
+  void cpuSaturationHasHysteresis() {
     var loads = List.of(0.8, 0.95, 0.8, 0.6, -1.0).iterator();
     CpuSaturation cpu = new CpuSaturation(now::get, loads::next, Runnable::run);
     List<Boolean> states = new ArrayList<>();

@@ -27,18 +27,18 @@ class SubmitExecutorTest {
         };
     Thread worker = Threads.start("worker", () -> Flushes.after(() -> executor.execute(stalled)));
     Await.result(entered);
-    submitInSeries();
+    submitInFlushScope();
     assertEquals(0, ran.get());
     disk.complete(true);
     worker.join();
-    submitInSeries();
+    submitInFlushScope();
     assertEquals(1, ran.get());
     assertEquals(1, handedOff.size());
   }
 
   @Test
-  void eventLoopsAndThreadsOutsideASeriesNeverSubmitInline() throws InterruptedException {
-    Thread loop = Threads.unblocked("loop").newThread(this::submitInSeries);
+  void eventLoopsAndThreadsOutsideAFlushScopeNeverSubmitInline() throws InterruptedException {
+    Thread loop = Threads.unblocked("loop").newThread(this::submitInFlushScope);
     loop.start();
     loop.join();
     executor.execute(ran::incrementAndGet);
@@ -46,7 +46,7 @@ class SubmitExecutorTest {
     assertEquals(2, handedOff.size());
   }
 
-  private void submitInSeries() {
+  private void submitInFlushScope() {
     Flushes.after(() -> executor.execute(ran::incrementAndGet));
   }
 }

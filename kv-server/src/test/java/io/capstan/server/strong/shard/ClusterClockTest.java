@@ -55,7 +55,7 @@ class ClusterClockTest {
   }
 
   @Test
-  void ofTwoClocksTheEarlierCountsButIsNotConfirmed() {
+  void theEarlierOfTwoDisagreeingClocksIsUsedUnconfirmed() {
     own.set(NOW + YEAR);
     ClusterClock clock = clock(Map.of("n2", NOW));
 

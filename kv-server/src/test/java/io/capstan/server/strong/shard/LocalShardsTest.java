@@ -167,7 +167,8 @@ class LocalShardsTest {
     housekeeping = new ShardHousekeeping(shards, runtime);
     shardCommands = new ShardCommands(shards, runtime);
     shards.open(new ClusterState(formed));
-    Await.until("the shard is led", () -> shards.notReady(new ClusterState(formed)).isEmpty());
+    Await.until(
+        "the shard has a leader", () -> shards.notReady(new ClusterState(formed)).isEmpty());
   }
 
   @AfterEach
@@ -183,7 +184,7 @@ class LocalShardsTest {
   }
 
   @Test
-  void aDropTakesTheRowsAndRefusesLaterWrites() {
+  void aDropDeletesTheRowsAndRefusesLaterWrites() {
     assertTrue(write(KEYSPACE).getApplied());
     assertTrue(write(KEYSPACE + 1).getApplied());
     assertEquals(2, rowCount());
@@ -194,7 +195,7 @@ class LocalShardsTest {
   }
 
   @Test
-  void aDropThatTheMetadataAloneHasIsBroughtAfterARestart() throws IOException {
+  void aDropInTheMetadataIsReplicatedAfterARestart() throws IOException {
     assertTrue(write(KEYSPACE).getApplied());
     stop();
     start();
@@ -205,8 +206,7 @@ class LocalShardsTest {
   }
 
   @Test
-  void aReplicaThatWasStoppedInOrderKnowsUntilItsNextCommandThatItsRowsAreComplete()
-      throws IOException {
+  void aCleanShutdownMarksTheRowsCompleteUntilTheNextCommand() throws IOException {
     assertTrue(write(KEYSPACE).getApplied());
     assertFalse(states.parts(0).applier().isComplete());
     stop();
@@ -217,7 +217,7 @@ class LocalShardsTest {
   }
 
   @Test
-  void whatIsDroppedAlreadyIsNotWrittenAgainByALaterLeader() throws IOException {
+  void aLaterLeaderDoesNotRepeatAnAppliedDrop() throws IOException {
     housekeeping.replicateDrops(dropped(KEYSPACE));
     Await.until("the drop is applied", () -> hasDropped(KEYSPACE));
     stop();
@@ -259,7 +259,7 @@ class LocalShardsTest {
     assertEquals(entries, states.entriesApplied(), "nothing was due");
 
     clockAheadMillis.set(HOUR);
-    assertTrue(has("short"), "no node's clock takes a row away");
+    assertTrue(has("short"), "the local clock alone does not expire a row");
     Await.until(
         "the row is gone",
         () -> {
@@ -305,7 +305,7 @@ class LocalShardsTest {
   }
 
   @Test
-  void aDigestThatIsGivenUpGivesItsPlaceBack() {
+  void aCanceledDigestFreesItsSlot() {
     for (int i = 0; i < 2 * DigestMarks.ARMED_MAX; i++) {
       shardCommands.digest(i).forEach(digest -> digest.cancel(false));
     }
@@ -313,12 +313,12 @@ class LocalShardsTest {
   }
 
   @Test
-  void aReplicaThatIsOpenedAgainServesInThePlaceOfTheOld() {
+  void aReopenedReplicaReplacesTheFailedOne() {
     assertTrue(write(KEYSPACE).getApplied());
     CompletableFuture<?> digest = shardCommands.digest(1).get(0);
     diskIsFull.set(true);
     assertEquals(Failure.OUTCOME_UNKNOWN, Await.code(submit(KEYSPACE)));
-    Await.until("the replica is said to have failed", () -> shards.failed() == 1);
+    Await.until("the replica is reported as failed", () -> shards.failed() == 1);
     diskIsFull.set(false);
     Await.until("the shard is served again", this::isServedAgain);
     assertEquals(0, shards.failed());

@@ -31,27 +31,27 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node that gets a replica of the metadata whose log has lost its beginning. */
+/** Snapshot transfer to a new replica of the metadata group, whose log has been purged. */
 @Timeout(120)
 @Tag("slow")
 class MetadataRestoreTest {
   @TempDir Path directory;
 
   @Test
-  void aNewcomerCopiesTheMetadata() throws IOException {
+  void aNewReplicaInstallsAMetadataSnapshot() throws IOException {
     try (ThreeNodes nodes = new ThreeNodes(directory, "--raft-log-flush-bytes=256KiB");
         TestNode fourth = new TestNode(Files.createDirectory(directory.resolve("n4")))) {
       nodes.start(1, 2, 3);
       nodes.awaitReady(1, 2, 3);
       create(nodes, "before");
-      for (int number = 1; number <= 3; number++) { // each change of the leader ends a log file
+      for (int number = 1; number <= 3; number++) { // each leader change closes a log segment
         nodes.stop(number);
         nodes.start(number);
         nodes.awaitReady(1, 2, 3);
       }
       create(nodes, "after");
       Await.until(
-          "the beginning of all logs is gone",
+          "all logs are purged",
           () -> {
             write(nodes);
             return Stream.of(1, 2, 3).noneMatch(number -> hasFirstEntries(nodes.node(number)));

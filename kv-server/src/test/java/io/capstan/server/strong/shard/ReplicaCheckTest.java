@@ -15,14 +15,15 @@ class ReplicaCheckTest {
   private static final ByteString THIRD = ByteString.copyFromUtf8("third");
 
   @Test
-  void aReplicaIsWrongOnlyWhenAMajorityHasSomethingElse() {
-    assertEquals(Optional.of("n2"), right(3, Map.of("n3", OTHER, "n2", OTHER)));
-    assertEquals(Optional.empty(), right(3, Map.of("n2", OTHER)));
-    assertEquals(Optional.empty(), right(3, Map.of("n2", OTHER, "n3", OWN)));
-    assertEquals(Optional.empty(), right(3, Map.of("n2", OTHER, "n3", THIRD)));
-    assertEquals(Optional.empty(), right(2, Map.of("n2", OTHER)));
-    assertEquals(Optional.empty(), right(4, Map.of("n2", OTHER, "n3", OTHER, "n4", OWN)));
-    assertEquals(Optional.of("n2"), right(4, Map.of("n2", OTHER, "n3", OTHER, "n4", OTHER)));
+  void aReplicaIsDivergentOnlyIfAMajorityAgreesOnAnotherDigest() {
+    assertEquals(Optional.of("n2"), majoritySource(3, Map.of("n3", OTHER, "n2", OTHER)));
+    assertEquals(Optional.empty(), majoritySource(3, Map.of("n2", OTHER)));
+    assertEquals(Optional.empty(), majoritySource(3, Map.of("n2", OTHER, "n3", OWN)));
+    assertEquals(Optional.empty(), majoritySource(3, Map.of("n2", OTHER, "n3", THIRD)));
+    assertEquals(Optional.empty(), majoritySource(2, Map.of("n2", OTHER)));
+    assertEquals(Optional.empty(), majoritySource(4, Map.of("n2", OTHER, "n3", OTHER, "n4", OWN)));
+    assertEquals(
+        Optional.of("n2"), majoritySource(4, Map.of("n2", OTHER, "n3", OTHER, "n4", OTHER)));
   }
 
   @Test
@@ -47,7 +48,7 @@ class ReplicaCheckTest {
     return ReplicaCheck.isSplit(OWN, others, replicas);
   }
 
-  private static Optional<String> right(int replicas, Map<String, ByteString> others) {
+  private static Optional<String> majoritySource(int replicas, Map<String, ByteString> others) {
     return ReplicaCheck.majority(OWN, others, replicas);
   }
 }

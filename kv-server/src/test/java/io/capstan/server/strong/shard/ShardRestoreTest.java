@@ -45,7 +45,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A replica whose log no longer meets that of the others gets a copy of the shard. */
+/** Snapshot transfer to a replica that is lagging, divergent or corrupt. */
 @Timeout(120)
 @Tag("slow")
 class ShardRestoreTest {
@@ -78,7 +78,7 @@ class ShardRestoreTest {
   }
 
   @Test
-  void aReplicaThatWasAwayForLongCatchesUpByACopy() throws IOException {
+  void aReplicaBehindThePurgedLogCatchesUpFromASnapshot() throws IOException {
     write(10);
     nodes.stop(3);
     writeUntilPurged();
@@ -100,7 +100,7 @@ class ShardRestoreTest {
   }
 
   @Test
-  void aReplicaThatDiffersFromTheOthersIsReplacedByACopy() throws IOException {
+  void aDivergentReplicaIsReplacedFromASnapshot() throws IOException {
     write(10);
     awaitLast(3);
     nodes.stop(3);
@@ -109,7 +109,7 @@ class ShardRestoreTest {
     nodes.start(3);
 
     Await.until(
-        "n3 says that it differs",
+        "n3 reports its divergence",
         () -> nodes.node(3).page("/metrics").body().contains("differing_replicas_total 1.0"));
     nodes.awaitReady(1, 2, 3);
     assertEquals(1, digests().size());
@@ -153,7 +153,7 @@ class ShardRestoreTest {
         .anyMatch(line -> line.matches("capstan_" + metric + " [1-9].*"));
   }
 
-  /** What a disk, or a bug, may do. */
+  /** Changes the stored values, as a faulty disk or a bug might. */
   private static void alterRows(Path store) {
     ShardKeys keys = new ShardKeys(0);
     try (RowStore rows = RocksRowStore.open(store, RocksOptions.STRONG)) {
@@ -190,7 +190,7 @@ class ShardRestoreTest {
         var unused = nodes.data(at).put(request);
         return true;
       } catch (StatusRuntimeException notLeader) {
-        // Another one leads, or nobody does yet.
+        // Another node is the leader, or none has been elected yet.
       }
     }
     return false;
@@ -202,7 +202,7 @@ class ShardRestoreTest {
 
   private void writeUntilPurged() {
     Await.until(
-        "the beginning of the logs is gone",
+        "the logs are purged",
         () -> {
           write(20);
           return Stream.of(1, 2).allMatch(number -> !hasFirstSegment(number));
@@ -211,7 +211,7 @@ class ShardRestoreTest {
 
   private boolean hasFirstSegment(int number) {
     try (Stream<Path> files = Files.walk(nodes.node(number).directory.resolve("raft"))) {
-      // The metadata have one, too.
+      // The metadata group also has a first segment.
       return files
               .filter(file -> file.getFileName().toString().matches("log_0-.*|log_.*_0"))
               .count()
@@ -240,7 +240,7 @@ class ShardRestoreTest {
     }
   }
 
-  /** Of all replicas at one entry of the log. */
+  /** Returns the distinct digests of all replicas at one log position. */
   private Set<ByteString> digests() {
     DigestRequest request = DigestRequest.newBuilder().setNonce(written).build();
     List<Iterator<DigestResponse>> answers =

@@ -54,7 +54,7 @@ class AppendWindowTest {
   }
 
   @Test
-  void aLeaderNeverStopsPausingBetweenTheErrorsOfADeadFollower() {
+  void retriesToADeadFollowerAlwaysBackOff() {
     for (int failure = 1; failure < 10_000; failure++) {
       window.reset(0);
       assertTrue(window.retryNanos() >= TimeUnit.MILLISECONDS.toNanos(failure > 60 ? 250 : 1));

@@ -53,8 +53,7 @@ class VoteRequestsTest {
   }
 
   @Test
-  void aCandidateThatWasAddedUnnoticedGetsTheVoteAndNobodyElseInThatTermEvenAfterARestart()
-      throws IOException {
+  void aVoteForAnUnknownCandidateIsExclusiveAndSurvivesARestart() throws IOException {
     cluster.start("n1");
     RaftPeerSpec added = new RaftPeerSpec("n4", "d1", "127.0.0.1:" + UnusedPorts.one());
 

@@ -15,14 +15,14 @@ import org.junit.jupiter.api.Timeout;
 final class ParallelTest {
   @Test
   @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-  void stepsOverlap() {
+  void stepsRunConcurrently() {
     Phaser allStarted = new Phaser(3);
     assertEquals(
         Map.of(), Parallel.run(List.of(1, 2, 3), group -> allStarted.arriveAndAwaitAdvance()));
   }
 
   @Test
-  void neitherAFailureNorAnInterruptKeepsOtherStepsFromEnding() {
+  void otherStepsCompleteDespiteAFailureAndAnInterrupt() {
     IOException corrupt = new IOException("corrupt");
     Set<Integer> ended = ConcurrentHashMap.newKeySet();
     Thread.currentThread().interrupt();

@@ -40,7 +40,7 @@ class PeerDisksTest {
   }
 
   @Test
-  void aDiskThatIsQuickAgainStaysAsideButDoesNotStepAside() {
+  void aRecentStallKeepsHealthierPeersButAddsNoNewOnes() {
     DiskStalls own = new DiskStalls();
     DiskStalls.Writer writer = own.writer();
     PeerDisks recoveredLater = new PeerDisks();
@@ -59,7 +59,7 @@ class PeerDisksTest {
   }
 
   @Test
-  void aNodeThatQuorumsNeedIsNotSpared() {
+  void aNodeThatQuorumsNeedCannotStepAside() {
     assertTrue(PeerDisks.canSpare(SLOW, 2, 2));
     assertFalse(PeerDisks.canSpare(HUNG, 0, 0));
     assertFalse(PeerDisks.canSpare(HUNG, 1, 1));

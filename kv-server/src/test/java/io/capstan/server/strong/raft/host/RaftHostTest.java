@@ -72,11 +72,11 @@ class RaftHostTest {
 
   @Test
   void aFollowerAppliesTheLastEntryLongBeforeTheNextHeartbeat() {
-    Duration tooLong = Await.LONGEST.multipliedBy(4); // a heartbeat goes after half of it
+    Duration tooLong = Await.LONGEST.multipliedBy(4); // twice the heartbeat interval
     Duration soon = Duration.ofMillis(200);
-    cluster.node("n1").settings = silent(tooLong, soon);
-    cluster.node("n2").settings = silent(tooLong, tooLong);
-    cluster.node("n3").settings = silent(tooLong, tooLong);
+    cluster.node("n1").settings = withElectionTimeouts(tooLong, soon);
+    cluster.node("n2").settings = withElectionTimeouts(tooLong, tooLong);
+    cluster.node("n3").settings = withElectionTimeouts(tooLong, tooLong);
     cluster.startAll();
     cluster.submit("the last one");
     for (String id : List.of("n1", "n2", "n3")) {
@@ -84,7 +84,7 @@ class RaftHostTest {
     }
   }
 
-  private RaftSettings silent(Duration timeout, Duration first) {
+  private RaftSettings withElectionTimeouts(Duration timeout, Duration first) {
     return cluster
         .settings()
         .withElections(
@@ -93,7 +93,7 @@ class RaftHostTest {
   }
 
   @Test
-  void theLeadersStatusSaysThatItLeadsAndHowFarItIs() {
+  void theLeadersStatusReportsItsRoleAndProgress() {
     cluster.withStableLeader().startAll();
     cluster.submit("e");
     GroupStatus status = cluster.awaitLeader().group().status();
@@ -127,19 +127,19 @@ class RaftHostTest {
   }
 
   @Test
-  void aRestartedReplicaReplaysFromThePositionThatItsRowsStandAt() {
+  void aRestartedReplicaReplaysFromItsPersistedPosition() {
     cluster.withStableLeader().startAll();
     for (int i = 1; i <= 6; i++) {
       cluster.submit("e" + i);
     }
     String id = cluster.awaitFollower().spec.nodeId();
-    Await.until("the follower has all", () -> cluster.entries(id).size() == 6);
+    Await.until("the follower has all entries", () -> cluster.entries(id).size() == 6);
     cluster.stop(id);
     cluster.node(id).disk.loseAllAfter(2);
     cluster.start(id);
     List<String> all = List.of("e1", "e2", "e3", "e4", "e5", "e6");
-    // The disk refuses a gap and a repetition, so equality means exactly the missing ones.
-    Await.until("the follower has all again", () -> cluster.entries(id).equals(all));
+    // The disk rejects gaps and duplicates, so exactly the missing entries must be replayed.
+    Await.until("the follower has caught up", () -> cluster.entries(id).equals(all));
     assertEquals(null, cluster.node(id).group().status().failure());
   }
 
@@ -172,7 +172,7 @@ class RaftHostTest {
   }
 
   @Test
-  void anEntryThatTheLeadersOwnApplierFailsAtIsNotAnsweredWithSuccess() {
+  void anApplyFailureOnTheLeaderGivesAnUnknownOutcome() {
     cluster.startAll();
     RaftCluster.Node leader = cluster.awaitLeader();
     leader.disk.poison("bad");
@@ -185,7 +185,7 @@ class RaftHostTest {
 
   @Test
   @Tag("slow")
-  void aFollowerThatCannotWriteItsLogLeavesTheGroupAndTheOthersGoOn() throws IOException {
+  void aFollowerThatCannotWriteItsLogStopsAndTheOthersContinue() throws IOException {
     cluster.startAll();
     cluster.submit("good");
     RaftCluster.Node broken = cluster.awaitFollower();
@@ -244,7 +244,7 @@ class RaftHostTest {
     cluster.stop(node.spec.nodeId());
     node.disk.makeUnreadable();
     try (RaftHost host = cluster.host(node, cluster.settings(), Disk::counter)) {
-      assertSays("the disk is unreadable", assertThrows(IOException.class, host::start));
+      assertMessageContains("the disk is unreadable", assertThrows(IOException.class, host::start));
     }
   }
 
@@ -264,7 +264,7 @@ class RaftHostTest {
     Files.move(node.storage, directory.resolve("lost"));
     try (RaftHost host = cluster.host(node, cluster.settings(), Disk::counter)) {
       host.start();
-      assertSays(
+      assertMessageContains(
           "it ends before entry 0",
           assertThrows(IOException.class, () -> host.open(cluster.spec())));
       assertEquals(List.of(), List.copyOf(host.groups()));
@@ -273,11 +273,11 @@ class RaftHostTest {
 
   @Test
   @Tag("slow")
-  void aReplicaWhoseRowsAreOfAnotherEntryThanItsLogKeepsTheNodeFromStarting() throws IOException {
+  void aTermMismatchBetweenRowsAndLogPreventsStartup() throws IOException {
     RaftCluster.Node node = stoppedFollowerOfOneEntry();
     node.disk.wasOfTerm(99);
     try (RaftHost host = cluster.host(node, cluster.settings(), Disk::counter)) {
-      assertSays(
+      assertMessageContains(
           "but the rows were applied up to that entry with term 99",
           assertThrows(IOException.class, host::start));
     }
@@ -285,7 +285,7 @@ class RaftHostTest {
 
   @Test
   @Tag("slow")
-  void aCommandThatWasNotAppliedYetIsUnreadUntilALeaderHasDecidedOnIt() {
+  void unappliedCommandsStayUnreadUntilALeaderCommitsThem() {
     cluster.startAll();
     assertFalse(cluster.awaitLeader().group().hasUnreadCommands());
     cluster.submit("e");
@@ -298,7 +298,7 @@ class RaftHostTest {
     Stream.of("n1", "n2", "n3")
         .filter(id -> !id.equals(node.spec.nodeId()))
         .forEach(cluster::start);
-    Await.until("it is read", () -> !node.group().hasUnreadCommands());
+    Await.until("no command is unread", () -> !node.group().hasUnreadCommands());
     assertEquals(List.of("e"), node.disk.entries());
   }
 
@@ -335,14 +335,14 @@ class RaftHostTest {
   }
 
   @Test
-  void aTakenPortIsSaidSo() throws IOException {
+  void aPortInUseFailsStartupAndIsNamedInTheError() throws IOException {
     RaftCluster.Node node = cluster.node("n1");
     Endpoint address = Endpoint.parse(node.spec.raftAddress());
     try (ServerSocket taken = new ServerSocket();
         RaftHost host = cluster.host(node, cluster.settings(), Disk::counter)) {
       taken.bind(new InetSocketAddress(address.host(), address.port()));
       BindException refusal = assertThrows(BindException.class, host::start);
-      assertSays(node.spec.raftAddress(), refusal);
+      assertMessageContains(node.spec.raftAddress(), refusal);
     }
   }
 
@@ -352,11 +352,11 @@ class RaftHostTest {
     Files.createDirectories(node.storage.resolve(new UUID(1, 2).toString()));
     try (RaftHost host = cluster.host(node, cluster.settings(), Disk::counter)) {
       IOException refusal = assertThrows(IOException.class, host::start);
-      assertSays("another cluster", refusal);
+      assertMessageContains("another cluster", refusal);
     }
   }
 
-  private static void assertSays(String text, Exception refusal) {
+  private static void assertMessageContains(String text, Exception refusal) {
     assertTrue(String.valueOf(refusal.getMessage()).contains(text), refusal.toString());
   }
 

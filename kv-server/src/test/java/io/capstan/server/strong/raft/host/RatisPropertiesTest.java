@@ -26,17 +26,17 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The settings of Ratis that safety depends on, by the names that Ratis reads. */
+/** The safety-critical Ratis settings, checked by their property names. */
 class RatisPropertiesTest {
   private static final RaftSettings SETTINGS = RaftSettings.defaults();
 
   private final RaftProperties properties = RatisProperties.of(SETTINGS, Path.of("raft"));
 
-  /** A setting that must be there, so that no other default of Ratis's can take its place. */
+  /** A setting that must be explicit, so that a changed Ratis default cannot affect it. */
   private record Pinned(String key, @Nullable String value, String why) {}
 
   @Test
-  void whatSafetyDependsOnIsSetAndNotLeftToADefault() {
+  void safetyCriticalSettingsArePinned() {
     Stream<Pinned> pinned =
         Stream.of(
             new Pinned(
@@ -55,7 +55,7 @@ class RatisPropertiesTest {
             new Pinned(
                 "raft.server.log.corruption.policy",
                 "EXCEPTION",
-                "acknowledged entries behind a damaged one would be dropped in silence"),
+                "acknowledged entries after a corrupt one would be silently dropped"),
             new Pinned(
                 "raft.server.read.option", "DEFAULT", "R1: its ReadIndex serves a deposed leader"),
             new Pinned(
@@ -69,19 +69,19 @@ class RatisPropertiesTest {
             new Pinned(
                 "raft.server.snapshot.auto.trigger.enabled",
                 "false",
-                "the log would be purged of what other replicas need"),
+                "entries that other replicas need would be purged"),
             new Pinned(
                 "raft.server.snapshot.trigger-when-stop.enabled",
                 "false",
-                "the log would be purged of what other replicas need"),
+                "entries that other replicas need would be purged"),
             new Pinned(
                 "raft.server.log.purge.preservation.log.num",
                 "1",
-                "without its last entry a voter takes an older candidate for up to date"),
+                "without its last entry a voter considers a stale candidate up to date"),
             new Pinned(
                 "raft.server.log.appender.install.snapshot.enabled",
                 "false",
-                "leaders would send files, which there are not"));
+                "leaders would send snapshot files, which do not exist"));
     assertAll(pinned.map(each -> () -> assertPinned(each)));
   }
 
@@ -95,7 +95,7 @@ class RatisPropertiesTest {
   }
 
   @Test
-  void aLeaderThatLostItsMajorityStandsAgainOnlyWhenTheOthersHadTimeTo() {
+  void aLeaderThatStepsDownWaitsTwoElectionTimeouts() {
     TimeDuration wait = RaftServerConfigKeys.LeaderElection.leaderStepDownWaitTime(properties);
     assertEquals(
         SETTINGS.elections().max().multipliedBy(2).toMillis(),
@@ -116,9 +116,9 @@ class RatisPropertiesTest {
     return SizeInBytes.valueOf(value).getSize();
   }
 
-  /** As when there are no file descriptors left to list a directory with. */
+  /** Listing can fail when the process has run out of file descriptors. */
   @Test
-  void aGroupWhoseFilesCannotBeListedIsNotMadeAnew(@TempDir Path directory) {
+  void aGroupWhoseFilesCannotBeListedIsNotReformatted(@TempDir Path directory) {
     RaftProperties unlisted = RatisProperties.of(SETTINGS, directory.resolve("gone"));
     IOException refusal =
         assertThrows(
@@ -160,7 +160,7 @@ class RatisPropertiesTest {
   }
 
   @Test
-  void ratissOwnRequestMemoryIsShortBecauseOursDecides() {
+  void theRatisRetryCacheExpiresAfterTenSeconds() {
     assertEquals("10s", properties.get("raft.server.retrycache.expirytime"));
   }
 }

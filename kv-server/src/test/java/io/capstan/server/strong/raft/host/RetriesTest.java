@@ -12,7 +12,7 @@ class RetriesTest {
   private final AtomicLong nanos = new AtomicLong();
   private final Retries retries = new Retries(nanos::get);
 
-  /** The seconds, of so many, in which a caller who asks every second may try. */
+  /** Polls once per second, and returns the seconds at which an attempt was allowed. */
   private List<Integer> tries(int seconds) {
     List<Integer> tries = new ArrayList<>();
     for (int second = 0; second < seconds; second++) {
@@ -25,12 +25,12 @@ class RetriesTest {
   }
 
   @Test
-  void whatKeepsFailingIsTriedLessAndLessOften() {
+  void retriesBackOffExponentiallyUpToALimit() {
     assertEquals(List.of(0, 1, 3, 7, 15, 31, 61, 91), tries(100));
   }
 
   @Test
-  void whatWentWellForLongIsTriedAtOnceAgain() {
+  void theBackoffResetsAfterAQuietPeriod() {
     assertEquals(List.of(0, 1, 3), tries(5));
     nanos.addAndGet(Duration.ofMinutes(2).toNanos());
     assertEquals(List.of(0, 1, 3), tries(5));

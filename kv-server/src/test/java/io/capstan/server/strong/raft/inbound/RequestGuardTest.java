@@ -61,7 +61,7 @@ class RequestGuardTest {
 
   @Test
   @Timeout(60)
-  void whatIsMeantForTheDiskBeforeThisOneIsRefused() throws IOException {
+  void requestsForAPreviousDiskIncarnationAreRefused() throws IOException {
     try (RaftCluster cluster = new RaftCluster(directory)) {
       RaftCluster.Node node = cluster.node("n1");
       node.settings =

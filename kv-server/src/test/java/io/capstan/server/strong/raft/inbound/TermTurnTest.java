@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Steps that a first one of term 1, which is held, has or has not to let pass. */
+/** The ordering of steps that arrive while a step of term 1 is running. */
 @Timeout(60)
 class TermTurnTest {
   private final TermTurn turn = new TermTurn();
@@ -72,7 +72,7 @@ class TermTurnTest {
   }
 
   @Test
-  void aStepThatFailsLetsTheNextOnePass() throws InterruptedException {
+  void aFailedStepDoesNotBlockTheNextOne() throws InterruptedException {
     Supplier<Boolean> failing =
         () -> {
           throw new IllegalStateException();

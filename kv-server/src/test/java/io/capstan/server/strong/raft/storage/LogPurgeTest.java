@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The beginning of a log goes when nobody needs it. */
+/** Purging of the log prefix that no replica needs. */
 @Tag("slow")
 class LogPurgeTest {
   private boolean isRecheckDue;
@@ -65,7 +65,7 @@ class LogPurgeTest {
   }
 
   @Test
-  void whatAllReplicasHaveIsRemovedAndTheyStartWithoutIt() {
+  void fullyReplicatedEntriesArePurgedAndReplicasStillRestart() {
     startAll(ANY);
     submit(100);
     awaitPurged("n1", "n2", "n3");
@@ -78,7 +78,7 @@ class LogPurgeTest {
   }
 
   @Test
-  void aReplicaThatIsAwayFindsWhatItMissed() {
+  void entriesAreRetainedForAReplicaThatIsDown() {
     startAll(ANY);
     submit(1);
     awaitAllEntries("n1", "n2", "n3");
@@ -88,7 +88,7 @@ class LogPurgeTest {
     String restarted = followers.get(1);
     cluster.stop(away);
     submit(100);
-    // After its restart it does not know how far the one that is away is.
+    // After its restart, this follower does not know the progress of the stopped one.
     cluster.stop(restarted);
     cluster.start(restarted);
     submit(100);
@@ -119,13 +119,13 @@ class LogPurgeTest {
   }
 
   @Test
-  void aLeaderThatReturnsFindsWhatTheNextOneBeganWith() {
+  void aFormerLeaderCatchesUpFromTheFirstSegmentOfTheNextTerm() {
     startAll(ANY);
     submit(20);
     awaitAllEntries("n1", "n2", "n3");
     String first = cluster.awaitLeader().spec.nodeId();
     cluster.stop(first);
-    submit(200); // a new term begins a new file, right behind what the first leader has
+    submit(200); // the new term starts a segment right after the first leader's last entry
     String[] others =
         Stream.of("n1", "n2", "n3").filter(id -> !id.equals(first)).toArray(String[]::new);
     purge(others);
@@ -138,7 +138,7 @@ class LogPurgeTest {
   }
 
   @Test
-  void noMoreIsKeptForOneThatIsAwayThanTheLimit() {
+  void retentionForAReplicaThatIsDownIsBounded() {
     startAll(new LogSize(16_384, 100_000));
     cluster.stop("n3");
     submit(300);
@@ -149,7 +149,7 @@ class LogPurgeTest {
   }
 
   @Test
-  void aLogOverTheLimitIsCutBeforeItIsOpened() {
+  void aLogOverTheLimitIsPurgedAtStartup() {
     startAll(ANY);
     submit(300);
     awaitAllEntries("n1", "n2", "n3");
@@ -165,7 +165,7 @@ class LogPurgeTest {
   }
 
   @Test
-  void rowsThatLackWhatWasPurgedKeepTheReplicaFromStarting() {
+  void aGapBetweenTheRowsAndThePurgedLogPreventsStartup() {
     startAll(ANY);
     submit(100);
     awaitPurged("n1", "n2", "n3");
@@ -197,7 +197,7 @@ class LogPurgeTest {
             kept));
   }
 
-  /** Entries, and more when a leader changes under one, whose outcome nobody knows then. */
+  /** Submits entries. A retry after a leader change may duplicate an entry. */
   private void submit(int count) {
     for (int i = 0; i < count; i++) {
       submitted++;
@@ -206,7 +206,7 @@ class LogPurgeTest {
     }
   }
 
-  /** Waits until the nodes have the same entries, the last that was submitted among them. */
+  /** Waits until the nodes have the same entries, including the last one submitted. */
   private void awaitAllEntries(String... ids) {
     String last = submitted + " ".repeat(100);
     Await.until(

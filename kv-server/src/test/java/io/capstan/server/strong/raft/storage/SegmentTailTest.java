@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A follower that was killed with three entries in its log, of which its rows have two. */
+/** A follower that was killed with three entries in its log, two of which were durably applied. */
 @Tag("slow")
 class SegmentTailTest {
   private static final List<String> ENTRIES = List.of("first", "second", "third");
@@ -39,7 +39,7 @@ class SegmentTailTest {
     cluster = new RaftCluster(directory).startAll();
     ENTRIES.forEach(cluster::submit);
     node = cluster.awaitFollower();
-    Await.until("it has all", () -> node.disk.entries().equals(ENTRIES));
+    Await.until("the follower has all entries", () -> node.disk.entries().equals(ENTRIES));
     cluster.stop(node.spec.nodeId());
     node.disk.loseAllAfter(2);
     segment = files("log_inprogress_").get(0);
@@ -52,46 +52,46 @@ class SegmentTailTest {
   }
 
   @Test
-  void aRecordThatWasNotWrittenToItsEndIsCutOffAndKeptAside() throws IOException {
+  void aTornRecordIsTruncatedAndSavedToAFile() throws IOException {
     int torn = at("third") + 2;
     Arrays.fill(log, torn, log.length, (byte) 0);
-    leave();
-    // A leader that is new does not believe that this follower has the entry already.
+    writeSegment();
+    // A new leader does not assume that this follower already has the entry.
     cluster.running().map(other -> other.spec.nodeId()).toList().forEach(cluster::stop);
     cluster.startAll();
-    // The disk refuses a gap: the entries before the cut are those of its own log.
-    Await.until("it has all again", () -> node.disk.entries().equals(ENTRIES));
+    // The disk rejects gaps, so the entries before the torn one come from the follower's own log.
+    Await.until("the follower has caught up", () -> node.disk.entries().equals(ENTRIES));
     String kept = Files.readString(files("torn-log_inprogress_").get(0), ISO_8859_1);
     assertTrue(kept.endsWith("th"), kept);
   }
 
   @Test
-  void spaceTakenInAdvanceIsNoDamage() throws IOException {
-    leave();
+  void preallocatedSpaceIsNotTreatedAsCorruption() throws IOException {
+    writeSegment();
     cluster.start(node.spec.nodeId());
-    Await.until("it has all again", () -> node.disk.entries().equals(ENTRIES));
+    Await.until("the follower has caught up", () -> node.disk.entries().equals(ENTRIES));
     assertEquals(List.of(), files("torn-"));
   }
 
   @Test
-  void aDamagedRecordBeforeAWholeOneIsRefused() throws IOException {
+  void aCorruptRecordBeforeAValidOnePreventsStartup() throws IOException {
     log[at("second")] ^= 4;
-    leave();
+    writeSegment();
     assertRefused("a valid record follows");
   }
 
   @Test
-  void anUnwrittenRecordBeforeAWholeOneIsRefused() throws IOException {
+  void aZeroedRecordBeforeAValidOnePreventsStartup() throws IOException {
     int from = at("second");
     Arrays.fill(log, from, from + "second".length() + 4, (byte) 0);
-    leave();
+    writeSegment();
     assertRefused("a valid record follows");
   }
 
   @Test
-  void aDamagedLastRecordThatWasWrittenToItsEndIsRefused() throws IOException {
+  void aCompleteButCorruptLastRecordPreventsStartup() throws IOException {
     log[at("third")] ^= 4;
-    leave();
+    writeSegment();
     assertRefused("checksum");
   }
 
@@ -104,8 +104,8 @@ class SegmentTailTest {
     assertTrue(Arrays.equals(before, Files.readAllBytes(segment)));
   }
 
-  /** What is on the disk: the log as it is now, and space behind it. */
-  private void leave() throws IOException {
+  /** Writes {@link #log} to the segment file, followed by preallocated space. */
+  private void writeSegment() throws IOException {
     Files.write(segment, Arrays.copyOf(log, log.length + PREALLOCATED_BYTES));
   }
 

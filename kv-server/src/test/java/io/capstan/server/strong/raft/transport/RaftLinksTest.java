@@ -237,7 +237,7 @@ class RaftLinksTest {
   }
 
   @Test
-  void theMessagesOfOneTurnShareAFrame() {
+  void theMessagesOfOneEventLoopIterationShareAFrame() {
     List<Runnable> tasks = new ArrayList<>();
     List<Integer> frames = new ArrayList<>();
     Outbox outbox = new Outbox(tasks::add, frame -> frames.add(frame.getMessagesCount()));

@@ -54,7 +54,7 @@ class VoterConnectionsTest {
   }
 
   @Test
-  void everyOtherVoterIsAskedOnceAMinute() throws InterruptedException {
+  void connectionsToOtherVotersAreWarmedOncePerMinute() throws InterruptedException {
     connections.open(peers, SELF, VOTERS);
     assertEquals(List.of("n2", "n3"), Stream.of(next(), next()).sorted().toList());
 
@@ -67,7 +67,7 @@ class VoterConnectionsTest {
   }
 
   @Test
-  void whoDoesNotAnswerIsAskedAgain() throws InterruptedException {
+  void aFailedWarmUpIsRetried() throws InterruptedException {
     refusals.set(1);
     connections.open(peers, SELF, VOTERS.subList(0, 2));
     assertEquals("n2", next());
