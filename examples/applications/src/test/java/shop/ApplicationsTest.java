@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The applications against a cluster that runs; each has two clients, as two processes would. */
+/** Tests the applications on a running cluster. Two clients stand in for two processes. */
 class ApplicationsTest {
   private final String[] seeds = Seeds.get();
   private final Capstan one = Capstan.open(seeds);
@@ -55,7 +55,7 @@ class ApplicationsTest {
   }
 
   @Test
-  void oneHoldsTheLockAndTheNextHasAHigherFence() {
+  void theLockIsExclusiveAndFencingTokensIncrease() {
     Lock first = Lock.take(one, user, "one").orElseThrow();
     assertTrue(Lock.take(other, user, "other").isEmpty());
     assertTrue(first.renew());

@@ -1,6 +1,6 @@
 package shop;
 
-/** Where the cluster is that the tests use: CAPSTAN_SEEDS, or that of {@code kv up}. */
+/** The test cluster's seed addresses: CAPSTAN_SEEDS, or the default of {@code kv up}. */
 final class Seeds {
   private Seeds() {}
 

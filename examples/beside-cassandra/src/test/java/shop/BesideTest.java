@@ -3,14 +3,14 @@ package shop;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.capstan.Capstan;
-import io.capstan.Keyspace;
 import com.datastax.oss.driver.api.core.AllNodesFailedException;
 import com.datastax.oss.driver.api.core.CqlSession;
+import io.capstan.Capstan;
+import io.capstan.Keyspace;
 import java.net.InetSocketAddress;
 import org.junit.jupiter.api.Test;
 
-/** Both clients in one program: each finds its own libraries. */
+/** Tests that the dependencies of the two clients do not conflict on one class path. */
 class BesideTest {
   @Test
   void cassandraAndCapstanWorkBesideEachOther() throws Exception {

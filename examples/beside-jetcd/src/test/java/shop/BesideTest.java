@@ -11,7 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Both clients in one program: each finds its own libraries. */
+/** Tests that the dependencies of the two clients do not conflict on one class path. */
 class BesideTest {
   @Test
   void jetcdAndCapstanWorkBesideEachOther() throws Exception {

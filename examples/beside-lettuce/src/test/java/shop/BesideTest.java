@@ -9,7 +9,7 @@ import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisConnectionException;
 import org.junit.jupiter.api.Test;
 
-/** Both clients in one program: each finds its own libraries. */
+/** Tests that the dependencies of the two clients do not conflict on one class path. */
 class BesideTest {
   @Test
   void lettuceAndCapstanWorkBesideEachOther() throws Exception {

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 /** Runs against ETCD_ENDPOINT, which may be etcd itself, or against kv up --etcd-port 2379. */
 class CandidateTest {
   @Test
-  void theSecondLeadsWhenTheFirstIsGone() throws Exception {
+  void theSecondCandidateIsElectedWhenTheFirstCloses() throws Exception {
     String endpoint = System.getenv().getOrDefault("ETCD_ENDPOINT", "http://127.0.0.1:2379");
     try (Candidate second = new Candidate(endpoint, "second")) {
       CompletableFuture<?> elected;

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class BoxOfficeTest {
   private final ApplicationHistory seats = ApplicationHistory.ofMutexes();
 
-  /** How a box office sells. */
+  /** A booking strategy. */
   private interface Sale {
     boolean book(BoxOffice office, String seat, String person);
   }
@@ -27,7 +27,7 @@ class BoxOfficeTest {
   }
 
   @Test
-  void inHasteASeatIsSoldTwice(FaultyCluster cluster) {
+  void anUnsafeBookingSellsASeatTwice(FaultyCluster cluster) {
     sell(cluster, "stalls", BoxOffice::bookInHaste);
     Verdict verdict = seats.check();
     assertEquals(Verdict.Kind.INVALID, verdict.kind(), verdict.reason());
@@ -46,7 +46,7 @@ class BoxOfficeTest {
     }
   }
 
-  /** Whoever books a seat holds it alone, as one holds a lock. */
+  /** Books a seat, and records the attempt as the acquisition of a mutex. */
   private void book(Sale sale, BoxOffice office, String seat, String person) {
     ApplicationHistory.Attempt attempt = seats.invoke("acquire", seat, person);
     if (sale.book(office, seat, person)) {

@@ -17,7 +17,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.Test;
 
-/** The rules on who may depend on what, for the hand-written packages of this module. */
+/** The architecture rules of this module's handwritten packages. */
 class ArchitectureTest extends ModuleRules {
   private static final String[] PURE = {
     "io.capstan.ring",
@@ -30,7 +30,7 @@ class ArchitectureTest extends ModuleRules {
   };
 
   @Test
-  void purePackagesTouchNoMachine() {
+  void purePackagesUseNoIoThreadsOrClocks() {
     check(
         noClasses()
             .that()
@@ -49,7 +49,7 @@ class ArchitectureTest extends ModuleRules {
                         "io.grpc..",
                         "io.capstan.runtime",
                         "io.capstan.transport")
-                    // Names for what gRPC reports; they do no I/O.
+                    // These types only describe gRPC failures, and do no I/O.
                     .and(
                         not(
                             belongToAnyOf(
@@ -67,7 +67,7 @@ class ArchitectureTest extends ModuleRules {
   }
 
   @Test
-  void onlyErrorKnowsGrpc() {
+  void valuePackagesDoNotDependOnGrpcOrNetworking() {
     check(
         noClasses()
             .that()

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What operators ask. */
+/** Tests the admin API against scripted nodes. */
 final class AdminTest {
   /** Each change succeeds once in a new cluster. */
   private static final List<Function<Admin, CompletionStage<?>>> CHANGES =
@@ -63,7 +63,7 @@ final class AdminTest {
   }
 
   @Test
-  void aDigestWhoseTimeIsUpIsUnavailableBecauseItChangesNothing() throws Exception {
+  void aDigestThatTimesOutFailsAsUnavailable() throws Exception {
     cluster.node(2).digests(DigestScript.SILENT);
 
     CapstanException failure = failed(client.admin().digest(Duration.ofMillis(50)));
@@ -72,7 +72,7 @@ final class AdminTest {
   }
 
   @Test
-  void aDigestOfAShardThatNobodyLeadsEndsAtOnce() throws Exception {
+  void aDigestOfALeaderlessShardFailsImmediately() throws Exception {
     cluster.leaderIs("nobody");
 
     CapstanException failure = failed(client.admin().digest());
@@ -83,7 +83,7 @@ final class AdminTest {
   }
 
   @Test
-  void aDigestThatOneNodeRefusesGivesUpItsPlacesOnTheOthers() throws Exception {
+  void aDigestThatOneNodeRefusesIsCanceledOnTheOthers() throws Exception {
     cluster.node(2).digests(DigestScript.REFUSED);
 
     CapstanException failure = failed(client.admin().digest());
@@ -110,7 +110,7 @@ final class AdminTest {
   }
 
   @Test
-  void theStatusOfANodeThatIsNoMemberIsRefusedWithTheMembersNames() throws Exception {
+  void aStatusRequestForANonMemberIsRefusedWithTheMemberList() throws Exception {
     CapstanException failure = failed(client.admin().nodeStatus("n9"));
 
     assertEquals(Failure.INVALID_ARGUMENT, failure.failure());
@@ -118,7 +118,7 @@ final class AdminTest {
   }
 
   @Test
-  void aChangeThatWasMadeSucceedsEvenIfNoViewCanBeHadAfterIt() throws Exception {
+  void anAppliedChangeSucceedsEvenIfTheViewRefreshFails() throws Exception {
     for (Function<Admin, CompletionStage<?>> change : CHANGES) {
       restart();
       cluster.isNotDescribedAfterAChange();
@@ -130,7 +130,7 @@ final class AdminTest {
   }
 
   @Test
-  void aChangeThatCertainlyWasNotMadeIsSentToTheNextNode() throws Exception {
+  void aDefinitelyFailedChangeIsRetriedOnTheNextNode() throws Exception {
     for (Function<Admin, CompletionStage<?>> change : CHANGES) {
       restart();
       cluster.node(1).nextChange(Change.refuse(Failure.UNAVAILABLE));
@@ -143,7 +143,7 @@ final class AdminTest {
   }
 
   @Test
-  void aChangeThatNobodyCanMakeYetIsSentAgain() throws Exception {
+  void aChangeIsRetriedAfterAllNodesWereUnavailable() throws Exception {
     for (Function<Admin, CompletionStage<?>> change : CHANGES) {
       restart();
       for (int node = 1; node <= 3; node++) {
@@ -158,7 +158,7 @@ final class AdminTest {
   }
 
   @Test
-  void aChangeThatMayHaveBeenMadeIsUnknownAndNotSentAgain() throws Exception {
+  void aChangeWithAnUnknownOutcomeIsNotRetried() throws Exception {
     for (Function<Admin, CompletionStage<?>> change : CHANGES) {
       restart();
       cluster.node(1).nextChange(Change.carryOutThenBreak());
@@ -169,20 +169,20 @@ final class AdminTest {
   }
 
   @Test
-  void aChangeThatIsNotAnsweredInTimeIsUnknown() throws Exception {
+  void aChangeThatTimesOutHasAnUnknownOutcome() throws Exception {
     cluster.node(1).nextChange(Change.refuse(Failure.DEADLINE_EXCEEDED));
 
     assertEquals(Failure.OUTCOME_UNKNOWN, failed(client.admin().dropKeyspace("k")).failure());
   }
 
   @Test
-  void aQuestionIsAskedAgainWhenALeaderDoesNotKnow() throws Exception {
+  void aMetadataReadIsRetriedAfterAnUnknownOutcome() throws Exception {
     cluster.node(1).failsNextLatest(Failure.OUTCOME_UNKNOWN);
     assertEquals(3, done(client.admin().latestCluster()).nodes().size());
   }
 
   @Test
-  void aChangeThatIsRefusedForGoodIsNotSentAgain() throws Exception {
+  void aPermanentlyRefusedChangeIsNotRetried() throws Exception {
     for (Function<Admin, CompletionStage<?>> change : CHANGES) {
       restart();
       cluster.node(1).nextChange(Change.refuse(Failure.DISK_FULL));
@@ -193,7 +193,7 @@ final class AdminTest {
   }
 
   @Test
-  void aChangeBeginsAtTheNodeThatAnswered() throws Exception {
+  void aChangeGoesFirstToTheNodeThatProvidedTheView() throws Exception {
     for (Function<Admin, CompletionStage<?>> change : CHANGES) {
       restart();
       cluster.node(1).doesNotDescribe();
@@ -207,7 +207,7 @@ final class AdminTest {
   }
 
   @Test
-  void aNewKeyspaceIsInTheViewWhenItIsAnswered() throws Exception {
+  void createKeyspaceWaitsUntilTheViewHasTheKeyspace() throws Exception {
     cluster.isDescribedLate(3);
 
     Keyspace made =

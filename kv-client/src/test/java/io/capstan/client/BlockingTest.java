@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
-/** The blocking facade: what a thread that is interrupted is told. */
+/** Tests interrupts of blocking calls, and callbacks that block. */
 final class BlockingTest {
   private FakeCluster cluster;
   private CapstanClient client;
@@ -40,7 +40,7 @@ final class BlockingTest {
   }
 
   @Test
-  void anInterruptedReadIsRefused() {
+  void anInterruptedReadFailsAsInterrupted() {
     List<Executable> reads =
         List.of(
             () -> keyspace.get(bytes("a")),
@@ -52,7 +52,7 @@ final class BlockingTest {
   }
 
   @Test
-  void anInterruptedWriteIsUnknown() {
+  void anInterruptedWriteHasAnUnknownOutcome() {
     assertEquals(Failure.OUTCOME_UNKNOWN, interrupted(() -> keyspace.put(bytes("a"), bytes("1"))));
     assertEquals(Failure.OUTCOME_UNKNOWN, interrupted(() -> keyspace.increment(bytes("a"), 1)));
   }

@@ -7,7 +7,7 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 import io.capstan.testing.ModuleRules;
 import org.junit.jupiter.api.Test;
 
-/** Which package of the client may know which. */
+/** The architecture rules of the client. */
 final class ClientArchitectureTest extends ModuleRules {
 
   @Test
@@ -16,7 +16,7 @@ final class ClientArchitectureTest extends ModuleRules {
   }
 
   @Test
-  void nobodyUsesTheShell() {
+  void noOtherPackageDependsOnTheShell() {
     noClasses()
         .that()
         .resideOutsideOfPackage("io.capstan.client.shell..")
@@ -27,7 +27,7 @@ final class ClientArchitectureTest extends ModuleRules {
   }
 
   @Test
-  void onlyTheShellThatIsTypedInKnowsTheLineEditor() {
+  void onlyTheInteractiveShellDependsOnJLine() {
     noClasses()
         .that()
         .resideOutsideOfPackage("io.capstan.client.shell.interactive")
@@ -54,7 +54,7 @@ final class ClientArchitectureTest extends ModuleRules {
   }
 
   @Test
-  void theTransportKnowsNothingOfRoutingSessionsAndRetries() {
+  void theTransportDoesNotDependOnRoutingSessionsOrRetries() {
     classes()
         .that()
         .resideInAPackage("io.capstan.client.transport..")
@@ -69,7 +69,7 @@ final class ClientArchitectureTest extends ModuleRules {
   }
 
   @Test
-  void packagesDoNotKnowEachOtherInCircles() {
+  void packagesHaveNoCycles() {
     slices().matching("io.capstan.client.(*)..").should().beFreeOfCycles().check(module);
     noClasses()
         .that()

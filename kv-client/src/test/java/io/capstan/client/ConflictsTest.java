@@ -27,7 +27,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The journals of several nodes as one, and what is written again from them. */
+/** Tests merging the conflict journals of several nodes, and restoring lost writes. */
 final class ConflictsTest {
   private FakeCluster cluster;
   private CapstanClient client;
@@ -78,7 +78,7 @@ final class ConflictsTest {
   }
 
   @Test
-  void aLimitCutsThemOffInTheirOrderWhoeverHasThem() throws Exception {
+  void theLimitAppliesToTheMergedOrderOfAllNodes() throws Exception {
     cluster.node(1).conflicts(lost("a", "1", 1, 9), lost("d", "4", 4, 9), lost("e", "5", 5, 9));
     cluster.node(2).conflicts(lost("b", "2", 2, 9), lost("c", "3", 3, 9), lost("f", "6", 6, 9));
     List<String> all = List.of("1", "2", "3", "4", "5", "6");
@@ -90,7 +90,7 @@ final class ConflictsTest {
   }
 
   @Test
-  void aNodeThatDoesNotAnswerIsNamedAndTheOthersAreHeard() throws Exception {
+  void aFailingNodeIsReportedAndTheOthersAreListed() throws Exception {
     cluster.node(2).conflicts(lost("b", "2", 2, 9));
     cluster.node(3).conflicts(lost("c", "3", 3, 9));
     Conflicts.Found found = list("unread", 0);
@@ -99,13 +99,13 @@ final class ConflictsTest {
   }
 
   @Test
-  void thatThereIsNoJournalMattersMoreThanANodeThatDoesNotAnswer() throws Exception {
+  void aMissingJournalTakesPrecedenceOverAnUnavailableNode() throws Exception {
     var failure = failed(client.conflicts("none").list(new byte[0], 0, 0));
     assertEquals(Failure.OPERATION_UNSUPPORTED, failure.failure());
   }
 
   @Test
-  void whoeverHadAWriteRestoredHasSeenIt() throws Exception {
+  void theWriteAfterARestoreCarriesTheRestoredVersion() throws Exception {
     var stored = Outcome.newBuilder().setPut(PutResult.newBuilder().setVersion(version(5)));
     cluster.node(1).next(Behaviour.honest(), Behaviour.answer(stored.build()));
     done(client.conflicts("e").restore(lost("a", "lost", 1, 2)));
@@ -122,7 +122,7 @@ final class ConflictsTest {
   }
 
   @Test
-  void whoRestoresAWriteHasSeenThatOneAndNothingLater() throws Exception {
+  void aRestoreCarriesTheLostVersionAsItsSeenVersion() throws Exception {
     done(client.keyspaceAsync("e").put(bytes("a"), bytes("now")));
     done(client.conflicts("e").restore(lost("a", "lost", 1, 2)));
     assertEquals("lost", cluster.row("a"));
@@ -139,7 +139,7 @@ final class ConflictsTest {
   }
 
   @Test
-  void whatHasExpiredIsNotRestored() throws Exception {
+  void anExpiredValueIsNotRestored() throws Exception {
     Conflict lost = lost("a", "brief", 1, 2);
     var expired = lost.getLost().toBuilder().setExpiresAtMillis(3);
     var failure = failed(client.conflicts("e").restore(lost.toBuilder().setLost(expired).build()));

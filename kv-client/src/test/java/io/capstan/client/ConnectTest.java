@@ -19,10 +19,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Clients that begin before their cluster serves. */
+/** Tests clients that connect before their cluster is ready. */
 @Timeout(30)
 class ConnectTest {
-  private static final Duration BRIEF = Duration.ofMillis(200);
+  private static final Duration SHORT_TIMEOUT = Duration.ofMillis(200);
 
   private FakeCluster cluster;
   private CapstanClient client;
@@ -40,15 +40,15 @@ class ConnectTest {
   }
 
   @Test
-  void whoIsConnectedWritesWithoutWaitingForASession() {
+  void connectOpensASessionInEveryShard() {
     client.connect();
     assertEquals(2, cluster.index(), "a session in each shard");
     client.keyspace("k").put(bytes("key"), bytes("value"));
-    assertEquals(3, cluster.index(), "the write alone");
+    assertEquals(3, cluster.index(), "only the write was added");
   }
 
   @Test
-  void nodesAreAskedAgainUntilOneDescribesTheCluster() throws Exception {
+  void theViewFetchIsRetriedUntilItSucceeds() throws Exception {
     cluster.node(1).doesNotDescribe();
     CompletionStage<ClusterView> view = client.cluster();
     CompletableFuture<?> connected = CompletableFuture.runAsync(client::connect);
@@ -63,24 +63,25 @@ class ConnectTest {
   }
 
   @Test
-  void aNodeThatIsFarAwayHasMoreTimeWithEachRound() {
+  void theViewFetchTimeoutGrowsWithEachRound() {
     cluster.node(1).describesAfter(Duration.ofMillis(1_500));
     client.connect();
     assertEquals(2, cluster.node(1).clusterCalls());
   }
 
   @Test
-  void atTheDeadlineItSaysWhatIsWrong() throws Exception {
+  void aConnectTimeoutReportsItsCause() throws Exception {
     cluster.node(1).doesNotDescribe();
-    assertSays("as scripted");
+    assertConnectFailsWith("as scripted");
     cluster.node(1).describesAgain();
     cluster.leaderIs("nobody");
     done(client.cluster()); // so that only the sessions are left for the short deadline
-    assertSays("not every shard has opened a session within 200 ms");
+    assertConnectFailsWith("not every shard has opened a session within 200 ms");
   }
 
-  private void assertSays(String reason) {
-    CapstanException failure = assertThrows(CapstanException.class, () -> client.connect(BRIEF));
+  private void assertConnectFailsWith(String reason) {
+    CapstanException failure =
+        assertThrows(CapstanException.class, () -> client.connect(SHORT_TIMEOUT));
     assertEquals(Failure.UNAVAILABLE, failure.failure());
     assertTrue(failure.toString().contains(reason), failure::toString);
   }

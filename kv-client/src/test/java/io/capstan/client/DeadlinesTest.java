@@ -19,7 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Time: attempts and calls end by a clock that stands still unless the test moves it. */
+/** Tests attempt timeouts, hedging and call deadlines on a manual clock. */
 final class DeadlinesTest {
   private final ManualTime time = new ManualTime();
   private FakeCluster cluster;
@@ -40,7 +40,7 @@ final class DeadlinesTest {
   }
 
   @Test
-  void aSilentNodeDoesNotTrapTheClient() throws Exception {
+  void aReadFailsOverFromAnUnresponsiveNode() throws Exception {
     cluster.node(2).always(Behaviour.silent());
     CompletionStage<?> read = keyspace.get(bytes("a"));
     cluster.node(2).received();
@@ -50,7 +50,7 @@ final class DeadlinesTest {
   }
 
   @Test
-  void aGetThatTakesMuchLongerThanUsualIsSentToASecondNode() throws Exception {
+  void aSlowGetIsHedgedToASecondNode() throws Exception {
     cluster.node(2).next(Behaviour.held());
     CompletionStage<?> read = keyspace.get(bytes("a"));
     cluster.node(2).received();
@@ -62,7 +62,7 @@ final class DeadlinesTest {
   }
 
   @Test
-  void whenTheSecondNodeRefusesTheFirstMayStillAnswer() throws Exception {
+  void theFirstAttemptCanSucceedAfterItsHedgesAreRefused() throws Exception {
     cluster.node(1).always(Behaviour.refuse(Failure.UNAVAILABLE));
     cluster.node(2).always(Behaviour.held());
     cluster.node(3).always(Behaviour.refuse(Failure.UNAVAILABLE));
@@ -121,7 +121,7 @@ final class DeadlinesTest {
   }
 
   @Test
-  void whatAReplicaSaysIsTheReasonAndNotThatAnotherOneIsSilent() throws Exception {
+  void aReplicaErrorIsReportedRatherThanALaterTimeout() throws Exception {
     cluster.node(1).always(Behaviour.refuse(Failure.NOT_CAUGHT_UP));
     cluster.node(2).always(Behaviour.silent());
     cluster.node(3).always(Behaviour.refuse(Failure.NOT_CAUGHT_UP));
@@ -166,7 +166,8 @@ final class DeadlinesTest {
     CompletionStage<?> read = keyspace.get(bytes("a"));
     cluster.node(2).received();
     time.advance(Duration.ofSeconds(6));
-    assertEquals(Failure.UNAVAILABLE, failed(read).failure(), "a read never may have happened");
+    assertEquals(
+        Failure.UNAVAILABLE, failed(read).failure(), "a read never has an unknown outcome");
   }
 
   private void awaitOneRound() throws InterruptedException {

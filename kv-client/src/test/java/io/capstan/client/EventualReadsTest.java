@@ -25,7 +25,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Reads of EVENTUAL keyspaces: which floors they carry, and in how many parts they come. */
+/** Tests the session floors and the splitting of reads in EVENTUAL keyspaces. */
 @Timeout(60)
 class EventualReadsTest {
   private final FakeCluster cluster;
@@ -47,7 +47,7 @@ class EventualReadsTest {
   }
 
   @Test
-  void aReadOfAKeyspaceThatTheViewLacksCarriesWhatTheSessionHasSeenOfIt() throws Exception {
+  void aReadOfAKeyspaceMissingFromTheViewCarriesItsFloor() throws Exception {
     Stamp seen = new Stamp(HybridTime.ofMillis(7), 1, 2, 3);
     long key = Token.of(bytes("a"));
     SessionToken session =
@@ -65,7 +65,7 @@ class EventualReadsTest {
   }
 
   @Test
-  void allPartsOfARowsReadTogetherEndByItsOneDeadline() throws Exception {
+  void allPartsOfASplitBatchGetShareOneDeadline() throws Exception {
     FakeTicker ticker = new FakeTicker();
     CountDownLatch halves = new CountDownLatch(2);
     Behaviour slow =
@@ -101,7 +101,7 @@ class EventualReadsTest {
   }
 
   @Test
-  void rowsThatAreTooLargeForOneAnswerComeInSeveral() throws Exception {
+  void aBatchGetIsSplitIfItsResponseIsTooLarge() throws Exception {
     Behaviour oneByOne =
         (item, link) ->
             (item.getOperation().getBatchGet().getKeysCount() > 1

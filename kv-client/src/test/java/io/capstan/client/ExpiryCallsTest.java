@@ -78,7 +78,7 @@ class ExpiryCallsTest {
     assertEquals(2, Duration.ofMillis(sent.get(0).getCompareAndSet().getTtlMillis()).toHours());
   }
 
-  /** The fake shard's time stands at 0. */
+  /** The fake shard's clock is fixed at 0. */
   @ParameterizedTest
   @ValueSource(ints = {-30, 30, 1440})
   void aReplacementCorrectsTheExpiryIfNoNodeReportsItsTime(int minutesAhead) throws Exception {

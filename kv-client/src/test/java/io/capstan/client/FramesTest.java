@@ -19,7 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** How much is sent at once: a node ends a stream whose frame it cannot take. */
+/** Tests the frame size limit. A node closes a stream that sends an oversized frame. */
 final class FramesTest {
   private FakeCluster cluster;
   private CapstanClient client;
@@ -48,7 +48,7 @@ final class FramesTest {
   }
 
   @Test
-  void aLargeBatchBehindASmallWriteHasAFrameOfItsOwn() throws Exception {
+  void aLargeBatchAfterASmallWriteGetsItsOwnFrame() throws Exception {
     done(keyspace.put(bytes("before"), bytes("0")));
     cluster.node(1).next(Behaviour.held());
     CompletionStage<?> together =
@@ -56,7 +56,8 @@ final class FramesTest {
             .get(bytes("before"))
             .thenCompose(
                 answer -> {
-                  // Both are queued before either is written: this runs as an answer is handed out.
+                  // This callback runs while a response is dispatched, so both writes are queued
+                  // before a flush.
                   CompletionStage<?> small = keyspace.put(bytes("small"), new byte[4096]);
                   return keyspace
                       .batchWrite(puts(4, Limits.VALUE_BYTES_MAX - 512))

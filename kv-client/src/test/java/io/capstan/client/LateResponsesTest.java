@@ -153,7 +153,7 @@ final class LateResponsesTest {
   }
 
   @Test
-  void aLateRefusalToStayInOneShardDoesNotEndABatchThatMayNowSpanShards() throws Exception {
+  void aLateCrossShardRefusalDoesNotFailTheRetriedBatch() throws Exception {
     cluster.node(2).next(Behaviour.refuse(Failure.CROSS_SHARD));
     List<WriteOp> deletes = List.of(WriteOp.delete(bytes("a")), WriteOp.delete(bytes("b")));
     var write = client.keyspaceAsync("k").batchWrite(deletes).toCompletableFuture();

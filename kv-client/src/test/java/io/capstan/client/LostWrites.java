@@ -6,11 +6,11 @@ import io.capstan.v1.ConflictingWrite;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 
-/** Conflicts as the journals of nodes tell them. */
+/** Factories for conflict journal entries. */
 public final class LostWrites {
   private LostWrites() {}
 
-  /** A value written at one time, which has lost to a write of another one. */
+  /** Returns a write at {@code millis} that lost to a write at {@code lostToMillis}. */
   public static Conflict lost(String key, String value, long millis, long lostToMillis) {
     ByteString bytes = ByteString.copyFromUtf8(key);
     ByteString version = version(millis);

@@ -7,7 +7,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 
-/** How tests wait for stages: at most 10 s, then the test fails. */
+/** Helpers that wait up to 60 s for a stage, and then fail the test. */
 final class Outcomes {
   private Outcomes() {}
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a client does with more calls than it may have under way. */
+/** Tests the client's limit on calls in flight. */
 final class OverloadTest {
   private FakeCluster cluster;
   private CapstanClient client;
@@ -44,23 +44,23 @@ final class OverloadTest {
   }
 
   @Test
-  void aCallOverTheLimitIsRefusedByTheLimitsName() throws Exception {
+  void aCallOverTheLimitIsRefusedAndTheErrorNamesTheLimit() throws Exception {
     cluster.node(1).next(Behaviour.held(), Behaviour.held());
-    List<CompletionStage<?>> underWay = List.of(keyspace.get(bytes("a")), keyspace.get(bytes("b")));
+    List<CompletionStage<?>> inFlight = List.of(keyspace.get(bytes("a")), keyspace.get(bytes("b")));
 
     CapstanException failure = failed(keyspace.get(bytes("c")));
 
     assertEquals(Failure.OVERLOADED, failure.failure());
     assertTrue(failure.error().getMessage().contains("callsUnderWayMax = 2"));
     cluster.node(1).answerHeld();
-    for (CompletionStage<?> call : underWay) {
+    for (CompletionStage<?> call : inFlight) {
       var unused = done(call);
     }
     assertEquals(2, cluster.node(1).receivedCount());
   }
 
   @Test
-  void aCallThatEndedMakesRoomBeforeItsCallerIsTold() throws Exception {
+  void aCallReleasesItsSlotBeforeItsCallbackRuns() throws Exception {
     cluster.node(1).next(Behaviour.held(), Behaviour.held());
     CompletionStage<?> chained =
         keyspace.get(bytes("a")).thenCompose(answer -> keyspace.get(bytes("b")));
@@ -106,10 +106,10 @@ final class OverloadTest {
   }
 
   @Test
-  void aClosedClientKeepsNothingOfTheCallsThatItRefuses() throws Exception {
+  void aClosedClientDoesNotRetainRefusedCalls() throws Exception {
     client.close();
 
-    WeakReference<?> ofTheCall = sessionOfARefusedPut();
+    WeakReference<?> callState = sessionOfARefusedPut();
 
     assertTrue(
         new Poll(Ticker.system(), Duration.ofMillis(10))
@@ -117,7 +117,7 @@ final class OverloadTest {
                 Duration.ofSeconds(20),
                 () -> {
                   System.gc();
-                  return ofTheCall.get() == null;
+                  return callState.get() == null;
                 }));
   }
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Reads: floors, and who is asked when the first node cannot keep the promise. */
+/** Tests session floors, replica failover and view refreshes of reads. */
 final class ReadsTest {
   private static final RequestOptions WITH_RECEIPT = RequestOptions.DEFAULT.withReceipt(true);
 
@@ -56,7 +56,7 @@ final class ReadsTest {
   }
 
   @Test
-  void aReadThatNamesNoLevelCarriesItsFloorWhateverDefaultTheViewShows() throws Exception {
+  void aReadWithoutALevelCarriesItsFloorDespiteTheCachedDefault() throws Exception {
     KeyspaceOptions eventual =
         KeyspaceOptions.newBuilder().setDefaultLevel(Level.LEVEL_EVENTUAL).build();
     done(client.admin().createKeyspace("e", Mode.MODE_STRONG, eventual));
@@ -79,11 +79,11 @@ final class ReadsTest {
   }
 
   @Test
-  void eachSessionCarriesItsOwnFloorOverOneClientAndAsTextIntoAnother() throws Exception {
+  void sessionsHaveSeparateFloorsAndMoveBetweenClientsAsText() throws Exception {
     Session ann = client.newSession();
     AsyncKeyspace keyspace = client.keyspaceAsync("k");
     done(keyspace.in(ann).put(bytes("a"), bytes("1")));
-    SessionToken own = client.session().token(); // which has opened a session for writes
+    SessionToken own = client.session().token(); // advanced by opening the write session
     assertNotEquals(own, ann.token());
     done(keyspace.get(bytes("a")));
     ByteString ownFloor = cluster.node(2).received().getHeader().getSession();
@@ -96,7 +96,7 @@ final class ReadsTest {
   }
 
   @Test
-  void textThatIsNoSessionIsRefused() {
+  void aMalformedSessionTokenIsRefused() {
     for (String text : new String[] {"", "!", "c2Vzc2lvbg"}) {
       CapstanException failure = assertThrows(CapstanException.class, () -> Session.parse(text));
       assertEquals(Failure.TOKEN_MALFORMED, failure.failure(), text);
@@ -125,7 +125,7 @@ final class ReadsTest {
   }
 
   @Test
-  void aReplicaThatIsNotCaughtUpIsPassedOverAndTheLeaderComesLast() throws Exception {
+  void laggingReplicasAreSkippedAndTheLeaderIsTriedLast() throws Exception {
     cluster.node(2).next(Behaviour.refuse(Failure.NOT_CAUGHT_UP));
     cluster.node(3).next(Behaviour.refuse(Failure.NOT_CAUGHT_UP));
     Receipt receipt =
@@ -146,7 +146,7 @@ final class ReadsTest {
   }
 
   @Test
-  void aReadWhoseStreamBreaksIsAskedElsewhere() throws Exception {
+  void aReadWhoseStreamBreaksIsRetried() throws Exception {
     done(client.keyspaceAsync("k").put(bytes("a"), bytes("1")));
     cluster.node(2).next(Behaviour.breakStream());
     Value value = done(client.keyspaceAsync("k").get(bytes("a"))).value().orElseThrow();
@@ -161,8 +161,8 @@ final class ReadsTest {
     for (int i = 0; i < 5; i++) {
       done(keyspace.get(bytes("a")));
     }
-    assertEquals(1, cluster.node(2).clusterCalls(), "the node whose frame showed it is asked");
-    assertEquals(1, cluster.node(1).clusterCalls(), "which is how the first view was got");
+    assertEquals(1, cluster.node(2).clusterCalls(), "the node that reported the epoch is asked");
+    assertEquals(1, cluster.node(1).clusterCalls(), "only the initial view fetch");
   }
 
   @Test
@@ -182,14 +182,14 @@ final class ReadsTest {
   }
 
   @Test
-  void aStaleEpochIsRefreshedAndAskedAgain() throws Exception {
+  void aStaleEpochCausesARefreshAndARetry() throws Exception {
     cluster.node(2).next(Behaviour.refuse(Failure.EPOCH_STALE));
     assertEquals(Optional.empty(), done(client.keyspaceAsync("k").get(bytes("a"))).value());
     assertEquals(2, cluster.node(1).clusterCalls());
   }
 
   @Test
-  void anUnknownKeyspaceIsReportedOnceAFreshViewDoesNotKnowItEither() throws Exception {
+  void anUnknownKeyspaceIsReportedAfterOneViewRefresh() throws Exception {
     cluster.node(2).always(Behaviour.refuse(Failure.KEYSPACE_UNKNOWN));
     assertEquals(
         Failure.KEYSPACE_UNKNOWN, failed(client.keyspaceAsync("other").get(bytes("a"))).failure());

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 final class RegisterWritesTest {
   private static final Instant NOW = Instant.ofEpochMilli(1_000_000);
 
-  /** Of a writer whose clock is ahead. */
+  /** A stamp from a writer whose clock is ahead. */
   private static final Stamp AHEAD =
       new Stamp(HybridTime.ofMillis(NOW.toEpochMilli() + 3000), -1, -1, 5);
 
@@ -49,25 +49,26 @@ final class RegisterWritesTest {
   }
 
   private static Stamp stamp(RequestFrame.Item write) {
-    assertTrue(write.getHeader().getStampIsLater(), "the node must know that it was asked for");
+    assertTrue(
+        write.getHeader().getStampIsLater(), "the write must be flagged as following a stamp read");
     return (Stamp) Version.parse(write.getHeader().getStamp().toByteArray());
   }
 
   @Test
-  void aWriteAsksForTheLatestStampAndHasALaterOne() throws Exception {
+  void aWriteReadsTheLatestStampAndUsesAHigherOne() throws Exception {
     cluster.node(1).latestStampIs(AHEAD);
     done(keyspace.put(bytes("a"), bytes("1")));
-    RequestFrame.Item question = cluster.node(1).received();
-    assertTrue(question.getOperation().getGet().getStampOnly());
-    assertEquals("a", question.getOperation().getGet().getKey().toStringUtf8());
-    assertEquals(Level.LEVEL_STRONG, question.getHeader().getLevel());
+    RequestFrame.Item stampRead = cluster.node(1).received();
+    assertTrue(stampRead.getOperation().getGet().getStampOnly());
+    assertEquals("a", stampRead.getOperation().getGet().getKey().toStringUtf8());
+    assertEquals(Level.LEVEL_STRONG, stampRead.getHeader().getLevel());
     RequestFrame.Item put = cluster.node(1).received();
     assertTrue(put.getOperation().hasPut());
     assertTrue(stamp(put).compareTo(AHEAD) > 0);
   }
 
   @Test
-  void aRetryHasTheStampOfTheFirstAttemptAndDoesNotAskAgain() throws Exception {
+  void aRetryReusesItsStampWithoutAnotherStampRead() throws Exception {
     cluster.node(1).next(Behaviour.honest(), Behaviour.applyThenBreakStream());
     done(keyspace.delete(bytes("a")));
     assertTrue(cluster.node(1).received().getOperation().hasGet());
@@ -78,7 +79,7 @@ final class RegisterWritesTest {
   }
 
   @Test
-  void nothingIsWrittenWhileNobodyTellsTheLatestStamp() throws Exception {
+  void nothingIsWrittenIfTheStampReadFails() throws Exception {
     for (int node = 1; node <= 3; node++) {
       cluster.node(node).always(Behaviour.refuse(Failure.UNAVAILABLE));
     }
@@ -93,7 +94,7 @@ final class RegisterWritesTest {
   }
 
   @Test
-  void bothPhasesOfAWriteAreOneCall() throws Exception {
+  void bothPhasesOfAWriteCountAsOneCallInFlight() throws Exception {
     try (CapstanClient two = cluster.client().callsUnderWayMax(2).prefer("n1").build()) {
       cluster.node(1).next(Behaviour.held(), Behaviour.held());
       var first = two.keyspaceAsync("r").put(bytes("a"), bytes("1"));
@@ -107,7 +108,7 @@ final class RegisterWritesTest {
   }
 
   @Test
-  void otherKeyspacesAreNotAsked() throws Exception {
+  void writesToOtherKeyspacesSkipTheStampRead() throws Exception {
     done(
         client
             .admin()

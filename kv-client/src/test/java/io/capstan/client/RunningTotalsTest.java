@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The running totals that a client sends for a counter, to a node that answers as told. */
+/** Tests the running totals that a client sends for a counter, against scripted nodes. */
 @Timeout(120)
 class RunningTotalsTest {
   private static final byte[] KEY = bytes("hits");

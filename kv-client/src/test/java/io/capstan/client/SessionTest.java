@@ -26,7 +26,7 @@ class SessionTest {
   }
 
   @Test
-  void theTokenOfAKeyIsExactAfterMoreWritesAtOneThanAWholeTokenLists() {
+  void aPerKeyTokenStaysExactAfterTheFullTokenOverflows() {
     HeldToken held = new HeldToken(Optional.empty());
     for (int n = 1; n <= 2 * SessionToken.KEYS_MAX; n++) {
       SessionToken seen = SessionToken.empty(5).withStamp(KEYSPACE, Token.of(key(n)), stamp(n));

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What concerns several shards at once. */
+/** Tests scans and batches across shards. */
 final class ShardedTest {
   private static final int KEYS = 2_000;
 
@@ -54,7 +54,7 @@ final class ShardedTest {
   }
 
   @Test
-  void aReverseScanHasTheSameRangeFromTheLastKeyOn() {
+  void aReverseScanReturnsTheSameRangeInDescendingOrder() {
     List<String> written = writeKeys();
     List<String> scanned = new ArrayList<>();
     ScanRange range = ScanRange.all().from(bytes("key1500")).to(bytes("key1600")).reverse(true);
@@ -76,7 +76,7 @@ final class ShardedTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aScanGoesOnFromTheTextOfItsPosition(boolean reverse) throws Exception {
+  void aScanResumesFromASerializedPosition(boolean reverse) throws Exception {
     List<String> written = new ArrayList<>(writeKeys());
     List<String> scanned = new ArrayList<>();
     ScanRange range = ScanRange.prefix(bytes("key")).limit(7).pageRows(3).reverse(reverse);
@@ -103,7 +103,7 @@ final class ShardedTest {
   }
 
   @Test
-  void aPositionOfAnotherRangeOrADamagedOneIsRefused() throws Exception {
+  void aCorruptPositionOrOneFromAnotherRangeIsRefused() throws Exception {
     writeKeys();
     ScanRange range = ScanRange.prefix(bytes("key")).limit(1);
     String position =
@@ -122,7 +122,7 @@ final class ShardedTest {
   }
 
   @Test
-  void batchGetPutsTheShardsAnswersBackInTheOrderOfTheKeys() throws Exception {
+  void aBatchGetAcrossShardsPreservesTheRequestOrder() throws Exception {
     writeKeys();
     List<byte[]> keys =
         List.of(bytes("key0007"), bytes("none"), bytes("key0003"), bytes("key0001"));

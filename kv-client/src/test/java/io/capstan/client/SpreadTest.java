@@ -14,7 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** How the load of many reads and many clients lies on the nodes. */
+/** Tests how reads and clients are balanced across nodes. */
 final class SpreadTest {
   private FakeCluster cluster;
 
@@ -29,7 +29,7 @@ final class SpreadTest {
   }
 
   @Test
-  void readsOfAClientThatPrefersNobodyAreSpreadOverTheFollowers() throws Exception {
+  void readsWithoutAPreferredNodeAreSpreadOverTheFollowers() throws Exception {
     try (CapstanClient client = withoutHedges().build()) {
       for (int i = 0; i < 100; i++) {
         done(client.keyspaceAsync("k").get(bytes("a")));
@@ -59,7 +59,7 @@ final class SpreadTest {
   }
 
   @Test
-  void readsStayInTheZoneOfTheClientWhileOneOfItsNodesAnswers() throws Exception {
+  void readsPreferNodesInTheClientsZone() throws Exception {
     cluster.zoneIs("n1", "a");
     cluster.zoneIs("n2", "a");
     cluster.zoneIs("n3", "b");
@@ -70,24 +70,24 @@ final class SpreadTest {
         }
       }
       if (zone.equals("a")) {
-        assertEquals(30, cluster.node(2).receivedCount(), "of two near nodes the one not leading");
+        assertEquals(30, cluster.node(2).receivedCount(), "the follower in the zone is preferred");
       }
       if (zone.equals("b")) {
         assertEquals(30, cluster.node(3).receivedCount());
       }
     }
-    assertEquals(0, cluster.node(1).receivedCount(), "it leads");
+    assertEquals(0, cluster.node(1).receivedCount(), "n1 is the leader");
     assertTrue(cluster.node(2).receivedCount() > 30, "no node is in zone c");
 
     cluster.zoneIs("n1", "d");
     try (CapstanClient client = withoutHedges().zone("d").build()) {
       done(client.keyspaceAsync("k").get(bytes("a")));
     }
-    assertEquals(1, cluster.node(1).receivedCount(), "the leader is the only one that is near");
+    assertEquals(1, cluster.node(1).receivedCount(), "only the leader is in the zone");
   }
 
   @Test
-  void clientsWithTheSameSeedsDoNotAllBeginAtTheFirst() throws Exception {
+  void clientsPickTheirFirstSeedAtRandom() throws Exception {
     for (int seed = 0; seed < 30; seed++) {
       try (CapstanClient client = startingAnywhere(seed).build()) {
         done(client.cluster());
@@ -111,7 +111,7 @@ final class SpreadTest {
     assertEquals(10, cluster.node(1).clusterCalls());
   }
 
-  /** Its time stands still, so that no slow get is sent to a second node and counted there. */
+  /** Returns a builder with a frozen clock, so that hedged gets do not distort the counts. */
   private CapstanClient.Builder withoutHedges() {
     return cluster.client().ticker(new FakeTicker());
   }

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Writes in an EVENTUAL keyspace: under which stamp they are sent, and sent again. */
+/** Tests the stamps of writes and their retries in an EVENTUAL keyspace. */
 final class StampedWritesTest {
   private static final long NOW = 1_000_000_000_000L;
   private static final long HOUR = 3_600_000;
@@ -61,13 +61,13 @@ final class StampedWritesTest {
     cluster.close();
   }
 
-  /** The stamps of everything that was received, node by node. */
+  /** Returns the stamps of all received operations, ordered by node. */
   private List<Stamp> received() throws Exception {
     List<Stamp> stamps = new ArrayList<>();
     for (int number = 1; number <= 3; number++) {
       for (int count = cluster.node(number).receivedCount(); count > 0; count--) {
         OperationHeader header = cluster.node(number).received().getHeader();
-        assertFalse(header.hasRequestId(), "a stamp is all the identity that it has");
+        assertFalse(header.hasRequestId(), "a stamped write has no request id");
         stamps.add((Stamp) Version.parse(header.getStamp().toByteArray()));
       }
     }
@@ -82,11 +82,11 @@ final class StampedWritesTest {
     List<Stamp> stamps = received();
     assertEquals(2, stamps.size());
     assertEquals(stamps.get(0), stamps.get(1));
-    assertEquals(1, cluster.index(), "one write, whoever was asked");
+    assertEquals(1, cluster.index(), "the write is applied once");
   }
 
   @Test
-  void aWriteThatANodeRefusesForItsClockGoesToAnotherWithTheSameStamp() throws Exception {
+  void aClockSkewRefusalIsRetriedWithTheSameStamp() throws Exception {
     cluster.node(1).next(Behaviour.refuse(Failure.CLOCK_SKEW));
     done(keyspace.put(bytes("a"), bytes("1")));
     List<Stamp> stamps = received();
@@ -107,7 +107,7 @@ final class StampedWritesTest {
   }
 
   @Test
-  void anUnknownWriteWhoseStampIsTooOldByNowStaysUnknownForGood() throws Exception {
+  void anUnknownWriteCannotBeRetriedOnceItsStampIsTooOld() throws Exception {
     cluster.node(1).next(Behaviour.applyThenBreakStream());
     cluster.node(2).always(Behaviour.refuse(Failure.STAMP_TOO_OLD));
     cluster.node(3).always(Behaviour.refuse(Failure.STAMP_TOO_OLD));
@@ -130,7 +130,7 @@ final class StampedWritesTest {
     List<Stamp> stamps = received();
     assertEquals(3, stamps.size());
     assertEquals(1, stamps.stream().distinct().count());
-    assertEquals(1, cluster.index(), "it had been applied, and is not applied again");
+    assertEquals(1, cluster.index(), "the retry is deduplicated");
   }
 
   private static Stamp stampOf(RequestFrame.Item item) {

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What each verb asks of a node, and makes of the answer. */
+/** Tests the request and result of each operation. */
 final class VerbsTest {
   private FakeCluster cluster;
   private CapstanClient client;
@@ -46,7 +46,7 @@ final class VerbsTest {
   }
 
   @Test
-  void aDeleteTellsWhetherThereWasARow() throws Exception {
+  void aDeleteReportsWhetherTheRowExisted() throws Exception {
     done(keyspace.put(bytes("a"), bytes("1")));
     assertTrue(done(keyspace.delete(bytes("a"))).value().existed());
     assertNull(cluster.row("a"));
@@ -76,7 +76,7 @@ final class VerbsTest {
   }
 
   @Test
-  void aWriteThatFoundALaterOneSaysSo() throws Exception {
+  void aSupersededWriteIsFlagged() throws Exception {
     assertFalse(done(keyspace.put(bytes("a"), bytes("1"))).value().superseded());
     cluster.node(1).next(Behaviour.supersede(), Behaviour.supersede());
     assertTrue(done(keyspace.put(bytes("a"), bytes("2"))).value().superseded());
@@ -86,7 +86,7 @@ final class VerbsTest {
   }
 
   @Test
-  void aCompareAndSetOnAbsenceMakesARowOnce() throws Exception {
+  void aCompareAndSetOnAbsenceCreatesARowOnce() throws Exception {
     CasOutcome first =
         done(keyspace.compareAndSet(bytes("a"), Expected.absent(), bytes("1"))).value();
     CasOutcome second =
@@ -96,11 +96,11 @@ final class VerbsTest {
     assertFalse(second.applied());
     assertEquals("1", cluster.row("a"));
     assertArrayEquals(
-        first.version().orElseThrow(), second.version().orElseThrow(), "the row as it is");
+        first.version().orElseThrow(), second.version().orElseThrow(), "the current version");
   }
 
   @Test
-  void putIfAbsentMakesARowOnceAndExistsTellsOfIt() throws Exception {
+  void putIfAbsentCreatesARowOnceAndExistsFindsIt() throws Exception {
     assertFalse(done(keyspace.exists(bytes("a"))).value());
     assertTrue(done(keyspace.putIfAbsent(bytes("a"), bytes("1"))).value().applied());
     assertTrue(done(keyspace.exists(bytes("a"))).value());
@@ -139,7 +139,7 @@ final class VerbsTest {
   }
 
   @Test
-  void aCompareAndSetOfARowThatIsGoneNamesNoVersion() throws Exception {
+  void aCompareAndSetOfADeletedRowReturnsNoVersion() throws Exception {
     byte[] version = done(keyspace.put(bytes("a"), bytes("1"))).value().version();
     var unused = done(keyspace.delete(bytes("a")));
 
@@ -165,7 +165,7 @@ final class VerbsTest {
   }
 
   @Test
-  void anIncrementAnswersWithTheSumAndTheVersionThatHoldsIt() throws Exception {
+  void anIncrementReturnsTheSumAndItsVersion() throws Exception {
     assertEquals(5, done(keyspace.increment(bytes("n"), 5)).value().value());
     WriteResult.Increment sum = done(keyspace.increment(bytes("n"), -7)).value();
 
@@ -176,7 +176,7 @@ final class VerbsTest {
   }
 
   @Test
-  void anIncrementOfWhatIsNoNumberIsRefused() throws Exception {
+  void anIncrementOfANonNumericValueIsRefused() throws Exception {
     done(keyspace.put(bytes("n"), bytes("many")));
     assertEquals(Failure.NOT_A_NUMBER, failed(keyspace.increment(bytes("n"), 1)).failure());
   }
@@ -202,7 +202,7 @@ final class VerbsTest {
   }
 
   @Test
-  void everyWriteThatMakesARowMayGiveItALife() throws Exception {
+  void everyWriteThatCreatesARowAcceptsATtl() throws Exception {
     done(keyspace.put(bytes("put"), bytes("1"), Duration.ofSeconds(30)));
     done(keyspace.compareAndSet(bytes("cas"), Expected.absent(), bytes("1"), Duration.ofDays(2)));
     done(
@@ -225,7 +225,7 @@ final class VerbsTest {
   }
 
   @Test
-  void aTouchChangesTheLifeOfARowAndNothingElse() throws Exception {
+  void aTouchChangesTheTtlAndKeepsTheValue() throws Exception {
     assertFalse(done(keyspace.touch(bytes("a"), Duration.ofMillis(5))).value().existed());
     done(keyspace.put(bytes("a"), bytes("1")));
     WriteResult.Touch touched = done(keyspace.touch(bytes("a"), Duration.ofMillis(5))).value();
@@ -239,7 +239,7 @@ final class VerbsTest {
   }
 
   @Test
-  void aGetAndSetAnswersWithWhatWasThere() throws Exception {
+  void aGetAndSetReturnsThePreviousValue() throws Exception {
     assertEquals(Optional.empty(), old(keyspace.getAndDelete(bytes("a"))));
     assertEquals(Optional.empty(), old(keyspace.getAndSet(bytes("a"), bytes(""), Duration.ZERO)));
     assertEquals(
@@ -259,7 +259,7 @@ final class VerbsTest {
   }
 
   @Test
-  void aLifeThatIsNegativeOrTooLongIsRefusedBeforeAnythingIsSent() throws Exception {
+  void aNegativeOrExcessiveTtlIsRefused() throws Exception {
     for (Duration wrong : List.of(Duration.ofNanos(-1), Duration.ofSeconds(Long.MIN_VALUE))) {
       assertEquals(
           Failure.INVALID_ARGUMENT, failed(keyspace.put(bytes("a"), bytes("1"), wrong)).failure());
@@ -287,7 +287,7 @@ final class VerbsTest {
   }
 
   @Test
-  void rowsPrintWhatTheyHold() {
+  void toStringShowsTheContentsOfRowsAndValues() {
     Value value = new Value(bytes("ann"), new byte[] {1, 15}, Optional.empty());
     assertEquals("Value[ann, version 010f]", value.toString());
     Row row = new Row(bytes("a\n"), new byte[100], new byte[] {1});

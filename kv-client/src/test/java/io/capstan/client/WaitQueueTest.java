@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(30)
 class WaitQueueTest {
   @Test
-  void aWaiterThatFailsGoesOnTryingToRemoveItsRow() throws Exception {
+  void aFailedWaiterRetriesTheRemovalOfItsRow() throws Exception {
     // Time stands still until the waiter has joined, which must not run into the short deadline.
     AtomicLong stoppedAt = new AtomicLong(Long.MAX_VALUE);
     Ticker ticker = () -> Math.min(Ticker.system().nanos(), stoppedAt.get());

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What became of a write whose answer was lost, by the text of its request id. */
+/** Tests outcome lookups by request id, for writes whose response was lost. */
 final class WriteOutcomesTest {
   private FakeCluster cluster;
   private CapstanClient client;
@@ -49,7 +49,7 @@ final class WriteOutcomesTest {
     cluster.close();
   }
 
-  /** Loses the answer of a write; gives its request id. */
+  /** Asserts that a write has an unknown outcome, and returns its request id. */
   private String lost(Behaviour behaviour, CompletionStage<?> write) throws Exception {
     CapstanException failure = failed(write);
     assertEquals(Failure.OUTCOME_UNKNOWN, failure.failure(), behaviour::toString);
@@ -71,7 +71,7 @@ final class WriteOutcomesTest {
   }
 
   @Test
-  void aWriteThatHappenedIsToldToAnotherClientWithWhatItAnswered() throws Exception {
+  void anotherClientCanLookUpTheResultOfAnAppliedWrite() throws Exception {
     Behaviour lost = next(Behaviour.applyThenBreakStream());
     String sum = lost(lost, keyspace.increment(bytes("n"), 5));
     assertEquals(5, answered(WriteResult.Increment.class, sum).value());
@@ -98,7 +98,7 @@ final class WriteOutcomesTest {
   }
 
   @Test
-  void aWriteThatHasNotHappenedNeverWillAlsoWhenItsClientSendsItAgain() throws Exception {
+  void aLookupFencesAnUnappliedWriteAgainstRetries() throws Exception {
     next(Behaviour.breakStream());
     CapstanException failure = failed(keyspace.put(bytes("a"), bytes("1")));
     UnknownWrite write = UnknownWrite.of(failure).orElseThrow();
@@ -106,12 +106,12 @@ final class WriteOutcomesTest {
         assertInstanceOf(WriteOutcome.Never.class, done(operator.outcome(write.requestId())));
     assertEquals(Failure.FENCED, never.failure());
     CapstanException refusal = failed(keyspace.retry(write));
-    assertEquals(Failure.FENCED, refusal.failure(), "definite, whatever was lost before");
+    assertEquals(Failure.FENCED, refusal.failure(), "definite despite the earlier lost attempt");
     assertNull(cluster.row("a"));
   }
 
   @Test
-  void whatTheShardHasForgottenIsUnknown() throws Exception {
+  void theOutcomeIsUnknownOnceTheSessionHasExpired() throws Exception {
     Behaviour lost = next(Behaviour.applyThenBreakStream());
     String id = lost(lost, keyspace.put(bytes("a"), bytes("1")));
     cluster.forgetSessions();
@@ -119,7 +119,7 @@ final class WriteOutcomesTest {
   }
 
   @Test
-  void anEventualKeyspaceKnowsAPutByItsRowAndNothingElse() throws Exception {
+  void anEventualPutIsConfirmedOnlyIfTheRowHasItsStamp() throws Exception {
     done(
         client
             .admin()
@@ -145,7 +145,7 @@ final class WriteOutcomesTest {
   }
 
   @Test
-  void onlyAWholeRequestIdOfThisClusterIsTaken() throws Exception {
+  void aMalformedOrForeignRequestIdIsRefused() throws Exception {
     Behaviour lost = next(Behaviour.applyThenBreakStream());
     String id = lost(lost, keyspace.put(bytes("a"), bytes("1")));
     for (String text : List.of("", "hello", "-" + id, id.substring(1), id.substring(0, 20))) {

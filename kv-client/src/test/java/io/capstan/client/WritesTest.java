@@ -25,7 +25,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Writes: where they go, under which id they are sent again, and what a failure may claim. */
+/** Tests the routing, request ids and failure reporting of writes. */
 final class WritesTest {
   private static final RequestOptions WITH_RECEIPT = RequestOptions.DEFAULT.withReceipt(true);
 
@@ -47,7 +47,7 @@ final class WritesTest {
   }
 
   @Test
-  void aWriteGoesToTheLeaderAndIsThere() throws Exception {
+  void aWriteGoesToTheLeaderAndIsApplied() throws Exception {
     Answer<WriteResult.Put> answer = done(keyspace.with(WITH_RECEIPT).put(bytes("a"), bytes("1")));
     assertEquals("1", cluster.row("a"));
     Receipt receipt = answer.receipt().orElseThrow();
@@ -69,10 +69,10 @@ final class WritesTest {
   }
 
   @Test
-  void aWriteThatWaitsGoesOnWhenAnotherHasFoundTheNewLeader() throws Exception {
-    FakeTicker stopped = new FakeTicker(); // by which no pause ends
-    try (CapstanClient patient = cluster.client().ticker(stopped).build()) {
-      AsyncKeyspace rows = patient.keyspaceAsync("k");
+  void aWriteInBackoffResumesWhenAnotherFindsTheNewLeader() throws Exception {
+    FakeTicker stopped = new FakeTicker(); // no backoff ever expires
+    try (CapstanClient frozen = cluster.client().ticker(stopped).build()) {
+      AsyncKeyspace rows = frozen.keyspaceAsync("k");
       done(rows.put(bytes("a"), bytes("1")));
       for (int node = 1; node <= 3; node++) {
         cluster.node(node).next(Behaviour.refuse(Failure.UNAVAILABLE));
@@ -100,7 +100,7 @@ final class WritesTest {
   }
 
   @Test
-  void framesAreNumberedSoThatANodeCanDropCopies() throws Exception {
+  void framesAreNumberedSoThatANodeCanDropDuplicates() throws Exception {
     done(keyspace.put(bytes("a"), bytes("1")));
     assertEquals(2, cluster.node(1).lastFrameNumber(), "the first frame opened the session");
     done(keyspace.put(bytes("b"), bytes("2")));
@@ -132,13 +132,13 @@ final class WritesTest {
     assertEquals(Failure.WRONG_CLUSTER, refresh.failure());
     assertTrue(refresh.toString().contains("create a new client"), refresh::toString);
     assertEquals("1", cluster.row("a"));
-    try (CapstanClient anew = cluster.client().build()) {
-      done(anew.keyspaceAsync("k").put(bytes("a"), bytes("3")));
+    try (CapstanClient fresh = cluster.client().build()) {
+      done(fresh.keyspaceAsync("k").put(bytes("a"), bytes("3")));
     }
   }
 
   @Test
-  void aWriteOnItsWayWhenTheClusterWasReplacedStaysUnknown() throws Exception {
+  void aWriteInFlightWhenTheClusterIsReplacedStaysUnknown() throws Exception {
     done(keyspace.put(bytes("a"), bytes("1")));
     cluster
         .node(1)
@@ -149,7 +149,7 @@ final class WritesTest {
             });
     CapstanException failure = failed(keyspace.put(bytes("a"), bytes("2")));
     assertEquals(Failure.OUTCOME_UNKNOWN, failure.failure());
-    assertEquals(Optional.empty(), UnknownWrite.of(failure), "its id can tell nothing any more");
+    assertEquals(Optional.empty(), UnknownWrite.of(failure), "the write can no longer be retried");
   }
 
   @Test
@@ -159,7 +159,7 @@ final class WritesTest {
     UnknownWrite unknown = UnknownWrite.of(failure).orElseThrow();
     long applied = cluster.index();
     assertTrue(done(keyspace.retry(unknown)).value() instanceof WriteResult.Put);
-    assertEquals(applied, cluster.index(), "it had been applied, and is not applied again");
+    assertEquals(applied, cluster.index(), "the retry is deduplicated");
     assertThrows(IllegalStateException.class, () -> keyspace.retry(unknown));
   }
 
@@ -224,7 +224,7 @@ final class WritesTest {
         .next(Behaviour.applyThenBreakStream(), Behaviour.refuse(Failure.SESSION_EXPIRED));
     CapstanException failure = failed(keyspace.put(bytes("a"), bytes("1")));
     assertEquals(Failure.OUTCOME_UNKNOWN, failure.failure());
-    assertEquals(Optional.empty(), UnknownWrite.of(failure), "its id can tell nothing any more");
+    assertEquals(Optional.empty(), UnknownWrite.of(failure), "the write can no longer be retried");
   }
 
   @Test
@@ -241,7 +241,7 @@ final class WritesTest {
   }
 
   @Test
-  void unknownWritesThatNobodyRetriesDoNotStopLaterWrites() throws Exception {
+  void abandonedUnknownWritesDoNotBlockLaterWrites() throws Exception {
     cluster.node(1).next(Behaviour.breakStream(), Behaviour.refuse(Failure.DISK_FULL));
     UnknownWrite unknown =
         UnknownWrite.of(failed(keyspace.put(bytes("a"), bytes("1")))).orElseThrow();
@@ -253,7 +253,7 @@ final class WritesTest {
   }
 
   @Test
-  void closingFailsWhatWasSentAsUnknown() throws Exception {
+  void closingFailsWritesInFlightWithAnUnknownOutcome() throws Exception {
     cluster.node(1).next(Behaviour.silent());
     CompletionStage<Answer<WriteResult.Put>> write = keyspace.put(bytes("a"), bytes("1"));
     cluster.node(1).received();

@@ -1,4 +1,4 @@
-/** Claims about the client, held against scripted nodes. */
+/** Tests of the client against scripted nodes. */
 @NullMarked
 package io.capstan.client;
 

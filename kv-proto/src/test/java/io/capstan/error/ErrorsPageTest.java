@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** Holds {@code docs/reference/errors.md} equal to the table in {@link Failure}. */
+/** Keeps {@code docs/reference/errors.md} in sync with {@link Failure}. */
 class ErrorsPageTest {
   private static final String HEAD =
       """
@@ -32,7 +32,7 @@ class ErrorsPageTest {
       """;
 
   @Test
-  void thePageIsTheTable() throws IOException {
+  void thePageMatchesTheFailureEnum() throws IOException {
     Path page = repositoryRoot().resolve("docs/reference").resolve("errors.md");
     if (Boolean.getBoolean("capstan.regenerate")) {
       Files.createDirectories(page.getParent());

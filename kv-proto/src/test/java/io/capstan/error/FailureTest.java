@@ -26,14 +26,14 @@ class FailureTest {
   }
 
   @Test
-  void aCodeOfALaterReleaseIsInternalAndMayHaveHappened() {
+  void anUnknownCodeMapsToAnIndefiniteInternalError() {
     assertEquals(Failure.INTERNAL, Failure.of(ErrorCode.UNRECOGNIZED));
     assertEquals(Failure.INTERNAL, Failure.of(ErrorCode.ERROR_CODE_UNSPECIFIED));
     assertFalse(Failure.INTERNAL.definite());
   }
 
   @Test
-  void onlyTheseMayHaveHappened() {
+  void theSetOfIndefiniteFailuresIsFixed() {
     assertEquals(
         Arrays.asList(
             Failure.OUTCOME_UNKNOWN,
@@ -45,7 +45,7 @@ class FailureTest {
   }
 
   @Test
-  void theExitCodeFollowsFromCertaintyAndRetry() {
+  void theExitCodeFollowsTheDefiniteAndRetryableFlags() {
     for (Failure failure : Failure.values()) {
       if (!failure.definite()) {
         assertEquals(4, failure.exitCode(), failure.name());
@@ -58,7 +58,7 @@ class FailureTest {
   }
 
   @Test
-  void noFailureLooksLikeSuccess() {
+  void everyFailureHasANonOkStatusAndADescription() {
     for (Failure failure : Failure.values()) {
       assertNotEquals(Status.Code.OK, failure.grpcCode());
       assertFalse(failure.meaning().isBlank());

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 class GrpcErrorsTest {
   @Test
-  void anErrorCrossesAStatusUnchanged() {
+  void anErrorRoundTripsThroughAGrpcStatus() {
     for (Failure failure : Failure.values()) {
       Error sent =
           CapstanException.of(failure, "what was wrong")
@@ -56,14 +56,14 @@ class GrpcErrorsTest {
   }
 
   @Test
-  void whatIsNoStatusMayHaveHappened() {
+  void aNonGrpcExceptionLeavesTheOutcomeUnknown() {
     assertEquals(
         Failure.OUTCOME_UNKNOWN,
         GrpcErrors.fromStatus(new IllegalStateException("a bug")).failure());
   }
 
   @Test
-  void aTrailerThatIsNoErrorIsIgnored() {
+  void aMalformedErrorTrailerIsIgnored() {
     Metadata trailers = new Metadata();
     trailers.put(GrpcErrors.ERROR_KEY, new byte[] {0x0f});
     StatusRuntimeException status = Status.INTERNAL.asRuntimeException(trailers);

@@ -16,7 +16,7 @@ final class RecentChangesTest {
   private final RecentChanges<String> recent = new RecentChanges<>();
 
   @Test
-  void aWatchThatIsBehindGetsAllItLacksAsOnePage() {
+  void aLaggingWatchCatchesUpInOnePage() {
     add(2, 5);
     add(5, 6);
     add(6, 9);
@@ -27,7 +27,7 @@ final class RecentChangesTest {
   }
 
   @Test
-  void aPageEndsAtAGapAndRepeatsNothingOfPagesThatOverlap() {
+  void aPageEndsAtAGapAndDeduplicatesOverlaps() {
     add(2, 6);
     add(4, 8);
     add(9, 12);
@@ -35,7 +35,7 @@ final class RecentChangesTest {
   }
 
   @Test
-  void partsOfARevisionAreLeftToTheNodes() {
+  void partialRevisionsAreNotCached() {
     Position within = at(3).toBuilder().setChange(7).build();
     recent.add("w", at(2), page(2, 4).toBuilder().setNext(within).build());
     recent.add("w", within, page(3, 5));
@@ -45,7 +45,7 @@ final class RecentChangesTest {
   }
 
   @Test
-  void aPageIsNoLargerThanThoseOfNodes() {
+  void aPageRespectsTheScanRowLimit() {
     int rows = Limits.SCAN_ROWS_MAX;
     add(1, 1 + rows);
     add(1 + rows, 2 + rows);
@@ -53,7 +53,7 @@ final class RecentChangesTest {
   }
 
   @Test
-  void theOldestPagesMakeRoom() {
+  void theOldestPagesAreEvicted() {
     int pages = RecentChanges.BYTES_MAX / 100;
     for (int i = 1; i <= pages; i++) {
       add(i, i + 1);
@@ -93,7 +93,7 @@ final class RecentChangesTest {
   }
 
   @Test
-  void aFullPageIsKeptUntilItsBeginningMakesRoom() {
+  void aFullPageIsReusedUntilItsStartIsEvicted() {
     int rows = Limits.SCAN_ROWS_MAX;
     add(1, 1 + rows);
     add(1 + rows, 2 + rows);

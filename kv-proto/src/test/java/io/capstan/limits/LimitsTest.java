@@ -25,7 +25,7 @@ class LimitsTest {
   }
 
   @Test
-  void whatIsAtItsLimitPasses() {
+  void valuesAtTheLimitAreAccepted() {
     Limits.checkKey(1);
     Limits.checkKey(4096);
     Limits.checkValue(0);
@@ -41,7 +41,7 @@ class LimitsTest {
   }
 
   @Test
-  void whatIsOverItsLimitIsRefusedWithBothNumbers() {
+  void valuesOverTheLimitAreRefusedAndTheErrorNamesTheLimit() {
     refused(
         Failure.LIMIT_EXCEEDED, "4097, limit KEY_BYTES_MAX = 4096", () -> Limits.checkKey(4097));
     refused(
@@ -63,7 +63,7 @@ class LimitsTest {
   }
 
   @Test
-  void whatIsMalformedIsInvalid() {
+  void malformedValuesAreInvalidArguments() {
     refused(Failure.INVALID_ARGUMENT, "empty", () -> Limits.checkKey(0));
     refused(Failure.INVALID_ARGUMENT, "empty", () -> Limits.checkBatch(0));
     refused(Failure.INVALID_ARGUMENT, "-1 rows", () -> Limits.checkScanRows(-1));

@@ -13,7 +13,7 @@ class CrdtKeyTest {
   private static final CrdtKey SET = new CrdtKey(KEY, PartKey.Kind.ELEMENT);
 
   @Test
-  void theStateRowIsInTheSliceOfItsKeyAndIsNoPart() {
+  void theStateRowIsInTheSliceOfItsKeyAndIsNotAPart() {
     assertEquals(Token.sliceOf(KEY.toByteArray()), Token.sliceOf(SET.row().toByteArray()));
     assertEquals(Optional.of(SET), CrdtKey.parse(SET.row()));
     assertEquals(Optional.empty(), PartKey.parse(SET.row()));

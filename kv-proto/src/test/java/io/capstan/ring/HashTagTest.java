@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Which part of a key decides where it lies. */
+/** Tests which part of a key is hashed for placement. */
 class HashTagTest {
   @ParameterizedTest
   @CsvSource({

@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
-/** Rows that hold parts: where they lie, in which order, and what their keys say. */
+/** Tests the placement, order and encoding of CRDT part keys. */
 class PartKeyTest {
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
@@ -23,7 +23,7 @@ class PartKeyTest {
 
   private final RandomGenerator random = Randoms.seeded(1);
 
-  /** Of few different bytes, so that all that has a meaning in a row's key occurs. */
+  /** Returns random bytes from a small alphabet, so that separators and escapes occur often. */
   private ByteString text() {
     byte[] text = new byte[random.nextInt(1, 6)];
     for (int i = 0; i < text.length; i++) {
@@ -33,7 +33,7 @@ class PartKeyTest {
   }
 
   @Test
-  void aPartLiesInTheSliceOfItsKeyAndIsReadBack() {
+  void aPartKeyIsInTheSliceOfItsKeyAndRoundTrips() {
     for (int i = 0; i < 500; i++) {
       Kind kind = KINDS.get(i % KINDS.size());
       PartKey part = PartKey.near(text(), kind, text(), random.nextLong());
@@ -46,7 +46,7 @@ class PartKeyTest {
   }
 
   @Test
-  void partsAreInTheOrderOfTheirKeysAndThoseOfOneKeyLieTogether() {
+  void partsSortByKeyAndThenByName() {
     List<PartKey> parts = new ArrayList<>();
     for (int i = 0; i < 300; i++) {
       parts.add(PartKey.near(text(), Kind.FIELD, text(), random.nextLong()));
@@ -64,7 +64,7 @@ class PartKeyTest {
   }
 
   @Test
-  void whatUsersCallTheirRowsIsNoPart() {
+  void userKeysAndMalformedKeysDoNotParseAsParts() {
     ByteString row = PartKey.near(text(), Kind.VALUE, ByteString.EMPTY, 7).row();
     List<ByteString> others = new ArrayList<>(List.of(ByteString.EMPTY, row.concat(text())));
     for (int size = 0; size < row.size(); size++) {

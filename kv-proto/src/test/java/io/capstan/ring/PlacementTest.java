@@ -31,7 +31,7 @@ class PlacementTest {
   }
 
   @Test
-  void aSmallPlacementIsFixedForEver() {
+  void aSmallPlacementMatchesItsGoldenValue() {
     List<Member> members =
         List.of(
             new Member("n1", "a", 1),
@@ -117,13 +117,13 @@ class PlacementTest {
   }
 
   @Test
-  void theSeedMatters() {
+  void differentSeedsGiveDifferentPlacements() {
     List<Member> members = equal(6, i -> "one");
     assertNotEquals(Placement.compute(members, 64, 3, 1), Placement.compute(members, 64, 3, 2));
   }
 
   @Test
-  void withFewNodesTheListsAreShorter() {
+  void preferenceListsAreLimitedByTheNodeCount() {
     assertEquals(
         List.of(List.of("n0"), List.of("n0")),
         listsOf(Placement.compute(equal(1, i -> "one"), 2, 3, 0)));
@@ -131,7 +131,7 @@ class PlacementTest {
   }
 
   @Test
-  void whatMakesNoSenseIsRefused() {
+  void invalidArgumentsAreRefused() {
     Member member = new Member("n", "z", 1);
     List<Member> twice = List.of(member, new Member("n", "other", 2));
     assertThrows(IllegalArgumentException.class, () -> Placement.compute(twice, 1, 1, 0));
@@ -144,7 +144,7 @@ class PlacementTest {
   }
 
   @Test
-  void aShareOfMoreThanEveryShardIsCutToThat() {
+  void aLoadBoundIsCappedAtTheShardCount() {
     List<Member> members =
         List.of(new Member("big", "", 10), new Member("a", "", 1), new Member("b", "", 1));
     Map<Member, Integer> bounds = Placement.loadBounds(members, 100, 2);

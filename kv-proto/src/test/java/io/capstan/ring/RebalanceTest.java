@@ -49,7 +49,7 @@ class RebalanceTest {
   }
 
   @Test
-  void aNodeThatGoesMovesWhatItHadAndLittleElse() {
+  void removingANodeMovesItsReplicasAndFewOthers() {
     for (long seed = 0; seed < SEEDS; seed++) {
       for (int nodes : new int[] {4, 6, 12}) {
         List<Member> members = members(nodes, 1);
@@ -62,7 +62,7 @@ class RebalanceTest {
   }
 
   @Test
-  void whateverChangesEachShardHasItsReplicasInAsManyZonesAsItCan() {
+  void anyMembershipChangeKeepsReplicasSpreadAcrossZones() {
     for (long seed = 0; seed < 20 * SEEDS; seed++) {
       Random random = new Random(seed);
       List<Member> before = randomMembers(random);
@@ -76,7 +76,7 @@ class RebalanceTest {
   }
 
   @Test
-  void theMovesLeadFromTheListsToTheNewOnes() {
+  void applyingTheMovesYieldsThePlannedPlacement() {
     List<Member> members = members(5, 2);
     List<PreferenceList> now = Placement.compute(members, 16, 3, 1);
     Plan plan = Rebalance.plan(members.subList(1, 5), now, 3);
@@ -90,7 +90,7 @@ class RebalanceTest {
   }
 
   @Test
-  void aHeavierNodeGetsMore() {
+  void aNodeWithAHigherWeightGetsMoreReplicas() {
     List<Member> equal = members(4, 1);
     List<PreferenceList> now = Placement.compute(equal, 256, 2, 7);
     List<Member> after = new ArrayList<>(equal.subList(0, 3));
@@ -101,7 +101,7 @@ class RebalanceTest {
   }
 
   @Test
-  void withFewMembersTheListsAreShorterAndGrowAgain() {
+  void preferenceListsShrinkAndGrowWithASmallCluster() {
     List<Member> members = members(3, 1);
     List<PreferenceList> now = Placement.compute(members, 2, 3, 0);
     Plan two = Rebalance.plan(members.subList(0, 2), now, 3);
@@ -120,7 +120,7 @@ class RebalanceTest {
   }
 
   @Test
-  void whatMakesNoSenseIsRefused() {
+  void aReplicationFactorOfZeroIsRefused() {
     List<Member> members = members(1, 1);
     assertThrows(IllegalArgumentException.class, () -> Rebalance.plan(members, List.of(), 0));
   }
@@ -151,7 +151,7 @@ class RebalanceTest {
     return members;
   }
 
-  /** Some of ten nodes, each time with other weights and zones. */
+  /** Returns a random subset of ten nodes, with random weights and zones. */
   private static List<Member> randomMembers(Random random) {
     List<Member> members = new ArrayList<>();
     int zones = 1 + random.nextInt(4);

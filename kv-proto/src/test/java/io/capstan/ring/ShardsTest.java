@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class ShardsTest {
   @Test
-  void theRunsCoverTheRingInOrderAndAreAsEqualAsCanBe() {
+  void shardsPartitionTheRingEvenlyAndInOrder() {
     for (int shards = 1; shards <= Token.SLICES; shards++) {
       int next = 0;
       for (int shard = 0; shard < shards; shard++) {
@@ -33,7 +33,7 @@ class ShardsTest {
   }
 
   @Test
-  void numbersOffTheRingAreRefused() {
+  void shardsAndSlicesOutOfRangeAreRefused() {
     assertThrows(IllegalArgumentException.class, () -> Shards.shardOfSlice(0, 0));
     assertThrows(IllegalArgumentException.class, () -> Shards.shardOfSlice(0, 257));
     assertThrows(IndexOutOfBoundsException.class, () -> Shards.shardOfSlice(256, 3));

@@ -27,7 +27,7 @@ class TokenTest {
   }
 
   @Test
-  void everyLengthOfTailCounts() {
+  void theLastByteAffectsTheTokenAtEveryKeyLength() {
     byte[] zeros = new byte[40];
     for (int length = 1; length <= zeros.length; length++) {
       byte[] key = java.util.Arrays.copyOf(zeros, length);

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 final class PollTest {
   private static final Duration STEP = Duration.ofSeconds(1);
 
-  /** Each look at the clock takes a second. */
+  /** The fake clock, which advances by a second each time the condition is checked. */
   private final AtomicInteger seconds = new AtomicInteger();
 
   private final Poll poll =
@@ -22,21 +22,21 @@ final class PollTest {
   }
 
   @Test
-  void whatMovesIsWaitedForBeyondTheQuietTime() {
+  void progressExtendsTheWaitBeyondTheIdleTimeout() {
     assertTrue(
         poll.whileMoving(
             STEP.multipliedBy(5), STEP.multipliedBy(60), seconds::get, () -> passes(30)));
   }
 
   @Test
-  void whatStandsStillIsGivenUpAfterTheQuietTime() {
+  void aWaitWithoutProgressEndsAtTheIdleTimeout() {
     assertFalse(
         poll.whileMoving(STEP.multipliedBy(5), STEP.multipliedBy(60), () -> "", () -> passes(30)));
     assertEquals(6, seconds.get());
   }
 
   @Test
-  void whatMovesForeverIsGivenUpAtTheEnd() {
+  void endlessProgressEndsAtTheOverallTimeout() {
     assertFalse(
         poll.whileMoving(
             STEP.multipliedBy(5), STEP.multipliedBy(20), seconds::get, () -> passes(100)));

@@ -60,14 +60,14 @@ class RuntimeTest {
   }
 
   @Test
-  void aRepeatedTaskGoesOnAfterItFailed() throws Exception {
+  void aPeriodicTaskContinuesAfterAFailure() throws Exception {
     ScheduledExecutorService scheduler = Threads.scheduler("timer");
     CountDownLatch runs = new CountDownLatch(6);
-    AtomicInteger told = new AtomicInteger();
+    AtomicInteger reports = new AtomicInteger();
     Runnable failing =
         () -> {
           Thread.currentThread()
-              .setUncaughtExceptionHandler((thread, failure) -> told.incrementAndGet());
+              .setUncaughtExceptionHandler((thread, failure) -> reports.incrementAndGet());
           runs.countDown();
           throw new IllegalStateException("the task fails");
         };
@@ -76,7 +76,7 @@ class RuntimeTest {
       var timed = scheduler.scheduleAtFixedRate(failing, 0, 1, TimeUnit.MILLISECONDS);
       assertTrue(runs.await(60, TimeUnit.SECONDS));
       assertFalse(delayed.isDone() || timed.isDone());
-      assertEquals(2, told.get(), "each is told of once, until it succeeds again");
+      assertEquals(2, reports.get(), "consecutive failures of a task are reported once");
     } finally {
       scheduler.shutdownNow();
     }
@@ -90,7 +90,7 @@ class RuntimeTest {
   }
 
   @Test
-  void aSeedReplaysItsNumbers() {
+  void seededGeneratorsAreDeterministic() {
     assertEquals(Randoms.seeded(7).nextLong(), Randoms.seeded(7).nextLong());
     assertFalse(Randoms.seeded(7).nextLong() == Randoms.seeded(8).nextLong());
   }

@@ -12,7 +12,7 @@ class StamperTest {
   private final Stamper stamper = new Stamper(Randoms.seeded(1));
 
   @Test
-  void everyStampIsLaterThanTheOneBeforeAlsoWhenTheClockStandsOrGoesBack() {
+  void stampsIncreaseEvenIfTheClockStallsOrStepsBack() {
     Stamp first = stamper.next(1000);
     Stamp second = stamper.next(1000);
     Stamp third = stamper.next(10);
@@ -22,7 +22,7 @@ class StamperTest {
   }
 
   @Test
-  void aStampIsLaterThanWhatWasSeen() {
+  void aStampIsLaterThanAllObservedStamps() {
     Stamp seen = new Stamp(HybridTime.ofMillis(5000), -1, -1, 7);
     stamper.seen(seen);
     assertTrue(seen.compareTo(stamper.next(1000)) < 0);
@@ -31,7 +31,7 @@ class StamperTest {
   }
 
   @Test
-  void noTwoWritersAreTheSame() {
+  void stampersHaveDistinctWriterIds() {
     Stamp mine = stamper.next(1);
     Stamp other = new Stamper(Randoms.seeded(2)).next(1);
     assertNotEquals(mine.writerHigh(), other.writerHigh());

@@ -19,7 +19,7 @@ class SweeperTest {
   private final Queue<Runnable> due = new ArrayDeque<>();
   private final AtomicInteger work = new AtomicInteger();
 
-  /** Its tasks run when the test says so. */
+  /** A scheduler whose tasks the test runs manually. */
   private final ScheduledExecutorService timers =
       new ScheduledThreadPoolExecutor(0) {
         @Override
@@ -30,7 +30,7 @@ class SweeperTest {
       };
 
   @Test
-  void itSweepsUntilNoWorkIsLeftAndAgainWhenMoreComes() {
+  void sweepingStopsWhenIdleAndResumesOnNewWork() {
     Sweeper sweeper = new Sweeper(timers, 10, () -> work.get() > 0, work::decrementAndGet);
     for (int round = 0; round < 2; round++) {
       work.set(2);

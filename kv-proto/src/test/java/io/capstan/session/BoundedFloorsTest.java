@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class BoundedFloorsTest {
   private static final int LIMIT = 5;
 
-  /** The same in the plainest way. */
+  /** A simple reference implementation. */
   private static final class Model {
     private final TreeMap<Integer, Integer> listed = new TreeMap<>();
     private int forgotten = -1;
@@ -29,7 +29,7 @@ class BoundedFloorsTest {
   }
 
   @Test
-  void anyStepsLeadToWhatAPlainMapSays() {
+  void randomOperationsMatchTheReferenceModel() {
     SplittableRandom random = new SplittableRandom(1);
     for (int run = 0; run < 300; run++) {
       BoundedFloors<Integer, Integer> floors = BoundedFloors.none(LIMIT);

@@ -22,7 +22,7 @@ class SessionMergeTest {
     seeds = 200;
     mergeIsCommutativeAssociativeAndIdempotent();
     noFloorIsEverLost();
-    theOrderOfWhatWasSeenDoesNotMatter();
+    theOrderOfObservationsDoesNotMatter();
   }
 
   @Test
@@ -48,7 +48,7 @@ class SessionMergeTest {
   }
 
   @Test
-  void theOrderOfWhatWasSeenDoesNotMatter() {
+  void theOrderOfObservationsDoesNotMatter() {
     for (long seed = 0; seed < seeds; seed++) {
       Random random = new Random(seed);
       SessionToken together = SessionToken.empty(SessionTokens.CLUSTER);
@@ -63,7 +63,7 @@ class SessionMergeTest {
     }
   }
 
-  /** Some tokens that change and merge, each beside the unbounded maps that it stands for. */
+  /** Tokens that change and merge at random, each with unbounded maps as its reference model. */
   private static final class Histories {
     private final long seed;
     private final Random random;

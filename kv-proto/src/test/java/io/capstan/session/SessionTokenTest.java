@@ -19,7 +19,7 @@ class SessionTokenTest {
   private static final SessionToken EMPTY = SessionToken.empty(CLUSTER);
 
   @Test
-  void anEmptyTokenAsksForNothing() {
+  void anEmptyTokenHasNoFloors() {
     assertTrue(EMPTY.isEmpty());
     assertEquals(0, EMPTY.strongFloor(5));
     assertEquals(Optional.empty(), EMPTY.exact(1, 2));
@@ -49,7 +49,7 @@ class SessionTokenTest {
   }
 
   @Test
-  void aKeyspaceLifeHasItsOwnFloors() {
+  void eachKeyspaceIncarnationHasItsOwnFloors() {
     SessionToken token = EMPTY.withStamp(1, 2, stamp(10));
     assertEquals(Optional.empty(), token.exact(2, 2));
   }
@@ -93,7 +93,7 @@ class SessionTokenTest {
   }
 
   @Test
-  void ofSettledRowsTheLatestStampAloneIsHeldHoweverManyThereAre() {
+  void settledRowsKeepOnlyTheirLatestStamp() {
     SessionToken token = EMPTY.withStrong(1, 10).withStamp(1, 7, stamp(1));
     for (int key = 0; key < 100_000; key++) {
       token = token.mergeSettled(EMPTY.withStamp(1, key, stamp(100 + key)));
@@ -104,12 +104,12 @@ class SessionTokenTest {
     assertEquals(Optional.of(stamp(100_099)), token.latestStamp());
     assertTrue(token.toBytes().length < 150, token::toString);
     assertTrue(SessionToken.parse(token.toBytes()).projectKey(1, 5).hasSettled(1));
-    assertFalse(token.hasSettled(2), "of another keyspace");
+    assertFalse(token.hasSettled(2), "another keyspace is unaffected");
     assertFalse(EMPTY.withStamp(1, 7, stamp(1)).hasSettled(1));
   }
 
   @Test
-  void aRowThatWasSeenLaterThanItWasSettledStaysListed() {
+  void settlingAnOlderVersionKeepsTheFloorOfARow() {
     SessionToken token = EMPTY.withStamp(1, 7, stamp(5));
     assertEquals(
         Optional.of(stamp(5)), token.mergeSettled(EMPTY.withStamp(1, 7, stamp(4))).exact(1, 7));
@@ -139,7 +139,7 @@ class SessionTokenTest {
   }
 
   @Test
-  void aTokenOfAClusterThatWasFormedUnderTheSameNameIsForeign() {
+  void aTokenOfARecreatedClusterIsForeign() {
     SessionToken one = SessionToken.empty(CLUSTER, 1).withStrong(5, 10).withStamp(9, 2, stamp(3));
     SessionToken other = SessionToken.empty(CLUSTER, 2);
     for (SessionToken part :
@@ -156,14 +156,14 @@ class SessionTokenTest {
   }
 
   @Test
-  void aTokenThatDoesNotKnowTheIncarnationIsOfAnyClusterOfTheName() {
+  void aTokenWithoutAnIncarnationMatchesByClusterName() {
     SessionToken known = SessionToken.empty(CLUSTER, 1);
     assertEquals(known.withStrong(5, 10), known.merge(EMPTY.withStrong(5, 10)));
     assertEquals(known.withStrong(5, 10), EMPTY.withStrong(5, 10).merge(known));
   }
 
   @Test
-  void whatWasMergedFromTwoClustersOfTheNameIsOfNeither() {
+  void aTokenMergedFromTwoIncarnationsIsForeignToBoth() {
     var groups = new TreeMap<>(Map.of(1L, Long.MAX_VALUE - 1, 2L, Long.MAX_VALUE - 1));
     SessionToken mixed =
         new SessionToken(
@@ -175,7 +175,7 @@ class SessionTokenTest {
   }
 
   @Test
-  void theIncarnationAloneIsNothingSeen() {
+  void aTokenWithOnlyAnIncarnationIsEmpty() {
     assertTrue(SessionToken.empty(CLUSTER, 1).isEmpty());
     assertTrue(SessionToken.empty(CLUSTER, 1).withStrong(5, 10).projectStrong(6).isEmpty());
     assertFalse(SessionToken.empty(CLUSTER, 1).withStrong(5, 10).isEmpty());

@@ -4,11 +4,11 @@ import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.util.Random;
 
-/** Tokens for tests, from few enough names that merges meet. */
+/** Test tokens, drawn from few enough groups and keys that merged tokens overlap. */
 final class SessionTokens {
   static final long CLUSTER = SessionToken.fingerprint("test");
 
-  /** Of the same cluster, whose incarnation is known. */
+  /** An empty token of {@link #CLUSTER} with a known incarnation. */
   static final SessionToken KNOWN = SessionToken.empty(CLUSTER, -5);
 
   private SessionTokens() {}
@@ -17,7 +17,7 @@ final class SessionTokens {
     return new Stamp(new HybridTime(time), 7, 8, 9);
   }
 
-  /** From empty to well over both limits. */
+  /** Returns a random token, ranging from empty to well over both size limits. */
   static SessionToken random(Random random) {
     SessionToken token = random.nextBoolean() ? SessionToken.empty(CLUSTER) : KNOWN;
     int changes = random.nextInt(400);

@@ -28,7 +28,7 @@ class TokenCodecTest {
           .withStamp(9, 10, new Stamp(new HybridTime(0x1234), 1, 2, 3));
 
   @Test
-  void theBytesAreFixedForEver() {
+  void theEncodingMatchesTheGoldenBytes() {
     assertEquals(
         "0100" + "0000000000000000" + "00" + "00" + "1a11616d",
         HEX.formatHex(SessionToken.empty(0).toBytes()));
@@ -45,22 +45,22 @@ class TokenCodecTest {
         HEX.formatHex(SMALL.toBytes()));
   }
 
-  /** As the first release wrote it: without the cluster's incarnation. */
+  /** Release 1 wrote tokens without the cluster's incarnation. */
   @Test
-  void aTokenWithoutAnIncarnationIsReadAndGoesOn() {
+  void aTokenWithoutAnIncarnationIsParsedAndMerged() {
     String bytes =
         "0100505c691f0aea0195010132e58896ff50bf2e2a0000000209d3f52a2a83e46d01a285f8364e0000"
             + "40662a6a5b7b94167b6dd420d65fe7760000000000000001";
-    SessionToken token = SessionToken.parse(sealed(bytes));
+    SessionToken token = SessionToken.parse(withChecksum(bytes));
     assertEquals(42, token.strongFloor(0x32e58896ff50bf2eL));
-    assertArrayEquals(sealed(bytes), token.toBytes());
+    assertArrayEquals(withChecksum(bytes), token.toBytes());
     SessionToken known = SessionToken.empty(token.clusterFingerprint(), 5);
     assertEquals(42, known.merge(token).strongFloor(0x32e58896ff50bf2eL));
   }
 
-  /** A group like any other to those who do not know of incarnations. */
+  /** A release without incarnations reads the incarnation as an ordinary group. */
   @Test
-  void theBytesOfATokenWithTheClustersIncarnationAreFixedForEver() {
+  void aTokenWithAnIncarnationMatchesTheGoldenBytes() {
     SessionToken token = SessionToken.empty(1, 0x1112131415161718L).withStrong(2, 5);
     assertEquals(
         "0100"
@@ -75,7 +75,7 @@ class TokenCodecTest {
   }
 
   @Test
-  void theBytesOfATokenThatHasForgottenFloorsAreFixedForEver() {
+  void aTokenWithEvictedFloorsMatchesTheGoldenBytes() {
     SessionToken token =
         new SessionToken(
             1,
@@ -100,7 +100,7 @@ class TokenCodecTest {
   }
 
   @Test
-  void aTokenSurvivesItsBytes() {
+  void randomTokensRoundTrip() {
     for (long seed = 0; seed < 200; seed++) {
       SessionToken token = SessionTokens.random(new Random(seed));
       SessionToken read = SessionToken.parse(token.toBytes());
@@ -142,23 +142,23 @@ class TokenCodecTest {
   }
 
   @Test
-  void wrongFieldsUnderARightChecksumAreRefused() {
+  void invalidFieldsWithAValidChecksumAreRefused() {
     String empty = "0000000000000000" + "00" + "00";
-    assertTrue(SessionToken.parse(sealed("0100" + empty)).isEmpty());
-    refused(sealed("0200" + empty));
-    refused(sealed("0104" + empty));
-    refused(sealed("0100" + empty + "00"));
-    refused(sealed("0100" + "0000000000000000" + "41" + "00"));
-    refused(sealed("0100" + "0000000000000000" + "ffffffffffffffffff" + "00"));
+    assertTrue(SessionToken.parse(withChecksum("0100" + empty)).isEmpty());
+    refused(withChecksum("0200" + empty));
+    refused(withChecksum("0104" + empty));
+    refused(withChecksum("0100" + empty + "00"));
+    refused(withChecksum("0100" + "0000000000000000" + "41" + "00"));
+    refused(withChecksum("0100" + "0000000000000000" + "ffffffffffffffffff" + "00"));
     String group = "0000000000000002" + "05";
-    refused(sealed("0100" + "0000000000000000" + "02" + "00" + group + group));
+    refused(withChecksum("0100" + "0000000000000000" + "02" + "00" + group + group));
     // A listed index at or below the one dropped.
-    refused(sealed("0101" + "0000000000000000" + "01" + "00" + group + "05"));
+    refused(withChecksum("0101" + "0000000000000000" + "01" + "00" + group + "05"));
     String negativeTime = "8000000000000000" + "00".repeat(24);
-    refused(sealed("0102" + "0000000000000000" + "00" + "00" + negativeTime));
+    refused(withChecksum("0102" + "0000000000000000" + "00" + "00" + negativeTime));
   }
 
-  private static byte[] sealed(String hex) {
+  private static byte[] withChecksum(String hex) {
     byte[] fields = HEX.parseHex(hex);
     CRC32C crc = new CRC32C();
     crc.update(fields);

@@ -40,7 +40,7 @@ class PlaintextChannelsTest {
     }
   }
 
-  /** Containers have such names; to gRPC's own resolver they are none. */
+  /** Container names may contain underscores, which gRPC's own resolver rejects. */
   @Test
   void aHostWithAnUnderscoreIsLookedUpByTheSystem() {
     try (ChannelFactory channels = new PlaintextChannels(1)) {
@@ -51,7 +51,7 @@ class PlaintextChannelsTest {
   }
 
   @Test
-  void whatTheSystemFindsForAHostIsReached() throws IOException {
+  void theSystemResolverConnectsToTheResolvedAddress() throws IOException {
     Server server =
         NettyServerBuilder.forAddress(new InetSocketAddress(LOOPBACK, 0)).build().start();
     try (ChannelFactory channels = new PlaintextChannels(1)) {
@@ -64,9 +64,9 @@ class PlaintextChannelsTest {
     }
   }
 
-  /** Also where the machine has no IPv6: the address is understood, and nobody listens there. */
+  /** Passes without IPv6 too, because the address only has to parse and be unreachable. */
   @Test
-  void anIpv6AddressInBracketsIsAnAddress() {
+  void aBracketedIpv6AddressIsAccepted() {
     try (ChannelFactory channels = new PlaintextChannels(1)) {
       ManagedChannel channel = channels.open("[::1]:1");
       assertEquals("[::1]:1", channel.authority());

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 class UnusedPortsTest {
   @Test
-  void aTestJvmOfTheBuildHasANumberAndPortsOfItsOwn() {
+  void eachTestForkHasItsOwnPortRange() {
     String fork = System.getProperty(UnusedPorts.FORK);
     assumeTrue(fork != null, "Maven did not start this test");
     assertTrue(fork.matches("[1-9][0-9]*"), "the number of this JVM is '" + fork + "'");

@@ -13,12 +13,12 @@ class SpellingTest {
 
   @ParameterizedTest
   @CsvSource({"prot,port", "raftport,raft-port", "zones,zone", "order,orders", "port,port"})
-  void aMistypedWordFindsTheMeantOne(String typed, String meant) {
+  void aTypoSuggestsTheNearestWord(String typed, String meant) {
     assertEquals(Optional.of(meant), Spelling.nearest(typed, KNOWN));
   }
 
   @Test
-  void aWordThatIsFarFromAllFindsNone() {
+  void aWordWithoutACloseMatchGetsNoSuggestion() {
     assertEquals(Optional.empty(), Spelling.nearest("replication-factor", KNOWN));
   }
 
@@ -30,13 +30,13 @@ class SpellingTest {
   }
 
   @Test
-  void ofEquallyNearWordsTheFirstInTheAlphabetIsTaken() {
+  void tiesAreBrokenAlphabetically() {
     assertEquals(Optional.of("bat"), Spelling.nearest("xat", List.of("cat", "bat")));
   }
 
   @ParameterizedTest
   @CsvSource({"'','',0", "'',abc,3", "abc,abc,0", "abc,acb,1", "kitten,sitting,3", "ab,ba,1"})
-  void theDistanceCountsEditsAndSwapsOfNeighbours(String a, String b, int expected) {
+  void theDistanceCountsEditsAndTranspositions(String a, String b, int expected) {
     assertEquals(expected, Spelling.distance(a, b));
     assertEquals(expected, Spelling.distance(b, a));
   }

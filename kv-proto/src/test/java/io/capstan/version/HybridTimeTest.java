@@ -16,7 +16,7 @@ class HybridTimeTest {
   }
 
   @Test
-  void theCounterMovesWhenTheWallClockStandsOrGoesBack() {
+  void theCounterAdvancesIfTheWallClockStallsOrStepsBack() {
     HybridTime time = HybridTime.ofMillis(1000);
     assertEquals(1, time.tick(1000).counter());
     assertEquals(1, time.tick(3).counter());

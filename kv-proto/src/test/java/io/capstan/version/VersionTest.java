@@ -13,7 +13,7 @@ class VersionTest {
   private static final HexFormat HEX = HexFormat.of();
 
   @Test
-  void theBytesAreFixedForEver() {
+  void theEncodingMatchesTheGoldenBytes() {
     assertEquals(
         "01" + "0000000000000102" + "00000003", HEX.formatHex(new LogVersion(258, 3).toBytes()));
     assertEquals(
@@ -22,7 +22,7 @@ class VersionTest {
   }
 
   @Test
-  void aVersionSurvivesItsBytes() {
+  void randomVersionsRoundTrip() {
     Random random = new Random(1);
     for (int i = 0; i < 1000; i++) {
       Version log = randomLogVersion(random);
@@ -33,7 +33,7 @@ class VersionTest {
   }
 
   @Test
-  void theBytesAreInTheVersionsOrder() {
+  void theEncodingPreservesOrder() {
     Random random = new Random(2);
     for (int i = 0; i < 1000; i++) {
       Stamp a = randomStamp(random);
@@ -50,7 +50,7 @@ class VersionTest {
   }
 
   @Test
-  void bytesThatAreNoVersionAreRefused() {
+  void malformedVersionsAreRefused() {
     byte[] log = new LogVersion(1, 2).toBytes();
     byte[] stamp = new Stamp(HybridTime.ZERO, 1, 2, 3).toBytes();
     for (byte[] whole : new byte[][] {log, stamp}) {

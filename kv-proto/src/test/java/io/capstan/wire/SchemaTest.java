@@ -35,13 +35,13 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Every name and number of the protocol, against the golden text: what nodes and clients of other
- * releases read must keep its number, its type and its place in a oneof.
+ * Compares the protocol's names and numbers with a golden file. For compatibility with other
+ * releases, every field must keep its number, type and oneof.
  */
 final class SchemaTest {
   private static final Path GOLDEN = Path.of("src", "test", "resources", "wire", "schema.txt");
 
-  /** The same text of the latest release, which includes those of the earlier ones. */
+  /** The schema of the latest release, which is a superset of the earlier ones. */
   private static final Path RELEASED = GOLDEN.resolveSibling("schema-e3133d3.txt");
 
   private static final List<FileDescriptor> FILES =
@@ -66,7 +66,7 @@ final class SchemaTest {
   private final StringBuilder text = new StringBuilder();
 
   @Test
-  void theSchemaIsTheGoldenOne() throws IOException {
+  void theSchemaMatchesTheGoldenFile() throws IOException {
     FILES.forEach(this::file);
     if (Boolean.getBoolean("capstan.regenerate")) {
       Files.createDirectories(GOLDEN.getParent());
@@ -75,31 +75,31 @@ final class SchemaTest {
     assertEquals(
         Files.exists(GOLDEN) ? Files.readString(GOLDEN) : "",
         text.toString(),
-        "the protocol has changed; if other releases can live with it, run: ./mvnw -pl kv-proto test"
+        "the protocol has changed; if the change is compatible, run: ./mvnw -pl kv-proto test"
             + " -Dtest=SchemaTest -Dcapstan.regenerate=true");
   }
 
-  /** Also when the golden text was made anew. Numbers that were reserved may be used. */
+  /** Still applies after the golden file is regenerated. Reserved numbers may be put to use. */
   @Test
   void everyReleasedFieldIsStillThere() throws IOException {
     FILES.forEach(this::file);
-    Set<String> gone = places(Files.readString(RELEASED));
-    gone.removeAll(places(text.toString()));
-    gone.removeIf(place -> place.contains(" reserved "));
+    Set<String> gone = declarations(Files.readString(RELEASED));
+    gone.removeAll(declarations(text.toString()));
+    gone.removeIf(declaration -> declaration.contains(" reserved "));
     assertEquals(Set.of(), gone, "nodes and clients of earlier releases need these");
   }
 
-  /** Each line behind those that it is part of. */
-  private static Set<String> places(String schema) {
-    Set<String> places = new TreeSet<>();
+  /** Returns each line of a schema, prefixed with its enclosing declarations. */
+  private static Set<String> declarations(String schema) {
+    Set<String> declarations = new TreeSet<>();
     List<String> around = new ArrayList<>();
     for (String line : schema.lines().toList()) {
       int depth = (line.length() - line.stripLeading().length()) / INDENT.length();
       around.subList(depth, around.size()).clear();
       around.add(line.strip());
-      places.add(String.join(" ", around));
+      declarations.add(String.join(" ", around));
     }
-    return places;
+    return declarations;
   }
 
   private void file(FileDescriptor file) {

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 
 class WireFormatTest {
   @Test
-  void aRequestFrameHasTheseBytes() {
+  void aRequestFrameMatchesTheGoldenBytes() {
     var frame =
         RequestFrame.newBuilder()
             .setFormat(1)
@@ -71,7 +71,7 @@ class WireFormatTest {
   }
 
   @Test
-  void aResponseFrameHasTheseBytes() {
+  void aResponseFrameMatchesTheGoldenBytes() {
     var frame =
         ResponseFrame.newBuilder()
             .setFormat(1)
@@ -92,7 +92,7 @@ class WireFormatTest {
   }
 
   @Test
-  void aShardEntryHasTheseBytes() {
+  void aShardEntryMatchesTheGoldenBytes() {
     var entry =
         ShardEntry.newBuilder()
             .setTimeMillis(1)
@@ -108,14 +108,14 @@ class WireFormatTest {
   }
 
   @Test
-  void aTermCheckHasTheseBytes() {
+  void aTermCheckMatchesTheGoldenBytes() {
     assertBytes(
         "0a01631905000000000000002208" + "0100000000000000",
         TermCheckRequest.newBuilder().setClusterId("c").setNonce(5).addGroups(1).build());
   }
 
   @Test
-  void operationsAndOutcomesHaveTheSameNumbersAndKeepRoomForMore() {
+  void operationsAndOutcomesShareFieldNumbersAndReservations() {
     assertEquals(kinds(Operation.getDescriptor()), withoutError(kinds(Outcome.getDescriptor())));
     for (Descriptor both : List.of(Operation.getDescriptor(), Outcome.getDescriptor())) {
       for (int number = 16; number <= 20; number++) {

@@ -1,4 +1,4 @@
-/** The bytes of the contract's messages, which must never change. */
+/** Tests of the wire format, which must stay compatible. */
 @NullMarked
 package io.capstan.wire;
 

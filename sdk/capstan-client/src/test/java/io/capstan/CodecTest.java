@@ -7,12 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
-/** Keys and values as bytes, and back. */
 class CodecTest {
   record Order(String customer, int euros) {}
 
   @Test
-  void textIsUtf8AndNothingElse() {
+  void theUtf8CodecRoundTripsAndRejectsMalformedText() {
     byte[] bytes = "größe 🚲".getBytes(StandardCharsets.UTF_8);
     assertArrayEquals(bytes, Codec.utf8().encode("größe 🚲"));
     assertEquals("größe 🚲", Codec.utf8().decode(bytes));
@@ -29,7 +28,7 @@ class CodecTest {
   }
 
   @Test
-  void jsonOfANewerReleaseIsRead() {
+  void theJsonCodecIgnoresUnknownFields() {
     Codec<Order> codec = Codec.json(Order.class);
     Order order = new Order("ann", 5);
     assertEquals(order, codec.decode(codec.encode(order)));

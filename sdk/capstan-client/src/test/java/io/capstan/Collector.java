@@ -12,16 +12,12 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Takes traces by OTLP over HTTP, and keeps them. */
+/** An OTLP/HTTP collector that keeps spans in memory. */
 final class Collector implements AutoCloseable {
   private final HttpServer server;
   private final List<Seen> spans = new CopyOnWriteArrayList<>();
 
-  /**
-   * One span.
-   *
-   * @param node the instance that has sent it
-   */
+  /** A span and the node that exported it. */
   record Seen(String node, Span span) {
     String id() {
       return HexFormat.of().formatHex(span.getSpanId().toByteArray());
@@ -35,7 +31,7 @@ final class Collector implements AutoCloseable {
       return HexFormat.of().formatHex(span.getTraceId().toByteArray());
     }
 
-    /** As text; empty: there is none. */
+    /** Returns an attribute as text, or an empty string if it is absent. */
     String attribute(String key) {
       return span.getAttributesList().stream()
           .filter(each -> each.getKey().equals(key))
@@ -76,7 +72,7 @@ final class Collector implements AutoCloseable {
         .forEach(scope -> scope.getSpansList().forEach(span -> spans.add(new Seen(node, span))));
   }
 
-  /** The spans right under another one. */
+  /** Returns the direct children of a span. */
   List<Seen> under(String span) {
     return spans.stream().filter(each -> each.parent().equals(span)).toList();
   }

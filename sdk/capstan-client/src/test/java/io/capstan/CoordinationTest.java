@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 class CoordinationTest {
   private static final Duration LONG = Duration.ofSeconds(30);
 
-  /** Of a lease that is to run out. Two thirds of it outlast a stall of a busy machine. */
+  /** The TTL of a lease that must expire. Two thirds of it outlast a stall of a busy machine. */
   private static final Duration TTL = Duration.ofSeconds(8);
 
   private final ExecutorService threads = Threads.fixed("test", 4);
@@ -66,7 +66,7 @@ class CoordinationTest {
   }
 
   @Test
-  void aWatchOverAllShardsGoesOnFromItsBookmark() {
+  void aWatchOverAllShardsResumesFromItsBookmark() {
     List<String> keys = IntStream.range(0, 12).mapToObj(i -> "spread/" + i).sorted().toList();
     String bookmark;
     try (Watcher watcher = new Watcher(rows.watchPrefix("spread/"))) {
@@ -89,7 +89,7 @@ class CoordinationTest {
   }
 
   @Test
-  void aSubscriberThatHasFallenBehindIsTold() {
+  void aSubscriberBehindACompactionFails() {
     try (Watcher slow = new Watcher(rows.watch("{slow}"))) {
       rows.put("{slow}", "1");
       rows.put("{slow}", "2");
@@ -100,7 +100,7 @@ class CoordinationTest {
   }
 
   @Test
-  void aWatchThatCannotBeHadSaysWhy() {
+  void anInvalidWatchFailsWithASpecificError() {
     assertEquals(
         Failure.OPERATION_UNSUPPORTED,
         failure(() -> new Watcher(client.keyspace("strong").watch()).close()));
@@ -124,7 +124,7 @@ class CoordinationTest {
   }
 
   @Test
-  void aTransactionWhoseRowsCannotBeDecodedDoesNotLookUndone() {
+  void aDecodingFailureAfterACommitIsNotReportedAsDefinite() {
     rows.put("{codec}text", "no number");
     var numbers = client.keyspace("tagged", Codec.utf8(), Codec.number()).history();
 
@@ -135,7 +135,7 @@ class CoordinationTest {
   }
 
   @Test
-  void moreWatchesThanANodeTakesRequestsDoNotHoldUpAWrite() {
+  void watchesBeyondTheRequestLimitDoNotBlockAWrite() {
     List<Watcher> watchers = new ArrayList<>();
     Bookmark now = rows.watchPrefix("{many}").bookmark();
     for (int i = 0; i < 4_200; i++) {
@@ -175,7 +175,7 @@ class CoordinationTest {
   }
 
   @Test
-  void whatWouldSeeOnlyOneOfSeveralShardsIsRefused() {
+  void singleShardOperationsThatSpanShardsAreRefused() {
     assertEquals(
         Failure.CROSS_SHARD,
         failure(() -> rows.history().transaction().deletePrefix("spread/").commit()));
@@ -185,7 +185,7 @@ class CoordinationTest {
 
   @Test
   @Tag("slow")
-  void aLeaseOutlastsItsTimeWhileItsClientLivesAndNoLonger() {
+  void aLeaseIsRenewedUntilItsClientCloses() {
     Lease lease;
     try (Watcher watcher = new Watcher(rows.watch("{lease}"))) {
       try (Capstan owner = Capstan.open(node.address)) {
@@ -203,13 +203,13 @@ class CoordinationTest {
   }
 
   @Test
-  void aLockIsHeldByOneAtATimeWithRisingTokens() throws Exception {
+  void aLockIsExclusiveAndFencingTokensIncrease() throws Exception {
     FencedLock lock = rows.lock("billing", LONG);
     Hold first = lock.tryAcquire(Duration.ZERO).orElseThrow();
     assertEquals(Optional.empty(), lock.tryAcquire(Duration.ZERO));
     Future<Hold> next = threads.submit(lock::acquire);
     Await.until(
-        "it waits, and the one that gave up has left",
+        "only the holder and one waiter are queued",
         () -> rows.scan("{billing}lock/").count() == 2);
     assertFalse(next.isDone());
 
@@ -244,7 +244,7 @@ class CoordinationTest {
   }
 
   @Test
-  void anItemThatIsNotDoneInTimeComesBackAndIsDoneOnce() {
+  void anItemThatTimesOutIsRedeliveredAndCompletedOnce() {
     WorkQueue<String> queue = rows.queue("mail");
     queue.add("a");
     queue.add("b");
@@ -262,7 +262,7 @@ class CoordinationTest {
   }
 
   @Test
-  void workersTakeEachItemOnceAlsoBehindMoreThanAPageOfTakenOnes() throws Exception {
+  void concurrentWorkersTakeEachItemOnceAcrossPages() throws Exception {
     WorkQueue<String> queue = rows.queue("jobs");
     List<String> items = IntStream.range(100, 150).mapToObj(Integer::toString).toList();
     items.forEach(queue::add);
@@ -285,7 +285,7 @@ class CoordinationTest {
   }
 
   @Test
-  void aRateLimiterGivesItsBurstAndThenPermitsAsTimePasses() {
+  void aRateLimiterAllowsABurstAndRefillsOverTime() {
     AtomicLong millis = new AtomicLong(1_000_000);
     InstantSource clock = () -> Instant.ofEpochMilli(millis.get());
     RateLimiter limiter =

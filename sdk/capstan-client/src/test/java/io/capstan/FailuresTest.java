@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a program catches when a request is not served. */
+/** Tests the exceptions that failed requests throw. */
 @Timeout(60)
 class FailuresTest {
   private static TestNode node;
@@ -43,7 +43,7 @@ class FailuresTest {
   }
 
   @Test
-  void thereIsOneListOfFailures() {
+  void thePublicFailureEnumMatchesTheInternalOne() {
     assertArrayEquals(
         Arrays.stream(io.capstan.error.Failure.values()).map(Enum::name).toArray(),
         Arrays.stream(Failure.values()).map(Enum::name).toArray());
@@ -51,7 +51,7 @@ class FailuresTest {
   }
 
   @Test
-  void aRefusalHasTheLineThatMadeTheCallAndSaysWhatWasAsked() {
+  void aRefusalHasTheCallersStackAndNamesTheRequest() {
     Keyspace<String, String> unknown = client.keyspace("nowhere");
     RefusedException failure = assertThrows(RefusedException.class, () -> unknown.get("k\n1"));
     assertEquals(Failure.KEYSPACE_UNKNOWN, failure.failure());
@@ -63,7 +63,7 @@ class FailuresTest {
   }
 
   @Test
-  void whoIsNotReachedIsUnavailable() {
+  void anUnreachableClusterThrowsUnavailable() {
     try (Capstan nobody =
         Capstan.builder().seeds("127.0.0.1:1").deadline(Duration.ofMillis(200)).build()) {
       assertThrows(UnavailableException.class, () -> nobody.keyspace("strong").put("k", "v"));
@@ -72,7 +72,7 @@ class FailuresTest {
   }
 
   @Test
-  void aClosedClientSaysSo() {
+  void aClosedClientThrowsClientClosed() {
     Capstan closed = Capstan.open(node.address);
     Keyspace<String, String> rows = closed.keyspace("strong");
     rows.put("k", "v");
@@ -82,7 +82,7 @@ class FailuresTest {
   }
 
   @Test
-  void anInterruptedWriteCanBeFollowedUp() throws IOException {
+  void anInterruptedWriteCanBeSettled() throws IOException {
     try (Proxy proxy = new Proxy(node.address);
         Capstan cut = through(proxy)) {
       Keyspace<String, String> rows = cut.keyspace("strong");
@@ -115,14 +115,14 @@ class FailuresTest {
       assertThrows(OutcomeUnknownException.class, () -> write.settle(Duration.ofMillis(100)));
       proxy.heal();
       assertTrue(write.settle(Duration.ofSeconds(20)));
-      assertTrue(write.settle(Duration.ofSeconds(20)), "it is known by now");
+      assertTrue(write.settle(Duration.ofSeconds(20)), "the outcome is already known");
       assertEquals(OptionalLong.of(1), write.answer(Duration.ofSeconds(20)).number());
       assertEquals(Optional.of("1"), client.keyspace("strong").get("unknown"));
     }
   }
 
   @Test
-  void whatBecameOfALostWriteIsAskedByTheTextOfItsRequestId() throws IOException {
+  void theOutcomeOfAWriteIsLookedUpByItsRequestId() throws IOException {
     try (Proxy proxy = new Proxy(node.address);
         Capstan cut =
             Capstan.builder()
@@ -157,7 +157,7 @@ class FailuresTest {
   }
 
   @Test
-  void toBlockOnTheClientsOwnThreadIsRefusedBeforeAnythingIsSent() throws IOException {
+  void aBlockingWriteOnAClientThreadIsRejectedUnsent() throws IOException {
     Keyspace<String, String> rows = client.keyspace("strong");
     List<Throwable> refused = new ArrayList<>();
     onAClientThread(

@@ -44,7 +44,7 @@ final class Fixtures {
     try (CapstanClient operator = client.build()) {
       Retention all = Retention.getDefaultInstance();
       Await.until(
-          "all members know of histories",
+          "all members support history keyspaces",
           () ->
               operator
                   .admin()

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What each verb does in a real cluster. Every test has keys of its own. */
+/** Tests each operation on a real node. Every test uses its own keys. */
 @Timeout(60)
 class KeyspaceTest {
   private static final Duration LONG = Duration.ofHours(1);
@@ -52,7 +52,7 @@ class KeyspaceTest {
   record Order(String customer, int euros) {}
 
   @Test
-  void recordsAreStoredAsTheyAre() {
+  void recordsRoundTripThroughTheJsonCodec() {
     Keyspace<String, Order> orders =
         client.keyspace("strong", Codec.utf8(), Codec.json(Order.class));
     orders.put("order:1", new Order("ann", 5));
@@ -61,7 +61,7 @@ class KeyspaceTest {
   }
 
   @Test
-  void aValueThatTheCodecCannotReadIsNamed() {
+  void aDecodingErrorNamesTheKeyAndKeyspace() {
     rows.put("text", "no number");
     Keyspace<String, Long> numbers = client.keyspace("strong", Codec.utf8(), Codec.number());
     CodecException failure = assertThrows(CodecException.class, () -> numbers.get("text"));
@@ -71,7 +71,7 @@ class KeyspaceTest {
   }
 
   @Test
-  void whoFindsARowIsToldWhatItIs() {
+  void aFailedPutIfAbsentReturnsTheCurrentRow() {
     assertTrue(rows.putIfAbsent("lock", "ann", LONG).applied());
     Conditional<String> second = rows.putIfAbsent("lock", "bob", LONG);
     assertFalse(second.applied());
@@ -80,7 +80,7 @@ class KeyspaceTest {
   }
 
   @Test
-  void aRowIsReplacedOrDeletedInTheVersionThatIsKnown() {
+  void replaceAndDeleteCanBeConditionalOnAVersion() {
     Version first = rows.put("versioned", "1");
     Conditional<String> replaced = rows.replace("versioned", first, "2");
     assertTrue(replaced.applied());
@@ -93,7 +93,7 @@ class KeyspaceTest {
   }
 
   @Test
-  void aRowIsReplacedOrDeletedByItsValueOrIfThereIsOne() {
+  void writesCanBeConditionalOnAValueOrOnPresence() {
     assertFalse(rows.putIfPresent("state", "open").applied());
     rows.put("state", "new");
     assertTrue(rows.putIfPresent("state", "open", LONG).applied());
@@ -105,7 +105,7 @@ class KeyspaceTest {
   }
 
   @Test
-  void whatReadsAndWritesARowMissesNoOtherWriter() {
+  void concurrentUpdatesLoseNoWrites() {
     int each = 50;
     List<Thread> writers =
         IntStream.range(0, 3)
@@ -124,7 +124,7 @@ class KeyspaceTest {
   }
 
   @Test
-  void anUpdateRunsHereKeepsTheTtlAndMayDelete() {
+  void anUpdateRunsOnTheCallingThreadKeepsTheTtlAndMayDelete() {
     rows.put("updated", "v", LONG);
     Thread here = Thread.currentThread();
     Optional<String> after =
@@ -132,7 +132,7 @@ class KeyspaceTest {
             "updated",
             before -> {
               assertEquals(here, Thread.currentThread());
-              assertTrue(rows.exists("updated"), "it may ask for other rows");
+              assertTrue(rows.exists("updated"), "the function may make blocking calls");
               return before.map(value -> value + "w");
             });
     assertEquals(Optional.of("vw"), after);
@@ -161,7 +161,7 @@ class KeyspaceTest {
   }
 
   @Test
-  void theOldValueIsAnsweredWithTheNewOneInPlace() {
+  void getAndSetAndGetAndDeleteReturnThePreviousValue() {
     assertEquals(Optional.empty(), rows.getAndSet("swap", "a"));
     assertEquals(Optional.of("a"), rows.getAndSet("swap", "b"));
     assertEquals(Optional.of("b"), rows.getAndDelete("swap"));
@@ -169,7 +169,7 @@ class KeyspaceTest {
   }
 
   @Test
-  void anOldValueThatIsTooLargeForTheAnswerComesAllTheSame() {
+  void aPreviousValueTooLargeForTheResponseIsStillReturned() {
     String large = "x".repeat(1 << 20);
     rows.put("large", large);
     assertEquals(Optional.of(large), rows.getAndSet("large", large, LONG));
@@ -179,7 +179,7 @@ class KeyspaceTest {
   }
 
   @Test
-  void aNewCountLivesAsLongAsItsFirstIncrementSaid() {
+  void onlyTheFirstIncrementSetsTheTtl() {
     assertEquals(2, rows.increment("count", 2, LONG));
     assertEquals(3, rows.increment("count", 1, Duration.ofMillis(1)));
     assertEquals(3, rows.increment("count", 0));
@@ -189,7 +189,7 @@ class KeyspaceTest {
   }
 
   @Test
-  void aTouchedRowKeepsItsValueAndGetsAnotherLife() {
+  void touchAndPersistChangeTheTtlAndKeepTheValue() {
     rows.put("touched", "v", LONG);
     assertTrue(rows.persist("touched"));
     assertTrue(rows.entry("touched").orElseThrow().expiresAt().isEmpty());
@@ -200,7 +200,7 @@ class KeyspaceTest {
   }
 
   @Test
-  void manyRowsAreReadAndWrittenWhereverTheyLie() {
+  void bulkOperationsWorkAcrossShards() {
     Map<String, String> many = new LinkedHashMap<>();
     IntStream.range(0, 1500).forEach(i -> many.put("many:%04d".formatted(i), "v" + i));
     PutAllResult<String> put = rows.putAll(many);
@@ -232,7 +232,7 @@ class KeyspaceTest {
   }
 
   @Test
-  void oneRowTooLongFailsAlone() {
+  void anOversizedRowDoesNotFailTheRestOfAPutAll() {
     Map<String, String> two = Map.of("fits", "v", "fits not", "v".repeat((1 << 20) + 1));
     PutAllResult<String> put = rows.putAll(two);
     assertEquals(List.of("fits"), List.copyOf(put.written().keySet()));
@@ -243,7 +243,7 @@ class KeyspaceTest {
   }
 
   @Test
-  void aValueThatCannotBeEncodedStopsAllBeforeTheyAreSent() {
+  void anEncodingFailureAbortsAPutAllBeforeAnyWrite() {
     Codec<String> noDigits =
         Codec.of(
             text -> {
@@ -261,7 +261,7 @@ class KeyspaceTest {
   }
 
   @Test
-  void rowsOfOneTagAreWrittenTogetherOnAnyNumberOfShards() {
+  void aBatchWithOneHashTagIsAtomic() {
     Fixtures.createTagged(node.address, "tagged");
     Keyspace<String, String> tagged = client.keyspace("tagged");
     for (int job = 0; job < 20; job++) {
@@ -304,7 +304,7 @@ class KeyspaceTest {
   }
 
   @Test
-  void anEventualKeyspaceSaysWhatToDoInstead() {
+  void unsupportedEventualOperationsSuggestAnAlternative() {
     Keyspace<String, String> eventual = client.keyspace("eventual");
     Map<String, Executable> refused =
         Map.of(
@@ -317,10 +317,10 @@ class KeyspaceTest {
             "use a put instead (the last write wins)",
             () -> eventual.putIfPresent("k", "v"));
     refused.forEach(
-        (wayOut, verb) -> {
+        (advice, verb) -> {
           RefusedException thrown = assertThrows(RefusedException.class, verb);
           assertEquals(Failure.OPERATION_UNSUPPORTED, thrown.failure());
-          assertTrue(thrown.toString().contains(wayOut), thrown::toString);
+          assertTrue(thrown.toString().contains(advice), thrown::toString);
         });
   }
 
@@ -334,7 +334,7 @@ class KeyspaceTest {
   }
 
   @Test
-  void aCacheIsFilledByWhoFindsItEmpty() {
+  void getOrLoadLoadsOnlyOnAMiss() {
     assertEquals("loaded cached", rows.getOrLoad("cached", key -> "loaded " + key, LONG));
     assertEquals("loaded cached", rows.getOrLoad("cached", key -> "again", LONG));
   }
@@ -356,7 +356,7 @@ class KeyspaceTest {
   }
 
   @Test
-  void receiptsSayWhatWasGuaranteed() {
+  void aReceiptReportsTheLevelAndTheServingNode() {
     List<Receipt> receipts = new ArrayList<>();
     rows.receipts(receipts::add).at(Level.STRONG).get("any");
     assertEquals("STRONG", receipts.get(0).level());
@@ -364,7 +364,7 @@ class KeyspaceTest {
   }
 
   @Test
-  void whatOneSessionWroteAnotherClientReadsWithItsText() {
+  void anotherClientResumesASessionFromItsText() {
     Session user = client.newSession();
     rows.in(user).put("mine", "v");
     try (Capstan other = Capstan.open(node.address)) {

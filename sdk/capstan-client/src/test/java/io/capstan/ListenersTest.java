@@ -19,9 +19,9 @@ import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** What metrics and traces show of requests; no node is needed to see them fail. */
+/** Tests request metrics and traces, using requests that fail and so need no node. */
 class ListenersTest {
-  private static void getFromNobody(RequestListener listener) {
+  private static void getFromUnreachableNode(RequestListener listener) {
     try (Capstan client =
         Capstan.builder()
             .seeds("127.0.0.1:1")
@@ -35,7 +35,7 @@ class ListenersTest {
   @Test
   void micrometerTimesEachRequestByItsOutcome() {
     SimpleMeterRegistry registry = new SimpleMeterRegistry();
-    getFromNobody(new MicrometerListener(registry));
+    getFromUnreachableNode(new MicrometerListener(registry));
     assertEquals(
         1,
         registry
@@ -50,7 +50,7 @@ class ListenersTest {
     InMemorySpanExporter spans = InMemorySpanExporter.create();
     SdkTracerProvider tracers =
         SdkTracerProvider.builder().addSpanProcessor(SimpleSpanProcessor.create(spans)).build();
-    getFromNobody(
+    getFromUnreachableNode(
         new OpenTelemetryListener(OpenTelemetrySdk.builder().setTracerProvider(tracers).build()));
     SpanData span = spans.getFinishedSpanItems().get(0);
     assertEquals("get orders", span.getName());
@@ -84,7 +84,7 @@ class ListenersTest {
   }
 
   @Test
-  void openTelemetryPassesOnSampledSpansAlone() {
+  void openTelemetryPropagatesOnlySampledSpans() {
     assertTrue(
         traceparent(Sampler.alwaysOn()).orElse("").matches("00-[0-9a-f]{32}-[0-9a-f]{16}-01"));
     assertEquals(Optional.empty(), traceparent(Sampler.alwaysOff()));

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What merges in a keyspace that keeps siblings, in a real cluster. Every test has its keys. */
+/** Tests siblings and other CRDTs on a real node. Every test uses its own keys. */
 @Timeout(60)
 class MergingTest {
   private static TestNode node;
@@ -67,7 +67,7 @@ class MergingTest {
   }
 
   @Test
-  void theResolverMakesOneValueOfWhatWritersDidNotKnowOfEachOther() {
+  void theResolverMergesConcurrentWrites() {
     carts.update("ann", none -> Optional.of("milk"));
     Optional<String> written =
         carts.update(
@@ -177,7 +177,7 @@ class MergingTest {
   }
 
   @Test
-  void setsMapsAndCountersOfOneKeyAreApart() {
+  void setsMapsAndCountersOfOneKeyAreIndependent() {
     Sets<String, String> sets = rows.sets();
     sets.add("all", "b");
     sets.add("all", "a");
@@ -203,7 +203,7 @@ class MergingTest {
   }
 
   @Test
-  void aCompareAndSetIsRefusedByNameWithTheWayOut() {
+  void aCompareAndSetIsRefusedWithAnAlternative() {
     RefusedException refused =
         assertThrows(RefusedException.class, () -> client.keyspace("carts").putIfPresent("k", "v"));
     assertTrue(refused.toString().contains("a compare-and-set needs a STRONG"), refused::toString);
@@ -211,7 +211,7 @@ class MergingTest {
   }
 
   @Test
-  void whatWasCountedInADroppedKeyspaceIsGoneWithIt() {
+  void aCounterStartsFromZeroInARecreatedKeyspace() {
     try (CapstanClient admin = CapstanClient.builder().seeds(node.address).build();
         Capstan counting = Capstan.open(node.address)) {
       KeyspaceOptions usual = KeyspaceOptions.getDefaultInstance();
@@ -236,7 +236,7 @@ class MergingTest {
   }
 
   @Test
-  void plainRowsAreRefusedThere() {
+  void plainOperationsAreRefusedInASiblingsKeyspace() {
     for (Executable plain :
         List.<Executable>of(
             () -> rows.put("a", "1"), () -> rows.get("a"), () -> rows.getAll(List.of("a")))) {

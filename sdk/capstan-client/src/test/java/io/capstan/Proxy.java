@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Stands between a client and a node, and can lose what is asked, or the answers. */
+/** A TCP proxy between a client and a node that can drop requests or responses. */
 final class Proxy implements ChannelFactory {
   private final ServerSocket listener;
   private final int nodePort;
@@ -40,12 +40,12 @@ final class Proxy implements ChannelFactory {
     start(this::accept);
   }
 
-  /** From now on what is asked arrives, and no answer does. */
+  /** Drops all further responses, but still delivers requests. */
   void mute() {
     mute = true;
   }
 
-  /** From now on nothing arrives. */
+  /** Drops all further requests. */
   void drop() {
     drop = true;
   }
@@ -64,7 +64,7 @@ final class Proxy implements ChannelFactory {
     return connections.get();
   }
 
-  /** Connections begin anew, and answers arrive. */
+  /** Stops dropping traffic, and closes all connections so that clients reconnect. */
   void heal() throws IOException {
     mute = false;
     drop = false;

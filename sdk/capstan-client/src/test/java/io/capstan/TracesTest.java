@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a trace shows of a request, from the client to the replicas. */
+/** Tests the spans of a request, from the client to the replicas. */
 class TracesTest {
   private static Collector collector;
   private static ThreeNodes cluster;
@@ -89,14 +89,14 @@ class TracesTest {
     assertEquals("majority", coordinator.attribute("capstan.quorum.asked"));
     assertEquals("2", coordinator.attribute("capstan.replicas.needed"));
 
-    List<Seen> questions = awaitUnder(coordinator.id(), 3);
+    List<Seen> replicaCalls = awaitUnder(coordinator.id(), 3);
     assertEquals(
         Set.of("store n1", "store n2", "store n3"),
-        questions.stream().map(each -> each.span().getName()).collect(Collectors.toSet()));
-    assertEquals(Set.of(coordinator.node()), nodes(questions));
-    for (Seen question : questions) {
-      List<Seen> answers = awaitUnder(question.id(), 1);
-      assertEquals(Set.of(question.attribute("capstan.replica")), nodes(answers));
+        replicaCalls.stream().map(each -> each.span().getName()).collect(Collectors.toSet()));
+    assertEquals(Set.of(coordinator.node()), nodes(replicaCalls));
+    for (Seen replicaCall : replicaCalls) {
+      List<Seen> answers = awaitUnder(replicaCall.id(), 1);
+      assertEquals(Set.of(replicaCall.attribute("capstan.replica")), nodes(answers));
       assertEquals(SpanKind.SPAN_KIND_SERVER, answers.get(0).span().getKind());
       assertEquals(request.getTraceId(), answers.get(0).trace());
     }
@@ -120,7 +120,7 @@ class TracesTest {
   }
 
   @Test
-  void aRefusalHasItsName() {
+  void theSpanOfARefusalHasItsErrorType() {
     try (Capstan client = client()) {
       var eventual = client.keyspace("eventual");
       assertThrows(RefusedException.class, () -> eventual.increment("k", 1));

@@ -17,12 +17,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Watches of both modes while the node that leads is lost. */
+/** Tests STRONG and EVENTUAL watches across a leader failure. */
 @Timeout(120)
 @Tag("slow")
 class WatchFailoverTest {
   @Test
-  void eachChangeComesOnceBeforeAndAfter(@TempDir Path directory) throws IOException {
+  void eachChangeIsDeliveredOnceAcrossALeaderFailure(@TempDir Path directory) throws IOException {
     try (ThreeNodes cluster = ThreeNodes.serving(directory);
         Capstan client =
             Capstan.builder().seeds(cluster.addresses()).deadline(Duration.ofSeconds(30)).build()) {

@@ -26,22 +26,22 @@ final class Watcher implements Flow.Subscriber<Changes<String, String>>, AutoClo
     reached = first.next();
   }
 
-  /** At least so many further changes, as {@code key=value} or {@code -key}. */
+  /** Blocks for at least {@code count} changes, formatted as {@code key=value} or {@code -key}. */
   List<String> next(int count) {
-    List<String> told = new ArrayList<>();
-    while (told.size() < count) {
+    List<String> received = new ArrayList<>();
+    while (received.size() < count) {
       Changes<String, String> page = page();
       reached = page.next();
       page.changes()
           .forEach(
               change ->
-                  told.add(
+                  received.add(
                       change
                           .value()
                           .map(value -> change.key() + "=" + value)
                           .orElse("-" + change.key())));
     }
-    return told;
+    return received;
   }
 
   void askForAll() {

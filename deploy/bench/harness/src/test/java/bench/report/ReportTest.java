@@ -65,7 +65,7 @@ class ReportTest {
   }
 
   @Test
-  void eachRateIsACaseOfItsOwn() throws IOException {
+  void eachRateIsASeparateCase() throws IOException {
     List<Summary> summaries =
         Report.summarize(
             List.of(
@@ -133,7 +133,7 @@ class ReportTest {
   }
 
   @Test
-  void aFileOfSomethingElseIsRejected() {
+  void inputThatIsNotAMeasurementIsRejected() {
     for (String line : List.of("text", "[]", "{\"label\":\"strong\"}", "{\"label\":")) {
       assertThrows(IOException.class, () -> Report.summarize(List.of(line)), line);
     }

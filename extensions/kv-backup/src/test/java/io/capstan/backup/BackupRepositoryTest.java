@@ -24,11 +24,11 @@ class BackupRepositoryTest {
   @TempDir Path temporary;
 
   @Test
-  void aFileGoesWithTheLastBackupThatHasIt() throws IOException {
+  void aFileIsDeletedWithTheLastBackupThatReferencesIt() throws IOException {
     BackupRepository directory =
         BackupRepository.openOrMake(new DirectoryStorage(temporary.resolve("backups")));
-    String shared = keep("shared");
-    String own = keep("own");
+    String shared = storeFile("shared");
+    String own = storeFile("own");
     directory.write(backup("1", shared, own));
     directory.write(backup("2", shared));
 
@@ -40,22 +40,22 @@ class BackupRepositoryTest {
   }
 
   @Test
-  void aBackupWithoutOneOfItsFilesIsNotWhole() throws IOException {
+  void aBackupWithAMissingFileIsIncomplete() throws IOException {
     BackupRepository directory =
         BackupRepository.openOrMake(new DirectoryStorage(temporary.resolve("backups")));
-    String there = keep("there");
-    String lost = keep("lost");
+    String present = storeFile("there");
+    String lost = storeFile("lost");
     Files.delete(file(lost));
 
-    assertTrue(directory.inventory().hasAllFiles(backup("1", there)));
-    assertFalse(directory.inventory().hasAllFiles(backup("2", there, lost)));
+    assertTrue(directory.inventory().hasAllFiles(backup("1", present)));
+    assertFalse(directory.inventory().hasAllFiles(backup("2", present, lost)));
   }
 
   @Test
   void nothingIsRemovedWhileAManifestCannotBeRead() throws IOException {
     BackupRepository directory =
         BackupRepository.openOrMake(new DirectoryStorage(temporary.resolve("backups")));
-    String kept = keep("kept");
+    String kept = storeFile("kept");
     directory.write(backup("1", kept));
     Files.writeString(temporary.resolve("backups/2.backup"), "damaged");
 
@@ -108,7 +108,7 @@ class BackupRepositoryTest {
     return temporary.resolve("backups/files").resolve(name);
   }
 
-  private String keep(String content) throws IOException {
+  private String storeFile(String content) throws IOException {
     String hash = Sha256.hex(content.getBytes(UTF_8));
     Files.writeString(file(hash), content);
     return hash;

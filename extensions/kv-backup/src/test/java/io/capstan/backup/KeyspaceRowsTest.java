@@ -33,7 +33,7 @@ class KeyspaceRowsTest {
   private final MemoryRowStore second = new MemoryRowStore();
 
   @Test
-  void ofReplicasThatDifferTheLaterWriteHolds() {
+  void theLatestWriteWinsWhenReplicasDiffer() {
     put(first, 0, "a", Row.of(stamp(1), text("old")));
     put(second, 0, "a", Row.of(stamp(2), text("new")));
     put(first, 0, "b", Row.of(stamp(3), text("only here")));
@@ -45,7 +45,7 @@ class KeyspaceRowsTest {
   }
 
   @Test
-  void aRowThatWasDeletedLaterDoesNotComeBack() {
+  void aLaterTombstoneHidesARow() {
     put(first, 0, "a", Row.of(stamp(1), text("there")));
     put(second, 0, "a", Row.tombstone(stamp(2)));
 
@@ -53,7 +53,7 @@ class KeyspaceRowsTest {
   }
 
   @Test
-  void whatHasExpiredIsCountedAndTheRestKeepsItsExpiry() {
+  void expiredRowsAreSkippedAndOthersKeepTheirExpiry() {
     put(first, 0, "gone", new Row(0, NOW, new LogVersion(1, 0), text("x")));
     put(first, 0, "soon", new Row(0, NOW + 1, new LogVersion(1, 1), text("x")));
     KeyspaceRows rows = rows(source(first, 0));
@@ -65,7 +65,7 @@ class KeyspaceRowsTest {
   }
 
   @Test
-  void aStoreCountsOnlyForTheShardsThatTheBackupHasFromIt() {
+  void onlyTheBackedUpShardsOfAStoreAreRead() {
     put(first, 0, "a", Row.of(new LogVersion(1, 0), text("x")));
     put(first, 1, "b", Row.of(new LogVersion(1, 0), text("behind the others")));
 

@@ -57,12 +57,12 @@ class ManifestsTest {
   }
 
   @Test
-  void aManifestIsReadAsItWasWritten() throws IOException {
+  void aManifestRoundTrips() throws IOException {
     assertEquals(MANIFEST, Manifests.parse(Manifests.toBytes(MANIFEST)));
   }
 
   @Test
-  void aChangedDigitAndACutEndAreNoticed() {
+  void corruptionAndTruncationAreDetected() {
     String text = new String(Manifests.toBytes(MANIFEST), UTF_8);
 
     String changed = text.replace("size: 12", "size: 13");
@@ -72,7 +72,7 @@ class ManifestsTest {
   }
 
   @Test
-  void aLaterFormatIsNamed() {
+  void aNewerFormatIsRefusedWithItsNumber() {
     BackupManifest later = MANIFEST.toBuilder().setFormat(3).build();
 
     String refusal = refusal(new String(Manifests.toBytes(later), UTF_8));
@@ -81,7 +81,7 @@ class ManifestsTest {
   }
 
   @Test
-  void aNameThatLeadsOutOfTheDirectoryIsRefused() {
+  void aFileNameThatEscapesTheDirectoryIsRefused() {
     for (String name : List.of("../000008.sst", "/tmp/000008.sst", "..", "")) {
       BackupManifest.Builder changed = MANIFEST.toBuilder();
       changed.getCheckpointsBuilder(0).getFilesBuilder(0).setName(name);

@@ -25,12 +25,12 @@ class ShardCoverTest {
   }
 
   @Test
-  void ofEqualNodesItIsAlwaysTheSame() {
+  void tiesBetweenNodesAreBrokenDeterministically() {
     assertEquals(Map.entry("n1", List.of(0, 2)), ShardCover.next(SHARDS, Set.of("n3"), slow));
   }
 
   @Test
-  void aShardWithoutANodeEndsTheBackup() {
+  void aShardWithoutAnAvailableReplicaFailsTheBackup() {
     CommandFailed failure =
         assertThrows(
             CommandFailed.class, () -> ShardCover.next(SHARDS, Set.of("n2", "n3", "n4"), slow));

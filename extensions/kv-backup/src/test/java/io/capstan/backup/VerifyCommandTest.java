@@ -25,7 +25,7 @@ class VerifyCommandTest {
   @TempDir private Path root;
 
   @Test
-  void anInterruptedBackupIsNamedAndIsNoDamage() throws IOException {
+  void anInterruptedBackupIsReportedButIsNotAFailure() throws IOException {
     write(COMPLETE, "2026-12-24T01:00:09Z");
     write(INTERRUPTED, "");
     ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -37,14 +37,14 @@ class VerifyCommandTest {
   }
 
   @Test
-  void whoAsksForTheInterruptedOneIsToldThatItCannotBeRestored() throws IOException {
+  void verifyingAnInterruptedBackupByIdFails() throws IOException {
     write(COMPLETE, "2026-12-24T01:00:09Z");
     write(INTERRUPTED, "");
     assertEquals(3, verify(new ByteArrayOutputStream(), INTERRUPTED));
   }
 
   @Test
-  void aDirectoryWithoutACompleteBackupIsNoBackup() throws IOException {
+  void aDirectoryWithoutACompleteBackupFailsVerification() throws IOException {
     assertEquals(3, verify(new ByteArrayOutputStream()));
     write(INTERRUPTED, "");
     assertEquals(3, verify(new ByteArrayOutputStream()));

@@ -60,12 +60,12 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** etcd's requests at a node with two shards. */
+/** Tests the etcd API on a node with two shards. */
 @Timeout(60)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class EtcdApiTest {
-  /** Of a lease that is to run out, but not during a stall before its first use. */
-  private static final long BRIEF_SECONDS = 7;
+  /** The TTL of a lease that must expire, but must survive a stall before its first use. */
+  private static final long SHORT_TTL_SECONDS = 7;
 
   private EtcdNode node;
   private ManagedChannel channel;
@@ -85,7 +85,7 @@ class EtcdApiTest {
   }
 
   @Test
-  void aRangeOfSeveralPagesIsCountedWholeAndCutAtItsLimit() {
+  void aMultiPageRangeHonorsItsLimitAndCountsAllKeys() {
     long first = 0;
     for (int batch = 0; batch < 11; batch++) {
       TxnRequest.Builder puts = TxnRequest.newBuilder();
@@ -99,14 +99,15 @@ class EtcdApiTest {
         RangeRequest.newBuilder().setKey(copyFromUtf8("many/")).setRangeEnd(copyFromUtf8("many0"));
 
     assertEquals(1_100, kv.range(all.build()).getKvsCount());
-    assertEquals("1100 more [many/0000, many/0001]", told(kv.range(all.setLimit(2).build())));
+    assertEquals("1100 more [many/0000, many/0001]", summary(kv.range(all.setLimit(2).build())));
     all.setSortOrder(RangeRequest.SortOrder.DESCEND);
-    assertEquals("1100 more [many/1099, many/1098]", told(kv.range(all.build())));
-    assertEquals("100 more [many/0099, many/0098]", told(kv.range(all.setRevision(first).build())));
+    assertEquals("1100 more [many/1099, many/1098]", summary(kv.range(all.build())));
+    assertEquals(
+        "100 more [many/0099, many/0098]", summary(kv.range(all.setRevision(first).build())));
   }
 
   @Test
-  void aKeyThatABranchWritesTwiceIsRefusedEvenWhereItIsNotTaken() {
+  void aDuplicateKeyIsRefusedEvenInTheBranchNotTaken() {
     TxnRequest.Builder twice = TxnRequest.newBuilder();
     twice.addFailureBuilder().setRequestPut(putOf("twice", "v"));
     twice
@@ -122,11 +123,11 @@ class EtcdApiTest {
 
   @Test
   @Tag("slow")
-  void aWatchSeesTheRowOfALeaseComeAndGo() throws Exception {
+  void aWatchSeesThePutAndExpiryOfALeasedKey() throws Exception {
     BlockingClientCall<WatchRequest, WatchResponse> watch = watch("leased", 0);
     assertTrue(watch.read().getCreated());
 
-    kv.put(putOf("leased", "v").setLease(lease(BRIEF_SECONDS)).build());
+    kv.put(putOf("leased", "v").setLease(lease(SHORT_TTL_SECONDS)).build());
 
     assertEquals(Event.EventType.PUT, watch.read().getEvents(0).getType());
     assertEquals(Event.EventType.DELETE, watch.read().getEvents(0).getType());
@@ -201,10 +202,10 @@ class EtcdApiTest {
 
   @Test
   @Tag("slow")
-  void theNextInLineGetsALockWhenTheLeaseOfItsHolderEnds() {
+  void theNextWaiterGetsTheLockWhenTheHoldersLeaseExpires() {
     LockGrpc.LockBlockingStub locks = LockGrpc.newBlockingStub(channel);
     LockRequest.Builder lock = LockRequest.newBuilder().setName(copyFromUtf8("lock"));
-    LockResponse first = locks.lock(lock.setLease(lease(BRIEF_SECONDS)).build());
+    LockResponse first = locks.lock(lock.setLease(lease(SHORT_TTL_SECONDS)).build());
 
     LockResponse second = locks.lock(lock.setLease(lease(60)).build());
 
@@ -250,7 +251,7 @@ class EtcdApiTest {
   }
 
   @Test
-  void aWatchFromACompactedRevisionIsToldWhereTheHistoryBegins() throws Exception {
+  void aWatchFromACompactedRevisionGetsTheCompactRevision() throws Exception {
     kv.put(putOf("old", "1").build());
     long revision = kv.put(putOf("old", "2").build()).getHeader().getRevision();
     kv.compact(CompactionRequest.newBuilder().setRevision(revision).build());
@@ -283,7 +284,7 @@ class EtcdApiTest {
   }
 
   @Test
-  void aSnapshotHasTheRowsWithoutALeaseAndASizeThatEtcdctlTakes() {
+  void aSnapshotOmitsLeasedKeysAndHasASizeThatEtcdctlAccepts() {
     kv.put(putOf("snap", "kept").build());
     kv.put(putOf("snap-leased", "left").setLease(lease(60)).build());
     StringBuilder file = new StringBuilder();
@@ -318,7 +319,7 @@ class EtcdApiTest {
     return PutRequest.newBuilder().setKey(copyFromUtf8(key)).setValue(copyFromUtf8(value));
   }
 
-  private static String told(RangeResponse range) {
+  private static String summary(RangeResponse range) {
     return range.getCount()
         + (range.getMore() ? " more " : " ")
         + range.getKvsList().stream().map(row -> row.getKey().toStringUtf8()).toList();

@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The answers of a stream, for a client that has room for so many of them. */
+/** A response stream whose flow-control window is set by the test. */
 final class SlowReader<T> extends ServerCallStreamObserver<T> {
   private final BlockingQueue<CompletableFuture<T>> answers = new LinkedBlockingQueue<>();
   private final AtomicInteger room = new AtomicInteger();
@@ -30,7 +30,7 @@ final class SlowReader<T> extends ServerCallStreamObserver<T> {
     onReady.run();
   }
 
-  /** The next answer; throws if the stream has failed. */
+  /** Blocks for the next response. Throws if the stream has failed. */
   T next() throws InterruptedException {
     return answers.take().join();
   }

@@ -20,19 +20,19 @@ import org.junit.jupiter.api.Test;
 
 class ClosedLoopTest {
   private final AtomicLong clock = new AtomicLong();
-  private final Queue<CompletableFuture<String>> underWay = new ArrayDeque<>();
+  private final Queue<CompletableFuture<String>> inFlight = new ArrayDeque<>();
 
   @Test
-  void asManyAreUnderWayAsThereAreSlots() {
+  void eachSlotKeepsOneOperationInFlight() {
     ClosedLoop loop = new ClosedLoop(this::begin, 3, clock::get);
     loop.start();
-    assertEquals(3, underWay.size());
+    assertEquals(3, inFlight.size());
     answerOldest();
-    assertEquals(3, underWay.size());
+    assertEquals(3, inFlight.size());
   }
 
   @Test
-  void aSlotThatIsRefusedAtOnceGivesItsThreadBackAndGoesOnLater() throws InterruptedException {
+  void anImmediatelyRefusedSlotReleasesItsThreadAndRetries() throws InterruptedException {
     CountDownLatch attempts = new CountDownLatch(9);
     ClosedLoop loop =
         new ClosedLoop(
@@ -69,11 +69,11 @@ class ClosedLoopTest {
     assertFalse(loop.awaitIdle(0));
     answerOldest();
     assertTrue(loop.awaitIdle(0));
-    assertTrue(underWay.isEmpty());
+    assertTrue(inFlight.isEmpty());
   }
 
   @Test
-  void answersThatAreThereAtOnceDoNotUseUpTheStack() throws InterruptedException {
+  void immediateCompletionsDoNotOverflowTheStack() throws InterruptedException {
     int count = 1_000_000;
     AtomicInteger left = new AtomicInteger(count);
     ClosedLoop loop =
@@ -105,11 +105,11 @@ class ClosedLoopTest {
 
   private CompletionStage<String> begin() {
     var answer = new CompletableFuture<String>();
-    underWay.add(answer);
+    inFlight.add(answer);
     return answer;
   }
 
   private void answerOldest() {
-    underWay.remove().complete("done");
+    inFlight.remove().complete("done");
   }
 }

@@ -12,7 +12,7 @@ final class DistributionTest {
   private static final int DRAWS = 200_000;
 
   @Test
-  void theMostPopularKeysHaveTheirShareByZipf() {
+  void theMostPopularKeysFollowZipfsLaw() {
     int keys = 100_000;
     double zeta = IntStream.rangeClosed(1, keys).mapToDouble(rank -> Math.pow(rank, -0.99)).sum();
     int[] counts = counts(Distribution.ZIPFIAN, keys);
@@ -22,7 +22,7 @@ final class DistributionTest {
   }
 
   @Test
-  void everyKeyIsChosenAndNoOther() {
+  void everyDistributionCoversExactlyTheKeyRange() {
     for (Distribution distribution : Distribution.values()) {
       for (int keys : new int[] {1, 2, 3, 1_000}) {
         assertTrue(

@@ -33,10 +33,10 @@ class LatencyRecorderTest {
     assertEquals(sorted[sorted.length - 1], recorder.maxNanos(), replay);
     for (double percent : PERCENTILES) {
       long exact = sorted[(int) Math.ceil(sorted.length * percent / 100) - 1];
-      long told = recorder.percentileNanos(percent);
-      String where = replay + ", p" + percent + ": exact " + exact + ", told " + told;
-      assertTrue(told >= exact, where);
-      assertTrue(told - exact <= exact / LatencyRecorder.SUB_BUCKETS, where);
+      long reported = recorder.percentileNanos(percent);
+      String where = replay + ", p" + percent + ": exact " + exact + ", reported " + reported;
+      assertTrue(reported >= exact, where);
+      assertTrue(reported - exact <= exact / LatencyRecorder.SUB_BUCKETS, where);
     }
   }
 
@@ -51,7 +51,7 @@ class LatencyRecorderTest {
   }
 
   @Test
-  void anEmptyRecorderSaysZero() {
+  void anEmptyRecorderReportsZero() {
     assertEquals(0, new LatencyRecorder().percentileNanos(99));
     assertEquals(0, new LatencyRecorder().maxNanos());
   }

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 final class OpenLoopTest {
   private static final long MILLI = 1_000_000;
 
-  private final Queue<CompletableFuture<Boolean>> underWay = new ArrayDeque<>();
+  private final Queue<CompletableFuture<Boolean>> inFlight = new ArrayDeque<>();
   private long nanos;
 
   @Test
@@ -21,8 +21,8 @@ final class OpenLoopTest {
     loop.startDue();
     nanos = 99 * MILLI;
     assertEquals(99, loop.backlog());
-    while (!underWay.isEmpty()) {
-      underWay.remove().complete(true);
+    while (!inFlight.isEmpty()) {
+      inFlight.remove().complete(true);
       loop.startDue();
     }
     assertEquals(0, loop.backlog());
@@ -36,12 +36,12 @@ final class OpenLoopTest {
     OpenLoop loop = new OpenLoop(this::start, 500, 100, () -> nanos);
     nanos = 19 * MILLI;
     loop.startDue();
-    assertEquals(10, underWay.size());
+    assertEquals(10, inFlight.size());
   }
 
   private CompletionStage<?> start() {
     CompletableFuture<Boolean> answer = new CompletableFuture<>();
-    underWay.add(answer);
+    inFlight.add(answer);
     return answer;
   }
 }

@@ -12,13 +12,13 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The loader against nodes that fail in the middle of it. */
+/** Tests the loader against nodes that fail during the load. */
 final class LineLoaderTest {
   private static final List<String> LINES =
       IntStream.range(0, 500).mapToObj(i -> String.format("%04X;NAME %d", i, i)).toList();
 
   @Test
-  void everyLineIsWrittenOnceWhateverBecomesOfTheAttempts() throws Exception {
+  void everyLineIsWrittenOnceDespiteFailedAttempts() throws Exception {
     try (FakeCluster cluster = new FakeCluster(1);
         CapstanClient client = cluster.client().build()) {
       for (int i = 0; i < 20; i++) {
@@ -34,7 +34,7 @@ final class LineLoaderTest {
   }
 
   @Test
-  void aLineThatIsRefusedForGoodEndsTheLoad() throws Exception {
+  void aPermanentRefusalEndsTheLoad() throws Exception {
     try (FakeCluster cluster = new FakeCluster(1);
         CapstanClient client = cluster.client().build()) {
       cluster.node(1).next(Behaviour.honest(), Behaviour.refuse(Failure.DISK_FULL));

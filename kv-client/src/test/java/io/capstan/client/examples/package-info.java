@@ -1,4 +1,4 @@
-/** Claims about the example programs. */
+/** Tests of the example programs. */
 @NullMarked
 package io.capstan.client.examples;
 

@@ -6,16 +6,16 @@ import io.capstan.v1.Error;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.RequestFrame;
 
-/** What a fake node does with one operation that it received. */
+/** A fake node's scripted handling of one operation. */
 public interface Behaviour {
   void handle(RequestFrame.Item item, FakeNode.Link link);
 
-  /** As a real node would. */
+  /** Serves the operation as a real node would. */
   static Behaviour honest() {
     return (item, link) -> link.answer(item, link.serve(item));
   }
 
-  /** This answer, whatever the rows are. */
+  /** Responds with a fixed outcome, regardless of the stored rows. */
   static Behaviour answer(Outcome outcome) {
     return (item, link) -> link.answer(item, outcome);
   }
@@ -37,7 +37,7 @@ public interface Behaviour {
                 .build());
   }
 
-  /** A put or a delete that finds a later write, as in an EVENTUAL keyspace: it has no effect. */
+  /** Reports a put or delete as superseded by a later write, without applying it. */
   static Behaviour supersede() {
     return (item, link) -> {
       var outcome = Outcome.newBuilder();
@@ -51,12 +51,11 @@ public interface Behaviour {
     };
   }
 
-  /** The stream breaks; the operation had no effect. */
+  /** Breaks the stream without applying the operation. */
   static Behaviour breakStream() {
     return (item, link) -> link.breakOff();
   }
 
-  /** The operation takes effect, then the stream breaks. */
   static Behaviour applyThenBreakStream() {
     return (item, link) -> {
       link.serve(item);
@@ -64,12 +63,12 @@ public interface Behaviour {
     };
   }
 
-  /** Accepted, and never answered. */
+  /** Accepts the operation and never responds. */
   static Behaviour silent() {
     return (item, link) -> {};
   }
 
-  /** Answered by {@link FakeNode#answerHeld}. */
+  /** Holds the operation until {@link FakeNode#answerHeld} is called. */
   static Behaviour held() {
     return (item, link) -> link.hold(item);
   }

@@ -7,7 +7,7 @@ import io.capstan.v1.Keyspace;
 import io.grpc.Status;
 import java.util.function.Supplier;
 
-/** What a fake node does with one change of a keyspace; what is thrown is its answer. */
+/** A fake node's scripted handling of one keyspace change. An exception becomes the response. */
 public interface Change {
   Keyspace carryOut(Supplier<Keyspace> change);
 
@@ -17,7 +17,7 @@ public interface Change {
     };
   }
 
-  /** The change takes effect, and the call breaks before the answer. */
+  /** Applies the change, then fails the call before responding. */
   static Change carryOutThenBreak() {
     return change -> {
       Keyspace unused = change.get();

@@ -1,13 +1,13 @@
 package io.capstan.client.fake;
 
-/** What a node does when it is asked for a digest. */
+/** A fake node's scripted handling of digest requests. */
 public enum DigestScript {
-  /** It arms, and answers when it is marked. */
+  /** Arms the digest, and responds when the mark arrives. */
   HONEST,
-  /** It arms, and has no hash of any shard. */
+  /** Arms the digest, but returns no shard hashes. */
   WITHHELD,
-  /** It arms, and fails at once: one of its shards is overloaded. */
+  /** Arms the digest, then fails immediately with OVERLOADED. */
   REFUSED,
-  /** It does not answer at all. */
+  /** Never responds. */
   SILENT
 }

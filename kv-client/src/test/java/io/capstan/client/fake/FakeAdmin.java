@@ -43,7 +43,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The Admin service of one node: honest, except for what its script says of the next changes. */
+/** The Admin service of a fake node, which behaves normally unless a fault is scripted. */
 final class FakeAdmin extends AdminGrpc.AdminImplBase {
   private final String id;
   private final FakeCluster cluster;
@@ -96,12 +96,12 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
     return true;
   }
 
-  /** What its journal has, in order; each at its key as its position. */
+  /** Sets the entries of the conflict journal, which must be ordered by position. */
   void conflicts(List<Conflict> all) {
     conflicts = all;
   }
 
-  private synchronized void givenUp(StreamObserver<DigestResponse> armed) {
+  private synchronized void disarm(StreamObserver<DigestResponse> armed) {
     digests.remove(armed);
     notifyAll();
   }
@@ -110,7 +110,7 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
     describesNothing = !cluster;
   }
 
-  /** To whoever waits for less, this node says nothing. */
+  /** Ignores GetCluster calls whose deadline is shorter than the delay. */
   void describeAfter(Duration delay) {
     describedAfter = delay;
   }
@@ -148,12 +148,12 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
       response.onError(GrpcErrors.toStatus(CapstanException.of(failure, "as scripted").error()));
     } else if (describesNothing) {
       response.onError(Status.UNAVAILABLE.withDescription("as scripted").asRuntimeException());
-    } else if (waitsFor(describedAfter)) {
+    } else if (deadlineAllows(describedAfter)) {
       answer(() -> cluster.describedBy(id), response);
     }
   }
 
-  private static boolean waitsFor(Duration delay) {
+  private static boolean deadlineAllows(Duration delay) {
     Deadline deadline = Context.current().getDeadline();
     return deadline == null || deadline.timeRemaining(TimeUnit.NANOSECONDS) > delay.toNanos();
   }
@@ -215,8 +215,8 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
   }
 
   /**
-   * Honest but for a keyspace "unread", whose journal cannot be read on n2, and a keyspace "none",
-   * which has none and of which n1 says nothing.
+   * Lists conflicts, with faults in two keyspaces. The journal of "unread" is corrupt on n2. The
+   * keyspace "none" has no journal, and n1 is unavailable for it.
    */
   @Override
   public void listConflicts(
@@ -253,7 +253,7 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
   @Override
   public void digest(DigestRequest request, StreamObserver<DigestResponse> response) {
     ((ServerCallStreamObserver<DigestResponse>) response)
-        .setOnCancelHandler(() -> givenUp(response));
+        .setOnCancelHandler(() -> disarm(response));
     switch (digestScript) {
       case HONEST, WITHHELD -> {
         digests.add(response);

@@ -30,8 +30,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three scripted nodes in this process: every node holds every shard and slice, n1 leads them all
- * until told otherwise, and the keyspace "k" exists. Clients reach only what has an address here.
+ * Three scripted nodes in this process, each of which holds every shard and slice. Initially, n1
+ * leads all shards and the keyspace "k" exists. Clients can reach only these nodes.
  */
 public final class FakeCluster implements AutoCloseable {
   static final String ID = "fake";
@@ -53,7 +53,7 @@ public final class FakeCluster implements AutoCloseable {
   private volatile long incarnation = 1;
   private volatile boolean undescribedAfterAChange;
 
-  /** Reached within this process only, by {@link #client}. */
+  /** Creates a cluster on gRPC's in-process transport, reachable through {@link #client}. */
   public FakeCluster(int shards) throws IOException {
     this(shards, false);
   }
@@ -77,7 +77,7 @@ public final class FakeCluster implements AutoCloseable {
     }
   }
 
-  /** Reached by anybody on this machine. */
+  /** Creates a cluster that listens on loopback TCP ports. */
   public static FakeCluster overTcp(int shards) throws IOException {
     return new FakeCluster(shards, true);
   }
@@ -89,7 +89,7 @@ public final class FakeCluster implements AutoCloseable {
         : InProcessServerBuilder.forName(name).directExecutor();
   }
 
-  /** A client that was told of n1 only. */
+  /** Returns a client builder whose only seed is n1. */
   public CapstanClient.Builder client() {
     return CapstanClient.builder()
         .seeds(address("n1"))
@@ -109,7 +109,6 @@ public final class FakeCluster implements AutoCloseable {
     return Integer.parseInt(nodeId.substring(1));
   }
 
-  /** A node is in a zone. */
   public void zoneIs(String nodeId, String zone) {
     zones.put(nodeId, zone);
   }
@@ -130,22 +129,22 @@ public final class FakeCluster implements AutoCloseable {
     leader = nodeId;
   }
 
-  /** Another cluster takes its place, with the same name and addresses. */
+  /** Simulates a new cluster with the same name and addresses. */
   public void isReplaced() {
     incarnation = 2;
   }
 
-  /** The placement changes; answers say so from now on. */
+  /** Sets the placement epoch that responses report. */
   public void epochIs(long newEpoch) {
     epoch = newEpoch;
   }
 
-  /** Once a keyspace was changed, no node describes the cluster any more. */
+  /** Makes GetCluster fail on all nodes after the first keyspace change. */
   public void isNotDescribedAfterAChange() {
     undescribedAfterAChange = true;
   }
 
-  /** After the next change of a keyspace, so many descriptions are still those from before it. */
+  /** Returns the old keyspaces in this many cluster views after the next keyspace change. */
   public void isDescribedLate(int descriptions) {
     keyspaces.describeLate(descriptions);
   }
@@ -175,13 +174,13 @@ public final class FakeCluster implements AutoCloseable {
     store.forgetSessions();
   }
 
-  /** The row as it is in the store, whatever clients were told. */
+  /** Returns the stored value, regardless of the responses that clients received. */
   public @Nullable String row(String key) {
     ByteString value = store.row(ByteString.copyFromUtf8(key));
     return value == null ? null : value.toStringUtf8();
   }
 
-  /** How many writes were applied, and sessions opened. */
+  /** Returns the number of writes applied plus sessions opened. */
   public long index() {
     return store.index();
   }
@@ -190,7 +189,7 @@ public final class FakeCluster implements AutoCloseable {
     return leader;
   }
 
-  /** The leader's mark reaches every node that is armed by then; names the shards marked. */
+  /** Delivers the leader's mark to all armed digests, and returns the marked shards. */
   List<Integer> mark(String nodeId) {
     if (!nodeId.equals(leader)) {
       return List.of();
@@ -207,7 +206,7 @@ public final class FakeCluster implements AutoCloseable {
     return epoch;
   }
 
-  /** From now on its nodes are of a release that knows of no journals of conflicts. */
+  /** Makes the nodes act like a release without conflict journals or siblings. */
   public void ofEarlierRelease() {
     keyspaces.ofEarlierRelease();
   }
@@ -252,7 +251,7 @@ public final class FakeCluster implements AutoCloseable {
               .addAllReplicas(List.of("n1", "n2", "n3"))
               .setLeader("n1"));
     }
-    // Without them it has no slices to compare.
+    // Only a cluster with EVENTUAL keyspaces has slices to compare.
     int slices = keyspaces.hasEventual() ? Token.SLICES : 0;
     for (int slice = 0; slice < slices; slice++) {
       view.addSliceReplicasBuilder().addAllReplicas(List.of("n1", "n2", "n3"));

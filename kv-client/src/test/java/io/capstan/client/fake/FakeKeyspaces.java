@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The keyspaces of a cluster: "k" at first. Refusals are thrown as a service answers them. */
+/** The keyspaces of a fake cluster, initially only "k". Refusals are thrown as gRPC statuses. */
 final class FakeKeyspaces {
   @GuardedBy("this")
   private final Map<String, Keyspace> byName = new TreeMap<>();
@@ -28,21 +28,21 @@ final class FakeKeyspaces {
   private List<Keyspace> before = List.of();
 
   @GuardedBy("this")
-  private boolean early;
+  private boolean earlierRelease;
 
   FakeKeyspaces() {
     byName.put("k", keyspace("k", incarnation));
   }
 
-  /** After the next change, so many descriptions are still those from before it. */
+  /** Returns the old keyspaces in this many cluster views after the next change. */
   synchronized void describeLate(int descriptions) {
     lateDescriptions = descriptions;
     before = List.copyOf(byName.values());
   }
 
-  /** From now on they are as a release has them that knows of no journals of conflicts. */
+  /** Ignores the conflict journal and siblings options, as an earlier release does. */
   synchronized void ofEarlierRelease() {
-    early = true;
+    earlierRelease = true;
   }
 
   synchronized List<Keyspace> described() {
@@ -81,7 +81,7 @@ final class FakeKeyspaces {
             .setOptions(request.getOptions())
             .setMode(request.getMode())
             .setLinearizableRegister(request.getLinearizableRegister())
-            .setSiblings(request.getSiblings() && !early)
+            .setSiblings(request.getSiblings() && !earlierRelease)
             .build();
     byName.put(made.getName(), made);
     return made;
@@ -96,7 +96,7 @@ final class FakeKeyspaces {
     if (request.hasMaxValueBytes()) {
       options.setMaxValueBytes(request.getMaxValueBytes());
     }
-    if (request.hasConflictJournal() && !early) {
+    if (request.hasConflictJournal() && !earlierRelease) {
       options.setConflictJournal(request.getConflictJournal());
     }
     Keyspace changed = known.toBuilder().setOptions(options).build();

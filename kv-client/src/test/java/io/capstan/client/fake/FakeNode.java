@@ -31,8 +31,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node: serves honestly from the cluster's rows, except for what its script says of the next
- * operations (sessions are opened honestly all the same).
+ * A fake node that serves the cluster's rows, unless a {@link Behaviour} is scripted. By default,
+ * the opening of sessions bypasses the script.
  */
 public final class FakeNode {
   private final String id;
@@ -47,7 +47,7 @@ public final class FakeNode {
   private volatile long describedEpoch;
   private volatile @Nullable Stamp latestStamp;
   private volatile boolean scriptsSessions;
-  private volatile Behaviour usual = Behaviour.honest();
+  private volatile Behaviour fallback = Behaviour.honest();
 
   FakeNode(String id, FakeCluster cluster) {
     this.id = id;
@@ -59,7 +59,7 @@ public final class FakeNode {
     return id;
   }
 
-  /** What it does with the next operations, one each. */
+  /** Scripts the next operations, with one behavior for each. */
   public FakeNode next(Behaviour... behaviours) {
     script.addAll(List.of(behaviours));
     return this;
@@ -71,22 +71,22 @@ public final class FakeNode {
     return this;
   }
 
-  /** What it does when the script is at its end. */
+  /** Sets the behavior that applies once the script is exhausted. */
   public FakeNode always(Behaviour behaviour) {
-    usual = behaviour;
+    fallback = behaviour;
     return this;
   }
 
-  /** The next operation that it received, other than the opening of a session. */
+  /** Blocks for the next received operation, excluding unscripted session openings. */
   public RequestFrame.Item received() throws InterruptedException {
     RequestFrame.Item item = received.poll(60, TimeUnit.SECONDS);
     if (item == null) {
-      throw new AssertionError(id + " received nothing more within 10 s");
+      throw new AssertionError(id + " received nothing more within 60 s");
     }
     return item;
   }
 
-  /** How many operations it received, other than the opening of sessions. */
+  /** Returns the number of received operations, excluding unscripted session openings. */
   public int receivedCount() {
     return receivedCount.get();
   }
@@ -101,38 +101,38 @@ public final class FakeNode {
     return largestFrame.get();
   }
 
-  /** What it tells from now on whoever asks for the latest stamp of a row, and nothing else. */
+  /** Sets the stamp that stamp-only reads return. */
   public void latestStampIs(Stamp stamp) {
     latestStamp = stamp;
   }
 
-  /** How often it was asked to describe the cluster. */
+  /** Returns the number of GetCluster calls received. */
   public int clusterCalls() {
     return admin.clusterCalls();
   }
 
-  /** What it does with the next changes of keyspaces, one each. */
+  /** Scripts the next keyspace changes, with one behavior for each. */
   public FakeNode nextChange(Change... changes) {
     List.of(changes).forEach(admin::next);
     return this;
   }
 
-  /** How many changes of keyspaces it was asked for. */
+  /** Returns the number of keyspace changes received. */
   public int changeCalls() {
     return admin.changeCalls();
   }
 
-  /** What it does from now on when it is asked for a digest. */
+  /** Sets how the node handles digest requests. */
   public void digests(DigestScript script) {
     admin.digests(script);
   }
 
-  /** Whether, within 10 s, no digest waits for its mark here any more. */
+  /** Waits up to 60 s until no digest is armed on this node. Returns false on timeout. */
   public boolean awaitNoDigestArmed() throws InterruptedException {
     return admin.awaitNoDigestArmed();
   }
 
-  /** How stale the gets were that it has compared. */
+  /** Sets the read staleness samples that the node reports. */
   public void staleness(ReadStaleness... counted) {
     admin.staleness(List.of(counted));
   }
@@ -142,32 +142,32 @@ public final class FakeNode {
     admin.space(size);
   }
 
-  /** What its journal of conflicts has, in order. */
+  /** Sets the entries of the node's conflict journal, in order. */
   public void conflicts(Conflict... all) {
     admin.conflicts(List.of(all));
   }
 
-  /** It fails so when it is next asked for the latest state of the cluster. */
+  /** Fails the next request for the latest cluster view. */
   public void failsNextLatest(Failure failure) {
     admin.failNextLatest(failure);
   }
 
-  /** It does not describe the cluster. */
+  /** Makes GetCluster calls fail. */
   public void doesNotDescribe() {
     admin.describe(false);
   }
 
-  /** It describes the cluster again. */
+  /** Makes GetCluster calls succeed again. */
   public void describesAgain() {
     admin.describe(true);
   }
 
-  /** Its descriptions of the cluster take so long to arrive. */
+  /** Simulates latency: GetCluster calls with a shorter deadline time out. */
   public void describesAfter(Duration delay) {
     admin.describeAfter(delay);
   }
 
-  /** Its descriptions of the cluster have another epoch than its answers. */
+  /** Overrides the epoch in cluster views, but not in response frames. */
   public void describedEpochIs(long newEpoch) {
     describedEpoch = newEpoch;
   }
@@ -176,7 +176,7 @@ public final class FakeNode {
     return describedEpoch == 0 ? cluster.epoch() : describedEpoch;
   }
 
-  /** Answers what it held back. */
+  /** Serves all held operations. */
   public void answerHeld() {
     for (Runnable answer = held.poll(); answer != null; answer = held.poll()) {
       answer.run();
@@ -226,7 +226,7 @@ public final class FakeNode {
       Behaviour behaviour = script.poll();
       received.add(item);
       receivedCount.incrementAndGet();
-      (behaviour == null ? usual : behaviour).handle(item, this);
+      (behaviour == null ? fallback : behaviour).handle(item, this);
     }
 
     @Override
@@ -259,7 +259,7 @@ public final class FakeNode {
       return cluster.store().serve(identity(item.getHeader()), item.getOperation());
     }
 
-    /** What makes attempts one write: the id, or the stamp. */
+    /** Returns the deduplication key of a write: its request id or its stamp. */
     private static RequestId identity(OperationHeader header) {
       return header.getStamp().isEmpty()
           ? header.getRequestId()

@@ -42,7 +42,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The rows of all shards, with the memory that makes retries safe: one for all fake nodes. */
+/** The rows and deduplication table of all shards, shared by all fake nodes. */
 final class FakeStore {
   private static final Comparator<ByteString> BY_KEY =
       ByteString.unsignedLexicographicalComparator();
@@ -61,7 +61,7 @@ final class FakeStore {
   @GuardedBy("this")
   private long oldestSession = 1;
 
-  /** The shard's time stands at 0, so that a row's life is its expiry; none ever expires. */
+  /** A stored row. The clock is fixed at 0, so the expiry equals the TTL and is never reached. */
   private record Stored(ByteString value, ByteString version, long expiryMillis) {}
 
   FakeStore(int shards) {
@@ -77,7 +77,7 @@ final class FakeStore {
     return row == null ? null : row.value();
   }
 
-  /** From now on no session opened so far is known. */
+  /** Expires all sessions opened so far. */
   synchronized void forgetSessions() {
     oldestSession = index + 1;
   }
@@ -229,7 +229,7 @@ final class FakeStore {
         .build();
   }
 
-  /** Not all or none: tests write batches that hold. */
+  /** Applies a batch non-atomically. Tests send only batches whose conditions hold. */
   @GuardedBy("this")
   private BatchWriteResult batch(BatchWrite batch) {
     BatchWriteResult.Builder results = BatchWriteResult.newBuilder().setApplied(true);
@@ -246,7 +246,7 @@ final class FakeStore {
     return results.build();
   }
 
-  /** Gives the row's version. */
+  /** Stores a row, and returns its version. */
   @GuardedBy("this")
   private ByteString store(ByteString key, ByteString value, long expiryMillis) {
     ByteString version = ByteString.copyFrom(new LogVersion(index, 0).toBytes());
@@ -276,7 +276,7 @@ final class FakeStore {
     return results.build();
   }
 
-  /** Two rows at a time. */
+  /** Deletes at most two rows per call. */
   @GuardedBy("this")
   private DeleteRangeResult delete(DeleteRange range) {
     ScanResult page =

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What two clients write who do not know of each other. */
+/** Tests concurrent CRDT updates by two clients. */
 @Timeout(60)
 class MergeTest {
   private static final byte[] KEY = bytes("key");
@@ -80,7 +80,7 @@ class MergeTest {
   }
 
   @Test
-  void aValueReplacesWhatItsWriterHasSeenAndNothingElse() {
+  void aWriteReplacesOnlyTheSiblingsInItsCausalContext() {
     AsyncSiblings mine = new AsyncSiblings(rows(one));
     AsyncSiblings theirs = new AsyncSiblings(rows(other));
     done(mine.put(KEY, bytes("a"), Duration.ZERO, Seen.NOTHING));
@@ -93,13 +93,13 @@ class MergeTest {
     done(mine.put(KEY, bytes("abc"), Duration.ZERO, found.seen()));
     assertEquals(Set.of("abc"), texts(done(theirs.get(KEY))));
     done(mine.delete(KEY, found.seen()));
-    assertEquals(Set.of("abc"), texts(done(theirs.get(KEY))), "it has not seen this one");
+    assertEquals(Set.of("abc"), texts(done(theirs.get(KEY))), "an unseen sibling survives");
     done(mine.delete(KEY, done(mine.get(KEY)).seen()));
     assertEquals(Set.of(), texts(done(theirs.get(KEY))));
   }
 
   @Test
-  void whatAWriteReplacesStaysUntilTheWriteIsThere() {
+  void siblingsAreRemovedOnlyAfterTheirReplacementIsStored() {
     AsyncSiblings siblings = new AsyncSiblings(rows(one));
     done(siblings.put(KEY, bytes("a"), Duration.ZERO, Seen.NOTHING));
     Seen seen = done(siblings.get(KEY)).seen();
@@ -114,12 +114,12 @@ class MergeTest {
   }
 
   @Test
-  void anElementThatIsAddedWhileItIsRemovedStays() {
+  void anAddWinsOverAConcurrentRemove() {
     AsyncSets mine = new AsyncSets(rows(one));
     done(mine.add(KEY, bytes("x")));
     done(mine.add(KEY, bytes("x")));
     assertTrue(done(mine.contains(KEY, bytes("x"))));
-    // Whoever removes has read, and the addition comes before the removal.
+    // The add arrives between the remover's read and its delete.
     AsyncMaps elements = new AsyncMaps(rows(other), PartKey.Kind.ELEMENT);
     Parts parts = new Parts(rows(other));
     ByteString key = ByteString.copyFrom(KEY);
@@ -134,7 +134,7 @@ class MergeTest {
   }
 
   @Test
-  void fieldsOfAMapAreWrittenOneByOne() {
+  void mapFieldsAreUpdatedIndependently() {
     AsyncMaps maps = new AsyncMaps(rows(one));
     done(maps.put(KEY, bytes("a"), bytes("1"), Duration.ZERO));
     done(new AsyncMaps(rows(other)).put(KEY, bytes("b"), bytes("2"), Duration.ZERO));
@@ -155,7 +155,7 @@ class MergeTest {
   }
 
   @Test
-  void countersAreTheSumOfWhatAllHaveAdded() {
+  void aCounterSumsTheAdditionsOfAllClients() {
     AsyncCounters mine = new AsyncCounters(rows(one));
     AsyncCounters theirs = new AsyncCounters(rows(other));
     List<CompletionStage<Void>> additions = new ArrayList<>();
@@ -169,7 +169,7 @@ class MergeTest {
   }
 
   @Test
-  void anAdditionWithARequestIdCountsOnceWhoeverRepeatsIt() {
+  void anAdditionWithARequestIdCountsOnceAcrossClients() {
     AsyncCounters mine = new AsyncCounters(rows(one));
     AsyncCounters theirs = new AsyncCounters(rows(other));
     done(mine.add(KEY, 1));

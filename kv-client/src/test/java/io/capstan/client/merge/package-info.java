@@ -1,3 +1,3 @@
-/** Tests of values that merge. */
+/** Tests of CRDTs. */
 @org.jspecify.annotations.NullMarked
 package io.capstan.client.merge;

@@ -30,7 +30,7 @@ final class CallLimitTest {
   }
 
   @Test
-  void underOverloadItFallsAndStaysLowUntilAnswersAreQuick() {
+  void theLimitFallsUnderOverloadUntilLatencyRecovers() {
     limit.timedOut();
     limit.succeeded(ALLOWED - 1, ALLOWED);
     endPeriod(50_000);
@@ -47,7 +47,7 @@ final class CallLimitTest {
   }
 
   @Test
-  void itFallsIfNodesHoldCallsUntilTheirDeadlinesAndNothingSucceeds() {
+  void theLimitFallsIfAllCallsTimeOut() {
     for (int period = 0; period < 2 * CallLimit.STALL_PERIODS; period++) {
       limit.overdue();
       limit.timedOut();
@@ -81,9 +81,9 @@ final class CallLimitTest {
     assertNull(largest.refusal(Integer.MAX_VALUE - 1, Integer.MAX_VALUE - 1));
   }
 
-  private void endPeriod(int underWay) {
+  private void endPeriod(int inFlight) {
     nanos += CallLimit.PERIOD_NANOS;
-    limit.adjust(nanos, underWay);
+    limit.adjust(nanos, inFlight);
   }
 
   private int calls() {

@@ -10,7 +10,7 @@ class DeadlineTest {
   private long now;
 
   @Test
-  void aPauseThatLeavesNoTimeForAnAnswerLastsUntilTheEnd() {
+  void aBackoffThatLeavesNoTimeToRetryLastsUntilTheDeadline() {
     Deadline deadline = Deadline.in(5_000 * MILLIS, () -> now);
     now = 4_700 * MILLIS;
     assertEquals(4_890 * MILLIS, deadline.endOfPause(190 * MILLIS, 10));
@@ -19,7 +19,7 @@ class DeadlineTest {
   }
 
   @Test
-  void ofAShortDeadlineATenthAndOneSweepAreKept() {
+  void aShortDeadlineReservesATenthPlusOneSweep() {
     Deadline deadline = Deadline.in(100 * MILLIS, () -> now);
     assertEquals(80 * MILLIS, deadline.endOfPause(80 * MILLIS, 10));
     assertEquals(100 * MILLIS, deadline.endOfPause(81 * MILLIS, 10));
@@ -41,7 +41,7 @@ class DeadlineTest {
   }
 
   @Test
-  void moreIsKeptWhileSweepsAreRare() {
+  void aLongerSweepIntervalReservesMoreTime() {
     Deadline deadline = Deadline.in(5_000 * MILLIS, () -> now);
     assertEquals(4_800 * MILLIS, deadline.endOfPause(4_800 * MILLIS, 100));
     assertEquals(5_000 * MILLIS, deadline.endOfPause(4_801 * MILLIS, 100));

@@ -31,12 +31,12 @@ import java.time.Instant;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** What an attempt says about the session. */
+/** Tests the session state that each attempt carries. */
 class EnvelopeTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("a");
 
   @Test
-  void aReadWhoseKeyspaceTheViewLearnsOfAfterTheTargetWasChosenCarriesItsFloor() {
+  void aReadRoutedBeforeItsKeyspaceWasKnownCarriesItsFloor() {
     Stamp seen = new Stamp(HybridTime.ofMillis(7), 1, 2, 3);
     long token = Token.of(KEY.toByteArray());
     HeldToken session = new HeldToken(Optional.of(SessionToken.empty(5).withStamp(9, token, seen)));
@@ -108,7 +108,7 @@ class EnvelopeTest {
   }
 
   @Test
-  void whereConflictsAreKeptAWriteSaysWhichVersionItsSessionHasSeenLast() {
+  void aWriteToAJournaledKeyspaceCarriesTheLatestSeenVersion() {
     Envelope envelope = new Envelope(new HeldToken(Optional.empty()), () -> 0);
     ClusterView view = journalled(7);
     assertEquals(ByteString.EMPTY, seenByAWrite(envelope, view));
@@ -118,13 +118,13 @@ class EnvelopeTest {
     envelope.answered(view, get, shows(read));
     assertEquals(ByteString.copyFrom(read.toBytes()), seenByAWrite(envelope, view));
     envelope.answered(view, request(put()), shows(written));
-    envelope.answered(view, get, shows(read)); // that was on its way for longer
+    envelope.answered(view, get, shows(read)); // a delayed response
     assertEquals(ByteString.copyFrom(written.toBytes()), seenByAWrite(envelope, view));
     assertEquals(ByteString.EMPTY, seenByAWrite(envelope, journalled(0)));
   }
 
   @Test
-  void theRowsOfAScanAreSeenToo() {
+  void scannedRowsCountAsSeenUnlessTheScanIsKeysOnly() {
     Envelope envelope = new Envelope(new HeldToken(Optional.empty()), () -> 0);
     Stamp version = new Stamp(HybridTime.ofMillis(2), 1, 2, 3);
     var row =

@@ -21,15 +21,15 @@ class HedgesTest {
   }
 
   @Test
-  void theDelayFollowsWhatIsUsual() {
+  void theHedgeDelayTracksTheObservedLatency() {
     answer(100, 1);
-    assertEquals(30, delayMillis(), "never less");
+    assertEquals(30, delayMillis(), "the minimum delay");
     answer(100, 200);
     assertTrue(delayMillis() >= 200 && delayMillis() < 250, "over a slow link: " + delayMillis());
   }
 
   @Test
-  void fewGetsAreSentTwice() {
+  void hedgesAreLimitedByABudget() {
     int atOnce = 0;
     while (hedges.spend()) {
       atOnce++;

@@ -13,7 +13,7 @@ final class ReasonTest {
   private final Reason reason = new Reason();
 
   @Test
-  void whatAReplicaSaidLastIsTheReasonWhateverElseWasTriedSince() {
+  void theLatestReplicaErrorOutranksLaterTransportFailures() {
     reason.ended(broken, 0);
     assertEquals(broken, reason.known());
     reason.explained(behind, 0);
@@ -24,7 +24,7 @@ final class ReasonTest {
   }
 
   @Test
-  void whatAReplicaSaidBeforeTheLastRoundIsNoLongerTheReason() {
+  void aReplicaErrorFromBeforeTheLastRoundIsDiscarded() {
     reason.explained(behind, 3);
     reason.ended(broken, 5);
     assertEquals(broken, reason.known());

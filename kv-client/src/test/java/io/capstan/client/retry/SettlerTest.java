@@ -30,7 +30,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.IntPredicate;
 import org.junit.jupiter.api.Test;
 
-/** What a session asks of its reads after many writes at quorum ONE. Key n has stamp n. */
+/** Tests a session's read floors after many writes at quorum ONE. Key n has stamp n. */
 class SettlerTest {
   private static final int KEYSPACE = 9;
 
@@ -64,7 +64,7 @@ class SettlerTest {
   }
 
   @Test
-  void aTokenThatIsHandedOnCoversWhatItCannotList() {
+  void anExportedTokenCoversUnlistedKeysWithItsEvictedStamp() {
     write(1, 1_000);
 
     assertEquals(SessionToken.KEYS_MAX, session.current().stamps().size());

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What a failed write may claim, and what becomes of its id. */
+/** Tests the failure that a write reports, and when its request id is released. */
 final class WriteStateTest {
   private static final Request PUT =
       request(Operation.newBuilder().setPut(Put.getDefaultInstance()).build());
@@ -36,13 +36,13 @@ final class WriteStateTest {
           (shard, nanos) ->
               CompletableFuture.completedFuture(
                   OpenSessionResult.newBuilder().setSession(7).build()));
-  private final WriteState fate = new WriteState(PUT);
+  private final WriteState state = new WriteState(PUT);
 
   private static Request request(Operation operation) {
     return new Request(operation, OperationHeader.getDefaultInstance(), v -> Target.shard(0), 1);
   }
 
-  private static CapstanException because(Failure failure) {
+  private static CapstanException error(Failure failure) {
     return CapstanException.of(failure, "planted");
   }
 
@@ -69,99 +69,99 @@ final class WriteStateTest {
     return granted.get(0);
   }
 
-  /** Of the write's id, which is the first of the session. */
-  private boolean isLetGo() {
+  /** Returns true if the write's id, which is the first of its session, has been released. */
+  private boolean isIdReleased() {
     return newId().toProto().getFirstIncomplete() > 1;
   }
 
   private void sent() {
-    assertTrue(fate.needsIdentity());
-    fate.identify(new Identity.Remembered(newId(), Target.shard(0)));
-    assertFalse(fate.needsIdentity());
+    assertTrue(state.needsIdentity());
+    state.identify(new Identity.Remembered(newId(), Target.shard(0)));
+    assertFalse(state.needsIdentity());
   }
 
-  private static UnknownWrite unknown(CapstanException told) {
-    assertEquals(Failure.OUTCOME_UNKNOWN, told.failure());
-    return UnknownWrite.of(told).orElseThrow();
-  }
-
-  @Test
-  void aWriteThatWasOnlyRefusedFailsAsTheRefusalSays() {
-    sent();
-    fate.refused(Failure.NOT_LEADER);
-    CapstanException refusal = because(Failure.DISK_FULL);
-    assertSame(refusal, fate.failed(refusal, Object::toString));
-    assertTrue(isLetGo());
+  private static UnknownWrite unknown(CapstanException reported) {
+    assertEquals(Failure.OUTCOME_UNKNOWN, reported.failure());
+    return UnknownWrite.of(reported).orElseThrow();
   }
 
   @Test
-  void aRefusalSaysNothingAboutAnEarlierAttemptThatWasNotAnswered() {
+  void aWriteWhoseAttemptsWereAllRefusedFailsDefinitely() {
     sent();
-    fate.unanswered();
-    fate.refused(Failure.DISK_FULL);
-    unknown(fate.failed(because(Failure.DISK_FULL), Object::toString));
-    assertFalse(isLetGo(), "the write may be retried under its id");
+    state.refused(Failure.NOT_LEADER);
+    CapstanException refusal = error(Failure.DISK_FULL);
+    assertSame(refusal, state.failed(refusal, Object::toString));
+    assertTrue(isIdReleased());
+  }
+
+  @Test
+  void aRefusalAfterAnUnansweredAttemptLeavesTheOutcomeUnknown() {
+    sent();
+    state.unanswered();
+    state.refused(Failure.DISK_FULL);
+    unknown(state.failed(error(Failure.DISK_FULL), Object::toString));
+    assertFalse(isIdReleased(), "the write may be retried under its id");
   }
 
   @ParameterizedTest
   @EnumSource(Failure.class)
-  void anIndefiniteAnswerIsNone(Failure failure) {
+  void onlyAnIndefiniteFailureLeavesAWriteInDoubt(Failure failure) {
     sent();
-    fate.refused(failure);
-    assertEquals(!failure.definite(), fate.mayHaveHappened());
+    state.refused(failure);
+    assertEquals(!failure.definite(), state.mayHaveHappened());
   }
 
   @ParameterizedTest
   @EnumSource(names = {"NOT_A_NUMBER", "NUMBER_OVERFLOW"})
-  void whatTheLogGaveTheIdIsTheOutcomeOfEveryAttempt(Failure failure) {
+  void aFailureRecordedInTheLogIsDefiniteForAllAttempts(Failure failure) {
     sent();
-    fate.unanswered();
-    CapstanException outcome = because(failure);
-    assertSame(outcome, fate.failed(outcome, Object::toString));
-    assertTrue(isLetGo());
+    state.unanswered();
+    CapstanException outcome = error(failure);
+    assertSame(outcome, state.failed(outcome, Object::toString));
+    assertTrue(isIdReleased());
   }
 
   @ParameterizedTest
   @EnumSource(names = {"SESSION_EXPIRED", "DUPLICATE_EXPIRED", "STAMP_TOO_OLD"})
-  void whatNoRetryCanTellStaysUnknownForGood(Failure failure) {
+  void anUnknownWriteWithAnExpiredIdCannotBeRetried(Failure failure) {
     sent();
-    fate.unanswered();
-    CapstanException told = fate.failed(because(failure), Object::toString);
-    assertEquals(Failure.OUTCOME_UNKNOWN, told.failure());
-    assertEquals(Optional.empty(), UnknownWrite.of(told));
-    assertTrue(isLetGo());
+    state.unanswered();
+    CapstanException reported = state.failed(error(failure), Object::toString);
+    assertEquals(Failure.OUTCOME_UNKNOWN, reported.failure());
+    assertEquals(Optional.empty(), UnknownWrite.of(reported));
+    assertTrue(isIdReleased());
   }
 
   @Test
-  void aRetryMayHaveHappenedBeforeItIsSentAndLeavesTheSameWriteBehind() {
+  void aRefusedRetryKeepsTheSameUnknownWriteAndId() {
     sent();
-    fate.unanswered();
-    UnknownWrite write = unknown(fate.failed(because(Failure.UNAVAILABLE), Object::toString));
+    state.unanswered();
+    UnknownWrite write = unknown(state.failed(error(Failure.UNAVAILABLE), Object::toString));
     write.beginRetry();
     WriteState retry = new WriteState(write);
-    assertSame(fate.identity(), retry.identity());
-    assertSame(write, unknown(retry.failed(because(Failure.DISK_FULL), Object::toString)));
-    assertFalse(isLetGo());
+    assertSame(state.identity(), retry.identity());
+    assertSame(write, unknown(retry.failed(error(Failure.DISK_FULL), Object::toString)));
+    assertFalse(isIdReleased());
     write.forget();
-    assertTrue(isLetGo());
+    assertTrue(isIdReleased());
   }
 
   @Test
-  void anExpiredSessionIsLeftAndAnotherIdIsNeeded() {
+  void anExpiredSessionRequiresAnIdFromANewSession() {
     sent();
-    fate.sessionExpired();
-    assertTrue(fate.needsIdentity());
-    assertEquals(1, newId().toProto().getSequence(), "the first of another session");
+    state.sessionExpired();
+    assertTrue(state.needsIdentity());
+    assertEquals(1, newId().toProto().getSequence(), "the first id of a new session");
   }
 
   @Test
-  void aReadCanNeverHaveHappened() {
+  void aReadNeverHasAnUnknownOutcome() {
     WriteState read = new WriteState(GET);
     assertFalse(read.needsIdentity());
     read.unanswered();
     read.refused(Failure.INTERNAL);
     assertFalse(read.mayHaveHappened());
-    CapstanException cause = because(Failure.DEADLINE_EXCEEDED);
+    CapstanException cause = error(Failure.DEADLINE_EXCEEDED);
     assertSame(cause, read.failed(cause, Object::toString));
   }
 }

@@ -1,4 +1,4 @@
-/** Tests of the rules by which a call goes on or ends. */
+/** Tests of retries, backoff and deadlines. */
 @NullMarked
 package io.capstan.client.retry;
 

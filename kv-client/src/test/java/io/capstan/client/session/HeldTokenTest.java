@@ -168,7 +168,7 @@ class HeldTokenTest {
     Stamp second = crdt(stamp(20), false).orElseThrow();
     assertEquals(new Stamp(first.time(), 1, 2, 11), second);
     assertEquals(Optional.of(second), crdt(first, true));
-    assertEquals(Optional.of(second), crdt(stamp(30), true), "nor does a later write");
+    assertEquals(Optional.of(second), crdt(stamp(30), true), "a later write keeps the floor too");
     assertEquals(Optional.empty(), crdt(second, true));
 
     Stamp third = crdt(stamp(10), false).orElseThrow();

@@ -8,10 +8,10 @@ import java.util.Random;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** The window against a slow, obvious version of it. */
+/** Tests the window, including a comparison with a simple reference model. */
 final class SequenceWindowTest {
   @Test
-  void theWindowIsFullWhenTheNextWouldRunAheadByItsSize() {
+  void theWindowIsBoundedByTheOldestOutstandingSequence() {
     SequenceWindow window = new SequenceWindow(3);
     assertEquals(1, window.take());
     assertEquals(2, window.take());

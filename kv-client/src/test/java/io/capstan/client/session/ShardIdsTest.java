@@ -20,7 +20,7 @@ final class ShardIdsTest {
   private final AtomicInteger comparisons = new AtomicInteger();
 
   @Test
-  void waitersAreGrantedInTheOrderOfTheirArrivalWithoutThoseThatGaveUp() {
+  void idsAreGrantedInFifoOrderAndCanceledWaitersAreSkipped() {
     List<IdWaiter> waiters = waiters(5);
 
     ids.cancel(waiters.get(1));
@@ -31,7 +31,7 @@ final class ShardIdsTest {
   }
 
   @Test
-  void givingUpDoesNotSearchAllThatWait() {
+  void cancellationDoesNotScanAllWaiters() {
     List<IdWaiter> waiters = waiters(1000);
 
     for (int i = waiters.size() - 1; i >= 0; i--) {

@@ -1,4 +1,4 @@
-/** Claims about the ids of writes. */
+/** Tests of session tokens and request ids. */
 @NullMarked
 package io.capstan.client.session;
 

@@ -3,7 +3,7 @@ package io.capstan.client.shell;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
-/** A command as another module adds it. */
+/** A plug-in command, like those that other modules provide. */
 public final class AddedCommand implements KvCommand {
   @Override
   public String name() {

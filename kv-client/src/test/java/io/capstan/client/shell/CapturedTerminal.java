@@ -30,33 +30,33 @@ public final class CapturedTerminal {
             environment);
   }
 
-  /** Pipes on all sides, and an empty environment. */
+  /** Returns a non-interactive terminal with an empty environment. */
   public static CapturedTerminal piped() {
     return reading(new byte[0]);
   }
 
-  /** Pipes on all sides, with these bytes on standard input. */
+  /** Returns a non-interactive terminal with the given standard input. */
   public static CapturedTerminal reading(byte[] in) {
     return new CapturedTerminal(in, Interactive.NONE, Map.of());
   }
 
-  /** Pipes on all sides; what is printed goes there, and cannot be asked for. */
+  /** Returns a non-interactive terminal that writes standard output to {@code sink}. */
   public static CapturedTerminal printingTo(OutputStream sink) {
     return new CapturedTerminal(new byte[0], Interactive.NONE, Map.of(), sink);
   }
 
-  /** A person who types nothing. */
+  /** Returns an interactive terminal without input. */
   public static CapturedTerminal interactive() {
     return typing("");
   }
 
-  /** A person who types this. */
+  /** Returns an interactive terminal with the given input. */
   public static CapturedTerminal typing(String text) {
     return new CapturedTerminal(
         text.getBytes(StandardCharsets.UTF_8), new Interactive(true, true, true), Map.of());
   }
 
-  /** Pipes on all sides, with these environment variables. */
+  /** Returns a non-interactive terminal with the given environment variables. */
   public static CapturedTerminal within(Map<String, String> environment) {
     return new CapturedTerminal(new byte[0], Interactive.NONE, environment);
   }
@@ -65,7 +65,7 @@ public final class CapturedTerminal {
     return terminal;
   }
 
-  /** Runs {@code kv} with these words; gives the exit code. */
+  /** Runs {@code kv} with the given arguments, and returns its exit code. */
   public int kv(String... words) {
     int code = Kv.run(terminal, words);
     terminal.out().flush();

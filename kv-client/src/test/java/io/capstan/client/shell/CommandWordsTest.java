@@ -14,14 +14,14 @@ final class CommandWordsTest {
   private static final byte[] LINE = "java\0Kv\0put\0größe\0\0".getBytes(StandardCharsets.UTF_8);
 
   @Test
-  void theLastWordsOfTheLineAreTakenAsTyped() {
+  void theLastArgumentsAreDecodedFromTheRawCommandLine() {
     List<byte[]> words = CommandWords.last(3, LINE).orElseThrow();
     assertArrayEquals(new String[] {"put", "größe", ""}, CommandWords.utf8(words));
-    assertTrue(CommandWords.last(6, LINE).isEmpty(), "a line of five words has no six");
+    assertTrue(CommandWords.last(6, LINE).isEmpty(), "the line has only five words");
   }
 
   @Test
-  void aByteThatIsNoTextIsRefusedByName() {
+  void anArgumentWithInvalidUtf8IsRefused() {
     byte[] latin1 = "x:é".getBytes(StandardCharsets.ISO_8859_1);
     CommandFailed refused =
         assertThrows(CommandFailed.class, () -> CommandWords.utf8(List.of(latin1)));
@@ -30,7 +30,7 @@ final class CommandWordsTest {
   }
 
   @Test
-  void aVariableThatJavaCouldNotReadIsRefusedByName() {
+  void aKvVariableWithInvalidUtf8IsRefused() {
     CommandFailed refused =
         assertThrows(
             CommandFailed.class,

@@ -42,12 +42,12 @@ final class CommandsTest {
 
   /**
    * @param line the words of a command line, without {@code kv}
-   * @param out what standard output must match as a whole, without its last newline
-   * @param err the same of standard error
+   * @param out the pattern for all of standard output, without its last newline
+   * @param err the pattern for standard error
    */
   private record Case(String line, int exit, String out, String err) {}
 
-  private static Case says(String line, int exit, String out) {
+  private static Case prints(String line, int exit, String out) {
     return new Case(line, exit, out, "");
   }
 
@@ -58,36 +58,37 @@ final class CommandsTest {
   @Test
   void rowsAreWrittenReadAndDeleted() {
     runInOrder(
-        says("put -k k a one", 0, "version [0-9a-f]+"),
-        says("put -k k b two --json", 0, "\\{\"key\":\"b\",\"version\":\"[0-9a-f]+\"}"),
-        says("get -k k a", 0, "one"),
-        says("get -k k a --json", 0, "\\{.*\"found\":true,\"value\":\"one\",\"version\":\"\\w+\"}"),
+        prints("put -k k a one", 0, "version [0-9a-f]+"),
+        prints("put -k k b two --json", 0, "\\{\"key\":\"b\",\"version\":\"[0-9a-f]+\"}"),
+        prints("get -k k a", 0, "one"),
+        prints(
+            "get -k k a --json", 0, "\\{.*\"found\":true,\"value\":\"one\",\"version\":\"\\w+\"}"),
         new Case("get -k k a --receipt", 0, "one", RECEIPT),
-        says("get -k k a --json --receipt", 0, "\\{.*" + JSON_RECEIPTS + "}"),
+        prints("get -k k a --json --receipt", 0, "\\{.*" + JSON_RECEIPTS + "}"),
         new Case("put -k k c three --receipt --session none", 0, "version \\w+", RECEIPT),
         fails("get -k k none", 1, "kv: there is no row 'none'"),
-        says("get -k k none --json", 1, "\\{\"key\":\"none\",\"found\":false}"),
-        says("del -k k a", 0, "deleted"),
-        says("del -k k a", 1, "there was no row"),
-        says("del -k k a --json", 1, "\\{\"key\":\"a\",\"existed\":false,\"version\":\"\\w+\"}"));
+        prints("get -k k none --json", 1, "\\{\"key\":\"none\",\"found\":false}"),
+        prints("del -k k a", 0, "deleted"),
+        prints("del -k k a", 1, "there was no row"),
+        prints("del -k k a --json", 1, "\\{\"key\":\"a\",\"existed\":false,\"version\":\"\\w+\"}"));
   }
 
   @Test
-  void aLostAnswerIsFoundByItsRequestId() {
+  void theOutcomeOfAWriteIsLookedUpByItsRequestId() {
     String id = requestIdOfLostWrite(Behaviour.applyThenBreakStream(), "incr -k k n 3");
     runInOrder(
-        says("outcome " + id, 0, "applied: increment, the sum was 3"),
-        says(
+        prints("outcome " + id, 0, "applied: increment, the sum was 3"),
+        prints(
             "outcome --json " + id,
             0,
             "\\{\"outcome\":\"applied\",\"write\":\"increment\",\"value\":3,\"version\":\"\\w+\"}"));
     String never = requestIdOfLostWrite(Behaviour.breakStream(), "put -k k p 1");
     runInOrder(
-        says("outcome " + never, 3, "not applied, and never will be: .*"),
-        says("outcome --json " + never, 3, "\\{\"outcome\":\"not_applied\",\"reason\":\".*\"}"));
+        prints("outcome " + never, 3, "not applied, and never will be: .*"),
+        prints("outcome --json " + never, 3, "\\{\"outcome\":\"not_applied\",\"reason\":\".*\"}"));
     cluster.forgetSessions();
     runInOrder(
-        says("outcome " + never, 4, "unknown: the shard has forgotten the write.*"),
+        prints("outcome " + never, 4, "unknown: the shard has forgotten the write.*"),
         fails(
             "outcome hello",
             2,
@@ -105,31 +106,31 @@ final class CommandsTest {
   }
 
   @Test
-  void aWriteThatIsNotKeptIsNoFailureAndSaysSo() {
-    runInOrder(says("put -k k a one", 0, "version .*"));
+  void aSupersededWriteSucceedsAndIsReported() {
+    runInOrder(prints("put -k k a one", 0, "version .*"));
     for (int i = 0; i < 4; i++) {
       cluster.node(1).next(Behaviour.supersede());
     }
     runInOrder(
-        says("put -k k a two", 0, "superseded: a later write .* this value was not kept"),
-        says("put -k k a two --json", 0, "\\{.*,\"version\":\"\\w+\",\"superseded\":true}"),
-        says("del -k k a", 0, "superseded: a later write .* nothing was deleted"),
-        says("del -k k a --json", 0, "\\{.*\"existed\":true,.*\"superseded\":true}"),
-        says("get -k k a", 0, "one"));
+        prints("put -k k a two", 0, "superseded: a later write .* this value was not kept"),
+        prints("put -k k a two --json", 0, "\\{.*,\"version\":\"\\w+\",\"superseded\":true}"),
+        prints("del -k k a", 0, "superseded: a later write .* nothing was deleted"),
+        prints("del -k k a --json", 0, "\\{.*\"existed\":true,.*\"superseded\":true}"),
+        prints("get -k k a", 0, "one"));
   }
 
   @Test
-  void rowsAreChangedOnlyAsExpected() {
+  void casAppliesOnlyIfItsConditionHolds() {
     runInOrder(
-        says("cas -k k lock --absent me", 0, "applied; the row is in version \\w+"),
-        says("cas -k k lock --absent you", 3, "not applied; the row is in version \\w+"),
-        says("cas -k k lock --version 00 --delete", 3, "not applied; the row is in version \\w+"),
-        says("cas -k k gone --version 00 x --json", 3, "\\{\"key\":\"gone\",\"applied\":false}"),
-        says("cas -k k lock --equals you us", 3, "not applied; .*"),
-        says("cas -k k lock --equals me us", 0, "applied; .*"),
-        says("cas -k k lock --present them", 0, "applied; .*"),
-        says("cas -k k gone --present them", 3, "not applied; there is no row"),
-        says("cas -k k lock --equals them --delete", 0, "applied; there is no row"),
+        prints("cas -k k lock --absent me", 0, "applied; the row is in version \\w+"),
+        prints("cas -k k lock --absent you", 3, "not applied; the row is in version \\w+"),
+        prints("cas -k k lock --version 00 --delete", 3, "not applied; the row is in version \\w+"),
+        prints("cas -k k gone --version 00 x --json", 3, "\\{\"key\":\"gone\",\"applied\":false}"),
+        prints("cas -k k lock --equals you us", 3, "not applied; .*"),
+        prints("cas -k k lock --equals me us", 0, "applied; .*"),
+        prints("cas -k k lock --present them", 0, "applied; .*"),
+        prints("cas -k k gone --present them", 3, "not applied; there is no row"),
+        prints("cas -k k lock --equals them --delete", 0, "applied; there is no row"),
         fails("cas -k k lock --equals-file none x", 2, "(?s)kv: cannot read the value: .*"),
         fails("cas -k k lock --absent --present x", 2, "(?s)kv: .*mutually exclusive.*"),
         fails("cas -k k lock --absent --delete x", 2, "kv: --delete takes no value\n.*"),
@@ -138,24 +139,24 @@ final class CommandsTest {
   }
 
   @Test
-  void rowsMayBeGivenALife() {
+  void putAndCasAcceptATtl() {
     runInOrder(
-        says("put -k k a one --ttl 30s", 0, "version .*"),
-        says("get -k k a --json", 0, "\\{.*,\"expires_at\":\"1970-01-01T00:00:30Z\"}"),
-        says("get -k k a", 0, "one"),
-        says("cas -k k b --absent two --ttl 365d", 0, "applied; .*"),
-        says("get -k k b --json", 0, "\\{.*,\"expires_at\":\"1971-01-01T00:00:00Z\"}"),
-        says("put -k k a one", 0, "version .*"),
-        says("get -k k a --json", 0, "\\{.*,\"version\":\"\\w+\"}"),
+        prints("put -k k a one --ttl 30s", 0, "version .*"),
+        prints("get -k k a --json", 0, "\\{.*,\"expires_at\":\"1970-01-01T00:00:30Z\"}"),
+        prints("get -k k a", 0, "one"),
+        prints("cas -k k b --absent two --ttl 365d", 0, "applied; .*"),
+        prints("get -k k b --json", 0, "\\{.*,\"expires_at\":\"1971-01-01T00:00:00Z\"}"),
+        prints("put -k k a one", 0, "version .*"),
+        prints("get -k k a --json", 0, "\\{.*,\"version\":\"\\w+\"}"),
         fails("cas -k k b --version 00 --delete --ttl 1s", 2, "kv: --delete takes no --ttl\n.*"),
         fails("put -k k a one --ttl 0s", 2, "(?s)kv: .*'0s' is not a duration.*"),
         fails("put -k k a one --ttl 3651d", 2, "(?s)kv: .*maximum of 87600h.*"));
   }
 
   @Test
-  void aRangeIsDeletedWhenThatIsConfirmed() {
+  void aRangeDeleteRequiresConfirmation() {
     for (String key : List.of("a1", "a2", "a3", "a4", "a5", "b1", "b2", "c")) {
-      runInOrder(says("put -k k " + key + " v", 0, "version .*"));
+      runInOrder(prints("put -k k " + key + " v", 0, "version .*"));
     }
     runInOrder(
         fails(
@@ -163,15 +164,15 @@ final class CommandsTest {
         fails("del -k k", 2, "(?s)kv: the key is missing, .*"),
         fails(
             "del -k k a1 --prefix a --yes", 2, "(?s)kv: a key and a range cannot both be given.*"),
-        says("delete -k k --prefix a --yes", 0, "deleted 5 rows"),
-        says("del -k k --prefix a --yes --json", 0, "\\{\"deleted\":0,\"complete\":true}"),
-        says("del -k k --start b2 --end c --yes", 0, "deleted 1 row"),
-        says("scan -k k --keys-only", 0, "b1\nc"));
+        prints("delete -k k --prefix a --yes", 0, "deleted 5 rows"),
+        prints("del -k k --prefix a --yes --json", 0, "\\{\"deleted\":0,\"complete\":true}"),
+        prints("del -k k --start b2 --end c --yes", 0, "deleted 1 row"),
+        prints("scan -k k --keys-only", 0, "b1\nc"));
   }
 
   @Test
-  void whoSitsAtATerminalIsAskedBeforeARangeIsDeleted() {
-    runInOrder(says("put -k k a1 v", 0, "version .*"));
+  void aRangeDeletePromptsOnAnInteractiveTerminal() {
+    runInOrder(prints("put -k k a1 v", 0, "version .*"));
     String[] delete = {
       "del", "-k", "k", "--prefix", "a", "--session", "none", "--server", cluster.address("n1")
     };
@@ -188,9 +189,9 @@ final class CommandsTest {
   }
 
   @Test
-  void aDeletionThatFailsSaysHowFarItGot() {
+  void aFailedRangeDeleteReportsItsProgress() {
     for (String key : List.of("a1", "a2", "a3", "a4", "a5", "a6", "a7", "a8")) {
-      runInOrder(says("put -k k " + key + " v", 0, "version .*"));
+      runInOrder(prints("put -k k " + key + " v", 0, "version .*"));
     }
     runInOrder(fails("del -k none --prefix a --yes", 3, "(?s)kv: KEYSPACE_UNKNOWN.*"));
     cluster
@@ -205,63 +206,63 @@ final class CommandsTest {
   }
 
   @Test
-  void aWriteMayPrintWhatWasThere() {
+  void getsetAndGetdelPrintThePreviousValue() {
     runInOrder(
         new Case("getset -k k a one", 0, "", "kv: there was no row 'a'"),
-        says("getset -k k a two --ttl 30s", 0, "one"),
-        says("get -k k a --json", 0, "\\{.*,\"expires_at\":\"1970-01-01T00:00:30Z\"}"),
-        says(
+        prints("getset -k k a two --ttl 30s", 0, "one"),
+        prints("get -k k a --json", 0, "\\{.*,\"expires_at\":\"1970-01-01T00:00:30Z\"}"),
+        prints(
             "getset -k k a three --json",
             0,
             "\\{\"key\":\"a\",\"found\":true,\"value\":\"two\",\"version\":\"\\w+\"}"),
-        says("getdel -k k a", 0, "three"),
+        prints("getdel -k k a", 0, "three"),
         fails("getdel -k k a", 1, "kv: there was no row 'a'"),
-        says("getdel -k k a --json", 1, "\\{\"key\":\"a\",\"found\":false,.*}"));
+        prints("getdel -k k a --json", 1, "\\{\"key\":\"a\",\"found\":false,.*}"));
   }
 
   @Test
-  void aRowMayBeGivenAnotherLife() {
+  void touchChangesOrRemovesTheTtl() {
     runInOrder(
-        says("touch -k k a --ttl 30s", 1, "there is no row"),
-        says("put -k k a one", 0, "version .*"),
-        says("touch -k k a --ttl 30s", 0, "version \\w+"),
-        says("get -k k a --json", 0, "\\{.*,\"expires_at\":\"1970-01-01T00:00:30Z\"}"),
-        says("touch -k k a --forever --json", 0, "\\{.*\"existed\":true,\"version\":\"\\w+\"}"),
-        says("get -k k a --json", 0, "\\{.*\"value\":\"one\",\"version\":\"\\w+\"}"),
+        prints("touch -k k a --ttl 30s", 1, "there is no row"),
+        prints("put -k k a one", 0, "version .*"),
+        prints("touch -k k a --ttl 30s", 0, "version \\w+"),
+        prints("get -k k a --json", 0, "\\{.*,\"expires_at\":\"1970-01-01T00:00:30Z\"}"),
+        prints("touch -k k a --forever --json", 0, "\\{.*\"existed\":true,\"version\":\"\\w+\"}"),
+        prints("get -k k a --json", 0, "\\{.*\"value\":\"one\",\"version\":\"\\w+\"}"),
         fails("touch -k k a", 2, "(?s)kv: .*--ttl.*--forever.*"));
   }
 
   @Test
-  void numbersAreAddedTo() {
+  void incrAddsToANumberAndRefusesOtherValues() {
     runInOrder(
-        says("incr -k k n", 0, "1"),
-        says("incr -k k n 41", 0, "42"),
-        says("incr -k k n -2", 0, "40"),
-        says("incr -k k n --json", 0, "\\{\"key\":\"n\",\"value\":41,\"version\":\"[0-9a-f]+\"}"),
-        says("put -k k word x", 0, "version .*"),
+        prints("incr -k k n", 0, "1"),
+        prints("incr -k k n 41", 0, "42"),
+        prints("incr -k k n -2", 0, "40"),
+        prints("incr -k k n --json", 0, "\\{\"key\":\"n\",\"value\":41,\"version\":\"[0-9a-f]+\"}"),
+        prints("put -k k word x", 0, "version .*"),
         fails("incr -k k word", 3, "(?s)kv: NOT_A_NUMBER.*"));
   }
 
   @Test
   void rowsAreScannedInKeyOrder() {
     runInOrder(
-        says("put -k k a 1", 0, "version .*"),
-        says("put -k k b 2", 0, "version .*"),
-        says("put -k k c 3", 0, "version .*"),
-        says("scan -k k", 0, "a\t1\nb\t2\nc\t3"),
-        says("scan -k k --start b --end c", 0, "b\t2"),
+        prints("put -k k a 1", 0, "version .*"),
+        prints("put -k k b 2", 0, "version .*"),
+        prints("put -k k c 3", 0, "version .*"),
+        prints("scan -k k", 0, "a\t1\nb\t2\nc\t3"),
+        prints("scan -k k --start b --end c", 0, "b\t2"),
         new Case(
             "scan -k k --limit 1 --keys-only", 0, "a", "more rows may follow: --continue [\\w-]+"),
-        says("scan -k k --page-size 1 --keys-only", 0, "a\nb\nc"),
-        says("scan -k k --reverse --page-size 2", 0, "c\t3\nb\t2\na\t1"),
-        says("scan -k k --reverse --start a --end c --keys-only", 0, "b\na"),
+        prints("scan -k k --page-size 1 --keys-only", 0, "a\nb\nc"),
+        prints("scan -k k --reverse --page-size 2", 0, "c\t3\nb\t2\na\t1"),
+        prints("scan -k k --reverse --start a --end c --keys-only", 0, "b\na"),
         new Case(
             "scan -k k --reverse --limit 2 --keys-only --json",
             0,
             "\\{\"key\":\"c\".*}\n\\{\"key\":\"b\".*}\n\\{\"continue\":\"[\\w-]+\"}",
             ""),
         fails("scan -k k --reverse --end a --continue x", 2, "(?s)kv: --end and --continue .*"),
-        says(
+        prints(
             "scan -k k --limit 1 --keys-only --json",
             0,
             "(?s)\\{\"key\":\"a\".*\\{\"continue\":\"[\\w-]+\"}"),
@@ -271,38 +272,39 @@ final class CommandsTest {
             2,
             "(?s)kv: --start and --continue are mutually exclusive.*"),
         fails("scan -k k --continue x", 2, "(?s).*TOKEN_MALFORMED.*"),
-        says("scan -k k b --values-only", 0, "2"),
-        says("scan -k k --count", 0, "3"),
+        prints("scan -k k b --values-only", 0, "2"),
+        prints("scan -k k --count", 0, "3"),
         new Case("scan -k k --count --receipt", 0, "3", RECEIPT),
-        says("scan -k k --count --json --receipt", 0, "\\{\"count\":3," + JSON_RECEIPTS + "}"),
-        says("scan -k k b --json", 0, "\\{\"key\":\"b\",\"value\":\"2\",\"version\":\"\\w+\"}"),
-        says("scan -k k b --json --receipt", 0, "\\{\"key\":\"b\".*}\n\\{" + JSON_RECEIPTS + "}"),
+        prints("scan -k k --count --json --receipt", 0, "\\{\"count\":3," + JSON_RECEIPTS + "}"),
+        prints("scan -k k b --json", 0, "\\{\"key\":\"b\",\"value\":\"2\",\"version\":\"\\w+\"}"),
+        prints("scan -k k b --json --receipt", 0, "\\{\"key\":\"b\".*}\n\\{" + JSON_RECEIPTS + "}"),
         new Case("scan -k k b --receipt", 0, "b\t2", RECEIPT),
         fails("scan -k k --count --keys-only", 2, "(?s)kv: --keys-only, .*"));
   }
 
   @Test
-  void keyspacesAreMadeShownChangedAndDropped() {
+  void keyspacesAreCreatedDescribedAlteredAndDropped() {
     runInOrder(
-        says("keyspace create orders --default-level strong", 0, "(?s)KEYSPACE.*orders .*strong.*"),
+        prints(
+            "keyspace create orders --default-level strong", 0, "(?s)KEYSPACE.*orders .*strong.*"),
         fails("keyspace create orders", 3, "(?s)kv: KEYSPACE_EXISTS.*"),
-        says(
+        prints(
             "keyspace list --json", 0, "(?s)\\{\"keyspace\":\"k\".*\n\\{\"keyspace\":\"orders\".*"),
-        says("keyspace describe orders", 0, "(?s)KEYSPACE.*orders.*"),
+        prints("keyspace describe orders", 0, "(?s)KEYSPACE.*orders.*"),
         fails(
             "keyspace describe order", 3, "(?s).*no keyspace \"order\"; did you mean \"orders\".*"),
-        says("keyspace alter orders --max-value-bytes 9", 0, "(?s).*orders .* 9 .*"),
+        prints("keyspace alter orders --max-value-bytes 9", 0, "(?s).*orders .* 9 .*"),
         fails("keyspace alter orders", 2, "(?s)kv: no option to change.*"),
         fails("keyspace drop orders", 2, "(?s)kv: all rows of \"orders\" would be lost.*"),
-        says("keyspace drop orders --yes", 0, "dropped orders"),
+        prints("keyspace drop orders --yes", 0, "dropped orders"),
         fails("get -k orders a", 3, "(?s)kv: KEYSPACE_UNKNOWN.*"));
   }
 
   @Test
   void replicasAreCompared() {
     runInOrder(
-        says("admin digest", 0, "(?s)SHARD .*\n\nEQUAL"),
-        says("admin digest --json", 0, "\\{\"equal\":true,.*\"not_compared\":\\[],.*}"));
+        prints("admin digest", 0, "(?s)SHARD .*\n\nEQUAL"),
+        prints("admin digest --json", 0, "\\{\"equal\":true,.*\"not_compared\":\\[],.*}"));
     cluster.node(2).digests(DigestScript.WITHHELD);
     runInOrder(
         new Case(
@@ -313,7 +315,7 @@ final class CommandsTest {
   }
 
   @Test
-  void aBenchEndsAtTheFirstRefusalThatAllWouldShare() {
+  void benchFailsOnAnUnknownKeyspaceOrInvalidOptions() {
     runInOrder(
         fails("bench -k typo --seconds 5 --warm-up 5", 3, "(?s)kv: KEYSPACE_UNKNOWN.*"),
         fails("bench -k typo --rate 10 --puts 100", 3, "(?s)kv: KEYSPACE_UNKNOWN.*"),
@@ -331,14 +333,14 @@ final class CommandsTest {
     runInOrder(
         fails("put -k k a 1 --timeout 1500ms", 4, "(?s)kv: OUTCOME_UNKNOWN.*"),
         fails("get -k k a --timeout 1500ms", 5, "(?s)kv: UNAVAILABLE.*--timeout.*"),
-        says(
+        prints(
             "get -k k a --timeout 1500ms --json",
             5,
             "\\{\"error\":\\{\"code\":\"UNAVAILABLE\".*\"definite\":true.*}}"));
   }
 
   @Test
-  void aServerIsHostAndPort() {
+  void aServerAddressGetsTheDefaultPortAndIsValidated() {
     var terminal = CapturedTerminal.piped();
     assertEquals(5, terminal.kv("get", "a", "--server", "127.9.9.9", "--timeout", "1s"));
     assertTrue(terminal.err().contains("[127.9.9.9:7400]"), terminal::err);
@@ -357,26 +359,26 @@ final class CommandsTest {
   @Test
   void aSessionIsKeptInTheStateDirectoryInAFileOrNotAtAll() throws IOException {
     Path file = state.resolve("mine");
-    runInOrder(says("put -k k a 1 --session none", 0, "version .*"));
+    runInOrder(prints("put -k k a 1 --session none", 0, "version .*"));
     assertEquals(List.of(), sessions());
-    runInOrder(says("put -k k a 1 --session " + file, 0, "version .*"));
+    runInOrder(prints("put -k k a 1 --session " + file, 0, "version .*"));
     assertTrue(Files.size(file) > 0);
     assertEquals(List.of(), sessions());
-    runInOrder(says("put -k k a 1", 0, "version .*"));
+    runInOrder(prints("put -k k a 1", 0, "version .*"));
     assertEquals(1, sessions().size());
     Files.writeString(file, "no token");
     String damaged = "(?s)kv: the session file .* this run uses a new session; .*";
     runInOrder(new Case("get -k k a --session " + file, 0, "1", damaged));
-    assertEquals("no token", Files.readString(file), "it may be somebody's notes");
+    assertEquals("no token", Files.readString(file), "an unrelated file must not be overwritten");
     Files.writeString(file, "");
     runInOrder(
         new Case("get -k k a --session " + file, 0, "1", damaged),
-        says("get -k k a --session " + file, 0, "1"));
+        prints("get -k k a --session " + file, 0, "1"));
     assertFalse(Files.exists(state.resolve("none")));
   }
 
   @Test
-  void aNamedDirectoryWithoutAClusterIsNotTakenForAnother() {
+  void anExplicitDirectoryWithoutAClusterIsAnError() {
     for (List<String> named : List.of(List.of("--dir", "mistyped"), List.<String>of())) {
       var terminal = CapturedTerminal.within(Map.of("KV_HOME", state.resolve("none").toString()));
       List<String> words = new ArrayList<>(List.of("get", "k"));
@@ -387,7 +389,7 @@ final class CommandsTest {
   }
 
   @Test
-  void aValueThatWasForgottenIsTakenFromStandardInputAndSaidToBe() {
+  void anOmittedValueIsReadFromStandardInputWithANotice() {
     runInOrder(
         new Case("put -k k a", 0, "version .*", "the value is 0 bytes from standard input.*"),
         fails("put -k k a --value-required", 2, "(?s)kv: the value is missing.*"));

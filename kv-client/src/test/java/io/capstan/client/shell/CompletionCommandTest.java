@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class CompletionCommandTest {
-  /** What Tab offers behind some words of a command line. */
+  /** A script that prints the completions for the given command line. */
   private static final String TAB =
       """
       source "$0"
@@ -38,7 +38,7 @@ final class CompletionCommandTest {
   }
 
   @Test
-  void zshIsToldToUnderstandBashesCompletionsFirst() {
+  void theZshScriptLoadsBashcompinitFirst() {
     var terminal = CapturedTerminal.piped();
     assertEquals(0, terminal.kv("completion", "zsh"));
     String script = terminal.out();

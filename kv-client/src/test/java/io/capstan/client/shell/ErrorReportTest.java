@@ -52,13 +52,13 @@ class ErrorReportTest {
   }
 
   @Test
-  void theCauseOfAFailedStageCounts() {
+  void aCompletionExceptionIsUnwrapped() {
     var thrown = CapstanException.of(Failure.DISK_FULL, "no room");
     assertEquals(Failure.DISK_FULL.exitCode(), fail(new CompletionException(thrown)));
   }
 
   @Test
-  void jsonCarriesWhatAProgramNeeds() {
+  void aJsonErrorHasItsCodeMessageAndRetryFlags() {
     fail(CapstanException.of(Failure.OUTCOME_UNKNOWN, "no answer"), "--json");
     assertEquals(
         "{\"error\":{\"code\":\"OUTCOME_UNKNOWN\",\"number\":40,"

@@ -46,7 +46,7 @@ class KvTest {
   }
 
   @Test
-  void noHelpShowsAVariableThatWasNotFilledIn() {
+  void noHelpTextHasAnUnexpandedVariable() {
     for (String help : HELP) {
       assertFalse(help.contains("${"), help);
     }
@@ -61,7 +61,7 @@ class KvTest {
   }
 
   @Test
-  void aWordThatIsNearToNothingGetsNoSuggestion() {
+  void aCommandWithoutACloseMatchGetsNoSuggestion() {
     var terminal = CapturedTerminal.piped();
     assertEquals(2, terminal.kv("keyspace", "frobnicate"));
     assertEquals("kv: unknown command 'frobnicate'\n    see: kv keyspace --help\n", terminal.err());
@@ -91,14 +91,14 @@ class KvTest {
   }
 
   @Test
-  void helpOfACommandIsNoError() {
+  void helpForACommandExitsWithZero() {
     var terminal = CapturedTerminal.piped();
     assertEquals(0, terminal.kv("help", "put"));
     assertTrue(terminal.out().contains("Usage: kv put"), terminal.out());
   }
 
   @Test
-  void aCommandOfAnotherModuleRunsAndStandsInTheHelp() {
+  void aPlugInCommandRunsAndIsListedInTheHelp() {
     var terminal = CapturedTerminal.piped();
     assertEquals(3, terminal.kv("added-by-test"));
     assertEquals("added\n", terminal.out());
@@ -107,7 +107,7 @@ class KvTest {
   }
 
   @Test
-  void aBuiltInCommandIsBuiltAlone() {
+  void onlyTheRequestedBuiltInCommandIsConstructed() {
     var commands = Kv.commandLine(CapturedTerminal.piped().terminal(), "get").getSubcommands();
     assertEquals(List.of("get"), List.copyOf(commands.keySet()));
   }
@@ -128,7 +128,7 @@ class KvTest {
   }
 
   @Test
-  void anIncrementTakesNoUnknownOptionForItsKey() {
+  void incrDoesNotTreatAnUnknownOptionAsItsKey() {
     for (String[] words :
         List.of(
             new String[] {"incr", "--timout", "10"},
@@ -140,20 +140,20 @@ class KvTest {
   }
 
   @Test
-  void aKeyThatBeginsWithAMinusGoesAfterTwoOfThem() {
+  void aKeyWithALeadingDashIsAcceptedAfterADoubleDash() {
     var terminal = CapturedTerminal.piped();
     assertEquals(5, terminal.kv("incr", "--server", "127.0.0.1:1", "--timeout", "1s", "--", "-5"));
   }
 
   @Test
-  void outputThatCannotBeWrittenIsSaidAndHasAnExitCode() {
+  void anOutputFailureIsReportedWithItsOwnExitCode() {
     var terminal = CapturedTerminal.printingTo(failing("No space left on device"));
     assertEquals(6, terminal.kv("version"));
     assertTrue(terminal.err().contains("No space left on device"), terminal.err());
   }
 
   @Test
-  void aReaderThatHasGoneAwayIsNoFailure() {
+  void aBrokenPipeIsNotAnError() {
     var terminal = CapturedTerminal.printingTo(failing("Broken pipe"));
     assertEquals(0, terminal.kv("version"));
     assertEquals("", terminal.err());

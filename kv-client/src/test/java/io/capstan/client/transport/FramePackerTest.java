@@ -139,7 +139,7 @@ class FramePackerTest {
   }
 
   @Test
-  void anUnpackedPutHasItsOwnStampAndFate() {
+  void anUnpackedPutHasItsOwnStampAndSupersededFlag() {
     var packed = ResponseFrame.Item.newBuilder();
     packed.getPutsBuilder().addIds(7).addIds(8).addSuperseded(1);
 

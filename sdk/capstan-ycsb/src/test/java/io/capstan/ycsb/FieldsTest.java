@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 final class FieldsTest {
   @Test
-  void fieldsComeBackAsTheyWere() {
+  void fieldsRoundTrip() {
     Map<String, byte[]> fields =
         Fields.decode(Fields.encode(Map.of("é", new byte[] {0, -1}, "empty", new byte[0])));
     assertEquals(Set.of("é", "empty"), fields.keySet());
@@ -21,7 +21,7 @@ final class FieldsTest {
   }
 
   @Test
-  void otherRowsAreRefused() {
+  void malformedRowsAreRefused() {
     for (String row : List.of("x", "hello, world", "\0\0\0\1a")) {
       assertThrows(IllegalArgumentException.class, () -> Fields.decode(row.getBytes(UTF_8)), row);
     }

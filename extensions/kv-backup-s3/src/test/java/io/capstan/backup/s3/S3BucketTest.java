@@ -51,7 +51,7 @@ class S3BucketTest {
   }
 
   @Test
-  void aListingHasAllPagesAndNoNeighbors() {
+  void aListingCoversAllPagesAndOnlyItsPrefix() {
     Stream.of("prod/", "prod/a", "prod/b", "prod/c/1", "prod/c/2", "prod/d", "prod/e", "prod2/f")
         .forEach(key -> server.objects.put(key, new byte[0]));
 

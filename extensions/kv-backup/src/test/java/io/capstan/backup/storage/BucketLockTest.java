@@ -133,7 +133,7 @@ class BucketLockTest {
   }
 
   @Test
-  void ofSimultaneousContendersAtMostOneWins() {
+  void atMostOneConcurrentContenderAcquiresTheLock() {
     var frozen = new BucketLock.Time(time.ticker(), time.clock(), pause -> {});
     for (int round = 0; round < 50; round++) {
       List<BucketLock> locks =

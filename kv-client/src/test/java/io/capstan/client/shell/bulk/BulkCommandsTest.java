@@ -55,7 +55,7 @@ final class BulkCommandsTest {
   }
 
   @Test
-  void aFileBrokenOffAtAnyRowEndsExactAndPutsNoRowTwice() throws IOException {
+  void aLoadThatFailsAtAnyRowResumesWithoutDuplicates() throws IOException {
     Path file = file("rows.csv", MIXED);
     for (int rows = 0; rows < 5; rows++) {
       try (var broken = FakeCluster.overTcp(2)) {
@@ -118,7 +118,7 @@ final class BulkCommandsTest {
   }
 
   @Test
-  void rejectedLinesAreNamedAndTheExitCodeTells() throws IOException {
+  void rejectedLinesAreReportedAndSetTheExitCode() throws IOException {
     Path file = file("rows.csv", MIXED + ",empty\n\"open\n" + "k".repeat(4097) + ",1\ne,6\n");
     kv(3, "load " + file + " --key 0 --value 1");
     assertEquals(
@@ -137,7 +137,7 @@ final class BulkCommandsTest {
   }
 
   @Test
-  void aLoadStopsAtTheFirstRejectedLineThatIsTooMany() throws IOException {
+  void aLoadStopsOnceMaxRejectsIsExceeded() throws IOException {
     Path file = file("rows.csv", "a,1\nbad\nb,2\nbad\nc,3\n");
     Path rejects = directory.resolve("rejects");
     String load = "load " + file + " --key 0 --value 1 --rejects " + rejects;
@@ -188,7 +188,7 @@ final class BulkCommandsTest {
   }
 
   @Test
-  void aLoadThatWasBrokenOffDoesNotGoOnInAnotherClusterOfTheSameName() throws IOException {
+  void aLoadDoesNotResumeInARecreatedCluster() throws IOException {
     String load = "load " + file("rows.csv", "a,1\nb,2\n") + " --in-flight 1 --key 0 --value 1";
     cluster.node(1).next(Behaviour.honest(), Behaviour.refuse(Failure.DISK_FULL));
     kv(3, load);
@@ -206,7 +206,7 @@ final class BulkCommandsTest {
   }
 
   @Test
-  void aLoadOutOfPatienceGoesOnWhenItIsRunAgain() throws IOException {
+  void aLoadThatTimedOutResumesOnTheNextRun() throws IOException {
     Path file = file("rows.jsonl", "{\"id\":1}\n{\"id\":2}\n");
     for (int node = 1; node <= 3; node++) {
       cluster.node(node).always(Behaviour.refuse(Failure.UNAVAILABLE));
@@ -222,7 +222,7 @@ final class BulkCommandsTest {
   }
 
   @Test
-  void aLoadThatIsInterruptedEndsAndGoesOnWhenItIsRunAgain() throws Exception {
+  void anInterruptedLoadResumesOnTheNextRun() throws Exception {
     Path file = file("rows.csv", "a,1\nb,2\n");
     String load = "load " + file + " --key 0 --value 1";
     cluster.node(1).next(Behaviour.honest(), Behaviour.silent());
@@ -238,7 +238,7 @@ final class BulkCommandsTest {
   }
 
   @Test
-  void whatCannotBeMeantIsAUsageError() throws IOException {
+  void invalidOptionsAndUnknownKeyspacesAreRefused() throws IOException {
     Path csv = file("rows.csv", "a,1\n");
     Path text = file("rows.txt", "a,1\n");
     for (String wrong :
@@ -293,7 +293,7 @@ final class BulkCommandsTest {
   }
 
   @Test
-  void aJsonlKeepsWhenRowsExpireAndACsvWarns() throws IOException {
+  void aJsonlExportKeepsExpiryTimesAndACsvExportWarns() throws IOException {
     String later = Clocks.system().instant().plusSeconds(3600).toString();
     Path file =
         file(
@@ -304,7 +304,9 @@ final class BulkCommandsTest {
     assertTrue(exported.contains("\"capstan_expires_at\":\""), exported);
     kv(0, "load " + file + " --key key");
     exported = new String(exported("jsonl"), UTF_8);
-    assertTrue(exported.contains("\"capstan_expires_at\":\"19"), "also of whole lines " + exported);
+    assertTrue(
+        exported.contains("\"capstan_expires_at\":\"19"),
+        "whole-line values keep their expiry too: " + exported);
     kv(0, "export --format csv");
     assertTrue(terminal.err().contains("1 rows have an expiry time"), terminal.err());
   }
@@ -334,7 +336,7 @@ final class BulkCommandsTest {
   }
 
   @Test
-  void keysThatLookLikeSomethingElseComeBackFromACsv() throws IOException {
+  void keysThatResembleCsvMetadataRoundTrip() throws IOException {
     Path file = directory.resolve("rows.csv");
     for (String key : List.of("\ufeffa", "sep=", "  ", "sep=;")) {
       onKey(0, "put", key, "");
@@ -354,7 +356,7 @@ final class BulkCommandsTest {
   }
 
   @Test
-  void anExportIsComparedWithTheRowsOfAnotherKeyspace() throws IOException {
+  void exportVerifyReportsDifferencesBetweenFileAndKeyspace() throws IOException {
     String later = Clocks.system().instant().plusSeconds(3600).toString();
     String expired = Clocks.system().instant().minusSeconds(1).toString();
     String expiring = "{\"key\":\"%s\",\"value\":\"1\",\"capstan_expires_at\":\"%s\"}\n";
@@ -390,7 +392,7 @@ final class BulkCommandsTest {
   }
 
   @Test
-  void linesAreTheValuesAndAPrefixChoosesRows() throws IOException {
+  void theLinesFormatExportsValuesAndAPrefixFiltersRows() throws IOException {
     kv(0, "load " + file("rows.csv", "a1,x\r\na2,\"y,z\"\nb,\n") + " --key 0");
     assertEquals("a1,x\na2,\"y,z\"\nb,\n", new String(exported("lines"), UTF_8));
     kv(0, "export --format lines --prefix a2");
@@ -401,7 +403,7 @@ final class BulkCommandsTest {
   }
 
   @Test
-  void anExportThatFailsLeavesWhatWasThere() throws IOException {
+  void aFailedExportLeavesTheExistingFileIntact() throws IOException {
     Path file = file("rows.tsv", "before\n");
     kv(0, "put a x\ty");
     kv(2, "export " + file);
@@ -415,7 +417,7 @@ final class BulkCommandsTest {
   }
 
   @Test
-  void anExportThatCannotBePrintedEndsAndSaysSo() {
+  void anExportFailsIfStandardOutputCannotBeWritten() {
     kv(0, "put a x");
     terminal =
         CapturedTerminal.printingTo(
@@ -430,7 +432,7 @@ final class BulkCommandsTest {
   }
 
   @Test
-  void anExportAsksAgainForAPageThatCannotBeHadNow() throws IOException {
+  void anExportRetriesAnUnavailablePage() throws IOException {
     kv(0, "load " + file("rows.csv", "a,1\nb,2\n") + " --key 0 --value 1");
     for (int node = 1; node <= 3; node++) {
       cluster.node(node).next(Behaviour.silent(), Behaviour.silent());
@@ -463,7 +465,7 @@ final class BulkCommandsTest {
     return Files.writeString(directory.resolve(name), text);
   }
 
-  /** Words are separated by one space. */
+  /** Runs a space-separated command line, and checks its exit code. */
   private void kv(int exit, String line) {
     terminal = CapturedTerminal.piped();
     int code = run(line);

@@ -22,7 +22,7 @@ final class CheckpointFileTest {
   @TempDir private Path directory;
 
   @Test
-  void whatIsWrittenIsRead() throws IOException {
+  void aCheckpointRoundTrips() throws IOException {
     var file = CheckpointFile.beside(directory.resolve("rows.csv"));
     assertEquals(Optional.empty(), file.read());
     for (long offset : new long[] {0, 1L << 40}) {
@@ -37,14 +37,14 @@ final class CheckpointFileTest {
   }
 
   @Test
-  void aCheckpointIsOfOneClusterAndNotOfAnotherOfTheSameName() {
+  void aCheckpointDoesNotMatchARecreatedCluster() {
     assertEquals("", TARGET.differenceFrom(TARGET));
     Target another = new Target("c", 7, "k", 3, TARGET.options());
     assertEquals("into another cluster that was named c, too", TARGET.differenceFrom(another));
   }
 
   @Test
-  void aCheckpointThatDoesNotSayWhichClusterOfTheNameIsOfAny() throws IOException {
+  void aCheckpointWithoutAClusterIncarnationMatchesByName() throws IOException {
     var file = new CheckpointFile(directory.resolve("c"));
     Files.writeString(
         file.path(),
@@ -56,7 +56,7 @@ final class CheckpointFileTest {
   }
 
   @Test
-  void whatIsNoCheckpointIsRefusedWithAHint() throws IOException {
+  void aMalformedCheckpointIsRefusedWithAHint() throws IOException {
     var file = new CheckpointFile(directory.resolve("c"));
     file.write(
         new Checkpoint(
@@ -82,7 +82,7 @@ final class CheckpointFileTest {
   }
 
   @Test
-  void aFileIsKnownByItsSizeItsBeginningAndWhatIsBeforeTheOffset() throws IOException {
+  void theFingerprintCoversTheSizeHeadAndBytesBeforeTheOffset() throws IOException {
     byte[] bytes = new byte[5 * Fingerprint.PIECE_BYTES];
     long offset = 3 * Fingerprint.PIECE_BYTES;
     Fingerprint known = fingerprint(bytes, offset);

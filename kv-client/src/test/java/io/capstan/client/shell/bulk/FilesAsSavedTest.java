@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A file in the forms that editors and spreadsheets give it: the clean one's rows, or the cause.
+ * Tests files as editors and spreadsheets save them. Each must load correctly or report why not.
  */
 final class FilesAsSavedTest {
   private static final String CLEAN = "id,name\n1,Müller\n2,\"a,b\"\n3,größe\n";
@@ -35,13 +35,13 @@ final class FilesAsSavedTest {
       "3","größe"
       """;
   private static final Charset WESTERN = Charset.forName("windows-1252");
-  private static final String MARK = "\ufeff";
+  private static final String BOM = "\ufeff";
 
   private static final String NAMED = "--header --key id --value name";
 
   @TempDir private Path directory;
 
-  /** A form of the clean file, and what it takes to read it. */
+  /** A variant of the clean file, with the options needed to read it. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record Saved(String name, byte[] bytes, String options) {
     @Override
@@ -59,9 +59,9 @@ final class FilesAsSavedTest {
         saved("old Mac line ends", CLEAN.replace('\n', '\r'), ""),
         saved("no last line end", CLEAN.stripTrailing(), ""),
         saved("blank lines", CLEAN.replace("3,", "\n3,") + "\n\r\n", ""),
-        saved("a byte-order mark", MARK + windows, ""),
-        saved("UTF-16 of Windows", MARK + windows, "", StandardCharsets.UTF_16LE),
-        saved("UTF-16, big end first", MARK + CLEAN, "", StandardCharsets.UTF_16BE),
+        saved("a byte-order mark", BOM + windows, ""),
+        saved("UTF-16 of Windows", BOM + windows, "", StandardCharsets.UTF_16LE),
+        saved("UTF-16, big end first", BOM + CLEAN, "", StandardCharsets.UTF_16BE),
         saved("UTF-16 without a mark", CLEAN, "", StandardCharsets.UTF_16LE),
         saved("windows-1252", windows, " --encoding windows-1252", WESTERN),
         saved("a spreadsheet's delimiter", "sep=;\r\n" + semicolons, ""),
@@ -76,7 +76,7 @@ final class FilesAsSavedTest {
         saved("a title above", "Customers\n\n" + CLEAN, " --skip 2"),
         saved("line ends converted twice", CLEAN.replace("\n", "\r\r\n"), ""),
         saved("the end of a text of DOS", windows + "\032", ""),
-        saved("UTF-32", MARK + CLEAN, "", Charset.forName("UTF-32LE")),
+        saved("UTF-32", BOM + CLEAN, "", Charset.forName("UTF-32LE")),
         saved("UTF-16 of another alphabet", CLEAN, "", StandardCharsets.UTF_16LE),
         saved("single quotes", QUOTED.replace('"', '\''), ""),
         saved("spaces in front of quotes", QUOTED.replace(",\"", ", \""), ""),
@@ -84,7 +84,7 @@ final class FilesAsSavedTest {
         saved("columns in line", semicolons.replaceAll("(?m)^(\\w+);", "$1   | "), ""),
         saved("invisible characters", CLEAN.replace("id,name", "id\u200b,\u00a0name"), ""),
         new Saved("gzip", gzip(CLEAN.getBytes(StandardCharsets.UTF_8)), ""),
-        new Saved("gzip of UTF-16", gzip((MARK + CLEAN).getBytes(StandardCharsets.UTF_16LE)), ""));
+        new Saved("gzip of UTF-16", gzip((BOM + CLEAN).getBytes(StandardCharsets.UTF_16LE)), ""));
   }
 
   private static Saved saved(String name, String text, String options) {
@@ -107,13 +107,13 @@ final class FilesAsSavedTest {
 
   @ParameterizedTest
   @MethodSource("forms")
-  void everyFormHasTheCleanFilesRows(Saved form) throws IOException {
+  void everyVariantYieldsTheRowsOfTheCleanFile(Saved form) throws IOException {
     CapturedTerminal terminal = dryRun(0, form.bytes(), NAMED + form.options());
     assertEquals(ROWS, terminal.out(), terminal.err());
   }
 
   @Test
-  void textInAnotherEncodingIsRefusedWithWhatItLooksLike() throws IOException {
+  void textInAnotherEncodingIsRefusedWithAPreview() throws IOException {
     CapturedTerminal terminal = dryRun(2, CLEAN.getBytes(WESTERN), "--key 0");
     assertTrue(terminal.err().contains("line 2 is not UTF-8: it has the byte fc"), terminal.err());
     assertTrue(terminal.err().contains("reads \"1,Müller\""), terminal.err());
@@ -130,15 +130,16 @@ final class FilesAsSavedTest {
         "'' | 2 | the file is empty",
         "number,name\\n1,a\\n | 2 | the header has no column 'id'; it has [number, name]"
       })
-  void whatCannotBeMeantIsNamed(String text, int exit, String said) throws IOException {
+  void anInvalidOrMismatchedHeaderIsReported(String text, int exit, String message)
+      throws IOException {
     byte[] bytes = text.replace("\\n", "\n").getBytes(StandardCharsets.UTF_8);
     CapturedTerminal terminal = dryRun(exit, bytes, "--header --key id --value name");
     String all = terminal.out() + terminal.err();
-    assertTrue(all.contains(said), all);
+    assertTrue(all.contains(message), all);
   }
 
   @Test
-  void aDelimiterThatNoLineHasIsNamed() throws IOException {
+  void aWrongDelimiterIsReportedWithASuggestion() throws IOException {
     CapturedTerminal terminal = dryRun(3, "1;a\n2;b\n".getBytes(WESTERN), "--key 0 --value 1");
     assertTrue(terminal.err().contains("give --delimiter ';'"), terminal.err());
   }
@@ -158,11 +159,11 @@ final class FilesAsSavedTest {
         "\"id,name\\n1,a\\n | 2 | unterminated quote",
         "a\u001b[2J,name\\n | 2 | it has [a\\u001b[2J, name]"
       })
-  void whatLooksWrongIsSaid(String text, int exit, String said) throws IOException {
+  void suspiciousContentIsReported(String text, int exit, String message) throws IOException {
     byte[] bytes = text.replace("\\n", "\n").replace("\\r", "\r").getBytes(StandardCharsets.UTF_8);
     CapturedTerminal terminal = dryRun(exit, bytes, "--header --key id");
     String all = terminal.out() + terminal.err();
-    assertTrue(all.contains(said), all);
+    assertTrue(all.contains(message), all);
   }
 
   @ParameterizedTest
@@ -172,12 +173,12 @@ final class FilesAsSavedTest {
         "1;3,50\\n2;4,20\\n | every line also contains ';'",
         "1\\tC:\\\\dir\\n | does not interpret backslash escapes"
       })
-  void aFileWithoutAHeaderMayNeedAnotherDialect(String text, String said) throws IOException {
+  void aFileWithoutAHeaderMayNeedAnotherDialect(String text, String message) throws IOException {
     String file = text.contains(";") ? "rows.csv" : "rows.tsv";
     String lines = text.replace("\\n", "\n").replace("\\t", "\t");
     CapturedTerminal terminal =
         run(0, Files.writeString(directory.resolve(file), lines), "--key 0 --value 1");
-    assertTrue(terminal.err().contains(said), terminal.err());
+    assertTrue(terminal.err().contains(message), terminal.err());
   }
 
   @ParameterizedTest
@@ -194,32 +195,32 @@ final class FilesAsSavedTest {
   void ordinaryFilesRaiseNoWarning(String text) throws IOException {
     for (String options : List.of("--header --key id", "--header --key id --value 0")) {
       Path csv = Files.writeString(directory.resolve("rows.csv"), text);
-      String said = run(0, csv, options).err();
-      assertEquals(1, said.lines().count(), said);
+      String message = run(0, csv, options).err();
+      assertEquals(1, message.lines().count(), message);
       Path tsv =
           Files.writeString(
               directory.resolve("rows.tsv"), text.replace(',', '\t').replace('"', ' '));
-      said = run(0, tsv, options).err();
-      assertEquals(1, said.lines().count(), said);
+      message = run(0, tsv, options).err();
+      assertEquals(1, message.lines().count(), message);
     }
   }
 
   @Test
-  void aColumnIsNotFoundInHalfOfAName() throws IOException {
+  void aPartialColumnNameDoesNotMatch() throws IOException {
     byte[] names = "first name,last name\nAnn M,Lee X\n".getBytes(StandardCharsets.UTF_8);
-    String said = dryRun(2, names, "--header --key name").err();
-    assertTrue(said.contains("no column 'name'; it has [first name, last name]"), said);
+    String message = dryRun(2, names, "--header --key name").err();
+    assertTrue(message.contains("no column 'name'; it has [first name, last name]"), message);
   }
 
   @Test
-  void aTableOfMarkdownHasItsRows() throws IOException {
+  void aMarkdownTableIsParsed() throws IOException {
     String table = "| id | name |\n| --- | --- |\n| 1 | a |\n";
     String rows = dryRun(3, table.getBytes(StandardCharsets.UTF_8), NAMED).out();
     assertEquals("line 2 is rejected: a separator line under the header\n1 = a\n", rows);
   }
 
   @Test
-  void packedFilesThatAreCutAreNamed() throws IOException {
+  void truncatedAndDoublyCompressedFilesAreReported() throws IOException {
     byte[] packed = gzip(CLEAN.getBytes(StandardCharsets.UTF_8));
     byte[] cut = Arrays.copyOf(packed, packed.length - 12);
     assertTrue(dryRun(2, cut, "--key 0").err().contains("is truncated or corrupt"));
@@ -227,7 +228,7 @@ final class FilesAsSavedTest {
   }
 
   @Test
-  void textIsNotTakenForBytesBecauseOfALineEndWithinACell() throws IOException {
+  void anEncodingErrorSuggestsTheLikelyEncoding() throws IOException {
     CapturedTerminal terminal = dryRun(2, "1,Z\374rich\n2,a\013b\n".getBytes(WESTERN), "--key 0");
     assertTrue(terminal.err().contains("give --encoding windows-1252"), terminal.err());
     byte[] stray = "1,größe\n".getBytes(StandardCharsets.UTF_8);
@@ -238,13 +239,13 @@ final class FilesAsSavedTest {
   }
 
   @Test
-  void anObjectOfSeveralLinesIsNamed() throws IOException {
+  void multiLineJsonIsRejectedWithAHint() throws IOException {
     Path file = Files.writeString(directory.resolve("rows.jsonl"), "{\n  \"id\": 1\n}\n");
     assertTrue(run(3, file, "--key id").out().contains("jq -c . FILE"));
   }
 
   @Test
-  void aFieldThatALineEndCutsIsRejected() throws IOException {
+  void aMultiLineTsvFieldRequiresTheQuoteOption() throws IOException {
     byte[] bytes = "id\tname\tcity\n1\t\"An\nna\"\tRome\n".getBytes(StandardCharsets.UTF_8);
     Path file = Files.write(directory.resolve("rows.tsv"), bytes);
     String columns = "--header --key id --value name";
@@ -254,7 +255,7 @@ final class FilesAsSavedTest {
   }
 
   @Test
-  void quotesInATsvAreWarnedOf() throws IOException {
+  void quotesInATsvCauseAWarning() throws IOException {
     byte[] bytes = "1\t\"a\tb\"\n".getBytes(StandardCharsets.UTF_8);
     Path file = Files.write(directory.resolve("rows.tsv"), bytes);
     CapturedTerminal terminal = run(0, file, "--key 0 --value 1");
@@ -266,11 +267,12 @@ final class FilesAsSavedTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "' name' | 1 =  Ann", // as it stands in the header
+        "' name' | 1 =  Ann", // exactly as in the header
         "name | 1 = Ann",
         "1 | 1 =  Ann"
       })
-  void spacesBehindCommasGoOnlyWhereANameNeedsIt(String column, String row) throws IOException {
+  void spacesAfterCommasAreTrimmedOnlyToMatchAColumnName(String column, String row)
+      throws IOException {
     Path file = Files.writeString(directory.resolve("rows.csv"), "id, name\n1, Ann\n");
     CapturedTerminal terminal = CapturedTerminal.piped();
     String[] words = {

@@ -58,7 +58,7 @@ final class JsonRowsTest {
   }
 
   @Test
-  void whatIsNoJsonIsRejected() {
+  void malformedJsonIsRejected() {
     for (String line :
         List.of("{", "{\"k\":\"a\",\"v\":}", "{\"k\":1,\"k\":2}", "{\"k\":\"a\"\"b\"}")) {
       var rejected = (Rejected) rowOf(line, new JsonRows("k", "v"));
@@ -74,7 +74,7 @@ final class JsonRowsTest {
 
   @ParameterizedTest
   @MethodSource("io.capstan.client.shell.bulk.RecordReaderTest#seeds")
-  void whatIsWrittenIsReadBack(long seed) throws IOException {
+  void randomRowsRoundTrip(long seed) throws IOException {
     var random = new Random(seed);
     for (int i = 0; i < 500; i++) {
       byte[] key = new byte[1 + random.nextInt(3)];

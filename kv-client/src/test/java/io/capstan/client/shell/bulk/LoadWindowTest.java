@@ -21,10 +21,10 @@ final class LoadWindowTest {
   private static final int RECORDS = 200;
   private static final List<Fate> FATES = List.of(Fate.values());
 
-  /** Against the obvious way: look at all records from the first on. */
+  /** Compares the window with a linear scan of all records. */
   @ParameterizedTest
   @MethodSource("io.capstan.client.shell.bulk.RecordReaderTest#seeds")
-  void theProgressEndsBeforeTheFirstRecordThatIsNotDoneWith(long seed) {
+  void progressStopsAtTheFirstUnfinishedRecord(long seed) {
     var random = new Random(seed);
     var window = new LoadWindow(LoadProgress.beginningAt(Position.START));
     var done = new boolean[RECORDS];

@@ -27,12 +27,12 @@ import org.junit.jupiter.api.Test;
 
 final class LoaderTest {
   private static final LoadProgress NOTHING = LoadProgress.beginningAt(Position.START);
-  private static final Duration GENEROUS = Duration.ofMinutes(1);
+  private static final Duration LONG_TIMEOUT = Duration.ofMinutes(1);
 
   /** How long the loader retries a row. */
-  private Duration retryTimeout = GENEROUS;
+  private Duration retryTimeout = LONG_TIMEOUT;
 
-  /** The file that the rows are of: {@code KEY=VALUE}, one a line. */
+  /** The input file, with one {@code KEY=VALUE} per line. */
   private final List<String> lines = new ArrayList<>();
 
   private final List<LoadProgress> ticks = new ArrayList<>();
@@ -44,7 +44,7 @@ final class LoaderTest {
   }
 
   @Test
-  void afterACrashAtAnyMomentTheNextRunEndsExact() throws Exception {
+  void aLoadResumesCorrectlyAfterACrashAtAnyPoint() throws Exception {
     for (int i = 0; i < 100; i++) {
       lines.add("key" + i % 60 + "=value" + i);
     }
@@ -54,7 +54,7 @@ final class LoaderTest {
       int last = ++crashes;
       ticks.clear();
       try (var cluster = new FakeCluster(4);
-          var client = cluster.client().deadline(GENEROUS).build()) {
+          var client = cluster.client().deadline(LONG_TIMEOUT).build()) {
         atTick = progress -> crashAt(last);
         crashed = !load(client, NOTHING);
         atTick = progress -> {};
@@ -75,7 +75,7 @@ final class LoaderTest {
     }
   }
 
-  /** False: it crashed. */
+  /** Runs a load, and returns false if it crashed. */
   private boolean load(CapstanClient client, LoadProgress begin) throws Exception {
     try {
       return loader(client, begin, 8).run() == End.COMPLETE;
@@ -85,10 +85,10 @@ final class LoaderTest {
   }
 
   @Test
-  void ofTwoLinesWithOneKeyTheLaterWinsWhateverIsSlow() throws Exception {
+  void theLastLineOfAKeyWinsEvenIfAnEarlierPutIsSlow() throws Exception {
     lines.addAll(List.of("a=1", "b=2", "a=3"));
     try (var cluster = new FakeCluster(1);
-        var client = cluster.client().deadline(GENEROUS).build()) {
+        var client = cluster.client().deadline(LONG_TIMEOUT).build()) {
       cluster.node(1).next(Behaviour.held());
       atTick =
           progress -> {
@@ -109,7 +109,7 @@ final class LoaderTest {
     lines.addAll(List.of("a=1", "b=2"));
     try (var cluster = new FakeCluster(1);
         var client = cluster.client().deadline(Duration.ofMillis(200)).build()) {
-      client.connect(GENEROUS);
+      client.connect(LONG_TIMEOUT);
       cluster.node(1).next(Behaviour.silent());
       assertEquals(End.COMPLETE, loader(client, NOTHING, 1).run());
       assertEquals("1", cluster.row("a"));
@@ -118,10 +118,10 @@ final class LoaderTest {
   }
 
   @Test
-  void aRowThatIsOverTheKeyspacesOwnLimitsIsRejectedAlone() throws Exception {
+  void aRowOverTheKeyspaceLimitIsRejectedAndTheLoadContinues() throws Exception {
     lines.addAll(List.of("a=1", "b=2", "c=3"));
     try (var cluster = new FakeCluster(1);
-        var client = cluster.client().deadline(GENEROUS).build()) {
+        var client = cluster.client().deadline(LONG_TIMEOUT).build()) {
       cluster.node(1).next(Behaviour.honest(), Behaviour.refuse(Failure.LIMIT_EXCEEDED));
       Loader loader = loader(client, NOTHING, 1);
       assertEquals(End.COMPLETE, loader.run());
@@ -133,7 +133,7 @@ final class LoaderTest {
   }
 
   @Test
-  void aRowThatFailsForLongerThanThePatienceEndsTheLoad() throws Exception {
+  void aRowThatFailsBeyondTheRetryTimeoutEndsTheLoad() throws Exception {
     // The client's time stands still until the first row is loaded, so that row cannot time out.
     AtomicBoolean timeRuns = new AtomicBoolean();
     long start = Ticker.system().nanos();
@@ -141,7 +141,7 @@ final class LoaderTest {
     lines.addAll(List.of("a=1", "b=2"));
     try (var cluster = new FakeCluster(1);
         var client = cluster.client().ticker(ticker).deadline(Duration.ofMillis(100)).build()) {
-      client.connect(GENEROUS);
+      client.connect(LONG_TIMEOUT);
       retryTimeout = Duration.ofMillis(300);
       atTick = progress -> timeRuns.set(progress.loaded() > 0);
       cluster.node(1).next(Behaviour.honest());
@@ -156,10 +156,10 @@ final class LoaderTest {
   }
 
   @Test
-  void aRefusalThatEveryRowWouldMeetEndsTheLoadAtOnce() throws Exception {
+  void aFullDiskEndsTheLoadImmediately() throws Exception {
     lines.addAll(List.of("a=1", "b=2"));
     try (var cluster = new FakeCluster(1);
-        var client = cluster.client().deadline(GENEROUS).build()) {
+        var client = cluster.client().deadline(LONG_TIMEOUT).build()) {
       cluster.node(1).next(Behaviour.refuse(Failure.DISK_FULL));
       Loader loader = loader(client, NOTHING, 1);
       var refused = assertThrows(CapstanException.class, loader::run);
@@ -169,10 +169,10 @@ final class LoaderTest {
   }
 
   @Test
-  void aLoadThatIsToldToStopLeavesRowsUnderWay() throws Exception {
+  void aStoppedLoadDoesNotWaitForRowsInFlight() throws Exception {
     lines.addAll(List.of("a=1", "b=2"));
     try (var cluster = new FakeCluster(1);
-        var client = cluster.client().deadline(GENEROUS).build()) {
+        var client = cluster.client().deadline(LONG_TIMEOUT).build()) {
       cluster.node(1).next(Behaviour.honest(), Behaviour.silent());
       Loader loader = loader(client, NOTHING, 2);
       atTick = progress -> stop = progress.loaded() == 1;

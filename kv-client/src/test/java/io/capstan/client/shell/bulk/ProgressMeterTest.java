@@ -13,13 +13,13 @@ final class ProgressMeterTest {
   private final FakeTicker ticker = new FakeTicker();
 
   @Test
-  void aPersonSeesOneLineWithABarARateAndTheTimeLeft() {
+  void aTerminalShowsOneLineWithABarRateAndEta() {
     var terminal = CapturedTerminal.interactive();
-    try (var pace = new ProgressMeter(terminal.terminal(), ticker, Amount.NOTHING, 4_000_000)) {
+    try (var meter = new ProgressMeter(terminal.terminal(), ticker, Amount.NOTHING, 4_000_000)) {
       ticker.advance(Duration.ofSeconds(2));
-      pace.show(new Amount(5_000, 1_000_000));
+      meter.show(new Amount(5_000, 1_000_000));
       ticker.advance(Duration.ofMillis(100));
-      pace.show(new Amount(5_100, 1_100_000));
+      meter.show(new Amount(5_100, 1_100_000));
     }
     assertEquals(
         REWRITE
@@ -29,23 +29,23 @@ final class ProgressMeterTest {
   }
 
   @Test
-  void elsewhereALineIsWrittenEveryTenSeconds() {
+  void aPipeGetsOneLineEveryTenSeconds() {
     var terminal = CapturedTerminal.piped();
-    try (var pace = new ProgressMeter(terminal.terminal(), ticker, Amount.NOTHING, 0)) {
+    try (var meter = new ProgressMeter(terminal.terminal(), ticker, Amount.NOTHING, 0)) {
       for (int second = 1; second <= 25; second++) {
         ticker.advance(Duration.ofSeconds(1));
-        pace.show(new Amount(second, 0));
+        meter.show(new Amount(second, 0));
       }
     }
     assertEquals("10 rows, 1 rows/s, 0.0 MB/s\n20 rows, 1 rows/s, 0.0 MB/s\n", terminal.err());
   }
 
   @Test
-  void whatEarlierRunsDidDoesNotCountForTheRate() {
+  void theRateExcludesRowsFromEarlierRuns() {
     var terminal = CapturedTerminal.piped();
-    try (var pace = new ProgressMeter(terminal.terminal(), ticker, new Amount(900, 900), 1000)) {
+    try (var meter = new ProgressMeter(terminal.terminal(), ticker, new Amount(900, 900), 1000)) {
       ticker.advance(Duration.ofSeconds(10));
-      pace.show(new Amount(950, 950));
+      meter.show(new Amount(950, 950));
     }
     assertEquals(" 95%  950 rows, 5 rows/s, 0.0 MB/s, ETA 0:10\n", terminal.err());
   }

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 final class RecordReaderTest {
   private static final Dialect CSV = new Dialect(',', '"');
-  private static final Dialect BLIND = new Dialect(';', Dialect.NONE);
+  private static final Dialect UNQUOTED = new Dialect(';', Dialect.NONE);
 
   private static final String MIXED_ENDS =
       "a carriage return within the line: the line ends of the file are mixed";
@@ -45,7 +45,7 @@ final class RecordReaderTest {
         reads("a,\n,b\n\n", CSV, "1|a|", "2||b", "3|"),
         reads("a,b\r\nc\r,d\r\n\r\r\ne\n", CSV, "1|a|b", "2!" + MIXED_ENDS, "3|", "4|e"),
         reads("a\r", CSV, "1|a"),
-        reads("a\r;b\r\n", BLIND, "1|a\r|b"),
+        reads("a\r;b\r\n", UNQUOTED, "1|a\r|b"),
         reads("\"a,b\",c\nd\n", CSV, "1|a,b|c", "2|d"),
         reads("\"a\nb\r\n\",c\r\nd\n", CSV, "1|a\nb\r\n|c", "4|d"),
         reads("\"a\"\"b\",\"\"\"\"\n\"\"\n", CSV, "1|a\"b|\"", "2|"),
@@ -54,14 +54,14 @@ final class RecordReaderTest {
         reads("\"a\"b\nc\n", CSV, "1!text after a closing quote", "2|c"),
         reads(
             "x,\"a\n\"b\nc\n", CSV, "1!text after a closing quote", "2!unterminated quote", "3|c"),
-        reads("\"a;b\"\n;\n", BLIND, "1|\"a|b\"", "2||"),
-        reads("\u00ff\u0000;\u0080\n", BLIND, "1|\u00ff\u0000|\u0080"),
+        reads("\"a;b\"\n;\n", UNQUOTED, "1|\"a|b\"", "2||"),
+        reads("\u00ff\u0000;\u0080\n", UNQUOTED, "1|\u00ff\u0000|\u0080"),
         reads("a;\"b\"\n", Dialect.LINES, "1|a;\"b\""));
   }
 
   @ParameterizedTest
   @MethodSource("cases")
-  void recordsAreCutByTheDialect(Case one) throws IOException {
+  void recordsAreSplitAccordingToTheDialect(Case one) throws IOException {
     List<String> read = new ArrayList<>();
     for (TextRecord record : read(one.file().getBytes(ISO_8859_1), one.dialect())) {
       var text = new StringBuilder().append(record.line());
@@ -72,7 +72,7 @@ final class RecordReaderTest {
   }
 
   @Test
-  void theTextOfARecordIsWhatStandsInTheFile() throws IOException {
+  void aRecordKeepsItsRawText() throws IOException {
     var records = read("\"a\n\"\"\",b \r\n c\r\n".getBytes(ISO_8859_1), CSV);
     assertEquals(
         List.of("\"a\n\"\"\",b ", " c"), records.stream().map(r -> latin(r.text())).toList());
@@ -90,7 +90,7 @@ final class RecordReaderTest {
   }
 
   @Test
-  void aQuoteThatDoesNotCloseForTooLongCostsOneLine() throws IOException {
+  void anOverlongQuotedFieldRejectsOnlyItsFirstLine() throws IOException {
     byte[] file = new byte[RecordReader.RECORD_BYTES_MAX + 10];
     Arrays.fill(file, (byte) 'x');
     file[0] = '"';
@@ -102,9 +102,8 @@ final class RecordReaderTest {
     assertEquals("xxx", latin(records.get(1).text()));
   }
 
-  /** Also what is appended while a file is read is not read. */
   @Test
-  void aFileEndsWhereItDidWhenItWasOpened() throws IOException {
+  void dataAppendedAfterOpeningIsIgnored() throws IOException {
     Path file = Files.writeString(directory.resolve("grows"), "a\nb");
     try (FileChannel channel = FileChannel.open(file)) {
       var reader = new RecordReader(new ByteWindow(channel, 0), CSV, 1);
@@ -113,10 +112,9 @@ final class RecordReaderTest {
     }
   }
 
-  /** For quoted files and random rows of every byte. */
   @ParameterizedTest
   @MethodSource("seeds")
-  void whatIsWrittenIsReadBackFromEveryRecordOn(long seed) throws IOException {
+  void randomCsvRowsRoundTripAndResumeAtRecordBoundaries(long seed) throws IOException {
     var random = new Random(seed);
     List<Row> rows = rows(random);
     var out = new ByteArrayOutputStream();
@@ -145,7 +143,7 @@ final class RecordReaderTest {
     return Stream.of(1L, 2L, 3L, Long.getLong("capstan.seed", 4));
   }
 
-  /** Bytes that mean something to a reader come often; some rows are longer than a read ahead. */
+  /** Returns rows with many CSV metacharacters. One row exceeds the read-ahead buffer. */
   private static List<Row> rows(Random random) {
     List<Row> rows = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
@@ -156,10 +154,10 @@ final class RecordReaderTest {
   }
 
   private static byte[] bytes(Random random, int length) {
-    byte[] telling = {'"', ',', '\n', '\r', 'x', 0};
+    byte[] special = {'"', ',', '\n', '\r', 'x', 0};
     byte[] bytes = new byte[length];
     for (int i = 0; i < length; i++) {
-      bytes[i] = random.nextBoolean() ? telling[random.nextInt(6)] : (byte) random.nextInt();
+      bytes[i] = random.nextBoolean() ? special[random.nextInt(6)] : (byte) random.nextInt();
     }
     return bytes;
   }

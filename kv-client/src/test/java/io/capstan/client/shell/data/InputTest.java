@@ -53,7 +53,7 @@ class InputTest {
   }
 
   @Test
-  void aPersonWhoGivesNoValueIsNotWaitedFor() {
+  void aMissingValueOnAnInteractiveTerminalIsAnError() {
     assertThrows(CommandFailed.class, () -> value(CapturedTerminal.interactive(), null));
   }
 
@@ -78,7 +78,7 @@ class InputTest {
   }
 
   @Test
-  void aFileThatIsNotThereIsAUsageError() {
+  void aMissingFileIsAUsageError() {
     String missing = directory.resolve("missing").toString();
     var refused =
         assertThrows(
@@ -87,7 +87,7 @@ class InputTest {
   }
 
   @Test
-  void noMoreIsReadThanItTakesToSeeThatItIsTooLong() {
+  void readingStopsOneByteAfterTheValueLimit() {
     var terminal = CapturedTerminal.reading(new byte[Limits.VALUE_BYTES_MAX + 1000]);
     assertEquals(Limits.VALUE_BYTES_MAX + 1, value(terminal, null).length);
   }
@@ -107,7 +107,7 @@ class InputTest {
   }
 
   @Test
-  void levelsAreWordsAndABoundHasADuration() {
+  void consistencyLevelsAreParsed() {
     var levels = new LevelConverter();
     assertEquals(Level.STRONG, levels.convert("strong"));
     assertEquals(Level.SESSION, levels.convert("Session"));
@@ -117,7 +117,7 @@ class InputTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "bounded", "bounded:", "bounded:0ms", "bounded:soon", "quorum"})
-  void whatIsNoLevelIsRefused(String text) {
+  void anInvalidLevelIsRefused(String text) {
     assertThrows(TypeConversionException.class, () -> new LevelConverter().convert(text));
   }
 

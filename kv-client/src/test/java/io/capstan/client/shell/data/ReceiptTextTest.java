@@ -29,7 +29,7 @@ class ReceiptTextTest {
           .build();
 
   @Test
-  void peopleReadWhatWasAskedGivenAndByWhom() {
+  void theTextShowsTheLevelsAndTheServingNode() {
     assertEquals(
         """
         receipt: asked BOUNDED, given BOUNDED; served by n2 (follower) at 127.0.0.1:7401
@@ -39,7 +39,7 @@ class ReceiptTextTest {
   }
 
   @Test
-  void programsReadEveryField() {
+  void theJsonHasEveryField() {
     assertEquals(
         "{\"level_asked\":\"BOUNDED\",\"level_given\":\"BOUNDED\",\"served_by\":\"n2\","
             + "\"address\":\"127.0.0.1:7401\",\"by_leader\":false,\"path\":\"LOCAL\","

@@ -20,14 +20,14 @@ class RowPrinterTest {
   }
 
   @Test
-  void keysOrValuesAloneAreOneALine() {
+  void keysOnlyAndValuesOnlyPrintOnePerLine() {
     print(false, true, false, row("k", "v".getBytes(StandardCharsets.UTF_8)));
     print(false, false, true, row("k", "v".getBytes(StandardCharsets.UTF_8)));
     assertEquals("k\nv\n", terminal.out());
   }
 
   @Test
-  void bytesComeOutAsTheyAreWithOneWarning() {
+  void binaryValuesArePrintedUnchangedWithOneWarning() {
     byte[] binary = {(byte) 0xff, 0};
     print(false, false, true, row("k1", binary), row("k2", binary));
     assertArrayEquals(new byte[] {(byte) 0xff, 0, '\n', (byte) 0xff, 0, '\n'}, terminal.outBytes());
@@ -36,13 +36,13 @@ class RowPrinterTest {
   }
 
   @Test
-  void aValueWithALineEndIsWarnedOf() {
+  void aValueWithANewlineCausesAWarning() {
     print(false, false, false, row("k", "a\nb".getBytes(StandardCharsets.UTF_8)));
     assertTrue(terminal.err().contains("warning"), terminal.err());
   }
 
   @Test
-  void jsonIsOneObjectARowAndNeverWarnedOf() {
+  void jsonPrintsOneObjectPerRowWithoutWarnings() {
     print(true, false, false, row("k", new byte[] {(byte) 0xff}), row("l", new byte[] {'\n'}));
     assertEquals(
         """

@@ -36,7 +36,7 @@ class SessionFileTest {
   }
 
   @Test
-  void whatOneRunSawTheNextOneKnows() throws IOException {
+  void floorsPersistAcrossRuns() throws IOException {
     file().merge(SessionToken.empty(CLUSTER).withStrong(7, 42));
     assertEquals(42, file().read().strongFloor(7));
   }
@@ -49,7 +49,7 @@ class SessionFileTest {
   }
 
   @Test
-  void whatIsStoredIsMergedAndNotReplaced() throws IOException {
+  void newFloorsAreMergedWithTheStoredOnes() throws IOException {
     file().merge(SessionToken.empty(CLUSTER).withStrong(7, 42).withStrong(8, 1));
     file().merge(SessionToken.empty(CLUSTER).withStrong(7, 10).withStrong(9, 5));
     SessionToken stored = file().read();
@@ -72,7 +72,7 @@ class SessionFileTest {
   }
 
   @Test
-  void afterAClusterOfTheSameNameANewSessionBeginsWithAWordAboutIt() throws IOException {
+  void aRecreatedClusterStartsANewSessionWithANotice() throws IOException {
     SessionToken before = SessionToken.empty(CLUSTER, 1);
     SessionToken now = SessionToken.empty(CLUSTER, 2);
     file(before).merge(before.withStrong(7, 42));
@@ -88,7 +88,7 @@ class SessionFileTest {
   }
 
   @Test
-  void aTokenWithoutAnIncarnationGoesOn() throws IOException {
+  void aTokenWithoutAnIncarnationRemainsValid() throws IOException {
     file().merge(SessionToken.empty(CLUSTER).withStrong(7, 42));
     SessionToken now = SessionToken.empty(CLUSTER, 2);
     assertEquals(42, file(now).read().strongFloor(7));
@@ -97,13 +97,13 @@ class SessionFileTest {
   }
 
   @Test
-  void aRunThatSawNothingLeavesNothing() throws IOException {
+  void anEmptySessionCreatesNoFile() throws IOException {
     file().merge(SessionToken.empty(0));
     assertFalse(Files.exists(path()));
   }
 
   @Test
-  void aFlippedBitIsNoticedAndTheRunGoesOnWithoutTheFile() throws IOException {
+  void aCorruptFileIsReportedAndIgnored() throws IOException {
     file().merge(SessionToken.empty(CLUSTER).withStrong(7, 42));
     byte[] bytes = Files.readAllBytes(path());
     bytes[bytes.length / 2] ^= 4;
@@ -121,7 +121,7 @@ class SessionFileTest {
   }
 
   @Test
-  void runsAtTheSameTimeLoseNothing() throws Exception {
+  void concurrentProcessesLoseNoFloors() throws Exception {
     List<Process> processes = new ArrayList<>();
     for (int i = 0; i < PROCESSES; i++) {
       processes.add(startMerger(i * MERGES));
@@ -138,7 +138,7 @@ class SessionFileTest {
     assertFalse(Files.exists(path().resolveSibling("token.new")));
   }
 
-  /** A process of its own: within one JVM file locks do not exclude each other. */
+  /** Starts a separate process, because file locks do not exclude threads of one JVM. */
   private Process startMerger(int firstLineage) throws IOException {
     return new ProcessBuilder(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),

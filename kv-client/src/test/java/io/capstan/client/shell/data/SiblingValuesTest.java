@@ -54,11 +54,11 @@ class SiblingValuesTest {
   }
 
   @Test
-  void severalValuesAreShownSideBySideAndReplacedTogether() {
+  void siblingsAreAllShownAndReplacedTogether() {
     get(1);
     run(0, "put", "ann", "milk", "-k", "carts");
     run(0, "put", "ann", "bread", "-k", "carts");
-    assertEquals("bread", get(0).out(), "a put replaces what is there");
+    assertEquals("bread", get(0).out(), "a put replaces the existing values");
     run(0, "put", "ann", "eggs", "-k", "carts", "--seen", "none");
 
     CapturedTerminal both = get(0);
@@ -79,7 +79,7 @@ class SiblingValuesTest {
   }
 
   @Test
-  void countersAreAddedUpAndScansShowTheKeysOfUsers() {
+  void countersAreSummedAndScansShowUserKeys() {
     assertEquals("5\n", run(0, "incr", "hits", "5", "-k", "carts").out());
     assertEquals("7\n", run(0, "incr", "hits", "2", "-k", "carts").out());
     run(0, "put", "ann", "milk", "-k", "carts");
@@ -189,7 +189,7 @@ class SiblingValuesTest {
   }
 
   @Test
-  void whatIsForOtherKeyspacesIsRefused() {
+  void optionsThatDoNotFitTheKeyspaceAreRefused() {
     run(2, "put", "a", "1", "-k", "k", "--seen", "none");
     run(2, "put", "a", "1", "-k", "carts", "--seen", "%");
     run(2, "incr", "hits", "1", "-k", "carts", "--ttl", "1m");

@@ -13,12 +13,12 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a single command pays for the shell: nothing. */
+/** Tests that one-shot commands do not load the classes of the interactive shell. */
 final class ClassesLoadedTest {
   @TempDir private Path directory;
 
   @Test
-  void onlyAShellThatSomebodyTypesInLoadsJLine() throws Exception {
+  void nonInteractiveCommandsDoNotLoadJLine() throws Exception {
     for (List<String> words :
         List.of(List.of("version"), List.of("help"), List.of("shell", "-e", "version"))) {
       String classes = loadedBy(words);
@@ -28,14 +28,14 @@ final class ClassesLoadedTest {
   }
 
   @Test
-  void aSingleCommandLoadsNothingOfTheShell() throws Exception {
+  void aOneShotCommandLoadsNoShellClasses() throws Exception {
     List<String> ofTheShell =
         loadedBy(List.of("version"))
             .lines()
             .filter(line -> line.contains("io.capstan.client.shell.interactive."))
             .filter(line -> !line.contains(".ShellCommand"))
             .toList();
-    assertEquals(List.of(), ofTheShell, "beside the command itself");
+    assertEquals(List.of(), ofTheShell, "only ShellCommand may be loaded");
   }
 
   private String loadedBy(List<String> words) throws IOException, InterruptedException {

@@ -37,19 +37,19 @@ final class CompletionsTest {
   }
 
   @Test
-  void aLineBeginsWithACommandOfKvOrOfTheShell() {
+  void theFirstWordCompletesToKvAndShellCommands() {
     List<String> commands = after("");
     assertTrue(commands.containsAll(List.of("put", "scan", "keyspace", "use", "explain", "exit")));
     assertTrue(commands.containsAll(List.of("begin", "commit", "rollback")));
-    assertFalse(commands.contains("up"), "it is not for the shell");
-    assertFalse(commands.contains("demo"), "it is not for the shell");
+    assertFalse(commands.contains("up"), "not available in the shell");
+    assertFalse(commands.contains("demo"), "not available in the shell");
     assertEquals(commands, after("kv "));
     assertEquals(commands, after("help "));
     assertEquals(commands, after("explain "));
   }
 
   @Test
-  void aGroupGoesOnWithItsCommands() {
+  void aCommandGroupCompletesToItsSubcommands() {
     assertEquals(List.of("list", "describe", "create", "alter", "drop"), after("keyspace "));
     assertEquals(
         List.of(
@@ -66,7 +66,7 @@ final class CompletionsTest {
   }
 
   @Test
-  void keyspacesAreOfferedWhereOneIsWanted() {
+  void keyspaceArgumentsAreCompleted() {
     List<String> keyspaces = List.of("orders", "users");
     for (String line :
         List.of("use ", "get -k ", "put a b --keyspace ", "keyspace drop ", "kv scan -k ")) {
@@ -77,25 +77,25 @@ final class CompletionsTest {
   }
 
   @Test
-  void levelsNodesAndSwitchesAreOfferedWhereTheyAreWanted() {
+  void levelNodeAndSwitchArgumentsAreCompleted() {
     assertEquals(List.of("strong", "session", "bounded:", "eventual"), after("get a --level "));
     assertEquals(List.of("strong", "session", "bounded:", "eventual", "default"), after("level "));
     assertEquals(List.of("n1", "n2"), after("get a --node "));
     assertEquals(List.of("on", "off"), after("receipt "));
     assertEquals(List.of("show", "off", "new"), after("session "));
     assertEquals(List.of("strong", "eventual"), after("keyspace create orders --mode "));
-    assertEquals(List.of(), after("use orders "), "there is no second one");
+    assertEquals(List.of(), after("use orders "), "use takes one argument");
   }
 
   @Test
-  void flagsAreOfferedForAMinus() {
+  void aDashCompletesToFlags() {
     assertTrue(after("get a -").containsAll(List.of("--level", "--receipt", "--key-hex")));
     assertTrue(after("keyspace create -").contains("--default-level"));
     assertTrue(after("explain get a --").contains("--level"));
   }
 
   @Test
-  void aBoundIsLeftToType() {
+  void theBoundedLevelIsAPartialCompletion() {
     var bounded =
         completions.after(List.of("level"), "").stream()
             .filter(candidate -> candidate.text().equals("bounded:"))
@@ -104,11 +104,11 @@ final class CompletionsTest {
   }
 
   @Test
-  void withoutAClusterThereAreNoNames() {
+  void noKeyspacesAreOfferedWithoutAClusterView() {
     assertEquals(List.of(), completions(Optional.empty()).after(List.of("use"), ""));
   }
 
-  /** What may follow a line; the word after its last blank is begun. */
+  /** Returns the completions for the last word of a line. */
   private List<String> after(String line) {
     List<String> words = List.of(line.split(" ", -1));
     List<String> before = words.subList(0, words.size() - 1);

@@ -64,58 +64,63 @@ final class ExplanationTest {
 
   @Test
   void aStrongReadGoesToTheLeaderAndASessionReadToTheOthersFirst() {
-    has("asks      n3 (n3:1), because it leads", explain("get", "s", Level.STRONG, EMPTY));
+    assertHasLine(
+        "asks      n3 (n3:1), because it leads", explain("get", "s", Level.STRONG, EMPTY));
     List<String> session = explain("get", "s", Level.SESSION, EMPTY);
-    has("asks      n2 (n2:1) or n1 (n1:1), the less busy of two; then the others", session);
-    has(
+    assertHasLine(
+        "asks      n2 (n2:1) or n1 (n1:1), the less busy of two; then the others", session);
+    assertHasLine(
         "level     session: the session has seen nothing of this shard, so any state will do",
         session);
     List<String> seen = explain("get", "s", Level.SESSION, EMPTY.withStrong(LINEAGE, 42));
-    has("level     session: a replica that has applied entry 42, which the session has seen", seen);
+    assertHasLine(
+        "level     session: a replica that has applied entry 42, which the session has seen", seen);
     List<String> bounded = explain("get", "s", Level.bounded(Duration.ofSeconds(2)), EMPTY);
-    has("level     bounded: at most 2000 ms old, or refused", bounded);
+    assertHasLine("level     bounded: at most 2000 ms old, or refused", bounded);
   }
 
   @Test
-  void whoLeadsMayNotBeKnown() {
+  void anUnknownLeaderIsExplained() {
     cluster.getShardsBuilder(0).setLeader("");
     List<String> put = explain("put", "s", Level.KEYSPACE_DEFAULT, EMPTY);
-    has("replicas  n2, n3, n1; no leader is known", put);
-    has("asks      n2 (n2:1), which redirects to the leader", put);
+    assertHasLine("replicas  n2, n3, n1; no leader is known", put);
+    assertHasLine("asks      n2 (n2:1), which redirects to the leader", put);
   }
 
   @Test
   void anEventualRequestNeedsTheQuorumOfItsKeyspaceOrItsOwn() {
     eventual(KeyspaceOptions.newBuilder().setWriteQuorum(Quorum.QUORUM_ONE));
-    has(
+    assertHasLine(
         "quorum    W = 1 of 3 replicas have it before the answer, on disk; 2 may be down",
         explain("put", "e", Level.KEYSPACE_DEFAULT, EMPTY));
-    has(
+    assertHasLine(
         "quorum    R = 2 of 3 replicas answer, the highest stamp wins; 1 may be down",
         explain("get", "e", Level.SESSION, EMPTY));
-    List<String> all = explain(sketch("get", "e", Level.SESSION, Optional.of("all")), EMPTY);
-    has("quorum    R = 3 of 3 replicas answer, the highest stamp wins; 0 may be down", all);
+    List<String> all = explain(request("get", "e", Level.SESSION, Optional.of("all")), EMPTY);
+    assertHasLine(
+        "quorum    R = 3 of 3 replicas answer, the highest stamp wins; 0 may be down", all);
   }
 
   @Test
   void aBoundedReadOverlapsEveryWrite() {
     eventual(KeyspaceOptions.newBuilder().setReadQuorum(Quorum.QUORUM_ONE));
     List<String> read = explain("get", "e", Level.bounded(Duration.ofSeconds(1)), EMPTY);
-    has("quorum    R = 3 of 3 replicas answer, the highest stamp wins; 0 may be down", read);
+    assertHasLine(
+        "quorum    R = 3 of 3 replicas answer, the highest stamp wins; 0 may be down", read);
   }
 
   @Test
-  void whatAnEventualKeyspaceRefusesIsSaid() {
+  void refusalsOfAnEventualKeyspaceAreExplained() {
     eventual(KeyspaceOptions.newBuilder().setMinWrite(2).setSyncIntervalMillis(20));
-    has(
+    assertHasLine(
         "refused   an EVENTUAL keyspace has no reads at level strong",
         explain("get", "e", Level.STRONG, EMPTY));
-    has(
+    assertHasLine(
         "refused   cas requires ordered writes, which only STRONG keyspaces have",
         explain("cas", "e", Level.STRONG, EMPTY));
-    RequestDescription one = sketch("put", "e", Level.KEYSPACE_DEFAULT, Optional.of("ONE"));
-    has("refused   W = 1 is below the keyspace's min_write 2", explain(one, EMPTY));
-    has(
+    RequestDescription one = request("put", "e", Level.KEYSPACE_DEFAULT, Optional.of("ONE"));
+    assertHasLine("refused   W = 1 is below the keyspace's min_write 2", explain(one, EMPTY));
+    assertHasLine(
         "quorum    W = 2 of 3 replicas have it before the answer, on disk within 20 ms; 1 may be down",
         explain("put", "e", Level.KEYSPACE_DEFAULT, EMPTY));
   }
@@ -129,42 +134,46 @@ final class ExplanationTest {
             .setOptions(KeyspaceOptions.newBuilder().setReadQuorum(Quorum.QUORUM_ONE))
             .setLinearizableRegister(true));
     List<String> read = explain("get", "e", Level.STRONG, EMPTY);
-    has("level     strong: linearizable; the row is on a majority before it is returned", read);
-    has("quorum    R = 2 of 3 replicas answer, the highest stamp wins; 1 may be down", read);
-    has(
+    assertHasLine(
+        "level     strong: linearizable; the row is on a majority before it is returned", read);
+    assertHasLine(
+        "quorum    R = 2 of 3 replicas answer, the highest stamp wins; 1 may be down", read);
+    assertHasLine(
         "level     strong: reads the highest stamp from a majority, then writes with a higher one",
         explain("put", "e", Level.KEYSPACE_DEFAULT, EMPTY));
-    RequestDescription one = sketch("put", "e", Level.KEYSPACE_DEFAULT, Optional.of("one"));
-    has("refused   linearizable registers are written to a majority at least", explain(one, EMPTY));
-    has(
+    RequestDescription one = request("put", "e", Level.KEYSPACE_DEFAULT, Optional.of("one"));
+    assertHasLine(
+        "refused   linearizable registers are written to a majority at least", explain(one, EMPTY));
+    assertHasLine(
         "refused   an EVENTUAL keyspace cannot be scanned at level strong",
         explain("scan", "e", Level.STRONG, EMPTY));
   }
 
   @Test
-  void aScanTakesEveryShardOrSlice() {
+  void aScanCoversEveryShardOrSlice() {
     eventual(KeyspaceOptions.newBuilder());
-    has("key       every key: 1 of 1 shards take part", explain("scan", "s", Level.STRONG, EMPTY));
-    has(
+    assertHasLine(
+        "key       every key: 1 of 1 shards take part", explain("scan", "s", Level.STRONG, EMPTY));
+    assertHasLine(
         "key       every key: 256 of 256 slices take part",
         explain("scan", "e", Level.EVENTUAL, EMPTY));
   }
 
   @Test
-  void aScanOfASessionThatHasSeenEventualRowsTakesAllReplicas() {
+  void aSessionScanAfterUnsettledRowsNeedsAllReplicas() {
     eventual(KeyspaceOptions.newBuilder());
-    has(
+    assertHasLine(
         "quorum    the rows of R = 2 of 3 replicas of each slice; 1 may be down",
         explain("scan", "e", Level.SESSION, EMPTY));
     SessionToken seen = EMPTY.withStamp(3, 1, STAMP);
-    has(
+    assertHasLine(
         "quorum    all replicas, as the session has seen rows that fewer than a majority had; 0 may be down",
         explain("scan", "e", Level.SESSION, seen));
-    RequestDescription one = sketch("scan", "e", Level.EVENTUAL, Optional.of("one"));
-    has(
+    RequestDescription one = request("scan", "e", Level.EVENTUAL, Optional.of("one"));
+    assertHasLine(
         "quorum    the rows of R = 1 of 3 replicas of each slice; 2 may be down",
         explain(one, seen));
-    has(
+    assertHasLine(
         "refused   an EVENTUAL keyspace cannot be scanned at level strong",
         explain("scan", "e", Level.STRONG, seen));
   }
@@ -176,16 +185,16 @@ final class ExplanationTest {
     for (int key = 0; key <= 128; key++) {
       many = many.withStamp(3, key, STAMP);
     }
-    has(
+    assertHasLine(
         "quorum    R = 3 of 3 replicas answer, the highest stamp wins; 0 may be down",
         explain("get", "e", Level.SESSION, many));
-    has(
+    assertHasLine(
         "quorum    R = 2 of 3 replicas answer, the highest stamp wins; 1 may be down",
         explain("get", "e", Level.EVENTUAL, many));
   }
 
   @Test
-  void aKeyspaceThatIsNotThereIsRefused() {
+  void anUnknownKeyspaceIsRefused() {
     assertThrows(CommandFailed.class, () -> explain("get", "gone", Level.STRONG, EMPTY));
   }
 
@@ -199,21 +208,21 @@ final class ExplanationTest {
   }
 
   private List<String> explain(String verb, String keyspace, Level level, SessionToken session) {
-    return explain(sketch(verb, keyspace, level, Optional.empty()), session);
+    return explain(request(verb, keyspace, level, Optional.empty()), session);
   }
 
   private List<String> explain(RequestDescription request, SessionToken session) {
     return Explanation.of(request, new ClusterView(cluster.build()), session);
   }
 
-  private static RequestDescription sketch(
+  private static RequestDescription request(
       String verb, String keyspace, Level level, Optional<String> quorum) {
     Optional<byte[]> key =
         verb.equals("scan") ? Optional.empty() : Optional.of("a".getBytes(UTF_8));
     return new RequestDescription(verb, keyspace, "a", key, level, quorum, Optional.empty());
   }
 
-  private static void has(String line, List<String> lines) {
+  private static void assertHasLine(String line, List<String> lines) {
     assertTrue(lines.contains(line), () -> line + "\nis not in\n" + String.join("\n", lines));
   }
 }

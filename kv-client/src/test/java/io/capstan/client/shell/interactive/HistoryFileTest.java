@@ -17,7 +17,7 @@ final class HistoryFileTest {
   @TempDir private Path state;
 
   @Test
-  void nobodyButItsOwnerMayReadIt() throws IOException {
+  void theFileIsAccessibleOnlyToItsOwner() throws IOException {
     var captured = CapturedTerminal.within(Map.of("XDG_STATE_HOME", state.toString()));
     Path file = state.resolve("capstan").resolve("history");
     assertEquals(Optional.of(file), HistoryFile.prepare(captured.terminal()));
@@ -30,7 +30,7 @@ final class HistoryFileTest {
   }
 
   @Test
-  void aShellRunsWithoutItWhenItCannotBeHad() throws IOException {
+  void aFileThatCannotBeCreatedCausesOnlyAWarning() throws IOException {
     Files.writeString(state.resolve("capstan"), "no directory");
     var captured = CapturedTerminal.within(Map.of("XDG_STATE_HOME", state.toString()));
     assertEquals(Optional.empty(), HistoryFile.prepare(captured.terminal()));

@@ -26,20 +26,20 @@ final class PromptTest {
                   .build()));
 
   @Test
-  void itShowsTheKeyspaceAndTheLevelThatReadsAreServedAt() {
+  void thePromptShowsTheKeyspaceAndEffectiveReadLevel() {
     assertEquals("capstan(plain @session)> ", prompt("plain", "", VIEW, false));
     assertEquals("capstan(fresh @strong)> ", prompt("fresh", "", VIEW, false));
     assertEquals("capstan(fresh @bounded:5s)> ", prompt("fresh", "bounded:5s", VIEW, false));
   }
 
   @Test
-  void whatIsNotKnownIsNotGuessed() {
+  void anUnknownLevelIsShownAsDefault() {
     assertEquals("capstan(plain @default)> ", prompt("plain", "", Optional.empty(), false));
     assertEquals("capstan(gone @default)> ", prompt("gone", "", VIEW, false));
   }
 
   @Test
-  void aStarSaysThatASessionIsHeld() {
+  void anAsteriskMarksAHeldSession() {
     assertEquals("capstan(plain @session*)> ", prompt("plain", "", VIEW, true));
   }
 

@@ -35,7 +35,7 @@ final class RunningCommandTest {
   @Test
   void aStoppedCommandIsNotWaitedForAndPrintsNoMore() throws InterruptedException {
     CountDownLatch begun = new CountDownLatch(1);
-    CountDownLatch goOn = new CountDownLatch(1);
+    CountDownLatch resume = new CountDownLatch(1);
     CountDownLatch over = new CountDownLatch(1);
     AtomicBoolean outIsShut = new AtomicBoolean();
     RunningCommand running =
@@ -44,7 +44,7 @@ final class RunningCommandTest {
             own -> {
               own.out().println("before");
               begun.countDown();
-              awaitUninterrupted(goOn);
+              awaitUninterrupted(resume);
               own.out().println("after");
               own.say("after");
               outIsShut.set(own.out().checkError());
@@ -54,9 +54,9 @@ final class RunningCommandTest {
     assertTrue(begun.await(60, TimeUnit.SECONDS));
     running.stop();
     assertEquals(OptionalInt.empty(), running.await());
-    goOn.countDown();
+    resume.countDown();
     assertTrue(over.await(60, TimeUnit.SECONDS));
-    assertTrue(outIsShut.get(), "who prints without end sees that nobody reads");
+    assertTrue(outIsShut.get(), "the command can detect that its output is closed");
     assertEquals("before\n", captured.out());
     assertEquals("", captured.err());
   }

@@ -22,7 +22,7 @@ final class ScriptLinesTest {
   }
 
   @Test
-  void everyLineEndAndAMarkInFrontGiveTheSameLines() throws IOException {
+  void allLineEndingsAndAByteOrderMarkAreAccepted() throws IOException {
     List<String> expected = List.of("put größe 1", "", "get größe");
     for (String end : List.of("\n", "\r\n", "\r")) {
       String script = String.join(end, expected);

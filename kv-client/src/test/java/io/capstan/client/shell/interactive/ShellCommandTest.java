@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The shell as a script sees it. */
+/** Tests the shell in script mode. */
 final class ShellCommandTest {
   private static final Pattern VERSION = Pattern.compile("version [0-9a-f]+");
 
@@ -41,12 +41,12 @@ final class ShellCommandTest {
   }
 
   /** One run of the shell. */
-  private record Ran(int exit, String out, String err) {}
+  private record Result(int exit, String out, String err) {}
 
   @Test
   void commandsRunAsTheyDoOnTheCommandLine() {
-    Ran ran = runs("put a 'one  two'", "get a", "kv get a", "del a");
-    assertEquals(new Ran(0, "version #\none  two\none  two\ndeleted\n", ""), ran);
+    Result result = runs("put a 'one  two'", "get a", "kv get a", "del a");
+    assertEquals(new Result(0, "version #\none  two\none  two\ndeleted\n", ""), result);
   }
 
   @Test
@@ -65,29 +65,30 @@ final class ShellCommandTest {
               cluster.isReplaced();
               Behaviour.refuse(Failure.WRONG_CLUSTER).handle(item, link);
             });
-    Ran ran = run(List.of("--keep-going"), "put a 1", "put b 2", "put c 3");
-    assertEquals(3, ran.exit());
-    assertEquals("version #\nversion #\n", ran.out());
+    Result result = run(List.of("--keep-going"), "put a 1", "put b 2", "put c 3");
+    assertEquals(3, result.exit());
+    assertEquals("version #\nversion #\n", result.out());
     assertEquals("3", cluster.row("c"));
-    assertTrue(ran.err().startsWith("kv: WRONG_CLUSTER"), ran.err());
-    assertTrue(ran.err().endsWith("of the same name; a new session begins\n"), ran.err());
+    assertTrue(result.err().startsWith("kv: WRONG_CLUSTER"), result.err());
+    assertTrue(result.err().endsWith("of the same name; a new session begins\n"), result.err());
   }
 
   @Test
   void aScriptEndsAtTheFirstLineThatFailsWithItsExitCode() {
-    Ran ran = runs("put a 1", "get nope", "get a");
-    assertEquals(1, ran.exit());
-    assertEquals("version #\n", ran.out());
+    Result result = runs("put a 1", "get nope", "get a");
+    assertEquals(1, result.exit());
+    assertEquals("version #\n", result.out());
     assertTrue(
-        ran.err().startsWith("kv: there is no row 'nope'\nkv: stopped at line 2;"), ran.err());
+        result.err().startsWith("kv: there is no row 'nope'\nkv: stopped at line 2;"),
+        result.err());
   }
 
   @Test
   void aScriptThatKeepsGoingEndsWithTheExitCodeOfTheFirstFailure() {
-    Ran ran = run(List.of("--keep-going"), "get nope", "gte", "put a 1");
-    assertEquals(1, ran.exit());
-    assertEquals("version #\n", ran.out());
-    assertTrue(ran.err().contains("did you mean 'get'?"), ran.err());
+    Result result = run(List.of("--keep-going"), "get nope", "gte", "put a 1");
+    assertEquals(1, result.exit());
+    assertEquals("version #\n", result.out());
+    assertTrue(result.err().contains("did you mean 'get'?"), result.err());
   }
 
   @Test
@@ -103,15 +104,15 @@ final class ShellCommandTest {
   }
 
   @Test
-  void aLineThatIsNeverFinishedIsAUsageError() {
-    Ran ran = runs("put a 'b");
-    assertEquals(2, ran.exit());
-    assertTrue(ran.err().startsWith("kv: the input ends before the closing '\n"), ran.err());
+  void anUnterminatedQuoteIsAUsageError() {
+    Result result = runs("put a 'b");
+    assertEquals(2, result.exit());
+    assertTrue(result.err().startsWith("kv: the input ends before the closing '\n"), result.err());
   }
 
   @Test
-  void theKeyspaceTheLevelAndTheReceiptsAreThoseThatWereChosen() {
-    Ran ran =
+  void keyspaceLevelAndReceiptSettingsApplyToLaterCommands() {
+    Result result =
         runs(
             "keyspace create orders",
             "use orders",
@@ -126,19 +127,23 @@ final class ShellCommandTest {
             "level default",
             "receipt off",
             "get a -k orders");
-    assertEquals(0, ran.exit(), ran.err());
+    assertEquals(0, result.exit(), result.err());
     List<String> asked =
-        Pattern.compile("asked [A-Z]+").matcher(ran.err()).results().map(r -> r.group()).toList();
+        Pattern.compile("asked [A-Z]+")
+            .matcher(result.err())
+            .results()
+            .map(r -> r.group())
+            .toList();
     assertEquals(List.of("asked STRONG", "asked STRONG"), asked);
-    assertTrue(ran.out().contains("\"level_asked\":\"EVENTUAL\""), ran.out());
-    assertTrue(ran.out().endsWith("}\n1\n"), ran.out());
+    assertTrue(result.out().contains("\"level_asked\":\"EVENTUAL\""), result.out());
+    assertTrue(result.out().endsWith("}\n1\n"), result.out());
   }
 
   @Test
   void aKeyspaceThatDoesNotExistIsNotUsed() {
-    Ran ran = runs("keyspace create orders", "use order");
-    assertEquals(2, ran.exit());
-    assertTrue(ran.err().contains("there is no keyspace 'order'\n    did you mean 'orders'?"));
+    Result result = runs("keyspace create orders", "use order");
+    assertEquals(2, result.exit());
+    assertTrue(result.err().contains("there is no keyspace 'order'\n    did you mean 'orders'?"));
   }
 
   @Test
@@ -148,10 +153,10 @@ final class ShellCommandTest {
   }
 
   @Test
-  void theSessionIsThatOfEarlierRunsAndIsLeftToLaterOnes() {
+  void theSessionPersistsAcrossRunsAndCanBeReset() {
     List<String> mine = List.of("--session", state.resolve("mine").toString());
     run(mine, "put a 1");
-    Ran later = run(mine, "session show", "session new", "session show");
+    Result later = run(mine, "session show", "session new", "session show");
     assertTrue(
         Pattern.matches(
             "a token of \\d+ bytes\nshard 0: entry \\d+ or later\nthe session has seen nothing yet\n",
@@ -161,9 +166,10 @@ final class ShellCommandTest {
 
   @Test
   void withoutASessionEachCommandHasAClientOfItsOwn() {
-    Ran ran = runs("session off", "put a 1", "put a 2", "session show");
+    Result result = runs("session off", "put a 1", "put a 2", "session show");
     assertEquals(4, cluster.index(), "a session with the shard for each of two writes");
-    assertTrue(ran.out().endsWith("no session is held: each command has its own\n"), ran.out());
+    assertTrue(
+        result.out().endsWith("no session is held: each command has its own\n"), result.out());
   }
 
   @Test
@@ -172,15 +178,15 @@ final class ShellCommandTest {
     for (int node = 1; node <= 3; node++) {
       cluster.node(node).always(Behaviour.silent());
     }
-    Ran ran = run(List.of("--timeout", "1h"), "get a --timeout 200ms");
-    assertEquals(5, ran.exit(), ran.err());
+    Result result = run(List.of("--timeout", "1h"), "get a --timeout 200ms");
+    assertEquals(5, result.exit(), result.err());
   }
 
   @Test
-  void aCommandThatNamesANodeHasAClientOfItsOwnWithinTheSameSessionAndCluster() {
-    Ran ran = runs("put a 1", "get a --node n2 --receipt", "session show");
-    assertEquals(0, ran.exit(), ran.err());
-    assertTrue(ran.err().contains("served by n2"), ran.err());
+  void aCommandWithTheNodeOptionIsServedByThatNode() {
+    Result result = runs("put a 1", "get a --node n2 --receipt", "session show");
+    assertEquals(0, result.exit(), result.err());
+    assertTrue(result.err().contains("served by n2"), result.err());
   }
 
   @Test
@@ -188,13 +194,13 @@ final class ShellCommandTest {
     for (int node = 1; node <= 3; node++) {
       cluster.node(node).always(Behaviour.silent());
     }
-    Ran ran = runs("explain put a 1", "explain get a --level strong", "explain scan");
-    assertEquals(0, ran.exit(), ran.err());
+    Result result = runs("explain put a 1", "explain get a --level strong", "explain scan");
+    assertEquals(0, result.exit(), result.err());
     assertEquals(0, cluster.index());
   }
 
   @Test
-  void explainKnowsOnlyRequestsForRows() {
+  void explainAcceptsOnlyDataCommands() {
     assertEquals(2, runs("explain keyspace list").exit());
     assertEquals(2, runs("explain bogus").exit());
     assertEquals(2, runs("explain").exit());
@@ -202,30 +208,30 @@ final class ShellCommandTest {
 
   @Test
   void timingFollowsEachCommand() {
-    Ran ran = runs("timing on", "put a 1", "timing off", "get a");
-    assertTrue(Pattern.matches("(\\(\\d+\\.\\d ms\\)\n){2}", ran.err()), ran.err());
+    Result result = runs("timing on", "put a 1", "timing off", "get a");
+    assertTrue(Pattern.matches("(\\(\\d+\\.\\d ms\\)\n){2}", result.err()), result.err());
   }
 
   @Test
-  void whatMakesNoSenseInTheShellIsRefused() {
+  void unsupportedCommandsAndStandardInputAreRefused() {
     assertEquals(2, runs("up").exit());
     assertEquals(2, runs("shell").exit());
-    Ran ran = runs("put a -");
-    assertEquals(2, ran.exit());
-    assertTrue(ran.err().contains("a command in the shell has no standard input"), ran.err());
+    Result result = runs("put a -");
+    assertEquals(2, result.exit());
+    assertTrue(result.err().contains("a command in the shell has no standard input"), result.err());
   }
 
   @Test
-  void helpListsTheCommandsOfBoth() {
-    Ran ran = runs("help", "help use", "help get");
+  void helpListsShellAndKvCommands() {
+    Result result = runs("help", "help use", "help get");
     for (String word : List.of("  explain ", "  scan ", "Usage: kv use", "Usage: kv get")) {
-      assertTrue(ran.out().contains(word), ran.out());
+      assertTrue(result.out().contains(word), result.out());
     }
-    assertFalse(ran.out().contains("starts three nodes"), ran.out());
+    assertFalse(result.out().contains("starts three nodes"), result.out());
   }
 
   @Test
-  void eachSwitchSaysWhatItSetsAndHow() {
+  void receiptAndTimingHaveTheirOwnHelp() {
     String receipt = runs("help receipt").out();
     for (String words :
         List.of("Usage: kv receipt", "on|off", "Turns receipts on or off", "receipt on")) {
@@ -256,11 +262,11 @@ final class ShellCommandTest {
       })
   void aFailedLineKeepsItsWholeTransactionFromBeingSent(String line) {
     cluster.formatIs(9);
-    Ran ran = run(List.of("--keep-going"), "begin", "put a 1", line, "put b 2", "commit");
+    Result result = run(List.of("--keep-going"), "begin", "put a 1", line, "put b 2", "commit");
 
-    assertEquals(2, ran.exit(), ran.err());
-    assertEquals("started\nqueued\n", ran.out());
-    assertTrue(ran.err().contains("the transaction was rolled back"), ran.err());
+    assertEquals(2, result.exit(), result.err());
+    assertEquals("started\nqueued\n", result.out());
+    assertTrue(result.err().contains("the transaction was rolled back"), result.err());
     assertEquals(0, cluster.node(1).receivedCount());
   }
 
@@ -271,9 +277,9 @@ final class ShellCommandTest {
     committed.getTransactBuilder().setApplied(true).addResultsBuilder();
     cluster.node(1).next(Behaviour.answer(committed.build()));
 
-    Ran ran = run(List.of(), "begin", "put a 1 --keep-expiry --ttl 5s", "commit");
+    Result result = run(List.of(), "begin", "put a 1 --keep-expiry --ttl 5s", "commit");
 
-    assertEquals(0, ran.exit(), ran.err());
+    assertEquals(0, result.exit(), result.err());
     var put = cluster.node(1).received().getOperation().getTransact().getSteps(0).getPut();
     assertTrue(put.getKeepExpiry());
     assertEquals(5000, put.getTtlMillis());
@@ -282,9 +288,9 @@ final class ShellCommandTest {
   @ParameterizedTest
   @ValueSource(strings = {"begin transaction", "BEGIN;"})
   void theWritesAfterAFailedBeginAreNotAppliedOneByOne(String begin) {
-    Ran ran = run(List.of("--keep-going"), begin, "put a 1", "commit", "put after 1");
+    Result result = run(List.of("--keep-going"), begin, "put a 1", "commit", "put after 1");
 
-    assertEquals(2, ran.exit());
+    assertEquals(2, result.exit());
     assertEquals(1, cluster.node(1).receivedCount());
     assertEquals("1", cluster.row("after"));
   }
@@ -293,13 +299,13 @@ final class ShellCommandTest {
   void anUnfinishedTransactionIsDiscardedAndFailsTheScript() {
     cluster.formatIs(9);
     assertEquals(
-        new Ran(
+        new Result(
             3,
             "started\nqueued\n",
             "kv: the open transaction was discarded; none of its writes was applied\n"),
         runs("begin", "timing off", "put a 1", "quit"));
     assertEquals(
-        new Ran(0, "started\nqueued\nrolled back\n", ""), runs("begin", "delete a", "rollback"));
+        new Result(0, "started\nqueued\nrolled back\n", ""), runs("begin", "delete a", "rollback"));
     assertEquals(2, runs("commit").exit());
     assertEquals(0, cluster.node(1).receivedCount());
   }
@@ -308,11 +314,11 @@ final class ShellCommandTest {
   void aCommitWithAnUnknownOutcomePrintsItsRequestId() {
     cluster.formatIs(9);
     cluster.node(1).next(Behaviour.refuse(Failure.INTERNAL));
-    Ran ran = runs("begin", "put a 1", "commit --json");
+    Result result = runs("begin", "put a 1", "commit --json");
 
-    assertEquals(4, ran.exit(), ran.out());
-    assertTrue(ran.out().contains("\"request_id\":"), ran.out());
-    assertFalse(ran.err().contains("discarded"), ran.err());
+    assertEquals(4, result.exit(), result.out());
+    assertTrue(result.out().contains("\"request_id\":"), result.out());
+    assertFalse(result.err().contains("discarded"), result.err());
   }
 
   @Test
@@ -324,11 +330,11 @@ final class ShellCommandTest {
     assertEquals(4, run(List.of("--keep-going"), "begin", "del a", "get a", "commit").exit());
   }
 
-  private Ran runs(String... lines) {
+  private Result runs(String... lines) {
     return run(List.of(), lines);
   }
 
-  private Ran run(List<String> options, String... lines) {
+  private Result run(List<String> options, String... lines) {
     var captured = CapturedTerminal.within(Map.of("XDG_STATE_HOME", state.toString()));
     List<String> words =
         new ArrayList<>(List.of("shell", "--server", cluster.address("n1"), "-k", "k"));
@@ -337,6 +343,7 @@ final class ShellCommandTest {
       words.addAll(List.of("-e", line));
     }
     int exit = captured.kv(words.toArray(String[]::new));
-    return new Ran(exit, VERSION.matcher(captured.out()).replaceAll("version #"), captured.err());
+    return new Result(
+        exit, VERSION.matcher(captured.out()).replaceAll("version #"), captured.err());
   }
 }

@@ -8,76 +8,77 @@ import org.junit.jupiter.api.Test;
 
 final class WordsTest {
   @Test
-  void blanksAndLineEndsSeparateWords() {
-    reads("put a b", "put", "a", "b");
-    reads("  put\t a\n b ", "put", "a", "b");
-    reads("");
-    reads(" \n ");
+  void whitespaceSeparatesWords() {
+    assertWords("put a b", "put", "a", "b");
+    assertWords("  put\t a\n b ", "put", "a", "b");
+    assertWords("");
+    assertWords(" \n ");
   }
 
   @Test
-  void singleQuotesTakeEverythingAsItIs() {
-    reads("put a 'b  c \\n \"d\"'", "put", "a", "b  c \\n \"d\"");
-    reads("put a ''", "put", "a", "");
-    reads("put a b'c d'e", "put", "a", "bc de");
-    reads("put a 'b\nc'", "put", "a", "b\nc");
+  void singleQuotedTextIsLiteral() {
+    assertWords("put a 'b  c \\n \"d\"'", "put", "a", "b  c \\n \"d\"");
+    assertWords("put a ''", "put", "a", "");
+    assertWords("put a b'c d'e", "put", "a", "bc de");
+    assertWords("put a 'b\nc'", "put", "a", "b\nc");
   }
 
   @Test
-  void doubleQuotesKnowFourEscapes() {
-    reads("put a \"b \\\"c\\\" \\\\ \\n \\t \\d 'e'\"", "put", "a", "b \"c\" \\ \n \t \\d 'e'");
-    reads("put a \"b\nc\"", "put", "a", "b\nc");
-    reads("put a \"\"", "put", "a", "");
+  void doubleQuotesSupportFourEscapes() {
+    assertWords(
+        "put a \"b \\\"c\\\" \\\\ \\n \\t \\d 'e'\"", "put", "a", "b \"c\" \\ \n \t \\d 'e'");
+    assertWords("put a \"b\nc\"", "put", "a", "b\nc");
+    assertWords("put a \"\"", "put", "a", "");
   }
 
   @Test
-  void threeDoubleQuotesTakeLinesAsTheyAre() {
-    reads("put a \"\"\"\n  b \"c\" \\n\n\nd\n\"\"\"", "put", "a", "  b \"c\" \\n\n\nd");
-    reads("put a \"\"\"b\"\"\" c", "put", "a", "b", "c");
-    reads("put a \"\"\"\"\"\"", "put", "a", "");
+  void tripleQuotedTextIsLiteralAndMaySpanLines() {
+    assertWords("put a \"\"\"\n  b \"c\" \\n\n\nd\n\"\"\"", "put", "a", "  b \"c\" \\n\n\nd");
+    assertWords("put a \"\"\"b\"\"\" c", "put", "a", "b", "c");
+    assertWords("put a \"\"\"\"\"\"", "put", "a", "");
   }
 
   @Test
-  void aBackslashTakesTheNextCharacterAsItIsAndALineEndAway() {
-    reads("put a\\ b \\'c \\\\", "put", "a b", "'c", "\\");
-    reads("put \\\n a b\\\nc", "put", "a", "bc");
+  void aBackslashEscapesACharacterOrContinuesTheLine() {
+    assertWords("put a\\ b \\'c \\\\", "put", "a b", "'c", "\\");
+    assertWords("put \\\n a b\\\nc", "put", "a", "bc");
   }
 
   @Test
   void aLineThatBeginsWithAHashIsAComment() {
-    reads("# put a b");
-    reads("  # it's open");
-    reads("put a #b", "put", "a", "#b");
+    assertWords("# put a b");
+    assertWords("  # it's open");
+    assertWords("put a #b", "put", "a", "#b");
   }
 
   @Test
-  void whatIsOpenGoesOnWithTheNextLine() {
-    waitsFor("'", "put a 'b");
-    waitsFor("\"", "put a \"b \\\"");
-    waitsFor("\"\"\"", "put a \"\"\"b\n\"\"");
-    waitsFor("\\", "put a \\");
+  void anOpenQuoteOrTrailingBackslashNeedsAnotherLine() {
+    assertIncomplete("'", "put a 'b");
+    assertIncomplete("\"", "put a \"b \\\"");
+    assertIncomplete("\"\"\"", "put a \"\"\"b\n\"\"");
+    assertIncomplete("\\", "put a \\");
   }
 
   @Test
-  void wordsKnowWhereTheyStand() {
+  void wordsRecordTheirOffsets() {
     List<Words.Word> words = Words.of(" put 'a b' ").words();
     assertEquals(List.of(new Words.Word("put", 1, 4), new Words.Word("a b", 5, 10)), words);
   }
 
   @Test
-  void aQuotedWordIsReadAsItWas() {
+  void aQuotedWordRoundTrips() {
     for (String word : List.of("a", "a b", "", "it's", "\"", "\\", "#a", "a\nb")) {
       assertEquals(List.of(word), Words.of(Words.quoted(word)).texts());
     }
     assertEquals("keyspace-1", Words.quoted("keyspace-1"));
   }
 
-  private static void reads(String input, String... words) {
+  private static void assertWords(String input, String... words) {
     assertEquals(List.of(words), Words.of(input).texts(), input);
     assertEquals(Optional.empty(), Words.of(input).missing(), input);
   }
 
-  private static void waitsFor(String missing, String input) {
+  private static void assertIncomplete(String missing, String input) {
     assertEquals(Optional.of(missing), Words.of(input).missing(), input);
   }
 }

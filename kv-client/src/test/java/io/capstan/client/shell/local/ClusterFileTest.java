@@ -36,12 +36,12 @@ class ClusterFileTest {
   @TempDir private Path directory;
 
   @Test
-  void whatWasWrittenIsRead() {
+  void theClusterFileRoundTrips() {
     assertEquals(CLUSTER, ClusterFile.read(ClusterFile.write(CLUSTER), "the file"));
   }
 
   @Test
-  void nodesThatComeLaterJoinTheFirstOnes() {
+  void addedNodesJoinThroughTheInitialNodes() {
     LocalCluster more = CLUSTER.withNodes(4);
     assertEquals(more, ClusterFile.read(ClusterFile.write(more), "the file"));
 
@@ -54,7 +54,7 @@ class ClusterFileTest {
   }
 
   @Test
-  void theConsolesOfALocalClusterHaveAPlaygroundUnlessTheUserSaysNo() {
+  void thePlaygroundIsOnByDefaultAndCanBeDisabled() {
     Map<String, String> usual = NodeSettings.of(CLUSTER, CLUSTER.node("n1"), directory, false);
     assertEquals("true", usual.get("playground"));
     assertEquals("true", usual.get("http-api"));
@@ -68,28 +68,28 @@ class ClusterFileTest {
   }
 
   @Test
-  void nodesOnAnotherAddressAreWrittenAndRead() {
+  void anIpv6NodeAddressRoundTrips() {
     var node = new LocalNode("n1", "::1", 7400, 7500, 7600);
     assertEquals("[::1]:7400", node.address());
     assertEquals(node, LocalNode.parse("n1", node.endpoints()));
   }
 
   @Test
-  void theTextIsTheSameEveryTime() {
+  void serializationIsDeterministic() {
     String text = ClusterFile.write(CLUSTER);
     assertEquals(text, ClusterFile.write(ClusterFile.read(text, "the file")));
     assertTrue(text.contains("node.n2=127.0.0.1\\:7401\\:7501\\:7601\n"), text);
   }
 
   @Test
-  void aFileWithoutAnIdIsRefusedByItsName() {
+  void aMissingClusterIdIsReportedWithTheFileName() {
     String text = ClusterFile.write(CLUSTER).replace("cluster.id", "cluster.name");
     var refused = assertThrows(CommandFailed.class, () -> ClusterFile.read(text, "DIR/file"));
     assertEquals("DIR/file cannot be read: 'cluster.id' is missing", refused.getMessage());
   }
 
   @Test
-  void portsGoUpWithTheNodes() {
+  void nodesGetConsecutivePorts() {
     assertEquals(
         List.of(
             new LocalNode("n1", LocalNode.HOST, 9000, 9100, 9200),
@@ -98,7 +98,7 @@ class ClusterFileTest {
   }
 
   @Test
-  void portsThatDoNotExistAreRefused() {
+  void portsAndNodeCountsOutOfRangeAreRefused() {
     assertThrows(CommandFailed.class, () -> LocalCluster.layOut(3, LocalNode.HOST, 80));
     assertThrows(CommandFailed.class, () -> LocalCluster.layOut(3, LocalNode.HOST, 65_400));
     assertThrows(CommandFailed.class, () -> LocalCluster.layOut(0, LocalNode.HOST, 7400));
@@ -139,7 +139,7 @@ class ClusterFileTest {
   }
 
   @Test
-  void aHeapThatIsNoSizeOrTooSmallIsRefused() {
+  void aMalformedOrTooSmallHeapIsRefused() {
     for (String heap : List.of("lots", "768", "100m", "0g", "-1g")) {
       var request = new ClusterRequest(null, null, null, null, heap, Map.of());
       assertThrows(CommandFailed.class, () -> request.in(existing()), heap);
@@ -147,7 +147,7 @@ class ClusterFileTest {
   }
 
   @Test
-  void theDirectoryComesFromTheOptionThenTheEnvironmentThenHere() {
+  void theDirectoryOptionOverridesKvHomeAndTheDefault() {
     var home = CapturedTerminal.within(Map.of("KV_HOME", "/from/environment")).terminal();
     var bare = CapturedTerminal.piped().terminal();
     assertEquals(directory, ClusterDirectory.choose(directory, home).root());
@@ -156,7 +156,7 @@ class ClusterFileTest {
   }
 
   @Test
-  void aNodesSettingsNameItselfAndItsPeersAndThenTheUsersOwn() {
+  void nodeSettingsIncludeIdentityPeersAndUserSettings() {
     Map<String, String> settings =
         NodeSettings.of(CLUSTER, CLUSTER.node("n2"), Path.of("/kv/n2"), false);
     assertEquals("n2", settings.get("node-id"));

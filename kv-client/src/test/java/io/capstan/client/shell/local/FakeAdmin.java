@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
-/** Answers, at every address, what a node says of itself and of its cluster. */
+/** A fake Admin service that returns the same node status and cluster view at every address. */
 final class FakeAdmin implements AutoCloseable {
   private final String name = "admin-" + UUID.randomUUID();
   private final Channels channels = new Channels();
@@ -50,7 +50,7 @@ final class FakeAdmin implements AutoCloseable {
     return channels;
   }
 
-  /** Its channels stay, and nobody answers. */
+  /** Stops the server, but leaves the channels open. */
   void stop() {
     server.shutdownNow();
   }

@@ -49,14 +49,14 @@ class LocalCommandsTest {
   }
 
   @Test
-  void downWithoutRunningNodesIsNoError() {
+  void downSucceedsWithoutRunningNodes() {
     makeCluster(1, 7400);
     assertEquals(0, kv("down"));
     assertEquals("No node runs.\n", terminal.out());
   }
 
   @Test
-  void upNamesTheTakenPortItsUseItsOwnerAndTheWayOut() throws IOException {
+  void upReportsAPortConflictWithItsOwnerAndARemedy() throws IOException {
     try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       int port = taken.getLocalPort();
       makeClusterOn(new LocalNode("n1", LocalNode.HOST, 1, port, 2));
@@ -71,12 +71,12 @@ class LocalCommandsTest {
   }
 
   @Test
-  void aSettingThatNoNodeStartsWithIsNamedWithItsFileAndCanBeTakenBack() throws IOException {
+  void aFailedStartReportsCustomSettingsAndTheyCanBeUnset() throws IOException {
     ClusterDirectory cluster =
         makeClusterOn(
             new LocalNode(
                 "n1", LocalNode.HOST, UnusedPorts.one(), UnusedPorts.one(), UnusedPorts.one()));
-    // No server is on the class path here: its process ends at once, as with a setting it refuses.
+    // The server is not on the class path, so it exits immediately, as for an invalid setting.
     assertEquals(5, kv("up", "--set", "typo=1"));
     String message = terminal.err();
     assertTrue(message.contains(cluster.file() + ": typo"), message);
@@ -88,7 +88,7 @@ class LocalCommandsTest {
   }
 
   @Test
-  void aPidOfSomeOtherProgramIsNotOurs() {
+  void thePidOfAnUnrelatedProcessIsIgnored() {
     ClusterDirectory cluster = makeCluster(1, 7400);
     LocalNode node = cluster.require().node("n1");
     NodeProcess.remember(cluster, node, ProcessHandle.current());
@@ -122,7 +122,7 @@ class LocalCommandsTest {
 
   @Test
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc")
-  void aNodeThatWasStartedByHandIsFoundByTheDataThatItHasOpen() throws Exception {
+  void aManuallyStartedNodeIsFoundByItsOpenFiles() throws Exception {
     ClusterDirectory cluster = makeCluster(1, 7400);
     LocalNode node = cluster.require().node("n1");
     Path lock = Files.createDirectories(cluster.data(node)).resolve("LOCK");
@@ -151,7 +151,7 @@ class LocalCommandsTest {
   }
 
   @Test
-  void theEnvironmentSettlesWhatNodesShareAndNobodyHasSet() {
+  void perNodeAndExplicitSettingsOverrideTheEnvironment() {
     Set<String> own =
         Set.of(
             "CAPSTAN_SEEDS",
@@ -188,14 +188,14 @@ class LocalCommandsTest {
   }
 
   @Test
-  void logsOfAnUnknownNodeNamesThoseThatThereAre() {
+  void logsForAnUnknownNodeListsTheValidNodes() {
     makeCluster(2, 7400);
     assertEquals(2, kv("logs", "n7"));
     assertTrue(terminal.err().contains("n1, n2"), terminal.err());
   }
 
   @Test
-  void aTailContinuesWhereItStoodAndAfterAReplacement() throws IOException {
+  void aTailFollowsAppendsAndTruncation() throws IOException {
     Path log = directory.resolve("log");
     Files.writeString(log, "before\n");
     var tail = new LogTail(log);
@@ -224,7 +224,7 @@ class LocalCommandsTest {
   }
 
   @Test
-  void switchesThatAReleaseDoesNotKnowAreNotGiven() {
+  void jvmOptionsDependOnTheJavaVersionAndCpuCount() {
     var server = new ServerCommand(Path.of("/java"), 17, "kv.jar", 8, List.of(), List.of());
     List<String> line = server.line(Path.of("/kv/n1/capstan.properties"), "128m");
     assertEquals("/java", line.get(0));
@@ -289,7 +289,7 @@ class LocalCommandsTest {
   }
 
   @Test
-  void hugePagesAreAskedForOnLinuxAlone() {
+  void hugePagesAreRequestedOnlyOnLinux() {
     assertTrue(SharedCpuOptions.switches("Linux").contains("-XX:+UseTransparentHugePages"));
     assertFalse(SharedCpuOptions.switches("Mac OS X").contains("-XX:+UseTransparentHugePages"));
   }

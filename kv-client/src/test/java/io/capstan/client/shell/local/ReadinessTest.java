@@ -27,7 +27,7 @@ class ReadinessTest {
   }
 
   @Test
-  void aNodeThatIsReadyAndKnowsEveryLeaderLacksNothing() {
+  void aReadyNodeThatKnowsEveryLeaderPasses() {
     assertEquals(List.of(), missing());
   }
 

@@ -34,7 +34,7 @@ class RemovedNodesTest {
   private FakeAdmin running = new FakeAdmin();
 
   @BeforeEach
-  void allHaveServedOnce() throws IOException {
+  void createDataDirectories() throws IOException {
     for (LocalNode node : CLUSTER.nodes()) {
       Files.createDirectories(new ClusterDirectory(root).data(node));
     }
@@ -46,38 +46,38 @@ class RemovedNodesTest {
   }
 
   @Test
-  void aStoppedNodeThatTheOthersDoNotNameWasRemoved() {
+  void aStoppedNodeMissingFromTheMemberListCountsAsRemoved() {
     running.answer(cluster("ours", "n1", "n2"));
-    assertEquals(Set.of(N3), outsiders(N3));
-    assertEquals(Set.of(N3), outsiders(N2, N3));
+    assertEquals(Set.of(N3), removedAmong(N3));
+    assertEquals(Set.of(N3), removedAmong(N2, N3));
   }
 
   @Test
-  void aNodeWithoutDataHasYetToJoin() throws IOException {
+  void aNodeWithoutDataDoesNotCountAsRemoved() throws IOException {
     Files.delete(new ClusterDirectory(root).data(N3));
     running.answer(cluster("ours", "n1", "n2"));
-    assertEquals(Set.of(), outsiders(N3));
+    assertEquals(Set.of(), removedAmong(N3));
   }
 
   @Test
-  void whatWasKnownLastHoldsWhenNoNodeRuns() {
+  void theLastKnownMembershipIsUsedWhenNoNodeRuns() {
     running.answer(cluster("ours", "n1", "n2"));
-    assertEquals(Set.of(), outsiders(N1, N2, N3));
-    assertEquals(Set.of(N3), outsiders(N3));
-    assertEquals(Set.of(N3), outsiders(N1, N2, N3));
+    assertEquals(Set.of(), removedAmong(N1, N2, N3));
+    assertEquals(Set.of(N3), removedAmong(N3));
+    assertEquals(Set.of(N3), removedAmong(N1, N2, N3));
 
     running.answer(cluster("ours", "n1", "n2", "n3"));
-    assertEquals(Set.of(), outsiders(N3));
-    assertEquals(Set.of(), outsiders(N1, N2, N3));
+    assertEquals(Set.of(), removedAmong(N3));
+    assertEquals(Set.of(), removedAmong(N1, N2, N3));
   }
 
   @Test
-  void anotherClusterOnTheSamePortsSaysNothing() {
+  void anotherClusterOnTheSamePortsIsIgnored() {
     running.answer(cluster("theirs", "n1"));
-    assertEquals(Set.of(), outsiders(N3));
+    assertEquals(Set.of(), removedAmong(N3));
   }
 
-  private Set<LocalNode> outsiders(LocalNode... stopped) {
+  private Set<LocalNode> removedAmong(LocalNode... stopped) {
     NodeProbe probe = new NodeProbe(running.channels(), NodeProbe.DEFAULT_TIMEOUT);
     return new RemovedNodes(new ClusterDirectory(root), CLUSTER, probe).among(List.of(stopped));
   }

@@ -26,7 +26,7 @@ class OutputTest {
   }
 
   @Test
-  void bytesThatAreNoTextAreBase64UnderAnotherName() {
+  void binaryValuesGoIntoABase64Field() {
     assertEquals(
         "{\"value_base64\":\"/wAB\"}", JsonWriter.text(json -> json.bytes("value", NOT_UTF_8)));
   }
@@ -47,7 +47,7 @@ class OutputTest {
   }
 
   @Test
-  void aTableRefusesALineOfAnotherLength() {
+  void aTableRefusesARowWithTheWrongColumnCount() {
     assertThrows(IllegalArgumentException.class, () -> new Table("A", "B").row("only one"));
   }
 
@@ -68,7 +68,7 @@ class OutputTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "5", "s", "-5s", "0ms", "1,5s", "5M", "99999999999s"})
-  void whatIsNoDurationIsRefusedWithAnExample(String text) {
+  void anInvalidDurationIsRefusedWithAnExample(String text) {
     var refused = assertThrows(TypeConversionException.class, () -> Durations.parse(text));
     assertTrue(String.valueOf(refused.getMessage()).contains("500ms"), refused::toString);
   }
@@ -93,7 +93,7 @@ class OutputTest {
   }
 
   @Test
-  void theProgressLineLeavesNothingBehind() {
+  void theProgressLineIsErasedOnClose() {
     var terminal = CapturedTerminal.interactive();
     try (var progress = new ProgressLine(terminal.terminal())) {
       progress.show("waiting");

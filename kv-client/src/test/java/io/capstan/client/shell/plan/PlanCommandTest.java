@@ -68,7 +68,7 @@ class PlanCommandTest {
   }
 
   @Test
-  void aNodeThatGoesLeavesItsReplicasToTheOthers() {
+  void aRemovedNodesReplicasMoveToTheOthers() {
     assertEquals(0, terminal.kv("plan", "ring", "--nodes", "4", "--remove", "1", "--json"));
     assertTrue(
         terminal
@@ -78,7 +78,7 @@ class PlanCommandTest {
   }
 
   @Test
-  void asManyNodesHaveToGoAsCanGo() {
+  void removingAllNodesIsRefused() {
     assertEquals(2, terminal.kv("plan", "ring", "--nodes", "3", "--remove", "3"));
     assertTrue(terminal.err().contains("--remove 3 is not between 0 and 2"), terminal.err());
   }
@@ -107,7 +107,7 @@ class PlanCommandTest {
   }
 
   @Test
-  void whatEachRequestNeedsBesidesCounts() {
+  void aPlanAccountsForReplicasAndSerialDependencies() {
     String[] question = {"plan", "capacity", "--rate", "10", "--node-rate", "1000", "--json"};
     assertEquals(0, terminal.kv(question));
     assertTrue(terminal.out().startsWith("{\"nodes\":3,"), terminal.out());
@@ -127,7 +127,7 @@ class PlanCommandTest {
   }
 
   @Test
-  void aFileOfSomethingElseIsRefused() throws IOException {
+  void anInvalidMeasurementFileIsRefused() throws IOException {
     assertRefused("a,b\n1,2\n", "is not JSON");
     assertRefused("{\"rate\":5}", "has no operations_per_second");
     assertRefused("", "has no operations_per_second");

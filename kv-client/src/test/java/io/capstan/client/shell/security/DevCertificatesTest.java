@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 class DevCertificatesTest {
   @TempDir private static Path originals;
   @TempDir private Path directory;
-  private DevCertificates made;
+  private DevCertificates certificates;
   private Server server;
 
   @BeforeAll
@@ -48,7 +48,7 @@ class DevCertificatesTest {
     assertTrue(own.makeAuthority());
     own.makeNode(List.of("db.example", "10.1.2.3"));
     own.makeUser("alice");
-    own.makeUser("alice"); // again, as when it has expired
+    own.makeUser("alice"); // reissued, as after expiry
     DevCertificates foreign = new DevCertificates(originals.resolve("foreign"));
     assertTrue(foreign.makeAuthority());
     foreign.makeUser("alice");
@@ -56,11 +56,11 @@ class DevCertificatesTest {
 
   @BeforeEach
   void start() throws IOException {
-    made = new DevCertificates(directory);
+    certificates = new DevCertificates(directory);
     for (String name : List.of("ca.crt", "node.crt", "node.key", "alice.crt", "alice.key")) {
       Files.copy(originals.resolve("own").resolve(name), directory.resolve(name));
     }
-    Certificates node = Certificates.load(made.of("node").orElseThrow());
+    Certificates node = Certificates.load(certificates.of("node").orElseThrow());
     server =
         NettyServerBuilder.forAddress(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
@@ -79,14 +79,14 @@ class DevCertificatesTest {
   }
 
   @Test
-  void whoeverTheAuthorityHasSignedIsLetIn() {
-    assertEquals(Status.Code.UNIMPLEMENTED, call(made.of("alice").orElseThrow()));
+  void aCertificateSignedByTheCaIsAccepted() {
+    assertEquals(Status.Code.UNIMPLEMENTED, call(certificates.of("alice").orElseThrow()));
   }
 
   @Test
-  void whoeverHasNoCertificateOrAnothersIsNot() {
+  void aMissingOrUntrustedCertificateIsRejected() {
     DevCertificates foreign = new DevCertificates(originals.resolve("foreign"));
-    TlsFiles known = made.of("alice").orElseThrow();
+    TlsFiles known = certificates.of("alice").orElseThrow();
 
     assertEquals(
         Status.Code.UNAVAILABLE, call(new TlsFiles(known.authorities(), Optional.empty())));
@@ -97,8 +97,8 @@ class DevCertificatesTest {
   }
 
   @Test
-  void nodesConnectToNodesAloneAndAtAnyHost() {
-    Certificates user = Certificates.load(made.of("alice").orElseThrow());
+  void thePeerTrustManagerAcceptsANodeCertificate() {
+    Certificates user = Certificates.load(certificates.of("alice").orElseThrow());
     ChannelFactory channels =
         new NettyChannels(
             1,
@@ -111,8 +111,8 @@ class DevCertificatesTest {
   }
 
   @Test
-  void newFilesAreUsedOnceAllFit() throws IOException {
-    TlsFiles files = made.of("alice").orElseThrow();
+  void aReloadSucceedsOnlyWhenKeyAndCertificateMatch() throws IOException {
+    TlsFiles files = certificates.of("alice").orElseThrow();
     Certificates alice = Certificates.load(files);
     assertFalse(alice.refresh());
 
@@ -120,15 +120,15 @@ class DevCertificatesTest {
     assertThrows(CertificateFileException.class, alice::refresh);
 
     replace(files.identity().orElseThrow().key(), "node.key");
-    assertThrows(CertificateFileException.class, alice::refresh); // of another certificate
+    assertThrows(CertificateFileException.class, alice::refresh); // mismatched key
 
     replace(files.identity().orElseThrow().certificate(), "node.crt");
     assertTrue(alice.refresh());
   }
 
   @Test
-  void aFileThatIsSomethingElseIsNamed() throws IOException {
-    TlsFiles files = made.of("alice").orElseThrow();
+  void aMalformedKeyFileIsReportedWithItsPath() throws IOException {
+    TlsFiles files = certificates.of("alice").orElseThrow();
     Path key = files.identity().orElseThrow().key();
     Files.writeString(key, "-----BEGIN EC PRIVATE KEY-----\n");
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What {@code kv conflicts} prints, and its exit codes. */
+/** Tests the output and exit codes of {@code kv conflicts}. */
 final class ConflictsCommandTest {
   private static final String STAMP = "020000000000010000";
 
@@ -46,7 +46,7 @@ final class ConflictsCommandTest {
     return conflict.toBuilder().setPresent(write(value, 9)).build();
   }
 
-  private void says(String text) {
+  private void assertPrinted(String text) {
     String all = terminal.out() + terminal.err();
     assertTrue(all.contains(text), () -> text + " is not in:\n" + all);
   }
@@ -58,56 +58,56 @@ final class ConflictsCommandTest {
         .conflicts(
             present(lost("k", "one\ntwo\u001b[31m", 1, 9), "x".repeat(50)), lost("z", "z", 2, 9));
     kv(0, "conflicts", "list", "e");
-    says("KEY  LOST");
-    says("one\\ntwo\\u001b[31m");
-    says("x".repeat(31) + "…  1970-01-01T00:00:00.009Z  " + STAMP);
-    says("(nothing)");
+    assertPrinted("KEY  LOST");
+    assertPrinted("one\\ntwo\\u001b[31m");
+    assertPrinted("x".repeat(31) + "…  1970-01-01T00:00:00.009Z  " + STAMP);
+    assertPrinted("(nothing)");
     kv(0, "conflicts", "list", "e", "--limit", "1", "--json");
-    says("{\"key\":\"k\",\"lost\":{\"deleted\":false,\"value\":\"one\\ntwo");
-    says("there are more");
+    assertPrinted("{\"key\":\"k\",\"lost\":{\"deleted\":false,\"value\":\"one\\ntwo");
+    assertPrinted("there are more");
     kv(2, "conflicts", "list", "e", "--limit", "-1");
   }
 
   @Test
-  void aKeyIsListedWhole() {
+  void aLongKeyIsNotTruncated() {
     String key = "tenant:0123456789abcdef:cart:0123456789";
     cluster.node(1).conflicts(lost(key, "one", 1, 9));
     kv(0, "conflicts", "list", "e");
-    says(key + "  one");
+    assertPrinted(key + "  one");
   }
 
   @Test
-  void aKeyspaceIsMadeFirstAndGetsItsJournalThen() {
-    says("eventual, journal of 10");
+  void theJournalIsEnabledAfterTheKeyspaceIsCreated() {
+    assertPrinted("eventual, journal of 10");
     kv(2, "keyspace", "create", "s", "--conflict-journal", "20");
     kv(2, "keyspace", "create", "s", "--mode", "eventual", "--conflict-journal", "2000000000");
     kv(3, "keyspace", "describe", "s");
-    says("there is no keyspace");
+    assertPrinted("there is no keyspace");
     cluster.ofEarlierRelease();
     kv(5, "keyspace", "alter", "e", "--conflict-journal", "20");
-    says("a node runs an earlier release");
+    assertPrinted("a node runs an earlier release");
     kv(5, "keyspace", "create", "f", "--mode", "eventual", "--conflict-journal", "20");
-    says("kv keyspace alter f --conflict-journal 20");
+    assertPrinted("kv keyspace alter f --conflict-journal 20");
   }
 
   @Test
-  void aWriteThatIsLostAgainIsNamed() {
+  void aSupersededRestoreIsReported() {
     cluster.node(1).conflicts(lost("k", "old", 1, 9));
     for (int node = 1; node <= 3; node++) {
       cluster.node(node).always(Behaviour.supersede());
     }
     kv(0, "conflicts", "restore", "e", "k", STAMP, "--yes");
-    says("lost again, as version 6c6f7374");
+    assertPrinted("lost again, as version 6c6f7374");
   }
 
   @Test
   void aKeyWithoutLostWritesIsNotFound() {
     cluster.node(2).conflicts(present(lost("k", "old", 1, 9), "new"));
     kv(0, "conflicts", "show", "e", "k");
-    says("lost          old");
-    says("holds         new");
+    assertPrinted("lost          old");
+    assertPrinted("holds         new");
     kv(1, "conflicts", "show", "e", "other");
-    says("no write of 'other'");
+    assertPrinted("no write of 'other'");
     kv(1, "conflicts", "restore", "e", "other", STAMP, "--yes");
   }
 
@@ -115,11 +115,11 @@ final class ConflictsCommandTest {
   void aLostWriteIsRestoredOnceItIsConfirmed() {
     cluster.node(2).conflicts(present(lost("k", "old", 1, 9), "new"), lost("k", "older", 2, 9));
     kv(2, "conflicts", "restore", "e", "k", STAMP);
-    says("old would replace new");
+    assertPrinted("old would replace new");
     kv(2, "conflicts", "restore", "e", "k", "02", "--yes");
-    says("2 lost writes match this stamp prefix");
+    assertPrinted("2 lost writes match this stamp prefix");
     kv(0, "conflicts", "restore", "e", "k", STAMP, "--yes");
-    says("restored, version ");
+    assertPrinted("restored, version ");
     assertEquals("old", cluster.row("k"));
   }
 }

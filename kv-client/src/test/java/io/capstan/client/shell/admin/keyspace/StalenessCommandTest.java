@@ -15,7 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What {@code kv staleness} prints, and its exit codes. */
+/** Tests the output and exit codes of {@code kv staleness}. */
 final class StalenessCommandTest {
   private FakeCluster cluster;
   private CapturedTerminal terminal;
@@ -39,7 +39,7 @@ final class StalenessCommandTest {
     assertEquals(exit, terminal.kv(line.toArray(String[]::new)), terminal.out() + terminal.err());
   }
 
-  private void says(String text) {
+  private void assertPrinted(String text) {
     String all = terminal.out() + terminal.err();
     assertTrue(all.contains(text), () -> text + " is not in:\n" + all);
   }
@@ -56,13 +56,13 @@ final class StalenessCommandTest {
   }
 
   @Test
-  void whatAllNodesHaveCountedIsAddedUp() {
+  void samplesAreSummedOverAllNodes() {
     cluster.node(1).staleness(counted("carts", 900, 990, 1_000), counted("eventual", 1, 1, 1));
     cluster.node(3).staleness(counted("carts", 999, 1_000, 1_000));
     kv(0, "staleness");
-    says("KEYSPACE  COMPARED  LATEST   10 ms    1 s      1 min");
-    says("carts     2,000     94.95%   94.95%   99.50%   100.00%");
-    says("eventual  1         100.00%");
+    assertPrinted("KEYSPACE  COMPARED  LATEST   10 ms    1 s      1 min");
+    assertPrinted("carts     2,000     94.95%   94.95%   99.50%   100.00%");
+    assertPrinted("eventual  1         100.00%");
     kv(0, "staleness", "carts", "--json");
     assertEquals(
         "{\"keyspace\":\"carts\",\"compared\":2000,\"latest\":1899,"
@@ -71,23 +71,23 @@ final class StalenessCommandTest {
   }
 
   @Test
-  void allButOneIsLessThanAll() {
+  void aPercentageIsNotRoundedUpTo100() {
     cluster.node(2).staleness(counted("carts", 99_999, 100_000, 100_000));
     kv(0, "staleness");
-    says("99.99%");
+    assertPrinted("99.99%");
   }
 
   @Test
-  void nothingComparedIsSaid() {
+  void theAbsenceOfSamplesIsReported() {
     kv(0, "staleness");
-    says("no gets have been sampled yet");
+    assertPrinted("no gets have been sampled yet");
   }
 
   @Test
-  void keyspacesWithoutAnswersAreNamed() {
+  void strongAndUnknownKeyspacesAreRefused() {
     kv(2, "staleness", "orders");
-    says("is STRONG");
+    assertPrinted("is STRONG");
     kv(3, "staleness", "cart");
-    says("did you mean \"carts\"");
+    assertPrinted("did you mean \"carts\"");
   }
 }

@@ -63,7 +63,7 @@ class DigestComparisonTest {
   }
 
   @Test
-  void aReplicaThatThePlacementNamesAndNobodyHashedIsNotCompared() {
+  void aReplicaWithoutADigestIsReportedAsNotCompared() {
     var comparison =
         DigestComparison.of(
             List.of(node("n1", List.of(digest(0, 7, 'a'))), node("n2", List.of())),
@@ -77,7 +77,7 @@ class DigestComparisonTest {
   }
 
   @Test
-  void aShardThatNobodyHashedIsNotCompared() {
+  void aShardWithoutAnyDigestIsReportedAsNotCompared() {
     var comparison =
         DigestComparison.of(
             List.of(node("n1", List.of(digest(0, 7, 'a')))),
@@ -107,7 +107,7 @@ class DigestComparisonTest {
   }
 
   @Test
-  void slicesAreComparedByTheirSums() {
+  void slicesAreComparedByTheirDigests() {
     var equal = slices('a', 'a');
     assertTrue(equal.equal());
     assertEquals(
@@ -119,7 +119,7 @@ class DigestComparisonTest {
   }
 
   @Test
-  void aSliceThatAHolderHasNotToldOfIsNotCompared() {
+  void aSliceWithAMissingDigestIsReportedAsNotCompared() {
     var view =
         new ClusterView(
             GetClusterResponse.newBuilder()

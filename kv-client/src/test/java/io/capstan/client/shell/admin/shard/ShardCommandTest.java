@@ -124,7 +124,7 @@ final class ShardCommandTest {
   }
 
   @Test
-  void zeroIsNotTakenForTheDefaultAndEarlierReleasesAreExplained() {
+  void zeroArgumentsAndClustersOfEarlierReleasesAreRefused() {
     kv(2, "split 0 --at 0", "--at");
     kv(2, "rebalance --shards 0", "--shards");
     cluster = cluster.toBuilder().clearReplication().build();
