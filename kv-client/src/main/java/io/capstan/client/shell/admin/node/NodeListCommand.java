@@ -71,12 +71,12 @@ final class NodeListCommand implements Callable<Integer> {
           member.report().state());
     }
     table.print(terminal.out());
-    terminal.out().println(members.moves());
     printReleases(members.all());
+    terminal.out().println(members.moves());
     return Exit.OK.code();
   }
 
-  /** Prints the nodes of each build to standard error, because scripts parse standard output. */
+  /** Prints the nodes of each build. Further columns would shift those that scripts read. */
   private void printReleases(List<Member> members) {
     Map<String, List<String>> builds = new TreeMap<>();
     for (Member member : members) {
@@ -84,7 +84,12 @@ final class NodeListCommand implements Callable<Integer> {
           "release " + member.report().release() + ", commit " + member.report().commit();
       builds.computeIfAbsent(build, key -> new ArrayList<>()).add(member.node().getId());
     }
-    builds.forEach((build, nodes) -> terminal.say(build + ": " + String.join(", ", nodes)));
+    builds.forEach(
+        (build, nodes) ->
+            terminal
+                .out()
+                .println(
+                    build + ": " + (builds.size() == 1 ? "all nodes" : String.join(", ", nodes))));
   }
 
   private void printJson(Member member) {

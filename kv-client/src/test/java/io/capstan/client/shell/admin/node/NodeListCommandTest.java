@@ -2,7 +2,6 @@ package io.capstan.client.shell.admin.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertLinesMatch;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.client.fake.FakeCluster;
 import io.capstan.client.shell.CapturedTerminal;
@@ -20,10 +19,9 @@ final class NodeListCommandTest {
     // On an overloaded machine, a node may miss the status timeout.
     String row = "n[123] .* holds data +(ready|does not answer)";
     String header = "NODE +ADDRESS +ZONE +WEIGHT +SHARDS +SLICES +DUTY +STATE";
+    String release = "release (1|unknown), commit unknown: (all nodes|n[123](, n[123])?)";
     assertLinesMatch(
-        Stream.of(header, row, row, row, "no moves in progress"), terminal.out().lines());
-    assertTrue(
-        terminal.err().matches("(release (1|unknown), commit unknown: n[123](, n[123])*\n)+"),
-        terminal.err());
+        Stream.of(header, row, row, row, release, ">> further releases >>", "no moves in progress"),
+        terminal.out().lines());
   }
 }
