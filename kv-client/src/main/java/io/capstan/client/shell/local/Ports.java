@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 final class Ports {
   private static final int ANY_PORT = 0;
   private static final int CONNECT_MILLIS_MAX = 1000;
+  private static final int FIRST_UNPRIVILEGED = 1_024;
   private static final int COMMAND_CHARS_MAX = 80;
 
   private Ports() {}
@@ -64,7 +65,8 @@ final class Ports {
   static String describeTaken(LocalNode node, LocalNode.Port port) {
     String taken =
         "port " + port.number() + " (" + port.use() + " port of " + node.id() + ") is taken";
-    return owner(port.number()).map(who -> taken + " by " + who).orElse(taken);
+    String unowned = port.number() < FIRST_UNPRIVILEGED ? taken + ", or reserved for root" : taken;
+    return owner(port.number()).map(who -> taken + " by " + who).orElse(unowned);
   }
 
   /** Describes the process listening on the port, if it is visible to this user. Linux only. */

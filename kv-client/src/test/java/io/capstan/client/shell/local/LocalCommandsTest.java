@@ -59,7 +59,8 @@ class LocalCommandsTest {
   void upReportsAPortConflictWithItsOwnerAndARemedy() throws IOException {
     try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       int port = taken.getLocalPort();
-      makeClusterOn(new LocalNode("n1", LocalNode.HOST, 1, port, 2));
+      makeClusterOn(
+          new LocalNode("n1", LocalNode.HOST, UnusedPorts.one(), port, UnusedPorts.one()));
       assertEquals(5, kv("up"));
       String message = terminal.err();
       assertTrue(message.contains("port " + port + " (raft port of n1) is taken"), message);
