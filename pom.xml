@@ -91,7 +91,7 @@
     <test.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx1g -Djava.awt.headless=true --enable-native-access=ALL-UNNAMED ${test.jvm.extra}</test.jvm>
     <test.jvm.extra/>
     <!-- The number of JVMs that run a module's test classes. Each must load and warm up the server,
-         so only the largest modules use several. -->
+         so only modules on the critical path use several. UnusedPorts has ports for six at once. -->
     <test.forks>1</test.forks>
     <!-- The same for end-to-end tests, each of which has several servers. -->
     <test.e2e-forks>2</test.e2e-forks>

@@ -156,32 +156,52 @@
               </arguments>
             </configuration>
           </execution>
-          <execution>
-            <!-- -Dexec.skip leaves it out; kv and nodes then start more slowly. -->
-            <id>class-data-archive</id>
-            <phase>package</phase>
-            <goals>
-              <goal>exec</goal>
-            </goals>
-            <configuration>
-              <executable>${project.basedir}/../kv</executable>
-              <arguments>
-                <argument>archive</argument>
-              </arguments>
-              <environmentVariables>
-                <JAVA_HOME>${java.home}</JAVA_HOME>
-                <KV_NO_BUILD>1</KV_NO_BUILD>
-              </environmentVariables>
-              <!-- 2: no archive was written, which only costs time. -->
-              <successCodes>0,2</successCodes>
-            </configuration>
-          </execution>
         </executions>
       </plugin>
     </plugins>
   </build>
 
   <profiles>
+    <profile>
+      <!-- A build that skips the tests is meant for running, so it writes the class-data archive.
+           After other builds, kv writes one in the background when it is first used. -->
+      <id>class-data-archive</id>
+      <activation>
+        <property>
+          <name>skipTests</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <!-- -Dexec.skip leaves it out; kv and nodes then start more slowly. -->
+                <id>class-data-archive</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>${project.basedir}/../kv</executable>
+                  <arguments>
+                    <argument>archive</argument>
+                  </arguments>
+                  <environmentVariables>
+                    <JAVA_HOME>${java.home}</JAVA_HOME>
+                    <KV_NO_BUILD>1</KV_NO_BUILD>
+                  </environmentVariables>
+                  <!-- 2: no archive was written, which only costs time. -->
+                  <successCodes>0,2</successCodes>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <!-- ./mvnw -Pdistribution -DskipTests package: deploy/target/capstan-VERSION.tar.gz -->
       <id>distribution</id>

@@ -14,7 +14,7 @@
   <name>Capstan jepsen-lite</name>
 
   <properties>
-    <test.forks>2</test.forks>
+    <test.forks>3</test.forks>
   </properties>
 
   <dependencies>
@@ -124,6 +124,8 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
+          <!-- Starts the longest class, StoredFormatIT, first. -->
+          <runOrder>reversealphabetical</runOrder>
           <environmentVariables>
             <!-- Servers start faster with a class-data archive. -->
             <KV_SERVER_ARCHIVES>${project.build.directory}</KV_SERVER_ARCHIVES>

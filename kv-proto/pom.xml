@@ -13,6 +13,10 @@
   <artifactId>kv-proto</artifactId>
   <name>Capstan contract</name>
 
+  <properties>
+    <test.forks>2</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>com.google.protobuf</groupId>

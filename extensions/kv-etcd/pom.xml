@@ -15,6 +15,10 @@
   <name>Capstan etcd API</name>
   <description>The etcd v3 API of a node, over gRPC and JSON</description>
 
+  <properties>
+    <test.forks>2</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.capstan</groupId>

@@ -20,8 +20,8 @@ public final class UnusedPorts {
   /** The system property that holds the number of a test JVM, starting at 1. */
   static final String FORK = "capstan.test.fork";
 
-  private static final int JVMS = 12; // six for each of two modules
-  private static final int PORTS = 1_225; // per JVM
+  private static final int JVMS = 6; // the most that the build runs at once
+  private static final int PORTS = 2_450; // per JVM
 
   /** Above 17,602, the highest port in the stored data of release 1 that a test opens. */
   private static final int FIRST = 18_000 + PORTS * (Integer.getInteger(FORK, 0) % JVMS);
@@ -29,7 +29,7 @@ public final class UnusedPorts {
   private static final int ATTEMPTS_MAX = 1_000;
 
   /** The number of recent ports not reused: more than all nodes need at once, but not all. */
-  private static final int RECENT_MAX = 1_000;
+  private static final int RECENT_MAX = 2_000;
 
   /** The recently allocated ports, oldest first. */
   private static final Set<Integer> RECENT = new LinkedHashSet<>();

@@ -21,9 +21,9 @@ class UnusedPortsTest {
     assumeTrue(fork != null, "Maven did not start this test");
     assertTrue(fork.matches("[1-9][0-9]*"), "the number of this JVM is '" + fork + "'");
 
-    int first = 18_000 + 1_225 * (Integer.parseInt(fork) % 12);
+    int first = 18_000 + 2_450 * (Integer.parseInt(fork) % 6);
     int port = UnusedPorts.one();
-    assertTrue(first <= port && port < first + 1_225, port + " in JVM " + fork);
+    assertTrue(first <= port && port < first + 2_450, port + " in JVM " + fork);
   }
 
   @Test
@@ -37,7 +37,7 @@ class UnusedPortsTest {
       Map<Integer, Integer> lastAllocation = new HashMap<>();
       for (int i = 0; i < 5_000; i++) {
         Integer last = lastAllocation.put(UnusedPorts.one(random), i);
-        assertTrue(last == null || i - last > 1_000, "allocations " + last + " and " + i);
+        assertTrue(last == null || i - last > 2_000, "allocations " + last + " and " + i);
       }
     } finally {
       for (ServerSocket socket : busy) {

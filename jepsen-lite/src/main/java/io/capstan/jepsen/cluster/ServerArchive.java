@@ -3,9 +3,12 @@ package io.capstan.jepsen.cluster;
 import io.capstan.client.shell.local.ArchiveTraining;
 import java.io.File;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.util.HashSet;
 import java.util.List;
@@ -46,15 +49,25 @@ final class ServerArchive {
       return jvm;
     }
     try {
-      if (!isNewerThanJars(archive, jvm)) {
-        create(archive, jvm);
-      }
+      createIfStale(archive, jvm);
     } catch (IOException e) {
       LOG.log(System.Logger.Level.WARNING, "Servers start more slowly without " + archive, e);
       FAILED.add(archive);
       return jvm;
     }
     return jvm.withArchiving((isAot(jvm) ? "-XX:AOTCache=" : "-XX:SharedArchiveFile=") + archive);
+  }
+
+  /** Holds a file lock, so that test JVMs that start together share one training run. */
+  private static void createIfStale(Path archive, ServerJvm jvm) throws IOException {
+    Path lock = Files.createDirectories(archive.resolveSibling("")).resolve("training.lock");
+    try (FileChannel file =
+            FileChannel.open(lock, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        FileLock held = file.lock()) {
+      if (!isNewerThanJars(archive, jvm)) {
+        create(archive, jvm);
+      }
+    }
   }
 
   private static boolean isAot(ServerJvm jvm) {
@@ -81,8 +94,7 @@ final class ServerArchive {
   }
 
   private static void create(Path archive, ServerJvm jvm) throws IOException {
-    Path parent = Files.createDirectories(archive.resolveSibling(""));
-    Path directory = Files.createTempDirectory(parent, "training-");
+    Path directory = Files.createTempDirectory(archive.resolveSibling(""), "training-");
     try {
       String output = isAot(jvm) ? "-XX:AOTCacheOutput=new" : "-XX:ArchiveClassesAtExit=new";
       Path log = archive.resolveSibling("training.log");

@@ -28,11 +28,10 @@ final class SharedCluster implements AutoCloseable {
 
   private @Nullable Running running;
 
-  /** Returns the instance of this test run. JUnit closes it after the last test. */
+  /** Returns the instance of this JVM. JUnit closes it after the last test. */
   static SharedCluster of(ExtensionContext context) {
     return context
-        .getRoot()
-        .getStore(ExtensionContext.Namespace.GLOBAL)
+        .getStore(ExtensionContext.StoreScope.LAUNCHER_SESSION, ExtensionContext.Namespace.GLOBAL)
         .getOrComputeIfAbsent(SharedCluster.class, key -> new SharedCluster(), SharedCluster.class);
   }
 
