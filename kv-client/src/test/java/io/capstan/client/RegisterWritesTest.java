@@ -22,7 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Writes to linearizable registers: each asks for the latest stamp first (protocols.md Q8). */
+/** Writes to linearizable registers: each asks for the latest stamp first (quorums.md Q8). */
 final class RegisterWritesTest {
   private static final Instant NOW = Instant.ofEpochMilli(1_000_000);
 

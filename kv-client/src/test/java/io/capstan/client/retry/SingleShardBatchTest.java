@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The conditions under which a batch may commit across shards (protocols.md R23). */
+/** The conditions under which a batch may commit across shards (protocols/transactions.md R23). */
 final class SingleShardBatchTest {
   /** Enough keys to reach both shards. */
   private static final int MANY_KEYS = 16;

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Idempotency keys in a cluster that changes its leader and restarts (protocols.md R19). */
+/** Idempotency keys in a cluster that changes its leader and restarts (idempotency.md R19). */
 @Timeout(240)
 @Tag("slow")
 class IdempotencyFailoverTest {

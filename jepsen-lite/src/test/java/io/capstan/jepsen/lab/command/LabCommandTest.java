@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.jepsen.lab.Installation;
 import io.capstan.jepsen.lab.ResultsFile;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -85,7 +86,7 @@ class LabCommandTest {
   }
 
   @Test
-  void aShortRunPrintsItsSeed() {
+  void aShortRunPrintsItsSeedAndStoresNoResult() throws IOException {
     assertEquals(0, kv("lab", "trial", "--short", "--seed", "7"));
     assertTrue(kit.err().contains("rerun with: kv lab trial --short --seed 7"), kit.err());
     assertEquals(1, kv("lab", "trial", "--short", "--seed", "10", "--json"));
@@ -93,5 +94,8 @@ class LabCommandTest {
     kv("lab", "trial", "--short");
     assertEquals(3, kit.ran.size());
     assertTrue(kit.err().startsWith("trial seed " + kit.ran.get(2) + ";"), kit.err());
+    try (var files = Files.list(directory)) {
+      assertEquals(List.of(), files.toList());
+    }
   }
 }

@@ -21,7 +21,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests linearizable registers under random message interleavings (protocols.md Q8). */
+/** Tests linearizable registers under random message interleavings (quorums.md Q8). */
 class RegisterInterleavingsTest {
   private static final int SEEDS = 500;
   private static final int EVENTS = 5 * 8 * 2;

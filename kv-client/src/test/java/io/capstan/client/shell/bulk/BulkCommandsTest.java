@@ -285,8 +285,8 @@ final class BulkCommandsTest {
       Path file = directory.resolve("rows." + format);
       kv(0, "export " + file);
       assertTrue(terminal.err().contains("700 rows exported in "), terminal.err());
-      kv(0, "keyspace drop k --yes");
-      kv(0, "keyspace create k");
+      cluster.close();
+      cluster = FakeCluster.overTcp(2); // a fake cluster keeps the rows of a dropped keyspace
       kv(0, "load " + file + " --format " + load);
       assertArrayEquals(first, exported("csv"), format);
     }

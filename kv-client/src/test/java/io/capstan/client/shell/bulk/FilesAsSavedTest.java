@@ -77,7 +77,11 @@ final class FilesAsSavedTest {
         saved("line ends converted twice", CLEAN.replace("\n", "\r\r\n"), ""),
         saved("the end of a text of DOS", windows + "\032", ""),
         saved("UTF-32", BOM + CLEAN, "", Charset.forName("UTF-32LE")),
-        saved("UTF-16 of another alphabet", CLEAN, "", StandardCharsets.UTF_16LE),
+        saved(
+            "UTF-16 of another alphabet",
+            "Покупатели\n" + CLEAN,
+            " --skip 1",
+            StandardCharsets.UTF_16LE),
         saved("single quotes", QUOTED.replace('"', '\''), ""),
         saved("spaces in front of quotes", QUOTED.replace(",\"", ", \""), ""),
         saved("spaces", QUOTED.replaceAll("(?m)^(\"\\w+\"),", "$1 "), ""),

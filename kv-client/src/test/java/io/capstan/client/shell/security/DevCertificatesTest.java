@@ -26,6 +26,9 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
@@ -97,7 +100,7 @@ class DevCertificatesTest {
   }
 
   @Test
-  void thePeerTrustManagerAcceptsANodeCertificate() {
+  void thePeerTrustManagerAcceptsOnlyNodeCertificates() throws IOException, CertificateException {
     Certificates user = Certificates.load(certificates.of("alice").orElseThrow());
     ChannelFactory channels =
         new NettyChannels(
@@ -108,6 +111,14 @@ class DevCertificatesTest {
                 .build());
 
     assertEquals(Status.Code.UNIMPLEMENTED, call(channels));
+
+    try (var in = Files.newInputStream(directory.resolve("alice.crt"))) {
+      X509Certificate[] alice = {
+        (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(in)
+      };
+      user.hosts().checkClientTrusted(alice, "EC"); // valid as a user
+      assertThrows(CertificateException.class, () -> user.nodes().checkClientTrusted(alice, "EC"));
+    }
   }
 
   @Test

@@ -21,7 +21,7 @@ import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The identity of keyed writes in STRONG keyspaces (protocols.md R19). */
+/** The identity of keyed writes in STRONG keyspaces (idempotency.md R19). */
 class IdempotencyKeysTest {
   private static final Operation PUT = put("k", "v");
 

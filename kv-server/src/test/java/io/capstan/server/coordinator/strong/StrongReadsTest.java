@@ -149,9 +149,17 @@ class StrongReadsTest {
   @Test
   void aBatchGetReturnsOneResultForEachRepeatedKey() {
     node.row("k", text("v").toByteArray());
-    var results = node.outcome(batchGet(List.of("k", "k", "k"))).getBatchGet();
-    assertEquals(3, results.getResultsCount());
-    assertEquals(text("v"), results.getResults(2).getValue());
+    int shard = Shards.shardOf(text("k").toByteArray(), 2);
+    String other =
+        Stream.iterate("a", key -> key + "a")
+            .filter(key -> Shards.shardOf(text(key).toByteArray(), 2) == shard)
+            .findFirst()
+            .orElseThrow();
+    node.row(other, text("w").toByteArray());
+    var results = node.outcome(batchGet(List.of("k", other, "k", "k"))).getBatchGet();
+    assertEquals(
+        List.of(text("v"), text("w"), text("v"), text("v")),
+        results.getResultsList().stream().map(GetResult::getValue).toList());
   }
 
   @Test

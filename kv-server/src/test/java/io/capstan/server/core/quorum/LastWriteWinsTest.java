@@ -10,6 +10,7 @@ import io.capstan.server.core.quorum.LastWriteWins.Fate;
 import io.capstan.version.HybridTime;
 import io.capstan.version.LogVersion;
 import io.capstan.version.Stamp;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -94,21 +95,23 @@ class LastWriteWinsTest {
           IntStream.range(0, 4)
               .mapToObj(i -> row(random.nextInt(3), random.nextInt(2), "v" + random.nextInt(3)))
               .toList();
-      assertEquals(mergeInOrder(rows, random), mergeInOrder(rows, random), rows::toString);
+      assertEquals(mergeShuffled(rows, random), mergeShuffled(rows, random), rows::toString);
     }
   }
 
-  private static Row mergeInOrder(List<Row> rows, RandomGenerator random) {
-    Row present = null;
-    for (int i = 0; i < 3 * rows.size(); i++) {
-      Row arriving = rows.get(i < rows.size() ? i : random.nextInt(rows.size()));
+  /** Delivers each row one to three times, in random order. */
+  private static Row mergeShuffled(List<Row> rows, RandomGenerator random) {
+    List<Row> arrivals = new ArrayList<>();
+    for (Row row : rows) {
+      for (int copies = random.nextInt(1, 4); copies > 0; copies--) {
+        arrivals.add(random.nextInt(arrivals.size() + 1), row);
+      }
+    }
+    Row present = LastWriteWins.merge(null, arrivals.remove(0)).row();
+    for (Row arriving : arrivals) {
       present = LastWriteWins.merge(present, arriving).row();
     }
-    Row last = present;
-    for (int i = rows.size() - 1; i >= 0; i--) {
-      last = LastWriteWins.merge(last, rows.get(i)).row();
-    }
-    return last == null ? rows.get(0) : last;
+    return present;
   }
 
   @Test

@@ -39,7 +39,7 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Row expiry in one replica, which depends only on shard time (protocols.md R9). */
+/** Row expiry in one replica, which depends only on shard time (state-machine.md R9). */
 class ExpiryTest {
   private static final long NOW = 1_000_000;
   private static final ScanLimit ALL = new ScanLimit(1000, 1 << 20, false);
@@ -253,16 +253,19 @@ class ExpiryTest {
 
   @Test
   void theDigestCoversExpiryTimesAndTheirIndex() {
-    Replica other = new Replica(new MemoryRowStore());
+    Replica same = new Replica(new MemoryRowStore());
+    Replica later = new Replica(new MemoryRowStore());
     at(NOW, in(KEYSPACE, withTtl(put("k", "v"), 10)));
-    other.apply(entry(NOW, in(KEYSPACE, withTtl(put("k", "v"), 11))));
-    assertNotEquals(replica.digest().sha256(), other.digest().sha256());
+    same.apply(entry(NOW, in(KEYSPACE, withTtl(put("k", "v"), 10))));
+    later.apply(entry(NOW, in(KEYSPACE, withTtl(put("k", "v"), 11))));
+    // Each digest appends an entry, so the replicas take theirs in step.
+    ByteString intact = replica.digest().sha256();
+    assertEquals(intact, same.digest().sha256());
+    assertNotEquals(intact, later.digest().sha256());
 
     byte[] indexEntry = KEYS.expiry(KEYSPACE, NOW + 10, text("k")).toBytes();
-    ByteString before = replica.digest().sha256();
-    Replica lost = new Replica(memory);
     memory.write(new RowStore.Batch().delete(indexEntry));
-    assertNotEquals(before, lost.digest().sha256());
+    assertNotEquals(same.digest().sha256(), replica.digest().sha256());
   }
 
   @Test

@@ -35,7 +35,7 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Idempotency keys in the state machine of one replica (protocols.md R19). */
+/** Idempotency keys in the state machine of one replica (idempotency.md R19). */
 class IdempotencyTableTest {
   private static final long NOW = 1_000_000;
   private static final long RETENTION = 1000;

@@ -1,6 +1,7 @@
 package io.capstan.server.strong.raft;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -126,7 +127,10 @@ class FailoverTest {
     cluster.running().filter(node -> node != leader).toList().stream()
         .map(node -> node.spec.nodeId())
         .forEach(cluster::stop);
+    RaftGroup group = leader.group();
     leader.host.orElseThrow().handOver();
+    assertFalse(group.isClosed());
     cluster.stop(leader.spec.nodeId());
+    assertTrue(group.isClosed());
   }
 }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Local reads on a restarted replica (protocols.md R13). */
+/** Local reads on a restarted replica (reads.md R13). */
 class RestartedReplicaTest {
   private static final List<String> ALL = List.of("n1", "n2", "n3");
 
