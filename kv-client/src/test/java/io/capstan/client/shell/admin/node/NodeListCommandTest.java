@@ -1,12 +1,11 @@
 package io.capstan.client.shell.admin.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertLinesMatch;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.client.fake.FakeCluster;
 import io.capstan.client.shell.CapturedTerminal;
 import java.io.IOException;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 final class NodeListCommandTest {
@@ -20,8 +19,7 @@ final class NodeListCommandTest {
     String row = "n[123] .* holds data +(ready|does not answer)";
     String header = "NODE +ADDRESS +ZONE +WEIGHT +SHARDS +SLICES +DUTY +STATE";
     String release = "release (1|unknown), commit unknown: (all nodes|n[123](, n[123])?)";
-    assertLinesMatch(
-        Stream.of(header, row, row, row, release, ">> further releases >>", "no moves in progress"),
-        terminal.out().lines());
+    String expected = header + "\n(" + row + "\n){3}(" + release + "\n)+no moves in progress\n";
+    assertTrue(terminal.out().matches(expected), terminal.out());
   }
 }
