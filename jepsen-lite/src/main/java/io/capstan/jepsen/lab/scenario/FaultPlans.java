@@ -2,6 +2,7 @@ package io.capstan.jepsen.lab.scenario;
 
 import static io.capstan.jepsen.lab.scenario.LabRuns.pick;
 
+import io.capstan.jepsen.checker.liveness.Liveness;
 import io.capstan.jepsen.run.Plan;
 import io.capstan.jepsen.run.Schedule;
 import io.capstan.jepsen.workload.Workloads;
@@ -110,7 +111,7 @@ final class FaultPlans {
             /* nodes= */ 3,
             /* processes= */ 10,
             /* ratePerLane= */ 80,
-            at,
+            brief ? at.plus(Liveness.BOUND) : at,
             seed)
         .with(steps);
   }
@@ -213,15 +214,18 @@ final class FaultPlans {
             pick(
                 List.of("split-retry", "split-stall", "merge-retry", "merge-stall", "split-kill"),
                 seed));
-    return LabRuns.plan(
-        workload,
-        lanes,
-        brief ? List.of(pick(faults, seed)) : faults,
-        /* nodes= */ 3,
-        /* processes= */ 10,
-        /* ratePerLane= */ 60,
-        Duration.ofSeconds(brief ? 18 : 60),
-        seed);
+    Plan plan =
+        LabRuns.plan(
+            workload,
+            lanes,
+            brief ? List.of(pick(faults, seed)) : faults,
+            /* nodes= */ 3,
+            /* processes= */ 10,
+            /* ratePerLane= */ 60,
+            Duration.ofSeconds(brief ? 38 : 60),
+            seed);
+    // HTTP clients do not fail over, so their liveness is judged after a killed node has returned.
+    return brief ? plan.with(plan.steps().subList(0, 1)) : plan;
   }
 
   /** Tests the alternatives to last-write-wins: siblings, CRDTs and linearizable registers. */

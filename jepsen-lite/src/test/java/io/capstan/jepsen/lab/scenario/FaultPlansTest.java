@@ -3,8 +3,10 @@ package io.capstan.jepsen.lab.scenario;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.jepsen.checker.liveness.Liveness;
 import io.capstan.jepsen.nemesis.Faults;
 import io.capstan.jepsen.run.Plan;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -49,5 +51,14 @@ class FaultPlansTest {
             .filter(name -> name.matches("(split|merge|replication)-.*"))
             .collect(Collectors.toSet()),
         scheduled);
+  }
+
+  @Test
+  void shortRunsLeaveTimeToJudgeLivenessAfterTheirFault() {
+    for (Plan plan : List.of(FaultPlans.shards(4, true), FaultPlans.transactions(1, true))) {
+      Plan.Step last = plan.steps().get(plan.steps().size() - 1);
+      Duration calm = plan.length().minus(last.at()).minus(last.length());
+      assertTrue(calm.compareTo(Liveness.BOUND) > 0, plan.workload() + ": " + calm);
+    }
   }
 }
