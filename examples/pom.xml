@@ -8,7 +8,8 @@
          ./mvnw install -DskipTests     the library into your local repository
          ./kv up, with the etcd API     a cluster for them; see docs/clients/etcd.md
          a keyspace "coordination"      with history; see docs/guide/coordination.md
-         ./mvnw -f examples verify -->
+         ./mvnw -f examples verify
+         Their own .mvn directory builds them one at a time, because several start a cluster. -->
   <groupId>shop</groupId>
   <artifactId>examples</artifactId>
   <version>1</version>
