@@ -36,6 +36,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.ServiceLoader;
@@ -148,8 +149,8 @@ public final class Kv implements Callable<Integer> {
   }
 
   /**
-   * Creates the parser for a command line. If {@code firstWord} names a built-in command, only that
-   * command is registered, because reflecting on all commands takes longer than most commands run.
+   * Creates the parser for a command line. If {@code firstWord} names a command, only that command
+   * is registered, because reflecting on all commands takes longer than most commands run.
    */
   static CommandLine commandLine(Terminal terminal, String firstWord) {
     return commandLine(terminal, firstWord, builtIns());
@@ -162,13 +163,20 @@ public final class Kv implements Callable<Integer> {
     CommandLine kv = new CommandLine(new Kv(spec));
     if (builtIns.containsKey(firstWord)) {
       kv.addSubcommand(firstWord, builtIns.get(firstWord).apply(terminal));
-    } else {
+      return configure(kv, terminal);
+    }
+    List<KvCommand> plugIns =
+        ServiceLoader.load(KvCommand.class).stream()
+            .map(ServiceLoader.Provider::get)
+            .filter(command -> command.group().isEmpty())
+            .filter(command -> !builtIns.containsKey(command.name()))
+            .toList();
+    plugIns.stream()
+        .filter(command -> command.name().equals(firstWord))
+        .forEach(command -> kv.addSubcommand(firstWord, command.command(terminal)));
+    if (kv.getSubcommands().isEmpty()) {
       builtIns.forEach((name, command) -> kv.addSubcommand(name, command.apply(terminal)));
-      ServiceLoader.load(KvCommand.class).stream()
-          .map(ServiceLoader.Provider::get)
-          .filter(command -> command.group().isEmpty())
-          .filter(command -> !builtIns.containsKey(command.name()))
-          .forEach(command -> kv.addSubcommand(command.name(), command.command(terminal)));
+      plugIns.forEach(command -> kv.addSubcommand(command.name(), command.command(terminal)));
       kv.addSubcommand(new HelpCommand());
     }
     return configure(kv, terminal);

@@ -107,6 +107,12 @@ class KvTest {
   }
 
   @Test
+  void onlyTheRequestedPlugInCommandIsConstructed() {
+    var kv = Kv.commandLine(CapturedTerminal.piped().terminal(), "added-by-test");
+    assertEquals(List.of("added-by-test"), List.copyOf(kv.getSubcommands().keySet()));
+  }
+
+  @Test
   void onlyTheRequestedBuiltInCommandIsConstructed() {
     var commands = Kv.commandLine(CapturedTerminal.piped().terminal(), "get").getSubcommands();
     assertEquals(List.of("get"), List.copyOf(commands.keySet()));
