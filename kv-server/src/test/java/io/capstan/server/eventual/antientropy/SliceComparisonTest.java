@@ -66,7 +66,9 @@ class SliceComparisonTest {
   private final SplittableRandom random = new SplittableRandom(1);
   private static final List<ReplicaKey> KEYS =
       IntStream.iterate(0, n -> n + 1)
-          .mapToObj(n -> ByteString.copyFromUtf8("user-%09d".formatted(n)))
+          // Pads to nine digits. A format string would take seconds for a million candidates.
+          .mapToObj(n -> "user-" + Integer.toString(1_000_000_000 + n).substring(1))
+          .map(ByteString::copyFromUtf8)
           .filter(key -> Token.sliceOf(key.toByteArray()) == SLICE)
           .limit(ROWS)
           .map(key -> new ReplicaKey(KEYSPACE, SLICE, key))

@@ -38,7 +38,7 @@ final class MemoryCluster implements MigrationDriver.Environment {
   static final int KEYSPACE = 1;
 
   private final RowStore store = new MemoryRowStore();
-  private ClusterMetadata metadata = ClusterMetadata.getDefaultInstance();
+  private ClusterState latest = new ClusterState(ClusterMetadata.getDefaultInstance());
   private final Map<Integer, ShardApplier> shards = new HashMap<>();
 
   /** The clock of each shard's leader. */
@@ -62,15 +62,15 @@ final class MemoryCluster implements MigrationDriver.Environment {
   }
 
   void change(MetadataCommand.Builder command) {
-    MetadataResult result = MetadataTransition.apply(metadata, command.build());
+    MetadataResult result = MetadataTransition.apply(latest.metadata(), command.build());
     if (result.hasError()) {
       throw CapstanException.from(result.getError());
     }
-    metadata = result.getMetadata();
+    latest = new ClusterState(result.getMetadata());
   }
 
   void plan(int source, int target, SliceRange slices) {
-    var plan = ShardChange.Plan.newBuilder().setEpoch(metadata.getEpoch());
+    var plan = ShardChange.Plan.newBuilder().setEpoch(latest.metadata().getEpoch());
     if (target == latest().nextShard()) {
       plan.addShardsBuilder().addReplicas("n1");
     }
@@ -79,7 +79,7 @@ final class MemoryCluster implements MigrationDriver.Environment {
   }
 
   void drive() {
-    for (Migration migration : metadata.getMigrationsList()) {
+    for (Migration migration : latest.metadata().getMigrationsList()) {
       new MigrationDriver(latest(), shard(migration.getSource()), this).run();
     }
   }
@@ -144,7 +144,7 @@ final class MemoryCluster implements MigrationDriver.Environment {
 
   @Override
   public ClusterState latest() {
-    return new ClusterState(metadata);
+    return latest;
   }
 
   @Override
