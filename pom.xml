@@ -87,8 +87,9 @@
     <plugin.surefire.version>3.6.1</plugin.surefire.version>
 
     <!-- The options of every test JVM; -Dtest.jvm=… replaces them all. These JVMs are too short-lived
-         to benefit from the C2 compiler. -->
-    <test.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx1g -Djava.awt.headless=true --enable-native-access=ALL-UNNAMED ${test.jvm.extra}</test.jvm>
+         to benefit from the C2 compiler. With the default sizes, class loading triggers full
+         collections, and the server's tests nearly fill the code cache. -->
+    <test.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=128m -Xmx1g -Djava.awt.headless=true --enable-native-access=ALL-UNNAMED ${test.jvm.extra}</test.jvm>
     <test.jvm.extra/>
     <!-- The number of JVMs that run a module's test classes. Each must load and warm up the server,
          so only modules on the critical path use several. UnusedPorts has ports for six at once. -->

@@ -15,11 +15,6 @@
   <name>Capstan simulator</name>
   <description>Runs whole clusters of EVENTUAL replicas in one thread, under a seed</description>
 
-  <properties>
-    <!-- Thousands of runs, one after the other: the optimizing compiler pays here. -->
-    <test.jvm>-XX:+UseParallelGC -Xmx1g -Djava.awt.headless=true</test.jvm>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.capstan</groupId>
@@ -49,4 +44,19 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <profiles>
+    <profile>
+      <!-- Only the slow tests run long enough to benefit from the C2 compiler. -->
+      <id>slow-simulations</id>
+      <activation>
+        <property>
+          <name>test.left-out</name>
+        </property>
+      </activation>
+      <properties>
+        <test.jvm>-XX:+UseParallelGC -Xmx1g -Djava.awt.headless=true</test.jvm>
+      </properties>
+    </profile>
+  </profiles>
 </project>
