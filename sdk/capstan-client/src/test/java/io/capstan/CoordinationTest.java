@@ -11,8 +11,6 @@ import io.capstan.runtime.Poll;
 import io.capstan.runtime.Threads;
 import io.capstan.server.testing.Await;
 import io.capstan.server.testing.TestNode;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -33,9 +31,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Watches, transactions, leases and the recipes, at a node with four shards. */
+@SharedNode
 @Timeout(60)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class CoordinationTest {
@@ -50,8 +48,8 @@ class CoordinationTest {
   private Keyspace<String, String> rows;
 
   @BeforeAll
-  void start(@TempDir Path directory) throws IOException {
-    node = Fixtures.startNode(directory);
+  void start(TestNode shared) {
+    node = shared;
     Fixtures.createWithHistory(node.address, "tagged", true);
     Fixtures.createWithHistory(node.address, "untagged", false);
     client = Capstan.builder().seeds(node.address).deadline(LONG).build();
@@ -62,7 +60,6 @@ class CoordinationTest {
   void stop() {
     threads.shutdownNow();
     client.close();
-    node.close();
   }
 
   @Test

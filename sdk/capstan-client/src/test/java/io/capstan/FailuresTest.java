@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.server.testing.TestNode;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -22,24 +21,23 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the exceptions that failed requests throw. */
+@SharedNode
 @Timeout(60)
 class FailuresTest {
   private static TestNode node;
   private static Capstan client;
 
   @BeforeAll
-  static void start(@TempDir Path directory) throws IOException {
-    node = Fixtures.startNode(directory);
+  static void start(TestNode shared) {
+    node = shared;
     client = Capstan.open(node.address);
   }
 
   @AfterAll
   static void stop() {
     client.close();
-    node.close();
   }
 
   @Test

@@ -8,8 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.server.testing.Await;
 import io.capstan.server.testing.TestNode;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -25,9 +23,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests each operation on a real node. Every test uses its own keys. */
+@SharedNode
 @Timeout(60)
 class KeyspaceTest {
   private static final Duration LONG = Duration.ofHours(1);
@@ -37,8 +35,8 @@ class KeyspaceTest {
   private static Keyspace<String, String> rows;
 
   @BeforeAll
-  static void start(@TempDir Path directory) throws IOException {
-    node = Fixtures.startNode(directory);
+  static void start(TestNode shared) {
+    node = shared;
     client = Capstan.open(node.address);
     rows = client.keyspace("strong");
   }
@@ -46,7 +44,6 @@ class KeyspaceTest {
   @AfterAll
   static void stop() {
     client.close();
-    node.close();
   }
 
   record Order(String customer, int euros) {}

@@ -10,8 +10,6 @@ import io.capstan.client.CapstanClient;
 import io.capstan.server.testing.Await;
 import io.capstan.server.testing.TestNode;
 import io.capstan.v1.KeyspaceOptions;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -26,9 +24,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests siblings and other CRDTs on a real node. Every test uses its own keys. */
+@SharedNode
 @Timeout(60)
 class MergingTest {
   private static TestNode node;
@@ -37,8 +35,8 @@ class MergingTest {
   private static Siblings<String, String> carts;
 
   @BeforeAll
-  static void start(@TempDir Path directory) throws IOException {
-    node = Fixtures.startNode(directory);
+  static void start(TestNode shared) {
+    node = shared;
     try (CapstanClient admin = CapstanClient.builder().seeds(node.address).build()) {
       var unused =
           admin
@@ -55,7 +53,6 @@ class MergingTest {
   @AfterAll
   static void stop() {
     client.close();
-    node.close();
   }
 
   private static String union(List<String> carts) {

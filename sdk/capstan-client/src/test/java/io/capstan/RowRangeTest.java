@@ -9,8 +9,6 @@ import io.capstan.limits.Limits;
 import io.capstan.server.testing.TestNode;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Mode;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -26,9 +24,9 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests resumable and keys-only scans in a real cluster. */
+@SharedNode
 @Timeout(60)
 class RowRangeTest {
   private static final Duration DEADLINE = Duration.ofSeconds(30);
@@ -39,8 +37,8 @@ class RowRangeTest {
   private static Keyspace<String, String> rows;
 
   @BeforeAll
-  static void start(@TempDir Path directory) throws IOException {
-    node = Fixtures.startNode(directory);
+  static void start(TestNode shared) {
+    node = shared;
     client = Capstan.builder().seeds(node.address).deadline(DEADLINE).build();
     rows = client.keyspace("strong");
     for (String name : List.of("strong", "eventual")) {
@@ -52,7 +50,6 @@ class RowRangeTest {
   @AfterAll
   static void stop() {
     client.close();
-    node.close();
   }
 
   private static <K> List<K> keysInPagesOfTwo(RowRange<K, String> range) {

@@ -5,8 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.server.testing.TestNode;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -18,14 +16,13 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests conditions on values that have more than one encoding. */
+@SharedNode
 @Timeout(60)
 class ValueConditionTest {
   private static final Cart EMPTY = new Cart(Set.of(), List.of());
 
-  private static TestNode node;
   private static Capstan client;
   private static Keyspace<String, Cart> carts;
 
@@ -45,8 +42,7 @@ class ValueConditionTest {
   }
 
   @BeforeAll
-  static void start(@TempDir Path directory) throws IOException {
-    node = Fixtures.startNode(directory);
+  static void start(TestNode node) {
     client = Capstan.builder().seeds(node.address).deadline(Duration.ofSeconds(30)).build();
     carts = client.keyspace("strong", Codec.utf8(), Codec.json(Cart.class));
   }
@@ -54,7 +50,6 @@ class ValueConditionTest {
   @AfterAll
   static void stop() {
     client.close();
-    node.close();
   }
 
   @Test
