@@ -54,9 +54,13 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
@@ -78,36 +82,84 @@ class NodeTest {
     test.close();
   }
 
-  @Test
-  void aClusterOfOneServesEveryOperation() throws IOException {
-    test.start();
-    KeyValueBlockingStub data = test.data();
-    PutResult put = put(data, "a", "1");
-    assertEquals(copyFromUtf8("1"), get(data, "a").getValue());
-    assertEquals(put.getVersion(), get(data, "a").getVersion());
+  /** Tests that share one node, because they neither restart it nor read its counters. */
+  @Nested
+  @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+  class WhileRunning {
+    private TestNode shared;
 
-    assertTrue(replace(data, "a", put.getVersion(), "2"));
-    assertFalse(replace(data, "a", put.getVersion(), "3"));
-    assertEquals(copyFromUtf8("2"), get(data, "a").getValue());
+    @BeforeAll
+    void start(@TempDir Path data) throws IOException {
+      shared = new TestNode(data);
+      shared.start();
+    }
 
-    assertEquals(7, increment(data, "n", 7));
-    assertEquals(5, increment(data, "n", -2));
+    @AfterAll
+    void stop() {
+      shared.close();
+    }
 
-    var batch = BatchWrite.newBuilder();
-    batch.addWritesBuilder().getPutBuilder().setKey(copyFromUtf8("b")).setValue(copyFromUtf8("x"));
-    batch.addWritesBuilder().getDeleteBuilder().setKey(copyFromUtf8("a"));
-    var written =
-        data.batchWrite(
-            BatchWriteRequest.newBuilder().setHeader(TestNode.HEADER).setBatchWrite(batch).build());
-    assertTrue(written.getResult().getApplied());
+    @Test
+    void aClusterOfOneServesEveryOperation() {
+      KeyValueBlockingStub data = shared.data();
+      PutResult put = put(data, "a", "1");
+      assertEquals(copyFromUtf8("1"), get(data, "a").getValue());
+      assertEquals(put.getVersion(), get(data, "a").getVersion());
 
-    assertEquals(List.of("b", "n"), keys(data));
-    var delete = Delete.newBuilder().setKey(copyFromUtf8("b"));
-    var deleted =
-        data.delete(
-            DeleteRequest.newBuilder().setHeader(TestNode.HEADER).setDelete(delete).build());
-    assertTrue(deleted.getResult().getExisted());
-    assertFalse(get(data, "b").getFound());
+      assertTrue(replace(data, "a", put.getVersion(), "2"));
+      assertFalse(replace(data, "a", put.getVersion(), "3"));
+      assertEquals(copyFromUtf8("2"), get(data, "a").getValue());
+
+      assertEquals(7, increment(data, "n", 7));
+      assertEquals(5, increment(data, "n", -2));
+
+      var batch = BatchWrite.newBuilder();
+      batch
+          .addWritesBuilder()
+          .getPutBuilder()
+          .setKey(copyFromUtf8("b"))
+          .setValue(copyFromUtf8("x"));
+      batch.addWritesBuilder().getDeleteBuilder().setKey(copyFromUtf8("a"));
+      var written =
+          data.batchWrite(
+              BatchWriteRequest.newBuilder()
+                  .setHeader(TestNode.HEADER)
+                  .setBatchWrite(batch)
+                  .build());
+      assertTrue(written.getResult().getApplied());
+
+      assertEquals(List.of("b", "n"), keys(data));
+      var delete = Delete.newBuilder().setKey(copyFromUtf8("b"));
+      var deleted =
+          data.delete(
+              DeleteRequest.newBuilder().setHeader(TestNode.HEADER).setDelete(delete).build());
+      assertTrue(deleted.getResult().getExisted());
+      assertFalse(get(data, "b").getFound());
+    }
+
+    @Test
+    void readinessIsReportedOverHttpAndGrpc() {
+      assertEquals("{\"status\":\"up\"}", shared.page("/ready").body().strip());
+      assertEquals("{\"status\":\"up\"}", shared.page("/health").body().strip());
+      var health = HealthGrpc.newBlockingStub(shared.channel());
+      Await.until(
+          "gRPC's health service says SERVING",
+          () ->
+              health.check(HealthCheckRequest.getDefaultInstance()).getStatus()
+                  == ServingStatus.SERVING);
+      var status = shared.admin().getNodeStatus(GetNodeStatusRequest.getDefaultInstance());
+      assertTrue(status.getReady(), status::toString);
+      assertEquals("n1", status.getShards(0).getLeader());
+      assertEquals("n1", status.getMetadata().getLeader());
+    }
+
+    @Test
+    void aDirectoryInUseIsRefused() {
+      assertSays(
+          assertThrows(Exception.class, () -> new Node(shared.config(), Seams.system())),
+          shared.directory.toString(),
+          "is in use by process " + ProcessHandle.current().pid());
+    }
   }
 
   @Test
@@ -156,23 +208,6 @@ class NodeTest {
 
   private static CapstanException refusal(Executable call) {
     return GrpcErrors.fromStatus(assertThrows(StatusRuntimeException.class, call));
-  }
-
-  @Test
-  void readinessIsReportedOverHttpAndGrpc() throws IOException {
-    test.start();
-    assertEquals("{\"status\":\"up\"}", test.page("/ready").body().strip());
-    assertEquals("{\"status\":\"up\"}", test.page("/health").body().strip());
-    var health = HealthGrpc.newBlockingStub(test.channel());
-    Await.until(
-        "gRPC's health service says SERVING",
-        () ->
-            health.check(HealthCheckRequest.getDefaultInstance()).getStatus()
-                == ServingStatus.SERVING);
-    var status = test.admin().getNodeStatus(GetNodeStatusRequest.getDefaultInstance());
-    assertTrue(status.getReady(), status::toString);
-    assertEquals("n1", status.getShards(0).getLeader());
-    assertEquals("n1", status.getMetadata().getLeader());
   }
 
   @Test
@@ -239,15 +274,6 @@ class NodeTest {
         directory.toString(),
         "belongs to cluster demo, but cluster-id is other");
     test.start(); // the lock was released
-  }
-
-  @Test
-  void aDirectoryInUseIsRefused() throws IOException {
-    test.start();
-    assertSays(
-        assertThrows(Exception.class, () -> new Node(test.config(), Seams.system())),
-        directory.toString(),
-        "is in use by process " + ProcessHandle.current().pid());
   }
 
   @Test
