@@ -2,9 +2,9 @@ package io.capstan.etcd;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.runtime.Poll;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -14,7 +14,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
@@ -88,8 +87,7 @@ record JsonClient(HttpClient http, String url) {
   /** Polls until the condition holds. The test's timeout interrupts the wait. */
   static void await(BooleanSupplier condition) {
     while (!condition.getAsBoolean()) {
-      LockSupport.parkNanos(20_000_000);
-      assertFalse(Thread.currentThread().isInterrupted());
+      assertTrue(Poll.system().pause(), "interrupted while waiting");
     }
   }
 }
