@@ -92,6 +92,8 @@ public final class OneNode {
   /** The coordinator's cluster metadata, which a test may replace. */
   public ClusterMetadata metadata = formed("n1", "n2");
 
+  private volatile ClusterState lastState = new ClusterState(metadata);
+
   /** The keyspaces whose drop the shards have applied. */
   public final Set<Integer> dropped = new HashSet<>();
 
@@ -236,7 +238,12 @@ public final class OneNode {
 
   /** Returns the coordinator's current view of the cluster. */
   public ClusterState state() {
-    return new ClusterState(metadata);
+    ClusterState state = lastState;
+    if (!state.metadata().equals(metadata)) {
+      state = new ClusterState(metadata);
+      lastState = state;
+    }
+    return state;
   }
 
   /** Returns a cluster in which each node replicates everything. Only n1 and n2 are reachable. */
