@@ -14,7 +14,7 @@
   <name>Capstan jepsen-lite</name>
 
   <properties>
-    <test.forks>3</test.forks>
+    <test.forks>2</test.forks>
   </properties>
 
   <dependencies>

@@ -13,10 +13,6 @@
   <artifactId>kv-client</artifactId>
   <name>Capstan client and kv command</name>
 
-  <properties>
-    <test.forks>2</test.forks>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.capstan</groupId>

@@ -14,7 +14,7 @@
   <name>Capstan server</name>
 
   <properties>
-    <test.forks>4</test.forks>
+    <test.forks>3</test.forks>
   </properties>
 
   <dependencies>
