@@ -71,6 +71,11 @@ class StrongShardTest {
     cluster.running().forEach(node -> shards.put(node.spec.nodeId(), shard(node, Await.LONGEST)));
     leader = shardOf(cluster.awaitLeader());
     follower = shardOf(cluster.awaitFollower());
+    // A starting shard serves no reads until it has applied its log, with earlier tests' writes.
+    follower.group().readers().recordRead();
+    Await.until(
+        "the replicas have applied their logs",
+        () -> leader.group().catchUpError() == null && follower.group().catchUpError() == null);
   }
 
   @AfterEach
