@@ -259,6 +259,7 @@ class CoordinationTest {
   }
 
   @Test
+  @Timeout(180) // Contended claims take hundreds of synced writes.
   void concurrentWorkersTakeEachItemOnceAcrossPages() throws Exception {
     WorkQueue<String> queue = rows.queue("jobs");
     List<String> items = IntStream.range(100, 150).mapToObj(Integer::toString).toList();

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.server.testing.Await;
 import io.capstan.server.testing.TestNode;
 import java.io.IOException;
 import java.time.Duration;
@@ -32,7 +33,7 @@ class FailuresTest {
   @BeforeAll
   static void start(TestNode shared) {
     node = shared;
-    client = Capstan.open(node.address);
+    client = Capstan.builder().seeds(node.address).deadline(Duration.ofSeconds(30)).build();
   }
 
   @AfterAll
@@ -135,6 +136,8 @@ class FailuresTest {
           assertThrows(OutcomeUnknownException.class, () -> rows.increment("asked", 7));
       String id = failure.requestId().orElseThrow();
       assertTrue(failure.toString().contains(id), failure::toString);
+      // A lookup that overtook the write would fence it.
+      Await.until("the write is applied", () -> client.keyspace("strong").exists("asked"));
       WriteOutcome outcome = client.outcome(id);
       assertEquals(WriteOutcome.State.APPLIED, outcome.state());
       assertEquals(OptionalLong.of(7), outcome.number());

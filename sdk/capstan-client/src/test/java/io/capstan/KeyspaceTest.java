@@ -37,7 +37,7 @@ class KeyspaceTest {
   @BeforeAll
   static void start(TestNode shared) {
     node = shared;
-    client = Capstan.open(node.address);
+    client = Capstan.builder().seeds(node.address).deadline(Duration.ofSeconds(30)).build();
     rows = client.keyspace("strong");
   }
 

@@ -45,7 +45,7 @@ class MergingTest {
               .toCompletableFuture()
               .join();
     }
-    client = Capstan.open(node.address);
+    client = Capstan.builder().seeds(node.address).deadline(Duration.ofSeconds(30)).build();
     rows = client.keyspace("carts");
     carts = rows.siblings(MergingTest::union);
   }

@@ -51,6 +51,7 @@ class TracesTest {
     Capstan client =
         Capstan.builder()
             .seeds(cluster.addresses().toArray(String[]::new))
+            .deadline(Duration.ofSeconds(30))
             .listener(
                 new OpenTelemetryListener(
                     OpenTelemetrySdk.builder().setTracerProvider(tracers).build()))

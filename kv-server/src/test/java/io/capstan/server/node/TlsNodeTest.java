@@ -82,6 +82,13 @@ class TlsNodeTest {
             "--tls-admin-identity=URI=spiffe://example/dba/*");
     node = new Node(ports.config(flags.toArray(String[]::new)), Seams.system());
     node.start();
+    var identity = new TlsFiles.Identity(ca.file("live.pem"), ca.file("live.pem"));
+    try (var probe =
+        new TlsChannels(
+            1, new TlsFiles(ca.file("root.crt"), Optional.of(identity)), Optional.empty())) {
+      ManagedChannel channel = probe.open(ports.address);
+      Await.until("the node is ready", () -> status(channel).getReady());
+    }
   }
 
   @AfterEach

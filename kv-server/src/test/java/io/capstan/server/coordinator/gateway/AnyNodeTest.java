@@ -3,6 +3,7 @@ package io.capstan.server.coordinator.gateway;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
+import io.capstan.server.testing.Await;
 import io.capstan.server.testing.ThreeNodes;
 import io.capstan.v1.BatchGet;
 import io.capstan.v1.BatchGetRequest;
@@ -42,9 +43,13 @@ class AnyNodeTest {
 
   @BeforeAll
   static void start() throws IOException {
-    nodes = new ThreeNodes(directory, "--strong-shards=4", "--replication=1");
-    nodes.start(1, 2, 3);
-    nodes.awaitReady(1, 2, 3);
+    nodes =
+        ThreeNodes.serving(
+            directory,
+            "--strong-shards=4",
+            "--replication=1",
+            "--timeout-peer-call=25s",
+            "--timeout-drain=0");
   }
 
   @AfterAll
@@ -102,6 +107,6 @@ class AnyNodeTest {
   }
 
   private KeyValueGrpc.KeyValueBlockingStub nextNode() {
-    return nodes.data(1 + calls++ % 3);
+    return nodes.data(1 + calls++ % 3).withDeadlineAfter(Await.LONGEST);
   }
 }

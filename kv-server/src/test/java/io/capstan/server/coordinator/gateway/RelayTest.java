@@ -61,9 +61,7 @@ class RelayTest {
 
   @BeforeAll
   static void start() throws IOException {
-    nodes = new ThreeNodes(directory, "--replication=1");
-    nodes.start(1, 2, 3);
-    nodes.awaitReady(1, 2, 3);
+    nodes = ThreeNodes.serving(directory, "--replication=1", "--timeout-drain=0");
     admin = nodes.node(1).admin();
   }
 

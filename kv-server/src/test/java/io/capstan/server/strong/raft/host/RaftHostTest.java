@@ -77,7 +77,8 @@ class RaftHostTest {
     cluster.node("n1").settings = withElectionTimeouts(tooLong, soon);
     cluster.node("n2").settings = withElectionTimeouts(tooLong, tooLong);
     cluster.node("n3").settings = withElectionTimeouts(tooLong, tooLong);
-    cluster.startAll();
+    // The candidate starts last, because a lost election would not be repeated in time.
+    List.of("n3", "n2", "n1").forEach(cluster::start);
     cluster.submit("the last one");
     for (String id : List.of("n1", "n2", "n3")) {
       Await.until(id + " has it", () -> cluster.entries(id).equals(List.of("the last one")));
