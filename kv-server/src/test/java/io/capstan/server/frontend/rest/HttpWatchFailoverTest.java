@@ -24,8 +24,9 @@ class HttpWatchFailoverTest {
   @ValueSource(strings = {"config", "eventual"})
   void aWatchOutlivesTheLeaderAndResumesAtAnotherNode(String keyspace, @TempDir Path directory)
       throws IOException {
-    try (ThreeNodes cluster = new ThreeNodes(directory, "--http-api=true")) {
-      int leader = start(cluster);
+    try (ThreeNodes cluster =
+        ThreeNodes.serving(directory, "--http-api=true", "--timeout-drain=0")) {
+      int leader = prepare(cluster);
       ApiClient watched = ApiClient.of(cluster.node(leader % 3 + 1));
       ApiClient other = ApiClient.of(cluster.node((leader + 1) % 3 + 1));
       String id;
@@ -49,10 +50,8 @@ class HttpWatchFailoverTest {
     }
   }
 
-  /** Starts the cluster and returns the number of the shard's leader. */
-  private static int start(ThreeNodes cluster) throws IOException {
-    cluster.start(1, 2, 3);
-    cluster.awaitReady(1, 2, 3);
+  /** Creates the keyspace and returns the number of the shard's leader. */
+  private static int prepare(ThreeNodes cluster) throws IOException {
     ApiClient.createWithHistory(cluster.node(1), "config", 1000);
     for (int i = 1; i <= 3; i++) {
       ApiClient api = ApiClient.of(cluster.node(i));

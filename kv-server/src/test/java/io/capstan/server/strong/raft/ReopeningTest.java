@@ -162,8 +162,14 @@ class ReopeningTest {
   @Test
   void aLogThatCannotBeOpenedLeavesNoThreadBehind() throws IOException {
     for (int term = 0; term < 2; term++) {
-      BrokenLog.division(cluster.awaitLeader().group()).close();
-      cluster.running().forEach(this::reopen);
+      RaftCluster.Node leader = cluster.awaitLeader();
+      BrokenLog.division(leader.group()).close();
+      Await.until(
+          "the replica is reopened, after a backoff if it led twice",
+          () -> {
+            reopen(leader);
+            return leader.group().running();
+          });
       cluster.submit("of another leader");
     }
     RaftCluster.Node node = cluster.awaitFollower();

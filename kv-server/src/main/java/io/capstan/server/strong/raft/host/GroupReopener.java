@@ -114,7 +114,7 @@ final class GroupReopener {
   }
 
   /**
-   * Closes the groups in parallel, because each takes up to a second.
+   * Closes the groups in parallel, because each waits for its threads.
    *
    * @throws IOException if a group does not close, for example because its disk is stalled. The
    *     other groups stay closed for the next attempt
