@@ -48,6 +48,7 @@
     <plugins>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
+        <version>3.14.0</version>
         <configuration>
           <parameters>true</parameters>
         </configuration>
