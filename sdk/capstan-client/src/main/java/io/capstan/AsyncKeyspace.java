@@ -430,6 +430,15 @@ public final class AsyncKeyspace<K, V> {
   }
 
   /**
+   * Atomically reads a row and resets its TTL. The result is empty if the row does not exist.
+   *
+   * @see Keyspace#getAndTouch
+   */
+  public CompletableFuture<Optional<V>> getAndTouch(K key, Duration ttl) {
+    return caller.write("getAndTouch", key, sender -> updates(sender).getAndTouch(key, ttl));
+  }
+
+  /**
    * Removes a row's TTL. The result is whether the row exists.
    *
    * @see Keyspace#persist

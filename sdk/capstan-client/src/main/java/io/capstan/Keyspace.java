@@ -525,6 +525,19 @@ public final class Keyspace<K, V> {
   }
 
   /**
+   * Atomically reads a row and resets its TTL, for a sliding expiry. The read is linearizable at
+   * any level, and an absent row stays absent. The value is written again, with a new version.
+   *
+   * @param ttl the time to live from now, or zero for no expiration
+   * @return the value, or empty if the row does not exist
+   * @throws RefusedException if the keyspace is EVENTUAL
+   * @throws OutcomeUnknownException if the TTL may or may not have been reset
+   */
+  public Optional<V> getAndTouch(K key, Duration ttl) {
+    return Call.await(blocking().getAndTouch(key, ttl));
+  }
+
+  /**
    * Removes a row's TTL. The row gets a new version.
    *
    * @return whether the row exists

@@ -80,6 +80,15 @@ record RowUpdates<K, V>(AsyncKeyspace<K, V> rows, Caller caller) {
         exchange(key, before -> before.map(row -> delete), Runnable::run));
   }
 
+  CompletionStage<Optional<V>> getAndTouch(K key, Duration ttl) {
+    return exchange(
+            key,
+            before -> before.map(row -> new ReadModifyWrite.Change(Optional.of(row.bytes()), ttl)),
+            Runnable::run)
+        .run()
+        .thenApply(row -> rows.value(key, row));
+  }
+
   /** Returns a get-and-set's previous value, or runs the fallback if that value is too large. */
   private CompletionStage<Optional<V>> oldValue(
       K key, CompletionStage<Answer<WriteResult.GetAndSet>> answer, ReadModifyWrite ifTooLarge) {
