@@ -49,6 +49,7 @@
     <grpc.version>1.85.1</grpc.version>
     <grpc.generator.version>1.83.1</grpc.generator.version>
     <jackson.version>2.23.0</jackson.version>
+    <jackson3.version>3.3.0</jackson3.version>
     <jackson.annotations.version>2.23</jackson.annotations.version>
     <japicmp.version>0.27.0</japicmp.version>
     <jline.version>4.5.0</jline.version>

@@ -1,6 +1,8 @@
 package io.capstan;
 
+import java.time.Instant;
 import java.util.Arrays;
+import java.util.UUID;
 import java.util.function.Function;
 
 /**
@@ -50,7 +52,8 @@ public interface Codec<T> {
    * Returns a codec for numbers as decimal text, the format of {@link Keyspace#increment}.
    *
    * <p><b>Keys are scanned in the order of their text</b>: 1, 10, 11, 2. That is numeric order only
-   * among positive numbers of equal length. A prefix is also text, so the prefix 1 matches 10.
+   * among positive numbers of equal length. A prefix is also text, so the prefix 1 matches 10. For
+   * new keys, prefer {@link #orderedNumber}.
    *
    * <p>The start and end of a range are numeric: the range from 5 to 20 has exactly the keys 5 to
    * 19. The client reads and discards keys of other lengths that sort between them. At worst, that
@@ -62,16 +65,74 @@ public interface Codec<T> {
   }
 
   /**
-   * Returns a JSON codec, which requires {@code jackson-databind} on the class path. Fields of
-   * {@code java.time} types also require {@code jackson-datatype-jsr310}. To use your own mapper,
-   * see {@link JsonCodec}.
+   * Returns a codec for keys that sort in numeric order. {@link Keyspace#increment} does not use
+   * it.
+   */
+  static Codec<Long> orderedNumber() {
+    return OrderedCodec.NUMBERS;
+  }
+
+  /** Returns a codec for keys that sort in the order of {@link Double#compare}. */
+  static Codec<Double> orderedDouble() {
+    return OrderedCodec.DOUBLES;
+  }
+
+  /** Returns a codec for keys that sort by time, to the nanosecond. */
+  static Codec<Instant> instant() {
+    return OrderedCodec.INSTANTS;
+  }
+
+  /**
+   * Returns a codec for UUIDs in their standard text form. Unlike {@link UUID#compareTo}, it sorts
+   * them as unsigned numbers, so those of version 7 sort by time.
+   */
+  static Codec<UUID> uuid() {
+    return OrderedCodec.UUIDS;
+  }
+
+  /** Returns a codec for keys that sort by component, and whose prefixes are whole components. */
+  static Codec<Key> tuple() {
+    return tuple(0);
+  }
+
+  /**
+   * Like {@link #tuple()}, but makes the first components the hash tag. In a keyspace with hash
+   * tags, keys that share them stay in one shard, and a scan of those keys needs only that shard.
+   *
+   * @param taggedComponents how many components form the tag. It is part of the stored keys, so
+   *     every reader and writer must use the same number.
+   */
+  static Codec<Key> tuple(int taggedComponents) {
+    return new TupleCodec(taggedComponents);
+  }
+
+  /**
+   * Returns a JSON codec that supports records and {@code java.time}. It uses {@code
+   * jackson-databind} 2 if that is on the class path, and otherwise 3. To use your own mapper, see
+   * {@link JsonCodec} or {@link Jackson3Codec}.
    *
    * <p>The codec ignores unknown fields, so an older class can read a newer one's rows. <b>Writing
    * such a value back erases those fields</b>, unless the class keeps them with
    * {@code @JsonAnySetter} and {@code @JsonAnyGetter}.
    */
   static <T> Codec<T> json(Class<T> type) {
-    return JsonCodec.of(type);
+    if (isOnClassPath("com.fasterxml.jackson.databind.ObjectMapper")) {
+      return JsonCodec.of(type);
+    }
+    if (isOnClassPath("tools.jackson.databind.ObjectMapper")) {
+      return Jackson3Codec.of(type);
+    }
+    throw new IllegalStateException(
+        "Codec.json needs Jackson; add jackson-databind 2 or 3 to your dependencies");
+  }
+
+  private static boolean isOnClassPath(String className) {
+    try {
+      Class.forName(className, false, Codec.class.getClassLoader());
+      return true;
+    } catch (ClassNotFoundException e) {
+      return false;
+    }
   }
 
   /** Returns a codec that delegates to the given functions. */

@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * A codec that stores values as JSON, using Jackson.
+ * A codec that stores values as JSON, using Jackson 2. For Jackson 3, see {@link Jackson3Codec}.
  *
  * @param <T> the type of the encoded objects
  */
@@ -101,6 +101,7 @@ public final class JsonCodec<T> implements Codec<T> {
   private static final class SharedMapper {
     static final ObjectMapper MAPPER =
         JsonMapper.builder()
+            .addModule(new IsoTimeModule()) // first, so that Jackson's own module overrides it
             .findAndAddModules()
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .build();

@@ -2,13 +2,83 @@ package io.capstan;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalTime;
+import java.time.ZonedDateTime;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.PropertyNamingStrategies;
+import tools.jackson.databind.json.JsonMapper;
 
 class CodecTest {
   record Order(String customer, int euros) {}
+
+  record Delivery(
+      Instant sent, ZonedDateTime due, Duration window, Map<LocalDate, LocalTime> tries) {}
+
+  record Tagged(Set<String> tags, List<String> steps) {}
+
+  @Test
+  void bothJacksonVersionsReadEachOthersTimesWithoutAModule() {
+    Delivery delivery =
+        new Delivery(
+            Instant.parse("2026-12-31T09:30:00.123456789Z"),
+            ZonedDateTime.parse("2027-01-02T10:00+01:00[Europe/Berlin]"),
+            Duration.ofHours(2),
+            Map.of(LocalDate.of(2027, 1, 1), LocalTime.NOON));
+    List<Codec<Delivery>> codecs =
+        List.of(Codec.json(Delivery.class), Jackson3Codec.of(Delivery.class));
+    for (Codec<Delivery> writer : codecs) {
+      for (Codec<Delivery> reader : codecs) {
+        assertEquals(delivery, reader.decode(writer.encode(delivery)));
+      }
+    }
+  }
+
+  @Test
+  void aNumericTimeIsReadByJackson3AndNamesTheModuleThatJackson2Needs() {
+    byte[] row = "{\"sent\":1.500000000}".getBytes(StandardCharsets.UTF_8);
+    assertEquals(Instant.ofEpochMilli(1500), Jackson3Codec.of(Delivery.class).decode(row).sent());
+    Codec<Delivery> codec = Codec.json(Delivery.class);
+    String message = assertThrows(RuntimeException.class, () -> codec.decode(row)).toString();
+    assertTrue(message.contains("add jackson-datatype-jsr310"), message);
+  }
+
+  @Test
+  void jackson3ToleratesMissingAndUnknownFields() {
+    byte[] row = "{\"customer\":\"ann\",\"paid\":true}".getBytes(StandardCharsets.UTF_8);
+    assertEquals(new Order("ann", 0), Jackson3Codec.of(Order.class).decode(row));
+  }
+
+  @Test
+  void jackson3UsesTheApplicationsMapper() {
+    JsonMapper mapper =
+        JsonMapper.builder()
+            .propertyNamingStrategy(PropertyNamingStrategies.UPPER_CAMEL_CASE)
+            .build();
+    byte[] row = Jackson3Codec.of(Order.class, mapper).encode(new Order("ann", 5));
+    assertEquals("{\"Customer\":\"ann\",\"Euros\":5}", new String(row, StandardCharsets.UTF_8));
+  }
+
+  @Test
+  void jackson3IgnoresTheOrderOfASetButNotOfAList() {
+    List<String> ab = List.of("a", "b");
+    List<String> ba = List.of("b", "a");
+    Codec<Tagged> codec = Jackson3Codec.of(Tagged.class);
+    Tagged stored = new Tagged(new LinkedHashSet<>(ab), ab);
+    assertTrue(codec.isSameValue(stored, new Tagged(new LinkedHashSet<>(ba), ab)));
+    assertFalse(codec.isSameValue(stored, new Tagged(new LinkedHashSet<>(ab), ba)));
+  }
 
   @Test
   void theUtf8CodecRoundTripsAndRejectsMalformedText() {

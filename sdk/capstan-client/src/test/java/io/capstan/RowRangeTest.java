@@ -64,6 +64,22 @@ class RowRangeTest {
   }
 
   @Test
+  void tupleKeysGiveACustomersLatestRowsAndSpareASimilarName() {
+    for (String name : List.of("strong", "eventual")) {
+      Keyspace<Key, String> orders = client.keyspace(name, Codec.tuple(1), Codec.utf8());
+      List.of(-3, 9, 10, 100).forEach(n -> orders.put(Key.of("ann", n), "order " + n));
+      orders.put(Key.of("anna", 50), "another customer's");
+
+      assertEquals(
+          List.of(Key.of("ann", 100), Key.of("ann", 10), Key.of("ann", 9), Key.of("ann", -3)),
+          keysInPagesOfTwo(orders.reversed().range(Key.of("ann"))));
+      assertEquals(2, orders.deleteRange(Key.of("ann", -5), Key.of("ann", 10)));
+      assertEquals(2, orders.deletePrefix(Key.of("ann")));
+      assertEquals(1, orders.deletePrefix(Key.of("anna")));
+    }
+  }
+
+  @Test
   void numberKeysAreScannedAndDeletedByTheirNumericBounds() {
     for (String name : List.of("strong", "eventual")) {
       Keyspace<Long, String> numbers = client.keyspace(name, Codec.number(), Codec.utf8());

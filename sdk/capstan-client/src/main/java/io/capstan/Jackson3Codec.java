@@ -1,0 +1,99 @@
+package io.capstan;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import tools.jackson.core.type.TypeReference;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.ObjectReader;
+import tools.jackson.databind.ObjectWriter;
+import tools.jackson.databind.cfg.DateTimeFeature;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * The counterpart of {@link JsonCodec} for Jackson 3, which Spring Boot 4 uses. It is a separate
+ * class so that an application compiles with only one version of Jackson.
+ *
+ * @param <T> the type of the encoded objects
+ */
+public final class Jackson3Codec<T> implements Codec<T> {
+  private final ObjectReader reader;
+  private final ObjectWriter writer;
+
+  private Jackson3Codec(ObjectMapper mapper, JavaType type) {
+    this.reader = mapper.readerFor(type);
+    this.writer = mapper.writerFor(type);
+  }
+
+  /** Returns a codec that reads the rows of {@link JsonCodec#of(Class)}, and the reverse. */
+  public static <T> Jackson3Codec<T> of(Class<T> type) {
+    return of(type, SharedMapper.MAPPER);
+  }
+
+  /** Returns a codec that uses the given mapper, such as that of your web framework. */
+  public static <T> Jackson3Codec<T> of(Class<T> type, ObjectMapper mapper) {
+    return new Jackson3Codec<>(mapper, mapper.constructType(type));
+  }
+
+  /** Returns a codec for a generic type, such as {@code new TypeReference<List<Order>>() {}}. */
+  public static <T> Jackson3Codec<T> of(TypeReference<T> type) {
+    return of(type, SharedMapper.MAPPER);
+  }
+
+  /** Returns a codec for a generic type that uses the given mapper. */
+  public static <T> Jackson3Codec<T> of(TypeReference<T> type, ObjectMapper mapper) {
+    return new Jackson3Codec<>(mapper, mapper.constructType(type));
+  }
+
+  @Override
+  public byte[] encode(T value) {
+    return writer.writeValueAsBytes(value);
+  }
+
+  @Override
+  public T decode(byte[] bytes) {
+    return reader.readValue(bytes);
+  }
+
+  /** Compares values, ignoring the order in which JSON lists a set's or a map's entries. */
+  @Override
+  public boolean isSameValue(T first, T second) {
+    return Codec.super.isSameValue(first, second)
+        || (Objects.deepEquals(first, second)
+            && unordered(tree(first)).equals(unordered(tree(second))));
+  }
+
+  private JsonNode tree(T value) {
+    return reader.with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS).readTree(encode(value));
+  }
+
+  /** Converts objects to maps, and arrays to multisets. */
+  private static Object unordered(JsonNode node) {
+    if (node.isArray()) {
+      Map<Object, Integer> counts = new HashMap<>();
+      node.forEach(element -> counts.merge(unordered(element), 1, Integer::sum));
+      return List.of(counts);
+    }
+    Map<String, Object> fields = new HashMap<>();
+    node.propertyNames().forEach(name -> fields.put(name, unordered(node.get(name))));
+    return node.isObject() ? fields : node;
+  }
+
+  /** Jackson 2's defaults keep stored rows readable when an application changes versions. */
+  private static final class SharedMapper {
+    static final ObjectMapper MAPPER =
+        JsonMapper.builderWithJackson2Defaults()
+            .findAndAddModules()
+            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+            .disable(
+                DateTimeFeature.WRITE_DATES_AS_TIMESTAMPS,
+                DateTimeFeature.WRITE_DURATIONS_AS_TIMESTAMPS,
+                DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
+            .enable(DateTimeFeature.WRITE_DATES_WITH_ZONE_ID)
+            .build();
+  }
+}
