@@ -36,7 +36,10 @@ public enum Attempts {
   public enum Policy {
     /** Finds a node that can serve a client's request, and leaves overload to the client. */
     ROUTING,
-    /** Also retries after overload, because an overdue attempt keeps the request open anyway. */
+    /**
+     * Retries after routing failures and overload, because an overdue attempt keeps the request
+     * open anyway.
+     */
     HEDGED_ROUTING,
     /** Retries an internal command after anything but a final refusal. */
     SHARD_COMMAND,
@@ -45,7 +48,7 @@ public enum Attempts {
      * expired session, and resolves a write in doubt.
      */
     BACKOFF,
-    /** Also waits for a leader that has not yet learned that the upgrade is finished. */
+    /** Backs off, and waits for a leader that has not yet learned that the upgrade is finished. */
     BACKOFF_AFTER_UPGRADE
   }
 

@@ -56,7 +56,9 @@ final class ProxiedPort {
     return listener.localAddress();
   }
 
-  /** Also accepts the node's connections at one of the {@link LoopbackAliases}. */
+  /**
+   * Adds one of the {@link LoopbackAliases} to the addresses that accept the node's connections.
+   */
   void addAlias(InetSocketAddress address) {
     ServerSocketChannel alias =
         Sockets.listen(

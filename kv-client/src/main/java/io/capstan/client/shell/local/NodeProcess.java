@@ -28,7 +28,10 @@ final class NodeProcess {
                     .filter(process -> hasOpenFileIn(directory.data(node), process)));
   }
 
-  /** Also accepts another path to the same file, as with {@code /tmp} and {@code /private/tmp}. */
+  /**
+   * Checks that the process uses this file, by any path, such as {@code /tmp} or {@code
+   * /private/tmp}.
+   */
   private static boolean wasStartedWith(Path configuration, ProcessHandle process) {
     String line = ProcFs.commandLine(process);
     String[] aroundFlag = line.split(" --config (?=/)", 2);
