@@ -7,6 +7,7 @@ import io.capstan.client.transport.BackupCalls;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
+import io.capstan.protocol.KeyspaceDefinition;
 import io.capstan.ring.ShardLayout;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.AdjustedShards;
@@ -71,6 +72,7 @@ public final class Admin {
   private final ClusterViews views;
   private final FreshViews freshViews;
   private final AdminRetries retries;
+  private final MetadataSurvey survey;
   private final Duration deadline;
 
   Admin(
@@ -86,7 +88,30 @@ public final class Admin {
     this.views = views;
     this.freshViews = freshViews;
     this.retries = new AdminRetries(views, freshViews, delayed, ticker, deadline);
+    this.survey = new MetadataSurvey(calls, views, freshViews, ticker, freshViews.timeouts());
     this.deadline = deadline;
+  }
+
+  /**
+   * Creates the keyspaces that do not exist, and waits briefly until all responding members know
+   * them. Safe to repeat, and to call from many clients at once. Fails with KEYSPACE_EXISTS if a
+   * keyspace differs from its definition. Only a creation needs the admin role.
+   *
+   * @return the keyspaces, in the order of their definitions
+   */
+  public CompletionStage<List<Keyspace>> ensureKeyspaces(
+      List<KeyspaceDefinition> required, Duration limit) {
+    return new KeyspaceRun(survey, limit).ensure(List.copyOf(required));
+  }
+
+  /** Returns the keyspaces in the newest view of any reachable member, ordered by name. */
+  public CompletionStage<List<Keyspace>> listKeyspaces(Duration limit) {
+    return new KeyspaceRun(survey, limit).list();
+  }
+
+  /** Like {@link #dropKeyspace}, but returns whether the keyspace existed. */
+  public CompletionStage<Boolean> dropKeyspaceIfExists(String name, Duration limit) {
+    return new KeyspaceRun(survey, limit).drop(name);
   }
 
   /**

@@ -27,6 +27,10 @@ final class FreshViews {
     this.timeouts = timeouts;
   }
 
+  Timers timeouts() {
+    return timeouts;
+  }
+
   /** Fetches a view. After {@code limit}, fails with the error of the last round. */
   CompletableFuture<ClusterView> within(Duration limit) {
     AtomicReference<CapstanException> last =

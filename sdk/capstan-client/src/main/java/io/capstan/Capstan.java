@@ -60,6 +60,11 @@ public final class Capstan implements AutoCloseable {
     return new Builder();
   }
 
+  /** Returns the operations that create, list and drop keyspaces. */
+  public Keyspaces keyspaces() {
+    return Keyspaces.of(client.admin(), guard, deadline);
+  }
+
   /** Returns the named keyspace with UTF-8 strings as keys and values. */
   public Keyspace<String, String> keyspace(String name) {
     return keyspace(name, Codec.utf8(), Codec.utf8());

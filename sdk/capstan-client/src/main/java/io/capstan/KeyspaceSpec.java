@@ -1,0 +1,250 @@
+package io.capstan;
+
+import io.capstan.limits.Limits;
+import io.capstan.protocol.KeyspaceComparison;
+import io.capstan.protocol.KeyspaceDefinition;
+import io.capstan.v1.AlterKeyspaceRequest;
+import io.capstan.v1.CreateKeyspaceRequest;
+import io.capstan.v1.Mode;
+import io.capstan.v1.Retention;
+import java.time.Duration;
+
+/**
+ * The specification of a keyspace, for {@link Keyspaces#ensure}. Immutable: each option returns a
+ * copy.
+ *
+ * <pre>{@code
+ * client.keyspaces().ensure(
+ *     KeyspaceSpec.strong("logins").defaultLevel(Level.STRONG),
+ *     KeyspaceSpec.eventual("carts").siblings());
+ * }</pre>
+ *
+ * <p>The mode, hash tags, history, siblings and registers are permanent, and must match an existing
+ * keyspace exactly. The other options can be changed with {@code kv keyspace alter}, and must match
+ * only if they are set here. Set those that the application depends on, and leave the rest to
+ * operators.
+ *
+ * <p>Methods throw {@link IllegalArgumentException} for an invalid value, or an option of the other
+ * mode.
+ */
+public final class KeyspaceSpec {
+  private final KeyspaceDefinition definition;
+
+  KeyspaceSpec(KeyspaceDefinition definition) {
+    this.definition = definition;
+  }
+
+  /**
+   * Specifies a STRONG keyspace, whose writes are ordered by Raft.
+   *
+   * @param name lowercase letters, digits, {@code -} and {@code _}, starting with a letter
+   */
+  public static KeyspaceSpec strong(String name) {
+    return of(name, Mode.MODE_STRONG);
+  }
+
+  /** Specifies an EVENTUAL keyspace, which has no leader. Names are as for {@link #strong}. */
+  public static KeyspaceSpec eventual(String name) {
+    return of(name, Mode.MODE_EVENTUAL);
+  }
+
+  private static KeyspaceSpec of(String name, Mode mode) {
+    try {
+      Limits.checkKeyspaceName(name);
+    } catch (io.capstan.error.CapstanException e) {
+      throw new IllegalArgumentException(e.error().getMessage(), e);
+    }
+    return new KeyspaceSpec(
+        new KeyspaceDefinition(
+            CreateKeyspaceRequest.newBuilder().setName(name).setMode(mode).build(),
+            AlterKeyspaceRequest.getDefaultInstance()));
+  }
+
+  /** Returns the keyspace's name. */
+  public String name() {
+    return definition.name();
+  }
+
+  /** Returns true for a STRONG keyspace, and false for an EVENTUAL one. */
+  public boolean isStrong() {
+    return definition.permanent().getMode() == Mode.MODE_STRONG;
+  }
+
+  /**
+   * Sets the level of reads that specify none. The default is SESSION. It cannot be bounded, and in
+   * an EVENTUAL keyspace, STRONG requires {@link #linearizableRegister}.
+   */
+  public KeyspaceSpec defaultLevel(Level level) {
+    require(
+        level.raw().maxStaleness().isEmpty(),
+        "the default level cannot be bounded; pass the bound to Keyspace.at");
+    return with(options().setDefaultLevel(level.raw().kind().proto()));
+  }
+
+  /** Sets the maximum size of a value. The default, 0, means the cluster's limit. */
+  public KeyspaceSpec maxValueBytes(int bytes) {
+    requireRange("maxValueBytes", bytes, 0, Limits.VALUE_BYTES_MAX);
+    return with(options().setMaxValueBytes(bytes));
+  }
+
+  /** Stores keys with the same {@code {tag}} in one shard. STRONG only. */
+  public KeyspaceSpec hashTags() {
+    requireStrong("hashTags");
+    return with(permanent().setHashTags(true));
+  }
+
+  /** Keeps the rows in the cluster's initial shards when those are split. STRONG only. */
+  public KeyspaceSpec pinned() {
+    requireStrong("pinned");
+    return with(permanent().setPinned(true));
+  }
+
+  /**
+   * Retains changes for a duration, which enables watches, leases, locks and queues. Such a
+   * keyspace supports neither {@link Capstan#transact} nor TTLs, and is {@link #pinned}. STRONG
+   * only.
+   */
+  public KeyspaceSpec history(Duration retention) {
+    return withHistory(
+        Retention.newBuilder().setMillis(millis("history", retention, Limits.TTL_MILLIS_MAX)));
+  }
+
+  /** Like {@link #history}, but retains a number of revisions. */
+  public KeyspaceSpec historyRevisions(long revisions) {
+    requireRange("historyRevisions", revisions, 1, Long.MAX_VALUE);
+    return withHistory(Retention.newBuilder().setRevisions(revisions));
+  }
+
+  /** Like {@link #history}, but retains all changes until they are explicitly compacted. */
+  public KeyspaceSpec fullHistory() {
+    return withHistory(Retention.newBuilder());
+  }
+
+  private KeyspaceSpec withHistory(Retention.Builder retention) {
+    requireStrong("history");
+    return with(permanent().setHistory(retention));
+  }
+
+  /**
+   * Keeps concurrent writes as siblings, and enables CRDT counters, sets and maps. EVENTUAL only.
+   */
+  public KeyspaceSpec siblings() {
+    requireEventual("siblings");
+    return with(permanent().setSiblings(true));
+  }
+
+  /** Makes each row a linearizable register, which supports STRONG reads. EVENTUAL only. */
+  public KeyspaceSpec linearizableRegister() {
+    requireEventual("linearizableRegister");
+    return with(permanent().setLinearizableRegister(true));
+  }
+
+  /** Sets the quorum of reads that specify none. The default is a majority. EVENTUAL only. */
+  public KeyspaceSpec readQuorum(Quorum quorum) {
+    requireEventual("readQuorum");
+    return with(options().setReadQuorum(quorum.raw().proto()));
+  }
+
+  /** Sets the quorum of writes that specify none. The default is a majority. EVENTUAL only. */
+  public KeyspaceSpec writeQuorum(Quorum quorum) {
+    requireEventual("writeQuorum");
+    return with(options().setWriteQuorum(quorum.raw().proto()));
+  }
+
+  /** Rejects writes whose quorum has fewer replicas. The default is 1. EVENTUAL only. */
+  public KeyspaceSpec minWrite(int replicas) {
+    requireEventual("minWrite");
+    requireRange("minWrite", replicas, 1, Integer.MAX_VALUE);
+    return with(options().setMinWrite(replicas));
+  }
+
+  /**
+   * Acknowledges writes before they are on disk, and syncs within the interval. The default, zero,
+   * waits for the sync. EVENTUAL only.
+   */
+  public KeyspaceSpec syncInterval(Duration interval) {
+    requireEventual("syncInterval");
+    long millis = interval.isZero() ? 0 : millis("syncInterval", interval, Integer.MAX_VALUE);
+    return with(options().setSyncIntervalMillis((int) millis));
+  }
+
+  /**
+   * Sets the number of lost writes that each node keeps for {@code kv conflicts}. The default is 0.
+   * Enabling the journal is a separate step of a creation, so {@link Keyspaces#ensure} also enables
+   * it in an otherwise matching keyspace that has none. EVENTUAL only.
+   */
+  public KeyspaceSpec conflictJournal(int writes) {
+    requireEventual("conflictJournal");
+    requireRange("conflictJournal", writes, 0, Limits.CONFLICTS_MAX);
+    return with(options().setConflictJournal(writes));
+  }
+
+  KeyspaceDefinition raw() {
+    return definition;
+  }
+
+  private CreateKeyspaceRequest.Builder permanent() {
+    return definition.permanent().toBuilder();
+  }
+
+  private AlterKeyspaceRequest.Builder options() {
+    return definition.options().toBuilder();
+  }
+
+  private KeyspaceSpec with(CreateKeyspaceRequest.Builder permanent) {
+    require(
+        !permanent.getSiblings() || !permanent.getLinearizableRegister(),
+        "siblings and linearizableRegister are mutually exclusive");
+    return new KeyspaceSpec(new KeyspaceDefinition(permanent.build(), definition.options()));
+  }
+
+  private KeyspaceSpec with(AlterKeyspaceRequest.Builder options) {
+    return new KeyspaceSpec(new KeyspaceDefinition(definition.permanent(), options.build()));
+  }
+
+  private void requireStrong(String option) {
+    require(isStrong(), option + " requires KeyspaceSpec.strong");
+  }
+
+  private void requireEventual(String option) {
+    require(!isStrong(), option + " requires KeyspaceSpec.eventual");
+  }
+
+  private long millis(String option, Duration value, long max) {
+    require(
+        value.compareTo(Duration.ofMillis(1)) >= 0 && value.compareTo(Duration.ofMillis(max)) <= 0,
+        option
+            + " is "
+            + value
+            + "; it must be from 1 ms to "
+            + Duration.ofMillis(max).toDays()
+            + " days");
+    return value.toMillis();
+  }
+
+  private void requireRange(String option, long value, long min, long max) {
+    require(value >= min, option + " is " + value + "; it must be at least " + min);
+    require(value <= max, option + " is " + value + "; it must be at most " + max);
+  }
+
+  private void require(boolean condition, String problem) {
+    if (!condition) {
+      throw new IllegalArgumentException("keyspace '" + name() + "': " + problem);
+    }
+  }
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof KeyspaceSpec that && definition.equals(that.definition);
+  }
+
+  @Override
+  public int hashCode() {
+    return definition.hashCode();
+  }
+
+  @Override
+  public String toString() {
+    return KeyspaceComparison.describe(definition);
+  }
+}

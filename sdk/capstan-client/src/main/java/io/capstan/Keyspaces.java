@@ -1,0 +1,99 @@
+package io.capstan;
+
+import io.capstan.client.Admin;
+import io.capstan.protocol.KeyspaceDefinition;
+import io.capstan.runtime.Futures;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/**
+ * The administration of a cluster's keyspaces. Immutable and thread-safe.
+ *
+ * <p>Calls block. Because the cluster may still be starting, their deadline is 30 seconds, or the
+ * client's if that is longer.
+ */
+public final class Keyspaces {
+  private static final Duration DEADLINE_MIN = Duration.ofSeconds(30);
+
+  private final Admin admin;
+  private final TransactionGuard guard;
+  private final Duration deadline;
+
+  private Keyspaces(Admin admin, TransactionGuard guard, Duration deadline) {
+    this.admin = admin;
+    this.guard = guard;
+    this.deadline = deadline;
+  }
+
+  static Keyspaces of(Admin admin, TransactionGuard guard, Duration clientDeadline) {
+    return new Keyspaces(admin, guard, Collections.max(List.of(DEADLINE_MIN, clientDeadline)));
+  }
+
+  /** Returns a view whose calls have the given deadline, which must be positive. */
+  public Keyspaces within(Duration limit) {
+    return new Keyspaces(admin, guard, limit);
+  }
+
+  /**
+   * Creates the keyspaces that do not exist, and checks that the others match their {@linkplain
+   * KeyspaceSpec specifications}. Any number of clients may call this concurrently. On return, the
+   * keyspaces are usable through every node that is in contact with the cluster.
+   *
+   * <p>Only a creation needs the admin role and a majority of the nodes. After a failure, some of
+   * the keyspaces may have been created, and the call can be repeated.
+   *
+   * @throws RefusedException with {@link Failure#KEYSPACE_EXISTS} if a keyspace differs from its
+   *     specification; the message names each difference and the remedy
+   * @throws UnavailableException if the cluster is not available by the deadline
+   */
+  public void ensure(KeyspaceSpec... specs) {
+    ensure(List.of(specs));
+  }
+
+  /** Like {@link #ensure(KeyspaceSpec...)}, but takes a collection. */
+  public void ensure(Collection<KeyspaceSpec> specs) {
+    List<KeyspaceDefinition> required = specs.stream().map(KeyspaceSpec::raw).toList();
+    if (!required.isEmpty()) {
+      var unused = await("ensure of keyspaces", () -> admin.ensureKeyspaces(required, deadline));
+    }
+  }
+
+  /**
+   * Returns the specifications of all keyspaces, ordered by name. During a partition, the list may
+   * miss changes that were made on the other side.
+   */
+  public List<KeyspaceSpec> list() {
+    return await("list of keyspaces", () -> admin.listKeyspaces(deadline)).stream()
+        .map(keyspace -> new KeyspaceSpec(KeyspaceDefinition.of(keyspace)))
+        .toList();
+  }
+
+  /**
+   * Permanently drops a keyspace with all its rows, and revokes all grants on it. Existing {@link
+   * Keyspace} objects and sessions work with a later keyspace of the same name.
+   *
+   * @return false if there was no such keyspace
+   * @throws OutcomeUnknownException if the keyspace may have been dropped, or may still be
+   */
+  public boolean drop(String name) {
+    return await("drop of keyspace " + name, () -> admin.dropKeyspaceIfExists(name, deadline));
+  }
+
+  private <T> T await(String request, Supplier<CompletionStage<T>> work) {
+    guard.requireOutside(request);
+    Call.checkMayBlock();
+    Call<T> call = new Call<>(request, interrupted -> null);
+    Futures.onCompletion(
+        work.get(),
+        (result, failure) ->
+            call.end(
+                result,
+                failure == null ? null : Failures.translate(failure, request),
+                Runnable::run));
+    return call.await();
+  }
+}
