@@ -16,7 +16,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -25,9 +24,9 @@ import java.util.function.Supplier;
  * The non-blocking counterpart of {@link Keyspace}, which documents each operation. Immutable.
  *
  * <p>Every future completes by its request's deadline, exceptionally with a {@link
- * CapstanException} if the request failed. Futures complete on a client thread unless {@link
- * Capstan.Builder#callbacks} sets an executor. Callbacks that run on a client thread must be fast
- * and must not block.
+ * CapstanException} if the request failed. Callbacks, decoding and functions run on the {@linkplain
+ * Capstan.Builder#callbacks callback executor}. By default they may block, and those of different
+ * calls may run concurrently.
  *
  * <p>Canceling a future does not cancel its request, so a write may still be applied.
  *
@@ -81,8 +80,8 @@ public final class AsyncKeyspace<K, V> {
   }
 
   /**
-   * Returns a view that passes the {@link Receipt} of each response to {@code consumer}, which must
-   * be fast.
+   * Returns a view that passes the {@link Receipt} of each response to {@code consumer} before the
+   * call completes.
    */
   public AsyncKeyspace<K, V> receipts(Consumer<Receipt> consumer) {
     return with(caller.receipts(consumer));
@@ -91,6 +90,11 @@ public final class AsyncKeyspace<K, V> {
   /** Returns a view that scans in the opposite order. Reversing twice restores ascending order. */
   public AsyncKeyspace<K, V> reversed() {
     return new AsyncKeyspace<>(caller, keys, values, deadline, !reverse);
+  }
+
+  /** Returns a view for one call, which this thread must then await. */
+  AsyncKeyspace<K, V> blocking() {
+    return with(caller.blocking());
   }
 
   /** Returns a view that sends through {@code other}, which is usually this view's own caller. */
@@ -105,8 +109,7 @@ public final class AsyncKeyspace<K, V> {
    * @see Keyspace#get
    */
   public CompletableFuture<Optional<V>> get(K key) {
-    return caller.read(
-        "get", key, sender -> with(sender).row(key).thenApply(row -> value(key, row)));
+    return caller.read("get", key, sender -> with(sender).row(key), row -> value(key, row));
   }
 
   /**
@@ -119,18 +122,15 @@ public final class AsyncKeyspace<K, V> {
     return caller.read(
         "entry",
         key,
-        sender ->
-            with(sender)
-                .row(key)
-                .thenApply(
-                    row ->
-                        row.map(
-                            found ->
-                                new Entry<>(
-                                    key,
-                                    value(key, found.bytes()),
-                                    new Version(found.version()),
-                                    found.expiresAt()))));
+        sender -> with(sender).row(key),
+        row ->
+            row.map(
+                found ->
+                    new Entry<>(
+                        key,
+                        value(key, found.bytes()),
+                        new Version(found.version()),
+                        found.expiresAt())));
   }
 
   /**
@@ -210,17 +210,16 @@ public final class AsyncKeyspace<K, V> {
         sender -> {
           AsyncKeyspace<K, V> each = with(sender.withoutListener());
           return ManyRows.put(
+              sender.callbacks(),
               rows,
               keys,
               values,
               (row, bytes) ->
-                  each.caller
-                      .write(
-                          "put",
-                          row,
-                          part -> each.put(bytes.key(), bytes.value(), ttl),
-                          AsyncKeyspace::version)
-                      .result());
+                  each.caller.write(
+                      "put",
+                      row,
+                      part -> each.put(bytes.key(), bytes.value(), ttl),
+                      AsyncKeyspace::version));
         });
   }
 
@@ -331,7 +330,7 @@ public final class AsyncKeyspace<K, V> {
     return caller.write(
         "delete",
         key,
-        sender -> sender.keyspace().delete(key(key)).thenApply(caller::answered),
+        sender -> sender.keyspace().delete(key(key)).thenApply(sender::answered),
         returned);
   }
 
@@ -425,7 +424,7 @@ public final class AsyncKeyspace<K, V> {
             sender
                 .keyspace()
                 .touch(key(key), ttl)
-                .thenApply(caller::answered)
+                .thenApply(sender::answered)
                 .thenApply(WriteResult.Touch::existed));
   }
 
@@ -458,13 +457,8 @@ public final class AsyncKeyspace<K, V> {
   /** Like {@link #update(Object, Function)}, but a row that this call creates gets the TTL. */
   public CompletableFuture<Optional<V>> update(
       K key, Function<Optional<V>, Optional<V>> change, Duration ttl) {
-    return updateCall(key, change, ttl, caller.callbacks());
-  }
-
-  Call<Optional<V>> updateCall(
-      K key, Function<Optional<V>, Optional<V>> change, Duration ttl, Executor functions) {
     return caller.write(
-        "update", key, sender -> updates(sender).update(key, change, ttl, functions));
+        "update", key, sender -> updates(sender).update(key, change, ttl, sender.callbacks()));
   }
 
   /**
@@ -518,7 +512,7 @@ public final class AsyncKeyspace<K, V> {
             sender
                 .keyspace()
                 .increment(key(key), delta, ttl)
-                .thenApply(caller::answered)
+                .thenApply(sender::answered)
                 .thenApply(WriteResult.Increment::value));
   }
 

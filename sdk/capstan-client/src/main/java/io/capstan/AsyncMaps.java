@@ -39,11 +39,8 @@ public final class AsyncMaps<K, F, V> extends CrdtView<AsyncMaps<K, F, V>> {
     return caller.read(
         "get",
         key,
-        sender ->
-            maps(sender)
-                .get(rows.key(key))
-                .thenApply(sender::answered)
-                .thenApply(found -> decoded(key, found)));
+        sender -> maps(sender).get(rows.key(key)).thenApply(sender::answered),
+        found -> decoded(key, found));
   }
 
   /** Reads one field. The result is empty if the map has no such field. */
@@ -51,11 +48,8 @@ public final class AsyncMaps<K, F, V> extends CrdtView<AsyncMaps<K, F, V>> {
     return caller.read(
         "get",
         key,
-        sender ->
-            maps(sender)
-                .get(rows.key(key), field(field))
-                .thenApply(sender::answered)
-                .thenApply(found -> found.map(value -> rows.value(key, value.bytes()))));
+        sender -> maps(sender).get(rows.key(key), field(field)).thenApply(sender::answered),
+        found -> found.map(value -> rows.value(key, value.bytes())));
   }
 
   private Map<F, V> decoded(K key, Map<ByteString, Value> found) {

@@ -32,11 +32,8 @@ public final class AsyncSets<K, E> extends CrdtView<AsyncSets<K, E>> {
     return caller.read(
         "get",
         key,
-        sender ->
-            sets(sender)
-                .get(rows.key(key))
-                .thenApply(sender::answered)
-                .thenApply(found -> decoded(key, found)));
+        sender -> sets(sender).get(rows.key(key)).thenApply(sender::answered),
+        found -> decoded(key, found));
   }
 
   private Set<E> decoded(K key, Set<ByteString> found) {

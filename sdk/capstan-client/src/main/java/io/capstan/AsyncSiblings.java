@@ -51,13 +51,14 @@ public final class AsyncSiblings<K, V> extends CrdtView<AsyncSiblings<K, V>> {
   private CompletionStage<SiblingValues<V>> read(Caller sender, K key) {
     return siblings(sender)
         .get(rows.key(key))
-        .thenApply(
+        .thenApplyAsync(
             found -> {
               sender.notifyListener(found.receipts());
               List<V> values =
                   found.values().stream().map(value -> rows.value(key, value.bytes())).toList();
               return new SiblingValues<>(values, new Seen(found.seen()));
-            });
+            },
+            sender.callbacks());
   }
 
   Optional<V> resolved(List<V> values) {

@@ -192,17 +192,16 @@ public final class Batch<K, V> {
    * @throws OutcomeUnknownException if the batch may or may not have been applied
    */
   public Conditional<V> commit() {
-    Call.checkMayBlock();
-    return call().await();
+    return call(caller.blocking()).await();
   }
 
   /** Like {@link #commit}, but does not block. */
   public CompletableFuture<Conditional<V>> commitAsync() {
-    return call();
+    return call(caller);
   }
 
-  private Call<Conditional<V>> call() {
-    return caller.write(
+  private Call<Conditional<V>> call(Caller through) {
+    return through.write(
         "batch",
         null,
         sender ->

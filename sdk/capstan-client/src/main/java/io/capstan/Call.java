@@ -3,20 +3,17 @@ package io.capstan;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Threads;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The future result of one request. It completes on the callback executor, but blocking callers
- * wait on {@link #result} and so do not depend on that executor.
- */
+/** The future result of one request, which a task of its executor completes. */
 final class Call<T> extends CompletableFuture<T> {
   private final String request;
   private final Function<Call<T>, @Nullable PendingWrite> pending;
-  private final CompletableFuture<T> result = new CompletableFuture<>();
+  private final Executor executor;
 
   /**
    * Creates an incomplete call.
@@ -25,8 +22,9 @@ final class Call<T> extends CompletableFuture<T> {
    * @param pending returns the handle with which an interrupted caller can learn the outcome, or
    *     null if there is none
    */
-  Call(String request, Function<Call<T>, @Nullable PendingWrite> pending) {
+  Call(String request, Executor executor, Function<Call<T>, @Nullable PendingWrite> pending) {
     this.request = request;
+    this.executor = executor;
     this.pending = pending;
   }
 
@@ -36,32 +34,35 @@ final class Call<T> extends CompletableFuture<T> {
       throw new IllegalStateException(
           "a blocking call on client thread "
               + Thread.currentThread().getName()
-              + " would deadlock; use async(), or Capstan.builder().callbacks(executor)");
+              + " would deadlock; use async(), or remove callbacks(Runnable::run) from the builder");
     }
   }
 
-  /** Returns a future of the result that bypasses the callback executor. */
-  CompletableFuture<T> result() {
-    return result;
+  /**
+   * Returns a call for a low-level request that belongs to no keyspace.
+   *
+   * @param executor completes the call, and so runs its callbacks
+   */
+  static <T> Call<T> of(String request, CompletionStage<T> response, Executor executor) {
+    Call<T> call = new Call<>(request, executor, interrupted -> null);
+    Futures.onCompletionAsync(
+        response,
+        executor,
+        (value, thrown) ->
+            call.end(value, thrown == null ? null : Failures.translate(thrown, request)));
+    return call;
   }
 
-  /** Completes the call with {@code value}, or exceptionally if {@code failure} is not null. */
-  void end(T value, @Nullable Throwable failure, Executor callbacks) {
+  /** Completes the call, exceptionally if {@code failure} is not null. Runs on its executor. */
+  void end(@Nullable T value, @Nullable Throwable failure) {
     if (failure == null) {
-      result.complete(value);
+      complete(value);
     } else {
-      result.completeExceptionally(failure);
-    }
-    Runnable completion =
-        failure == null ? () -> complete(value) : () -> completeExceptionally(failure);
-    try {
-      callbacks.execute(completion);
-    } catch (RejectedExecutionException e) { // the executor was shut down before the client
-      completion.run();
+      completeExceptionally(failure);
     }
   }
 
-  /** Blocks on a future returned by an asynchronous method of this library. */
+  /** Blocks on a call that was started through {@link Caller#blocking}. */
   static <T> T await(CompletableFuture<T> call) {
     return ((Call<T>) call).await();
   }
@@ -69,7 +70,10 @@ final class Call<T> extends CompletableFuture<T> {
   /** Blocks for the result. Failures are rethrown with the calling thread's stack trace. */
   T await() {
     try {
-      return result.get();
+      if (executor instanceof WaitingThread waiter) {
+        waiter.runUntilDone(this);
+      }
+      return get();
     } catch (ExecutionException e) {
       throw Failures.withCallerStack(Futures.unwrap(e));
     } catch (InterruptedException e) {

@@ -6,9 +6,11 @@ import io.capstan.client.RequestOptions;
 import io.capstan.client.WriteResult;
 import io.capstan.client.retry.UnknownWrite;
 import io.capstan.runtime.Futures;
+import io.capstan.runtime.Threads;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -17,35 +19,96 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The request context of a keyspace. Reports each request to the listener, forwards its receipts,
- * and completes it on the callback executor.
+ * and completes it, all on {@code callbacks}.
  *
  * @param keyspace the low-level keyspace, with the request options applied
+ * @param callbacks the executor for application code. A request attaches codecs and functions to
+ *     its stages with the {@code Async} methods and its sender's executor.
  * @param receipts receives the receipt of each response, or null if receipts are not requested
  */
 record Caller(
     io.capstan.client.AsyncKeyspace keyspace,
+    Callbacks threads,
     Executor callbacks,
     RequestListener listener,
     @Nullable Consumer<Receipt> receipts,
     TransactionGuard guard) {
   static final RequestListener NO_LISTENER = (verb, keyspace) -> failure -> {};
+  private static final Executor DIRECT = Runnable::run;
 
   Caller with(RequestOptions options) {
-    return new Caller(keyspace.with(options), callbacks, listener, receipts, guard);
+    return new Caller(keyspace.with(options), threads, callbacks, listener, receipts, guard);
   }
 
   Caller in(Session session) {
-    return new Caller(keyspace.in(session.raw()), callbacks, listener, receipts, guard);
+    return new Caller(keyspace.in(session.raw()), threads, callbacks, listener, receipts, guard);
   }
 
   Caller receipts(Consumer<Receipt> consumer) {
     return new Caller(
-        keyspace.with(keyspace.options().withReceipt(true)), callbacks, listener, consumer, guard);
+        keyspace.with(keyspace.options().withReceipt(true)),
+        threads,
+        callbacks,
+        listener,
+        consumer,
+        guard);
   }
 
-  /** Returns a caller without a listener, for subrequests of a request that is already reported. */
+  /**
+   * Returns a caller for one request, whose application code this thread runs in {@link
+   * Call#await}.
+   */
+  Caller blocking() {
+    return on(threads.waiting());
+  }
+
+  /**
+   * Returns a caller for subrequests of a request that is already reported. They complete on the
+   * network thread, so they must not run application code.
+   */
   Caller withoutListener() {
-    return new Caller(keyspace, Runnable::run, NO_LISTENER, receipts, guard);
+    return new Caller(keyspace, threads, DIRECT, NO_LISTENER, orderedReceipts(callbacks), guard);
+  }
+
+  private Caller on(Executor executor) {
+    return executor.equals(callbacks)
+        ? this
+        : new Caller(keyspace, threads, executor, listener, receipts, guard);
+  }
+
+  /** Returns the caller through which one request sends. */
+  private Caller sender() {
+    Executor executor = callbacks.equals(threads) ? threads.async() : callbacks;
+    return receipts == null
+        ? on(executor)
+        : new Caller(keyspace, threads, executor, listener, orderedReceipts(executor), guard);
+  }
+
+  /** The receipt consumer of one request, which any thread may call. */
+  private record OrderedReceipts(Consumer<Receipt> consumer, TaskSequence sequence)
+      implements Consumer<Receipt> {
+    @Override
+    public void accept(Receipt receipt) {
+      sequence.execute(() -> consumer.accept(receipt));
+    }
+
+    /** Delays a response until its receipts are consumed, and fails it if the consumer threw. */
+    <R> CompletionStage<R> before(CompletionStage<R> response) {
+      return response.whenCompleteAsync(
+          (value, thrown) -> {
+            Throwable failure = sequence.failure();
+            if (thrown == null && failure != null) {
+              throw new CompletionException(failure);
+            }
+          },
+          sequence);
+    }
+  }
+
+  private @Nullable Consumer<Receipt> orderedReceipts(Executor executor) {
+    return receipts == null || receipts instanceof OrderedReceipts
+        ? receipts
+        : new OrderedReceipts(receipts, new TaskSequence(executor));
   }
 
   /**
@@ -59,7 +122,10 @@ record Caller(
     return call(verb, key, false, work, result -> result);
   }
 
-  /** Like {@link #read(String, Object, Function)}, but returns only a part of the result. */
+  /**
+   * Like {@link #read(String, Object, Function)}, but converts the result with {@code returned},
+   * which may run application code.
+   */
   <R, T> Call<T> read(
       String verb,
       @Nullable Object key,
@@ -95,29 +161,46 @@ record Caller(
     String request =
         verb + " of " + keyspace.name() + (key == null ? "" : "/" + Failures.printed(key));
     RequestListener.Ending ending = listener.began(verb, keyspace.name());
-    CompletionStage<R> whole = start(work, traced(ending.traceparent()));
+    Caller sender = traced(ending.traceparent()).sender();
+    CompletableFuture<R> whole = start(work, sender).toCompletableFuture();
     Call<T> call =
         new Call<>(
             request,
+            sender.callbacks,
             self ->
                 writes
-                    ? PendingWrite.inFlight(request, self.result().thenCompose(part -> whole))
+                    ? PendingWrite.inFlight(request, self.thenCompose(part -> whole), threads)
                     : null);
-    Futures.onCompletion(
-        whole.thenApply(returned),
-        (result, thrown) -> {
-          Throwable failure = thrown == null ? null : translate(request, writes, thrown);
+    // A call that is refused at once returns a future that has already failed.
+    boolean refused = whole.isCompletedExceptionally() && Threads.mayBlock();
+    Futures.onCompletionAsync(
+        whole,
+        refused ? DIRECT : sender.callbacks,
+        (response, thrown) -> {
+          T result = null;
+          Throwable failure = thrown;
           try {
-            long superseded = thrown == null ? superseded(whole.toCompletableFuture().join()) : 0;
-            if (superseded > 0) {
-              ending.superseded(superseded);
-            }
-            ending.ended(Optional.ofNullable(failure));
+            result = thrown == null ? returned.apply(response) : null;
+          } catch (Throwable e) {
+            failure = e;
+          }
+          failure = failure == null ? null : translate(request, writes, failure);
+          try {
+            report(ending, response, failure);
           } finally {
-            call.end(result, failure, callbacks);
+            call.end(result, failure);
           }
         });
     return call;
+  }
+
+  private static void report(
+      RequestListener.Ending ending, @Nullable Object response, @Nullable Throwable failure) {
+    long superseded = superseded(response);
+    if (superseded > 0) {
+      ending.superseded(superseded);
+    }
+    ending.ended(Optional.ofNullable(failure));
   }
 
   /** Returns the number of discarded writes in the result of a request. */
@@ -141,10 +224,16 @@ record Caller(
   }
 
   /** Runs {@code work}, turning a thrown exception, such as a codec's, into a failed stage. */
-  private static <T> CompletionStage<T> start(
-      Function<Caller, CompletionStage<T>> work, Caller sender) {
+  private <T> CompletionStage<T> start(Function<Caller, CompletionStage<T>> work, Caller sender) {
     try {
-      return work.apply(sender);
+      if (callbacks.equals(threads)) {
+        threads.checkBacklog();
+      }
+      CompletionStage<T> response = work.apply(sender);
+      boolean subrequest = receipts instanceof OrderedReceipts;
+      return !subrequest && sender.receipts instanceof OrderedReceipts ordered
+          ? ordered.before(response)
+          : response;
     } catch (RuntimeException e) {
       return CompletableFuture.failedStage(e);
     }
@@ -157,17 +246,21 @@ record Caller(
     }
     UnknownWrite write = writes ? Failures.unknownWrite(failure) : null;
     return Failures.of(
-        failure, request, write == null ? null : PendingWrite.unanswered(request, write, keyspace));
+        failure,
+        request,
+        write == null ? null : PendingWrite.unanswered(request, write, keyspace, threads));
   }
 
-  /** Forwards the receipts of a low-level response and returns its value. */
+  /**
+   * Forwards the receipts of a low-level response and returns its value. Any thread may call this.
+   */
   <T> T answered(Answer<T> answer) {
     notifyListener(answer.receipts());
     return answer.value();
   }
 
   void notifyListener(List<io.capstan.client.Receipt> answered) {
-    Consumer<Receipt> consumer = receipts;
+    Consumer<Receipt> consumer = orderedReceipts(callbacks);
     if (consumer != null) {
       answered.forEach(receipt -> consumer.accept(Receipt.of(receipt)));
     }

@@ -1,7 +1,6 @@
 package io.capstan;
 
 import io.capstan.client.CapstanClient;
-import io.capstan.runtime.Futures;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.transport.TlsFiles;
 import java.nio.file.Path;
@@ -13,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A client for one Capstan cluster. It keeps one connection to each node that it uses, so share one
@@ -21,27 +21,24 @@ import java.util.function.Function;
 public final class Capstan implements AutoCloseable {
   private final CapstanClient client;
   private final Duration deadline;
-  private final Executor callbacks;
+  private final Callbacks callbacks;
   private final RequestListener listener;
   private final TransactionGuard guard = new TransactionGuard();
 
   private Capstan(Builder builder) {
-    this.client = builder.client.onNode(Capstan::log).build();
+    this.callbacks = new Callbacks(builder.callbacks);
+    this.client =
+        builder.client.onNode((address, responding) -> log(callbacks, address, responding)).build();
     this.deadline = builder.deadline;
-    this.callbacks = builder.callbacks;
     this.listener = builder.listener;
   }
 
-  private static void log(String address, boolean responding) {
-    System.Logger logger = System.getLogger("io.capstan");
-    if (responding) {
-      logger.log(System.Logger.Level.INFO, "node {0} is responding again", address);
-    } else {
-      logger.log(
-          System.Logger.Level.WARNING,
-          "node {0} is not responding; trying other nodes first",
-          address);
-    }
+  private static void log(Callbacks callbacks, String address, boolean responding) {
+    String state = responding ? "responding again" : "not responding; trying other nodes first";
+    callbacks.log(
+        responding ? System.Logger.Level.INFO : System.Logger.Level.WARNING,
+        "node " + address + " is " + state,
+        null);
   }
 
   /**
@@ -75,7 +72,8 @@ public final class Capstan implements AutoCloseable {
    * unknown name fails on the first request.
    */
   public <K, V> Keyspace<K, V> keyspace(String name, Codec<K> keys, Codec<V> values) {
-    Caller caller = new Caller(client.keyspaceAsync(name), callbacks, listener, null, guard);
+    Caller caller =
+        new Caller(client.keyspaceAsync(name), callbacks, callbacks, listener, null, guard);
     return new Keyspace<>(new AsyncKeyspace<>(caller, keys, values, deadline));
   }
 
@@ -113,7 +111,7 @@ public final class Capstan implements AutoCloseable {
 
   /** Returns a runner for transactions with their own deadline or session. */
   public Transactions transactions() {
-    return new Transactions(client, client.transactions(), listener, guard);
+    return new Transactions(client, client.transactions(), callbacks, listener, guard);
   }
 
   /** Returns a new, empty session for use with {@link Keyspace#in}. */
@@ -163,32 +161,33 @@ public final class Capstan implements AutoCloseable {
    *     can be retried
    */
   public WriteOutcome outcome(String requestId) {
-    Call.checkMayBlock();
-    return Call.await(outcomeAsync(requestId));
+    return findOutcome(requestId, callbacks.waiting()).await();
   }
 
   /** Like {@link #outcome}, but does not block. */
   public CompletableFuture<WriteOutcome> outcomeAsync(String requestId) {
-    Call<WriteOutcome> call = new Call<>("outcome", interrupted -> null);
-    Futures.onCompletion(
-        client.outcome(requestId).thenApply(WriteOutcome::of),
-        (found, failure) ->
-            call.end(
-                found, failure == null ? null : Failures.translate(failure, "outcome"), callbacks));
-    return call;
+    return findOutcome(requestId, callbacks.async());
   }
 
-  /** Fails all requests in flight and closes all connections. */
+  private Call<WriteOutcome> findOutcome(String requestId, Executor executor) {
+    return Call.of("outcome", client.outcome(requestId).thenApply(WriteOutcome::of), executor);
+  }
+
+  /**
+   * Fails all requests in flight, closes all connections, and waits up to two seconds for callbacks
+   * on the client's threads to finish.
+   */
   @Override
   public void close() {
     client.close();
+    callbacks.close();
   }
 
   /** A builder of {@link Capstan} clients. Only the seeds are required. */
   public static final class Builder {
     private final CapstanClient.Builder client = CapstanClient.builder();
     private Duration deadline = Duration.ofSeconds(5);
-    private Executor callbacks = Runnable::run;
+    private @Nullable Executor callbacks;
     private RequestListener listener = Caller.NO_LISTENER;
     private Optional<TlsFiles> tls = Optional.empty();
     private Optional<Path> password = Optional.empty();
@@ -298,8 +297,13 @@ public final class Capstan implements AutoCloseable {
     }
 
     /**
-     * Sets the executor on which futures complete, so that their callbacks may be slow or block. By
-     * default, futures complete on client threads, which is faster but forbids blocking.
+     * Sets the executor that completes futures and runs the application code of asynchronous calls
+     * and watches. By default, and if the executor rejects a task, the client uses a pool of its
+     * own, on which callbacks may block and may run concurrently. Blocking calls use neither.
+     *
+     * <p>{@code Runnable::run} selects the network and timer threads. That saves a thread switch,
+     * but a slow callback then delays all requests and lease renewals, and blocking calls are
+     * rejected.
      */
     public Builder callbacks(Executor executor) {
       this.callbacks = executor;

@@ -26,8 +26,7 @@ public final class Counters<K> extends CrdtView<Counters<K>> {
   }
 
   private AsyncCounters<K> blocking() {
-    Call.checkMayBlock();
-    return async;
+    return async.with(Caller::blocking);
   }
 
   /** Returns the value of a counter, or 0 if nothing has been added to it. */

@@ -38,8 +38,8 @@ public abstract sealed class CrdtView<T>
   }
 
   /**
-   * Returns a view that passes the {@link Receipt} of each {@code get} to {@code consumer}, which
-   * must be fast.
+   * Returns a view that passes the {@link Receipt} of each {@code get} to {@code consumer} before
+   * the call completes.
    */
   public final T receipts(Consumer<Receipt> consumer) {
     return with(caller -> caller.receipts(consumer));

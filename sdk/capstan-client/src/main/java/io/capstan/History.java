@@ -90,10 +90,10 @@ public final class History<K, V> {
 
   /** Discards the history before {@code revision} in the shard that contains {@code key}. */
   public void compact(K key, long revision) {
-    Call.checkMayBlock();
     Call.await(
         keyspace
             .caller()
+            .blocking()
             .write(
                 "compact",
                 key,
@@ -102,10 +102,10 @@ public final class History<K, V> {
 
   private <T> T read(
       String verb, K key, boolean prefix, Function<ShardHistory, CompletionStage<T>> request) {
-    Call.checkMayBlock();
     return Call.await(
         keyspace
             .caller()
+            .blocking()
             .read(verb, key, sender -> shard(sender, key, prefix).thenCompose(request)));
   }
 

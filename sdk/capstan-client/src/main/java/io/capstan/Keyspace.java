@@ -33,8 +33,7 @@ import java.util.stream.Stream;
  * <p>Conditional and atomic operations, such as {@link #putIfAbsent}, {@link #replace}, {@link
  * #update} and {@link #increment}, require a STRONG keyspace. An EVENTUAL keyspace rejects them.
  *
- * <p>Immutable. A blocking call throws {@link IllegalStateException} on a client thread, which is
- * where callbacks of {@link #async} run by default.
+ * <p>Immutable. Codecs, functions and listeners run on the calling thread.
  *
  * @param <K> the type of keys
  * @param <V> the type of values
@@ -46,10 +45,9 @@ public final class Keyspace<K, V> {
     this.async = async;
   }
 
-  /** Returns the asynchronous keyspace, first checking that this thread may block. */
+  /** Returns the view for one call, which this thread must then await. */
   private AsyncKeyspace<K, V> blocking() {
-    Call.checkMayBlock();
-    return async;
+    return async.blocking();
   }
 
   /** Returns the name of this keyspace. */
@@ -83,8 +81,8 @@ public final class Keyspace<K, V> {
   }
 
   /**
-   * Returns a view that passes the {@link Receipt} of each response to {@code consumer}, which must
-   * be fast.
+   * Returns a view that passes the {@link Receipt} of each response to {@code consumer} before the
+   * call completes.
    */
   public Keyspace<K, V> receipts(Consumer<Receipt> consumer) {
     return new Keyspace<>(async.receipts(consumer));
@@ -413,8 +411,7 @@ public final class Keyspace<K, V> {
    * @param ttl the time to live if this call creates the row, or zero for no expiration
    */
   public Optional<V> update(K key, Function<Optional<V>, Optional<V>> change, Duration ttl) {
-    WaitingThread waiter = new WaitingThread();
-    return waiter.await(blocking().updateCall(key, change, ttl, waiter));
+    return Call.await(blocking().update(key, change, ttl));
   }
 
   /** Like {@link #getAndSet(Object, Object, Duration)}, but the row does not expire. */

@@ -2,7 +2,6 @@ package io.capstan;
 
 import io.capstan.client.Admin;
 import io.capstan.protocol.KeyspaceDefinition;
-import io.capstan.runtime.Futures;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
@@ -86,14 +85,6 @@ public final class Keyspaces {
   private <T> T await(String request, Supplier<CompletionStage<T>> work) {
     guard.requireOutside(request);
     Call.checkMayBlock();
-    Call<T> call = new Call<>(request, interrupted -> null);
-    Futures.onCompletion(
-        work.get(),
-        (result, failure) ->
-            call.end(
-                result,
-                failure == null ? null : Failures.translate(failure, request),
-                Runnable::run));
-    return call.await();
+    return Call.of(request, work.get(), Runnable::run).await();
   }
 }

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 
 /** Multi-row operations, split into chunks of limited size. Each request has its own deadline. */
@@ -28,7 +29,7 @@ final class ManyRows {
     List<K> keys = List.copyOf(wanted);
     List<byte[]> bytes = keys.stream().map(codec::encode).toList();
     return get(caller, bytes, new ArrayList<>())
-        .thenApply(
+        .thenApplyAsync(
             rows -> {
               Map<K, V> found = new LinkedHashMap<>();
               for (int i = 0; i < keys.size(); i++) {
@@ -36,7 +37,8 @@ final class ManyRows {
                 rows.get(i).ifPresent(row -> found.put(key, decode.apply(key, row)));
               }
               return found;
-            });
+            },
+            caller.callbacks());
   }
 
   private static CompletionStage<List<Optional<Value>>> get(
@@ -84,9 +86,11 @@ final class ManyRows {
    * Writes each row independently. If every write of a chunk fails as unavailable, the remaining
    * chunks are not sent.
    *
+   * @param callbacks runs the steps that call the keys' own methods
    * @param put writes one row, and fails with a {@link CapstanException}
    */
   static <K, V> CompletionStage<PutAllResult<K>> put(
+      Executor callbacks,
       Map<K, V> rows,
       Codec<K> keys,
       Codec<V> values,
@@ -94,10 +98,12 @@ final class ManyRows {
     Map<K, Bytes> encoded = new LinkedHashMap<>();
     rows.forEach(
         (key, value) -> encoded.put(key, new Bytes(keys.encode(key), values.encode(value))));
-    return put(List.copyOf(encoded.entrySet()), put, new PutAllResult<>(Map.of(), Map.of()));
+    return put(
+        callbacks, List.copyOf(encoded.entrySet()), put, new PutAllResult<>(Map.of(), Map.of()));
   }
 
   private static <K> CompletionStage<PutAllResult<K>> put(
+      Executor callbacks,
       List<Map.Entry<K, Bytes>> rows,
       BiFunction<K, Bytes, CompletableFuture<Version>> put,
       PutAllResult<K> before) {
@@ -109,16 +115,18 @@ final class ManyRows {
     Map<K, CompletableFuture<Version>> puts = new LinkedHashMap<>();
     chunk.forEach(row -> puts.put(row.getKey(), put.apply(row.getKey(), row.getValue())));
     return CompletableFuture.allOf(puts.values().toArray(CompletableFuture[]::new))
-        .handle((all, anyFailed) -> PutAllResult.of(puts))
-        .thenCompose(
-            part -> {
+        .handle((all, anyFailed) -> puts)
+        .thenComposeAsync(
+            done -> {
+              PutAllResult<K> part = PutAllResult.of(done);
               PutAllResult<K> sum = before.plus(part);
               Optional<CapstanException> unavailable = part.failureOfAll();
               return unavailable.isPresent()
                   ? CompletableFuture.completedStage(
                       sum.plus(rest.stream().map(Map.Entry::getKey).toList(), unavailable.get()))
-                  : put(rest, put, sum);
-            });
+                  : put(callbacks, rest, put, sum);
+            },
+            callbacks);
   }
 
   /** Runs a range deletion to completion and returns it. */

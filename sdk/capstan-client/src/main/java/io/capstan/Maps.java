@@ -32,8 +32,7 @@ public final class Maps<K, F, V> extends CrdtView<Maps<K, F, V>> {
   }
 
   private AsyncMaps<K, F, V> blocking() {
-    Call.checkMayBlock();
-    return async;
+    return async.with(Caller::blocking);
   }
 
   /** Returns all fields of a map, ordered by their encoded names. */

@@ -11,6 +11,7 @@ import java.util.Spliterator;
 import java.util.Spliterators;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
@@ -35,8 +36,16 @@ final class PageReader<T> {
 
   /** Returns the next page, which is empty at the end. A failed page can be requested again. */
   Call<List<T>> next() {
-    Caller reporting = last ? caller.withoutListener() : caller;
-    return reporting.read("scan", null, sender -> page(sender).thenApply(this::decoded));
+    return read(caller);
+  }
+
+  private Call<List<T>> read(Caller through) {
+    if (last) {
+      return caller
+          .withoutListener()
+          .read("scan", null, sender -> CompletableFuture.completedStage(List.of()));
+    }
+    return through.read("scan", null, this::page, this::decoded);
   }
 
   private CompletionStage<ScanPage> page(Caller sender) {
@@ -49,7 +58,10 @@ final class PageReader<T> {
   private List<T> decoded(ScanPage page) {
     fetched = page;
     List<T> items = page.rows().stream().map(decode).toList();
-    caller.notifyListener(page.receipts());
+    Consumer<Receipt> receipts = caller.receipts();
+    if (receipts != null) { // called here, so that its exception does not skip the page
+      page.receipts().forEach(receipt -> receipts.accept(Receipt.of(receipt)));
+    }
     last = page.last();
     fetched = null;
     return items;
@@ -68,8 +80,7 @@ final class PageReader<T> {
     @Override
     public boolean hasNext() {
       if (!page.hasNext() && !ended) {
-        Call.checkMayBlock();
-        page = PageReader.this.next().await().iterator();
+        page = read(caller.blocking()).await().iterator();
         ended = !page.hasNext();
       }
       return page.hasNext();

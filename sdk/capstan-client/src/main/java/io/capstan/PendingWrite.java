@@ -6,6 +6,7 @@ import io.capstan.runtime.Timers;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -19,24 +20,31 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PendingWrite {
   private final String request;
+  private final Callbacks callbacks;
   private final @Nullable UnknownWrite write;
   private final Function<Duration, CompletableFuture<WriteOutcome>> attempt;
   private @Nullable CompletableFuture<WriteOutcome> latest;
 
   private PendingWrite(
       String request,
+      Callbacks callbacks,
       @Nullable UnknownWrite write,
       Function<Duration, CompletableFuture<WriteOutcome>> attempt) {
     this.request = request;
+    this.callbacks = callbacks;
     this.write = write;
     this.attempt = attempt;
   }
 
   /** Returns a handle for a write that received no response. */
   static PendingWrite unanswered(
-      String request, UnknownWrite write, io.capstan.client.AsyncKeyspace keyspace) {
+      String request,
+      UnknownWrite write,
+      io.capstan.client.AsyncKeyspace keyspace,
+      Callbacks callbacks) {
     return new PendingWrite(
         request,
+        callbacks,
         write,
         limit ->
             keyspace
@@ -50,9 +58,10 @@ public final class PendingWrite {
    * Returns a handle for a write still in flight whose caller stopped waiting. Settling it retries
    * the write only if its outcome turns out to be unknown.
    */
-  static PendingWrite inFlight(String request, CompletableFuture<?> result) {
+  static PendingWrite inFlight(String request, CompletableFuture<?> result, Callbacks callbacks) {
     return new PendingWrite(
         request,
+        callbacks,
         null,
         limit ->
             result
@@ -61,7 +70,10 @@ public final class PendingWrite {
                     failure ->
                         Futures.unwrap(failure) instanceof OutcomeUnknownException unknown
                                 && unknown.pendingWrite().isPresent()
-                            ? unknown.pendingWrite().get().answerAsync(limit)
+                            ? unknown
+                                .pendingWrite()
+                                .get()
+                                .call(limit, answer -> answer, Runnable::run)
                             : CompletableFuture.failedFuture(failure)));
   }
 
@@ -80,26 +92,25 @@ public final class PendingWrite {
 
   /** Like {@link #settle}, but does not block. */
   public CompletableFuture<Boolean> settleAsync(Duration limit) {
-    return call(limit, WriteOutcome::isApplied);
+    return call(limit, WriteOutcome::isApplied, callbacks.async());
   }
 
   /** Like {@link #settle}, but returns the full result of the write. */
   public WriteOutcome answer(Duration limit) {
-    Call.checkMayBlock();
-    return call(limit, answer -> answer).await();
+    return call(limit, answer -> answer, callbacks.waiting()).await();
   }
 
   /** Like {@link #answer}, but does not block. */
   public CompletableFuture<WriteOutcome> answerAsync(Duration limit) {
-    return call(limit, answer -> answer);
+    return call(limit, answer -> answer, callbacks.async());
   }
 
-  private <T> Call<T> call(Duration limit, Function<WriteOutcome, T> result) {
-    Call<T> call = new Call<>(request, interrupted -> this);
-    Futures.onCompletion(
+  private <T> Call<T> call(Duration limit, Function<WriteOutcome, T> result, Executor executor) {
+    Call<T> call = new Call<>(request, executor, interrupted -> this);
+    Futures.onCompletionAsync(
         Timers.pooled().failAfter(limit, outcome(limit).copy()).thenApply(result),
-        (answer, failure) ->
-            call.end(answer, failure == null ? null : translate(failure), Runnable::run));
+        executor,
+        (answer, failure) -> call.end(answer, failure == null ? null : translate(failure)));
     return call;
   }
 

@@ -6,7 +6,8 @@ import java.util.Optional;
  * An observer of every request, for metrics and tracing. See {@link io.capstan.observe} for
  * implementations.
  *
- * <p>Thread safety: called concurrently. Implementations must be fast and must not block.
+ * <p>Thread safety: called concurrently. A request ends on the thread that is blocked on it, or
+ * else on the {@linkplain Capstan.Builder#callbacks callback executor}.
  */
 @FunctionalInterface
 public interface RequestListener {

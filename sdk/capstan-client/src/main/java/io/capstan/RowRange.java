@@ -93,24 +93,22 @@ public final class RowRange<K, V> {
    * @throws CodecException if a key or value cannot be decoded
    */
   public RowPage<Entry<K, V>> page(int size) {
-    Call.checkMayBlock();
-    return Call.await(pageAsync(size));
+    return read(rows.caller().blocking(), range, size, rows::decodedRow).await();
   }
 
   /** Like {@link #page}, but does not block. */
   public CompletableFuture<RowPage<Entry<K, V>>> pageAsync(int size) {
-    return read(range, size, rows::decodedRow);
+    return read(rows.caller(), range, size, rows::decodedRow);
   }
 
   /** Like {@link #page}, but returns only the keys. Values are not sent to the client. */
   public RowPage<K> keyPage(int size) {
-    Call.checkMayBlock();
-    return Call.await(keyPageAsync(size));
+    return read(rows.caller().blocking(), range.keysOnly(true), size, this::key).await();
   }
 
   /** Like {@link #keyPage}, but does not block. */
   public CompletableFuture<RowPage<K>> keyPageAsync(int size) {
-    return read(range.keysOnly(true), size, this::key);
+    return read(rows.caller(), range.keysOnly(true), size, this::key);
   }
 
   Scan<K, V> scan() {
@@ -129,31 +127,31 @@ public final class RowRange<K, V> {
     return rows.decodedKey(row.key());
   }
 
-  private <T> Call<RowPage<T>> read(ScanRange wanted, int size, Function<Row, T> decode) {
+  private <T> Call<RowPage<T>> read(
+      Caller caller, ScanRange wanted, int size, Function<Row, T> decode) {
     if (size < 1) {
       throw new IllegalArgumentException("a page must have at least 1 row, not " + size);
     }
     ScanRange limited = wanted.limit(size).pageRows(Math.min(size, Limits.SCAN_ROWS_MAX));
-    return rows.caller()
-        .read(
-            "scan",
-            null,
-            sender ->
-                fill(sender, sender.keyspace().scan(limited, filter), decode, new ArrayList<>()));
+    return caller.read(
+        "scan",
+        null,
+        sender -> fill(sender, sender.keyspace().scan(limited, filter), new ArrayList<>()),
+        page -> new RowPage<>(page.items().stream().map(decode).toList(), page.next()));
   }
 
-  private static <T> CompletionStage<RowPage<T>> fill(
-      Caller sender, Scanner scanner, Function<Row, T> decode, List<T> items) {
+  private static CompletionStage<RowPage<Row>> fill(
+      Caller sender, Scanner scanner, List<Row> items) {
     return scanner
         .nextPage()
         .thenCompose(
             page -> {
               sender.notifyListener(page.receipts());
-              page.rows().forEach(row -> items.add(decode.apply(row)));
+              items.addAll(page.rows());
               return page.last()
                   ? CompletableFuture.completedStage(
                       new RowPage<>(items, page.next().map(ScanPosition::toString)))
-                  : fill(sender, scanner, decode, items);
+                  : fill(sender, scanner, items);
             });
   }
 }

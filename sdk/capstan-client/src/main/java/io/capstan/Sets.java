@@ -28,8 +28,7 @@ public final class Sets<K, E> extends CrdtView<Sets<K, E>> {
   }
 
   private AsyncSets<K, E> blocking() {
-    Call.checkMayBlock();
-    return async;
+    return async.with(Caller::blocking);
   }
 
   /** Returns the elements of a set, ordered by their encoded bytes. */

@@ -33,8 +33,7 @@ public final class Siblings<K, V> extends CrdtView<Siblings<K, V>> {
   }
 
   private AsyncSiblings<K, V> blocking() {
-    Call.checkMayBlock();
-    return async;
+    return async.with(Caller::blocking);
   }
 
   /** Returns the value of a key, merged by the resolver if there are siblings. */
@@ -100,7 +99,7 @@ public final class Siblings<K, V> extends CrdtView<Siblings<K, V>> {
   public Optional<V> update(K key, Function<Optional<V>, Optional<V>> change, Duration ttl) {
     SiblingValues<V> read = read(key);
     Optional<V> changed = change.apply(async.resolved(read.values()));
-    var unused = Call.await(async.replace(key, changed, read.seen(), ttl));
+    var unused = Call.await(blocking().replace(key, changed, read.seen(), ttl));
     return changed;
   }
 }

@@ -204,27 +204,30 @@ public final class Transaction<K, V> {
    *     but its reads failed
    */
   public Result<K, V> commit() {
-    Call.checkMayBlock();
-    return Call.await(commitAsync());
+    return call(keyspace.caller().blocking()).await();
   }
 
   /** Like {@link #commit}, but does not block. */
   public CompletableFuture<Result<K, V>> commitAsync() {
+    return call(keyspace.caller());
+  }
+
+  private Call<Result<K, V>> call(Caller caller) {
     K key = firstKey;
     if (key == null) {
       throw new IllegalStateException("the transaction has neither a comparison nor a step");
     }
     io.capstan.v1.Transaction transaction = parts.build();
-    return keyspace
-        .caller()
-        .write(
-            "transaction",
-            key,
-            sender ->
-                shard(sender, key)
-                    .thenCompose(
-                        shard ->
-                            shard.transact(transaction).thenCompose(done -> result(shard, done))));
+    return caller.write(
+        "transaction",
+        key,
+        sender ->
+            shard(sender, key)
+                .thenCompose(
+                    shard ->
+                        shard
+                            .transact(transaction)
+                            .thenCompose(done -> result(sender, shard, done))));
   }
 
   /**
@@ -251,7 +254,8 @@ public final class Transaction<K, V> {
     return one;
   }
 
-  private CompletionStage<Result<K, V>> result(ShardHistory shard, HistoryResult done) {
+  private CompletionStage<Result<K, V>> result(
+      Caller sender, ShardHistory shard, HistoryResult done) {
     TransactionResult steps = done.getTransaction();
     if (!steps.getRowsMissing().isEmpty()) {
       throw readsFailed(steps.getRowsMissing());
@@ -261,7 +265,9 @@ public final class Transaction<K, V> {
     for (TransactionResult.Step step : steps.getStepsList()) {
       read = read.thenCompose(before -> shard.allRows(step.getRange())).thenApply(rows::addAll);
     }
-    return read.thenApply(all -> rows.stream().map(row -> Revision.of(row, keyspace)).toList())
+    return read.thenApplyAsync(
+            all -> rows.stream().map(row -> Revision.of(row, keyspace)).toList(),
+            sender.callbacks())
         .handle(
             (found, failure) -> {
               if (failure != null) {

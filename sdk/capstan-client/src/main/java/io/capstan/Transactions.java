@@ -14,16 +14,19 @@ public final class Transactions {
 
   private final CapstanClient client;
   private final io.capstan.client.Transactions raw;
+  private final Callbacks callbacks;
   private final RequestListener listener;
   private final TransactionGuard guard;
 
   Transactions(
       CapstanClient client,
       io.capstan.client.Transactions raw,
+      Callbacks callbacks,
       RequestListener listener,
       TransactionGuard guard) {
     this.client = client;
     this.raw = raw;
+    this.callbacks = callbacks;
     this.listener = listener;
     this.guard = guard;
   }
@@ -31,12 +34,16 @@ public final class Transactions {
   /** Returns a runner that allows {@code deadline} for all attempts of a transaction together. */
   public Transactions within(Duration deadline) {
     return new Transactions(
-        client, raw.with(RequestOptions.DEFAULT.withDeadline(deadline)), listener, guard);
+        client,
+        raw.with(RequestOptions.DEFAULT.withDeadline(deadline)),
+        callbacks,
+        listener,
+        guard);
   }
 
   /** Returns a runner whose transactions belong to {@code session} instead of the default one. */
   public Transactions in(Session session) {
-    return new Transactions(client, raw.in(session.raw()), listener, guard);
+    return new Transactions(client, raw.in(session.raw()), callbacks, listener, guard);
   }
 
   /**
@@ -91,7 +98,9 @@ public final class Transactions {
       throw Failures.of(
           e,
           VERB,
-          write == null ? null : PendingWrite.unanswered(VERB, write, client.keyspaceAsync("")));
+          write == null
+              ? null
+              : PendingWrite.unanswered(VERB, write, client.keyspaceAsync(""), callbacks));
     }
   }
 

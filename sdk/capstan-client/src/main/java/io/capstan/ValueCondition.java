@@ -44,7 +44,7 @@ final class ValueCondition<V> {
     return attempt
         .apply(caller.keyspace())
         .thenApply(caller::answered)
-        .thenCompose(
+        .thenComposeAsync(
             outcome ->
                 adopt
                     .apply(until(caller, end), outcome)
@@ -52,7 +52,8 @@ final class ValueCondition<V> {
                         changed ->
                             changed && end - Ticker.system().nanos() > 0
                                 ? write(until(caller, end), timeUntil(end), attempt, adopt)
-                                : CompletableFuture.completedStage(outcome)));
+                                : CompletableFuture.completedStage(outcome)),
+            caller.callbacks());
   }
 
   private static Caller until(Caller caller, long endNanos) {

@@ -1,45 +1,67 @@
 package io.capstan;
 
-import io.capstan.runtime.Futures;
-import java.util.concurrent.BlockingQueue;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.Future;
+import java.util.concurrent.locks.LockSupport;
 
 /**
- * An executor that runs tasks on the thread that is blocked on a call. This lets application
- * callbacks run on the calling thread, where they may be slow.
+ * An executor that runs the application code of one blocking call on the calling thread, which has
+ * to be woken anyway. Once that thread stops waiting, as after an interrupt, tasks go to a
+ * fallback.
  */
-final class WaitingThread implements Executor {
-  private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
+final class WaitingThread implements Executor, ForkJoinPool.ManagedBlocker {
+  private final Thread thread = Thread.currentThread();
+  private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+  private final Executor fallback;
   private volatile boolean stoppedWaiting;
+
+  WaitingThread(Executor fallback) {
+    this.fallback = fallback;
+  }
 
   @Override
   public void execute(Runnable task) {
     tasks.add(task);
     if (stoppedWaiting) {
-      runAll();
+      handOver();
+    } else if (!thread.equals(Thread.currentThread())) {
+      LockSupport.unpark(thread);
     }
   }
 
-  /** Runs tasks until the call completes, then returns its result. May be called only once. */
-  <T> T await(Call<T> call) {
-    Futures.onCompletion(call.result(), (value, failure) -> execute(() -> {}));
+  /** Runs tasks until one of them completes {@code call}. Only the first invocation waits. */
+  void runUntilDone(Future<?> call) throws InterruptedException {
     try {
-      while (!call.result().isDone()) {
-        tasks.take().run();
+      while (!stoppedWaiting && !call.isDone()) {
+        ForkJoinPool.managedBlock(this); // lets a fork-join pool start a spare worker
+        tasks.remove().run();
       }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // makes call.await() below stop waiting
     } finally {
       stoppedWaiting = true;
-      runAll();
+      handOver();
     }
-    return call.await();
   }
 
-  private void runAll() {
+  @Override
+  public boolean isReleasable() {
+    return !tasks.isEmpty();
+  }
+
+  @Override
+  public boolean block() throws InterruptedException {
+    if (Thread.interrupted()) {
+      throw new InterruptedException();
+    }
+    LockSupport.park(this);
+    return isReleasable();
+  }
+
+  private void handOver() {
     for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
-      task.run();
+      fallback.execute(task);
     }
   }
 }

@@ -59,10 +59,10 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
    * one minute or 8 MiB of writes, so subscribe first and read the rows once the watch has started.
    */
   public Bookmark bookmark() {
-    Call.checkMayBlock();
     return Call.await(
         keyspace
             .caller()
+            .blocking()
             .read("bookmark", null, sender -> watches.now(keys).thenApply(Bookmark::new)));
   }
 

@@ -194,7 +194,13 @@ class FailuresTest {
 
   private static Capstan through(Proxy proxy) {
     Duration limit = Duration.ofSeconds(20);
-    Capstan cut = Capstan.builder().seeds(node.address).channels(proxy).deadline(limit).build();
+    Capstan cut =
+        Capstan.builder()
+            .seeds(node.address)
+            .channels(proxy)
+            .callbacks(Runnable::run)
+            .deadline(limit)
+            .build();
     cut.connect(limit);
     return cut;
   }

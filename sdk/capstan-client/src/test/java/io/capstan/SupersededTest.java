@@ -131,7 +131,8 @@ class SupersededTest {
           new WriteResult.Put(stamp, true), new WriteResult.Delete(false, stamp, true)
         }) {
       PendingWrite pending =
-          PendingWrite.inFlight("write", CompletableFuture.completedFuture(lost));
+          PendingWrite.inFlight(
+              "write", CompletableFuture.completedFuture(lost), new Callbacks(null));
       assertTrue(pending.answer(Duration.ofSeconds(30)).superseded(), lost::toString);
     }
   }

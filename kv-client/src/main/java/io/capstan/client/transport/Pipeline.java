@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
 import io.capstan.limits.Limits;
+import io.capstan.runtime.Flushes;
 import io.capstan.v1.RequestFrame;
 import io.capstan.v1.ResponseFrame;
 import io.grpc.stub.ClientCallStreamObserver;
@@ -53,7 +54,7 @@ final class Pipeline implements ClientResponseObserver<RequestFrame, ResponseFra
   public void onNext(ResponseFrame frame) {
     acceptsPackedGets = frame.getAcceptsPackedGets();
     acceptsPackedPuts = frame.getAcceptsPackedPuts();
-    owner.deliver(frame, this);
+    Flushes.after(() -> owner.deliver(frame, this)); // one wake-up for all its callbacks
   }
 
   @Override
