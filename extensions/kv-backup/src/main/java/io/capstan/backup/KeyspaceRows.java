@@ -2,7 +2,7 @@ package io.capstan.backup;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.Row;
-import io.capstan.client.shell.bulk.RowLoad;
+import io.capstan.client.shell.bulk.load.RowLoad;
 import io.capstan.server.core.ShardTime;
 import io.capstan.server.core.crdt.Part;
 import io.capstan.server.core.history.HistoryView;

@@ -2,8 +2,8 @@ package io.capstan.backup;
 
 import io.capstan.client.CapstanClient;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.bulk.RowLoad;
-import io.capstan.client.shell.bulk.RowLoad.Loaded;
+import io.capstan.client.shell.bulk.load.RowLoad;
+import io.capstan.client.shell.bulk.load.RowLoad.Loaded;
 import io.capstan.protocol.Feature;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.Keyspace;

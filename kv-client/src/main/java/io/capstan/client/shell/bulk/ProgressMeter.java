@@ -10,7 +10,7 @@ import java.util.Locale;
  * A progress and throughput display on standard error. Redraws a single line on a terminal;
  * otherwise prints a line every {@value #LINE_SECONDS} seconds. Not thread-safe.
  */
-final class ProgressMeter implements AutoCloseable {
+public final class ProgressMeter implements AutoCloseable {
   private static final long REDRAW_NANOS = Duration.ofMillis(200).toNanos();
   private static final int LINE_SECONDS = 10;
   private static final int BAR_CELLS = 20;
@@ -25,8 +25,8 @@ final class ProgressMeter implements AutoCloseable {
   private long shownNanos;
 
   /** The numbers of rows and bytes processed. */
-  record Amount(long rows, long bytes) {
-    static final Amount NOTHING = new Amount(0, 0);
+  public record Amount(long rows, long bytes) {
+    public static final Amount NOTHING = new Amount(0, 0);
   }
 
   /**
@@ -35,7 +35,7 @@ final class ProgressMeter implements AutoCloseable {
    * @param begin the amount processed by earlier runs
    * @param bytesTotal the total size, or 0 if unknown
    */
-  ProgressMeter(Terminal terminal, Ticker ticker, Amount begin, long bytesTotal) {
+  public ProgressMeter(Terminal terminal, Ticker ticker, Amount begin, long bytesTotal) {
     this.terminal = terminal;
     this.ticker = ticker;
     this.line = new ProgressLine(terminal);
@@ -46,7 +46,7 @@ final class ProgressMeter implements AutoCloseable {
   }
 
   /** Updates the display. Rate-limited, so it may be called frequently. */
-  void show(Amount done) {
+  public void show(Amount done) {
     boolean drawn = terminal.interactive().err();
     long every = drawn ? REDRAW_NANOS : Duration.ofSeconds(LINE_SECONDS).toNanos();
     long now = ticker.nanos();
@@ -62,7 +62,7 @@ final class ProgressMeter implements AutoCloseable {
   }
 
   /** Clears the progress line and prints a message. */
-  void say(String text) {
+  public void say(String text) {
     line.close();
     terminal.say(text);
   }
@@ -73,11 +73,11 @@ final class ProgressMeter implements AutoCloseable {
     line.close();
   }
 
-  double seconds() {
+  public double seconds() {
     return (ticker.nanos() - startNanos) / NANOS;
   }
 
-  double rowsPerSecond(Amount done) {
+  public double rowsPerSecond(Amount done) {
     return (done.rows() - begin.rows()) / Math.max(seconds(), 1e-3);
   }
 
@@ -86,7 +86,7 @@ final class ProgressMeter implements AutoCloseable {
   }
 
   /** Formats this run's throughput, such as {@code 10,916 rows/s, 0.6 MB/s}. */
-  String rates(Amount done) {
+  public String rates(Amount done) {
     return String.format(
         Locale.ROOT, "%,.0f rows/s, %.1f MB/s", rowsPerSecond(done), bytesPerSecond(done) / 1e6);
   }

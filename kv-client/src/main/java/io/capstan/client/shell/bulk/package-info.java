@@ -1,7 +1,7 @@
 /**
- * Bulk import and export: {@code kv load} and {@code kv export}. {@code NormalizedInput} normalizes
- * the input's compression and encoding, {@code RecordReader} splits it into records, and {@code
- * Loader} writes the rows.
+ * Bulk import and export: {@code kv load} and {@code kv export}. A load passes through the packages
+ * {@code input}, {@code mapping}, {@code preview} and {@code load}, each of which depends only on
+ * those before it.
  */
 @NullMarked
 package io.capstan.client.shell.bulk;

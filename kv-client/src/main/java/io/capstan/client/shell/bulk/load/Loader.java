@@ -1,0 +1,302 @@
+package io.capstan.client.shell.bulk.load;
+
+import com.google.protobuf.ByteString;
+import io.capstan.client.AsyncKeyspace;
+import io.capstan.client.WriteResult;
+import io.capstan.client.retry.UnknownWrite;
+import io.capstan.client.shell.CommandFailed;
+import io.capstan.client.shell.bulk.load.LoadProgress.Fate;
+import io.capstan.client.shell.bulk.load.LoadWindow.Slot;
+import io.capstan.client.shell.bulk.mapping.LoadedLine;
+import io.capstan.client.shell.bulk.mapping.LoadedLine.Rejected;
+import io.capstan.client.shell.bulk.mapping.LoadedLine.RowToPut;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.error.GrpcErrors;
+import io.capstan.limits.Limits;
+import io.capstan.runtime.Futures;
+import io.capstan.runtime.Ticker;
+import io.capstan.v1.Transaction;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.PriorityQueue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A pipelined writer that puts rows concurrently and retries each until it is acknowledged.
+ *
+ * <p>At most one put per key is in flight, so the later row in the file wins. A put with an unknown
+ * outcome is retried under the same request ID; a put that definitely failed is retried as a new
+ * request. A row that violates the keyspace's limits is rejected like a malformed line. Any other
+ * non-retryable failure aborts the load.
+ *
+ * <p>Thread safety: confined to one thread. Responses arrive from other threads through a queue.
+ */
+final class Loader {
+  private static final long BYTES_IN_FLIGHT_MAX = 16L << 20;
+
+  /** The maximum number of records between the oldest unfinished record and the newest. */
+  private static final int SPAN_MAX = 65_536;
+
+  private static final int LINES_PER_PASS = 1000;
+  private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long BACKOFF_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final int BACKOFF_DOUBLINGS_MAX = 5;
+
+  private final AsyncKeyspace keyspace;
+  private final Source source;
+  private final Bounds bounds;
+  private final Events events;
+  private final BooleanSupplier stop;
+  private final Ticker ticker;
+  private final LoadWindow window;
+  private final Set<ByteBuffer> keysInFlight = new HashSet<>();
+  private final LinkedBlockingQueue<Answer> answers = new LinkedBlockingQueue<>();
+  private final PriorityQueue<Slot> retries =
+      new PriorityQueue<>(Comparator.comparingLong((Slot slot) -> slot.dueNanos));
+  private long bytesInFlight;
+  private long rejected;
+  private End end = End.UNDER_WAY;
+
+  /** A row that has been read but is blocked by an in-flight put of the same key. */
+  private @Nullable RowToPut waiting;
+
+  Loader(
+      AsyncKeyspace keyspace,
+      Source source,
+      LoadProgress begin,
+      Bounds bounds,
+      Events events,
+      BooleanSupplier stop,
+      Ticker ticker) {
+    this.keyspace = keyspace;
+    this.source = source;
+    this.bounds = bounds;
+    this.events = events;
+    this.stop = stop;
+    this.ticker = ticker;
+    this.window = new LoadWindow(begin);
+    this.rejected = begin.rejected();
+  }
+
+  @FunctionalInterface
+  interface Source {
+    /** Returns the next record, or null at the end. */
+    @Nullable LoadedLine next() throws IOException;
+
+    /** Describes the location of a row for error messages. */
+    default String place(RowToPut row) {
+      return "line " + row.line();
+    }
+
+    /** Returns the hint to print when retries of a row time out. */
+    default String advice() {
+      return "see: kv admin node list   (then run the same command again to resume)";
+    }
+  }
+
+  /** The limits on rows in flight, on the time to retry one row, and on rejected records. */
+  record Bounds(int inFlight, Duration retryTimeout, long rejects) {}
+
+  /** A listener for load events. Called on the loader's thread. */
+  interface Events {
+    void rejected(long line, String reason) throws IOException;
+
+    /** Reports progress. Normally called at least ten times per second. */
+    void tick(LoadProgress progress) throws IOException;
+  }
+
+  /** The final state of a load, or {@code UNDER_WAY} while it is running. */
+  enum End {
+    UNDER_WAY,
+    COMPLETE,
+    TOO_MANY_REJECTED,
+    STOPPED
+  }
+
+  private record Answer(Slot slot, @Nullable WriteResult result, @Nullable Throwable failure) {}
+
+  LoadProgress progress() {
+    return window.progress();
+  }
+
+  /**
+   * Loads rows until the source is exhausted, too many are rejected, or a stop is requested.
+   *
+   * @throws CapstanException if a put fails with a non-retryable error
+   * @throws CommandFailed if a row keeps failing for longer than the retry timeout
+   */
+  End run() throws IOException, InterruptedException {
+    while (!stop.getAsBoolean()) {
+      sendDueRetries();
+      fillWindow();
+      events.tick(window.progress());
+      if (end != End.UNDER_WAY && keysInFlight.isEmpty()) {
+        return end;
+      }
+      takeAnswers();
+    }
+    return End.STOPPED;
+  }
+
+  private void fillWindow() throws IOException {
+    for (int i = 0; i < LINES_PER_PASS && hasRoom(); i++) {
+      LoadedLine line = waiting == null ? source.next() : waiting;
+      waiting = null;
+      if (line == null) {
+        end = End.COMPLETE;
+      } else if (line instanceof Rejected bad) {
+        window.addRejected(bad);
+        countRejected(bad.line(), bad.reason());
+      } else if (line instanceof RowToPut row && !begin(row)) {
+        waiting = row;
+        return;
+      }
+    }
+  }
+
+  private boolean hasRoom() {
+    return end == End.UNDER_WAY
+        && keysInFlight.size() < bounds.inFlight()
+        && bytesInFlight < BYTES_IN_FLIGHT_MAX
+        && window.size() < SPAN_MAX;
+  }
+
+  /** Sends the row's put. Returns false without sending if a put of the same key is in flight. */
+  private boolean begin(RowToPut row) {
+    if (!keysInFlight.add(ByteBuffer.wrap(row.key()))) {
+      return false;
+    }
+    bytesInFlight += row.bytes();
+    send(window.add(row));
+    return true;
+  }
+
+  private void send(Slot slot) {
+    UnknownWrite unknown = slot.unknown;
+    slot.unknown = null;
+    CompletionStage<WriteResult> attempt =
+        unknown == null ? write(slot.row()) : keyspace.retry(unknown).thenApply(put -> put.value());
+    Futures.onCompletion(
+        attempt, (result, failure) -> answers.add(new Answer(slot, result, failure)));
+  }
+
+  private CompletionStage<WriteResult> write(RowToPut row) {
+    return row.value().length > Limits.VALUE_BYTES_MAX && row.expiresAt().isEmpty()
+        ? putLarge(row)
+        : put(row);
+  }
+
+  private CompletionStage<WriteResult> put(RowToPut row) {
+    return row.expiresAt()
+        .map(expiry -> keyspace.putUntil(row.key(), row.value(), expiry))
+        .orElseGet(() -> keyspace.put(row.key(), row.value()))
+        .thenApply(put -> put.value());
+  }
+
+  /**
+   * Writes a value as large as the etcd API allows. In a keyspace without history, the put rejects
+   * it.
+   */
+  private CompletionStage<WriteResult> putLarge(RowToPut row) {
+    Transaction.Builder put = Transaction.newBuilder();
+    put.addThenBuilder()
+        .getPutBuilder()
+        .setKey(ByteString.copyFrom(row.key()))
+        .setValue(ByteString.copyFrom(row.value()));
+    return keyspace
+        .historyOf(row.key())
+        .thenCompose(shard -> shard.transactLarge(put.build()))
+        .<WriteResult>thenApply(WriteResult.History::new)
+        .exceptionallyCompose(
+            thrown ->
+                switch (CapstanException.from(thrown).failure()) {
+                  case OPERATION_UNSUPPORTED, VERSION_UNSUPPORTED -> put(row);
+                  default -> CompletableFuture.failedFuture(thrown);
+                });
+  }
+
+  private void sendDueRetries() {
+    Slot next = retries.peek();
+    while (next != null && next.dueNanos - ticker.nanos() <= 0) {
+      send(retries.remove());
+      next = retries.peek();
+    }
+  }
+
+  private void takeAnswers() throws IOException, InterruptedException {
+    boolean canReadMore = waiting == null && hasRoom();
+    Answer answer = answers.poll(canReadMore ? 0 : TICK_NANOS, TimeUnit.NANOSECONDS);
+    while (answer != null) {
+      take(answer);
+      answer = answers.poll();
+    }
+  }
+
+  private void take(Answer answer) throws IOException {
+    if (answer.failure() == null) {
+      release(answer.slot().row());
+      window.settle(answer.slot(), fate(answer.result()));
+    } else {
+      failed(answer.slot(), answer.failure());
+    }
+  }
+
+  private static Fate fate(@Nullable WriteResult result) {
+    return result instanceof WriteResult.Put put && put.superseded() ? Fate.SUPERSEDED : Fate.KEPT;
+  }
+
+  private void release(RowToPut row) {
+    keysInFlight.remove(ByteBuffer.wrap(row.key()));
+    bytesInFlight -= row.bytes();
+  }
+
+  private void failed(Slot slot, Throwable thrown) throws IOException {
+    CapstanException cause = GrpcErrors.fromStatus(thrown);
+    slot.unknown = UnknownWrite.of(thrown).orElse(null);
+    if (isRowSpecific(cause.failure())) {
+      RowToPut row = slot.row();
+      release(row);
+      window.settle(slot, Fate.REJECTED);
+      countRejected(row.line(), String.valueOf(cause.getMessage()));
+    } else if (slot.unknown == null && !cause.failure().retryable()) {
+      throw cause;
+    } else {
+      retryLater(slot, cause);
+    }
+  }
+
+  /** Returns true if the failure is specific to one row, so that other rows may still succeed. */
+  private static boolean isRowSpecific(Failure failure) {
+    return failure == Failure.LIMIT_EXCEEDED || failure == Failure.INVALID_ARGUMENT;
+  }
+
+  private void retryLater(Slot slot, CapstanException cause) {
+    long now = ticker.nanos();
+    slot.firstFailureNanos = slot.failures == 0 ? now : slot.firstFailureNanos;
+    if (now - slot.firstFailureNanos >= bounds.retryTimeout().toNanos()) {
+      throw CommandFailed.unavailable(
+          source.place(slot.row()) + " cannot be written: " + cause.getMessage(), source.advice());
+    }
+    slot.dueNanos = now + (BACKOFF_NANOS_MIN << Math.min(slot.failures, BACKOFF_DOUBLINGS_MAX));
+    slot.failures++;
+    retries.add(slot);
+  }
+
+  private void countRejected(long line, String reason) throws IOException {
+    events.rejected(line, reason);
+    rejected++;
+    if (rejected > bounds.rejects()) {
+      end = End.TOO_MANY_REJECTED;
+    }
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.capstan.client.shell.bulk.mapping;
+
+import org.jspecify.annotations.NullMarked;
