@@ -77,6 +77,17 @@ public final class Session {
     held.merge(other);
   }
 
+  /**
+   * Checks that a token belongs to this session's cluster, if the session knows its cluster yet.
+   *
+   * @throws CapstanException TOKEN_FOREIGN if {@code other} comes from another cluster
+   */
+  public void checkNotForeign(SessionToken other) {
+    if (!other.isEmpty()) {
+      held.requireOf(other);
+    }
+  }
+
   HeldToken held() {
     return held;
   }

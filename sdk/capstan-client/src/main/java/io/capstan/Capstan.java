@@ -119,6 +119,17 @@ public final class Capstan implements AutoCloseable {
     return new Session(client.newSession());
   }
 
+  /**
+   * Returns a session that has seen everything that the given {@linkplain Session#text sessions}
+   * have. This does not contact the cluster.
+   *
+   * @throws RefusedException if a text is corrupt, or if this client has connected and a text comes
+   *     from another cluster; start a new session instead
+   */
+  public Session resumeSession(String... texts) {
+    return Session.resume(client, texts);
+  }
+
   /** Returns the default session, which requests use unless {@link Keyspace#in} selects another. */
   public Session session() {
     return new Session(client.session());

@@ -1,5 +1,9 @@
 package io.capstan;
 
+import io.capstan.client.CapstanClient;
+import io.capstan.session.SessionToken;
+import io.capstan.session.TokenCompaction;
+import java.util.Base64;
 import java.util.Objects;
 
 /**
@@ -41,10 +45,42 @@ public final class Session {
    * Returns the session's current state as URL-safe text: letters, digits, hyphens and underscores.
    * The text is normally under 3,000 characters and fits in a cookie. If writes wait for less than
    * a majority of replicas (quorum ONE, or a sync interval), it can reach 9,000, which exceeds the
-   * cookie limit.
+   * cookie limit; see {@link #text(int)}.
    */
   public String text() {
     return session.text();
+  }
+
+  /**
+   * Like {@link #text()}, but returns at most {@code maxLength} characters. A shortened session has
+   * the same guarantees, but is less available: its reads of the older keys in an EVENTUAL keyspace
+   * can need all replicas. Below about 1,500 characters, reads of STRONG keyspaces can need a
+   * leader.
+   *
+   * @throws IllegalArgumentException if {@code maxLength} is less than 100
+   */
+  public String text(int maxLength) {
+    int bytesMax = maxLength / 4 * 3;
+    if (bytesMax < TokenCompaction.BYTES_MIN) {
+      throw new IllegalArgumentException("a session needs 100 characters, not " + maxLength);
+    }
+    return Base64.getUrlEncoder()
+        .withoutPadding()
+        .encodeToString(TokenCompaction.fit(session.token(), bytesMax).toBytes());
+  }
+
+  static Session resume(CapstanClient client, String... texts) {
+    io.capstan.client.Session merged = client.newSession();
+    try {
+      for (String text : texts) {
+        SessionToken token = parse(text).session.token();
+        client.session().checkNotForeign(token);
+        merged.merge(token);
+      }
+    } catch (io.capstan.error.CapstanException e) {
+      throw Failures.withCallerStack(Failures.of(e, "session"));
+    }
+    return new Session(merged);
   }
 
   io.capstan.client.Session raw() {
