@@ -8,12 +8,14 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * A publisher of the changes to a set of keys. Each subscriber gets an independent watch that runs
- * until it is canceled or fails. The first page is empty and signals that the watch has started.
- * Further empty pages report progress about once per second.
+ * The changes to a set of keys, which are consumed by a {@linkplain #listen handler}, a {@linkplain
+ * #open blocking loop} or a {@linkplain #subscribe subscriber}. Each gets an independent watch that
+ * runs until it is canceled or fails. A subscriber's first page is empty and signals that the watch
+ * has started. Further empty pages report progress about once per second.
  *
  * <p>In a keyspace with history, each change is delivered exactly once, in order within its shard.
  * In an EVENTUAL keyspace, changes are delivered as replicas merge them: a change may be skipped if
@@ -25,10 +27,11 @@ import java.util.function.Supplier;
  *
  * <p>A watch survives node failures. It fails with {@link Failure#REVISION_COMPACTED} if it may
  * have missed a change, because the subscriber was too slow or the start position is no longer
- * retained.
+ * retained. For a handler or loop, the client reads up to 16 MiB ahead, so only a consumer that is
+ * further behind depends on the retention.
  *
- * <p>Immutable. Subscribers are called on client threads, where they must not block, unless {@link
- * Capstan.Builder#callbacks} sets an executor.
+ * <p>Immutable. Handlers and subscribers run on the {@linkplain Capstan.Builder#callbacks callback
+ * executor}, where by default they may block and use the client.
  *
  * @param <K> the type of keys
  * @param <V> the type of values
@@ -84,6 +87,39 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
   }
 
   /**
+   * Starts a watch that passes each change to {@code handler}, in order and one at a time. Blocks
+   * until the watch has started, so it covers every write that is made after this returns.
+   *
+   * <p>If the handler throws or the watch fails, the watch stops. The exception is logged to {@code
+   * io.capstan} and exposed by the handle.
+   *
+   * @throws CapstanException if the watch cannot start
+   */
+  public WatchHandle listen(Consumer<? super Change<K, V>> handler) {
+    Objects.requireNonNull(handler, "the handler is null");
+    return WatchHandle.start(
+        startBuffer(), change -> handler.accept(decoded(change)), keyspace.caller().threads());
+  }
+
+  /**
+   * Starts a watch for a blocking loop. Blocks until the watch has started, so it covers every
+   * write that is made after this returns. The caller must close the cursor.
+   *
+   * @throws CapstanException if the watch cannot start
+   */
+  public WatchCursor<K, V> open() {
+    return new WatchCursor<>(startBuffer(), this::decoded);
+  }
+
+  private WatchBuffer startBuffer() {
+    keyspace.caller().guard().requireOutside("watch");
+    WatchBuffer buffer =
+        new WatchBuffer("watch of " + keyspace.name(), keyspace.caller().threads());
+    buffer.start(watches.watch(keys, start, Runnable::run));
+    return buffer;
+  }
+
+  /**
    * Starts an independent watch for {@code subscriber}. Cancel the subscription to stop it.
    * Failures are reported to {@link Flow.Subscriber#onError}.
    *
@@ -93,7 +129,7 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
   public void subscribe(Flow.Subscriber<? super Changes<K, V>> subscriber) {
     Objects.requireNonNull(subscriber, "the subscriber is null");
     watches
-        .watch(keys, start, keyspace.caller().callbacks())
+        .watch(keys, start, keyspace.caller().threads())
         .subscribe(
             new Flow.Subscriber<>() {
               @Override
