@@ -1,5 +1,8 @@
 package io.capstan.client;
 
+import org.jspecify.annotations.Nullable;
+import io.capstan.client.contention.AttemptBudget;
+import io.capstan.client.contention.ConflictBackoff;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import java.time.Duration;
@@ -10,18 +13,16 @@ import java.util.stream.Stream;
 
 /** The retry loop around a transaction's body. Confined to the calling thread. */
 final class TransactionRun<T> {
-  /**
-   * No attempt starts in the last tenth of the deadline. A commit with no time for its response
-   * would turn a definite failure into an unknown outcome.
-   */
-  private static final int RESERVE_DIVISOR = 10;
-
   private static final int CAUSES_MAX = 16;
 
   private final TransactionCalls calls;
   private final ConflictBackoff backoff;
   private final Duration deadline;
   private final Function<TransactionContext, T> body;
+  private final AttemptBudget attempts = new AttemptBudget();
+  private final AttemptBudget commits = new AttemptBudget();
+  private @Nullable TransactionKey contended;
+  private long leftAtStart;
   private int conflicts;
 
   TransactionRun(
@@ -47,10 +48,10 @@ final class TransactionRun<T> {
   }
 
   private T untilCommitted() {
+    leftAtStart = calls.leftNanos();
     for (var attempt = new TransactionAttempt(calls, Thread.currentThread());
         ;
         attempt = attempt.next()) {
-      long leftAtStart = calls.leftNanos();
       T result;
       try {
         result = body.apply(attempt);
@@ -61,14 +62,14 @@ final class TransactionRun<T> {
         if (changed.isEmpty()) {
           throw e;
         }
-        awaitRetry(changed.get(), leftAtStart);
+        awaitRetry(changed.get());
         continue;
       }
-      Optional<TransactionKey> changed = attempt.commit();
+      Optional<TransactionKey> changed = commit(attempt);
       if (changed.isEmpty()) {
         return result;
       }
-      awaitRetry(changed.get(), leftAtStart);
+      awaitRetry(changed.get());
     }
   }
 
@@ -86,17 +87,39 @@ final class TransactionRun<T> {
     }
   }
 
-  private void awaitRetry(TransactionKey changed, long leftAtStart) {
-    conflicts++;
+  /** Commits, unless a retry was so slow that the response might miss the deadline. */
+  private Optional<TransactionKey> commit(TransactionAttempt attempt) {
     long left = calls.leftNanos();
-    long usable = left - deadline.toNanos() / RESERVE_DIVISOR;
-    if (usable <= 0) {
-      throw CapstanException.of(
-          Failure.TRANSACTION_CONFLICT,
-          "the transaction conflicted in all %d attempts within %d ms, last on %s, and wrote nothing; read fewer contended keys, or allow a longer deadline"
-              .formatted(conflicts, deadline.toMillis(), changed.describe()));
+    // Half of the attempt's minimum reserve was meant for its reads.
+    if (contended != null && commits.spareNanos(left, deadline.dividedBy(2)) <= 0) {
+      attempt.end();
+      throw outOfTime(contended);
     }
-    backoff.pause(conflicts, leftAtStart - left, usable);
+    Optional<TransactionKey> changed = attempt.commit();
+    if (changed.isPresent()) {
+      commits.record(left - calls.leftNanos());
+    }
+    return changed;
+  }
+
+  private void awaitRetry(TransactionKey changed) {
+    conflicts++;
+    contended = changed;
+    long left = calls.leftNanos();
+    attempts.record(leftAtStart - left);
+    long spare = attempts.spareNanos(left, deadline);
+    if (spare <= 0) {
+      throw outOfTime(changed);
+    }
+    backoff.pause(conflicts, leftAtStart - left, spare);
+    leftAtStart = calls.leftNanos();
+  }
+
+  private CapstanException outOfTime(TransactionKey changed) {
+    return CapstanException.of(
+        Failure.TRANSACTION_CONFLICT,
+        "the transaction conflicted in all %d attempts within %d ms, last on %s, and wrote nothing; read fewer contended keys, or allow a longer deadline"
+            .formatted(conflicts, deadline.toMillis(), changed.describe()));
   }
 
   /** Returns false for an interrupt, outage or unknown outcome, which reads cannot cause. */

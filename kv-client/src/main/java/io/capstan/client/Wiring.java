@@ -1,5 +1,6 @@
 package io.capstan.client;
 
+import io.capstan.client.contention.ConflictBackoff;
 import io.capstan.client.retry.Cluster;
 import io.capstan.client.retry.Requests;
 import io.capstan.client.routing.ClusterView;

@@ -1,5 +1,6 @@
 package io.capstan.client;
 
+import io.capstan.client.contention.ConflictBackoff;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -96,7 +97,19 @@ final class TransactionFailuresTest {
               ticker.advance(Duration.ofMillis(1600));
             });
     assertEquals(Failure.TRANSACTION_CONFLICT, failure.failure());
-    assertEquals(3, runs.get());
+    assertEquals(2, runs.get(), "a third attempt would have had 200 ms for its commit");
+  }
+
+  @Test
+  void aRetryThatLeavesNoTimeForItsCommitSendsNothing() {
+    cluster.node(1).next(commit(false));
+    CapstanException failure =
+        failureOf(
+            tx -> {
+              write(tx);
+              ticker.advance(Duration.ofMillis(runs.get() == 2 ? 4900 : 0));
+            });
+    assertEquals(Failure.TRANSACTION_CONFLICT, failure.failure());
   }
 
   @Test
