@@ -1,6 +1,5 @@
 package io.capstan.client;
 
-import org.jspecify.annotations.Nullable;
 import io.capstan.client.contention.AttemptBudget;
 import io.capstan.client.contention.ConflictBackoff;
 import io.capstan.error.CapstanException;
@@ -10,6 +9,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The retry loop around a transaction's body. Confined to the calling thread. */
 final class TransactionRun<T> {

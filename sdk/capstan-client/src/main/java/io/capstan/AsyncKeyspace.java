@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -457,8 +456,7 @@ public final class AsyncKeyspace<K, V> {
   /** Like {@link #update(Object, Function)}, but a row that this call creates gets the TTL. */
   public CompletableFuture<Optional<V>> update(
       K key, Function<Optional<V>, Optional<V>> change, Duration ttl) {
-    return caller.write(
-        "update", key, sender -> updates(sender).update(key, change, ttl, sender.callbacks()));
+    return caller.write("update", key, sender -> updates(sender).update(key, change, ttl));
   }
 
   /**
@@ -467,26 +465,7 @@ public final class AsyncKeyspace<K, V> {
    */
   public CompletableFuture<V> getOrLoad(
       K key, Function<? super K, ? extends CompletionStage<V>> loader, Duration ttl) {
-    return get(key)
-        .thenCompose(
-            cached ->
-                cached.isPresent()
-                    ? CompletableFuture.completedFuture(cached.get())
-                    : loader.apply(key).thenCompose(loaded -> store(key, loaded, ttl)));
-  }
-
-  /** Puts a loaded value, ignoring failures that only make the next caller load it again. */
-  private CompletionStage<V> store(K key, V loaded, Duration ttl) {
-    return put(key, Objects.requireNonNull(loaded, "the loader returned null"), ttl)
-        .handle(
-            (version, failure) -> {
-              if (failure == null
-                  || failure instanceof UnavailableException
-                  || failure instanceof OutcomeUnknownException) {
-                return loaded;
-              }
-              throw new CompletionException(failure);
-            });
+    return new CacheLoad<>(this, key, ttl).runAsync(loader);
   }
 
   /**

@@ -32,16 +32,25 @@ record Caller(
     Executor callbacks,
     RequestListener listener,
     @Nullable Consumer<Receipt> receipts,
-    TransactionGuard guard) {
+    TransactionGuard guard,
+    Sharing sharing) {
   static final RequestListener NO_LISTENER = (verb, keyspace) -> failure -> {};
   private static final Executor DIRECT = Runnable::run;
 
   Caller with(RequestOptions options) {
-    return new Caller(keyspace.with(options), threads, callbacks, listener, receipts, guard);
+    return new Caller(
+        keyspace.with(options), threads, callbacks, listener, receipts, guard, sharing);
   }
 
   Caller in(Session session) {
-    return new Caller(keyspace.in(session.raw()), threads, callbacks, listener, receipts, guard);
+    return new Caller(
+        keyspace.in(session.raw()),
+        threads,
+        callbacks,
+        listener,
+        receipts,
+        guard,
+        sharing.in(session));
   }
 
   Caller receipts(Consumer<Receipt> consumer) {
@@ -51,7 +60,8 @@ record Caller(
         callbacks,
         listener,
         consumer,
-        guard);
+        guard,
+        sharing);
   }
 
   /**
@@ -67,13 +77,14 @@ record Caller(
    * network thread, so they must not run application code.
    */
   Caller withoutListener() {
-    return new Caller(keyspace, threads, DIRECT, NO_LISTENER, orderedReceipts(callbacks), guard);
+    return new Caller(
+        keyspace, threads, DIRECT, NO_LISTENER, orderedReceipts(callbacks), guard, sharing);
   }
 
   private Caller on(Executor executor) {
     return executor.equals(callbacks)
         ? this
-        : new Caller(keyspace, threads, executor, listener, receipts, guard);
+        : new Caller(keyspace, threads, executor, listener, receipts, guard, sharing);
   }
 
   /** Returns the caller through which one request sends. */
@@ -81,7 +92,8 @@ record Caller(
     Executor executor = callbacks.equals(threads) ? threads.async() : callbacks;
     return receipts == null
         ? on(executor)
-        : new Caller(keyspace, threads, executor, listener, orderedReceipts(executor), guard);
+        : new Caller(
+            keyspace, threads, executor, listener, orderedReceipts(executor), guard, sharing);
   }
 
   /** The receipt consumer of one request, which any thread may call. */
@@ -241,6 +253,13 @@ record Caller(
 
   private Throwable translate(String request, boolean writes, Throwable thrown) {
     Throwable cause = Futures.unwrap(thrown);
+    if (cause instanceof CombinedWrite.Unresolved share) {
+      if (!writes) {
+        share.forget.run();
+      }
+      return Failures.of(
+          share.unknown, request, writes ? PendingWrite.combined(request, share, threads) : null);
+    }
     if (!(cause instanceof io.capstan.error.CapstanException failure)) {
       return cause;
     }

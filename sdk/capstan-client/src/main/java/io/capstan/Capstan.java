@@ -24,11 +24,13 @@ public final class Capstan implements AutoCloseable {
   private final Callbacks callbacks;
   private final RequestListener listener;
   private final TransactionGuard guard = new TransactionGuard();
+  private final Sharing sharing;
 
   private Capstan(Builder builder) {
     this.callbacks = new Callbacks(builder.callbacks);
     this.client =
         builder.client.onNode((address, responding) -> log(callbacks, address, responding)).build();
+    this.sharing = new Sharing(client);
     this.deadline = builder.deadline;
     this.listener = builder.listener;
   }
@@ -73,7 +75,8 @@ public final class Capstan implements AutoCloseable {
    */
   public <K, V> Keyspace<K, V> keyspace(String name, Codec<K> keys, Codec<V> values) {
     Caller caller =
-        new Caller(client.keyspaceAsync(name), callbacks, callbacks, listener, null, guard);
+        new Caller(
+            client.keyspaceAsync(name), callbacks, callbacks, listener, null, guard, sharing);
     return new Keyspace<>(new AsyncKeyspace<>(caller, keys, values, deadline));
   }
 

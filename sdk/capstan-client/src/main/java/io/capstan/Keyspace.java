@@ -3,7 +3,6 @@ package io.capstan;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -244,7 +243,10 @@ public final class Keyspace<K, V> {
   /**
    * Returns the value of {@code key}, first loading and storing it if the row does not exist.
    *
-   * <p>This is not atomic. Several callers may load at once, the last write wins, and a loaded
+   * <p>A client runs one loader per key at a time. Its other calls wait for that value, and run
+   * their own loaders only if that one fails or outlasts their deadline.
+   *
+   * <p>This is not atomic. Several clients may load at once, the last write wins, and a loaded
    * value may overwrite a concurrent put. Set a TTL and delete outdated rows to limit staleness.
    * The loaded value is returned even if the put fails with {@link UnavailableException} or {@link
    * OutcomeUnknownException}.
@@ -255,17 +257,7 @@ public final class Keyspace<K, V> {
    *     value is too large
    */
   public V getOrLoad(K key, Function<? super K, ? extends V> loader, Duration ttl) {
-    Optional<V> cached = get(key);
-    if (cached.isPresent()) {
-      return cached.get();
-    }
-    V loaded = Objects.requireNonNull(loader.apply(key), "the loader returned null");
-    try {
-      put(key, loaded, ttl);
-    } catch (UnavailableException | OutcomeUnknownException notCached) {
-      // The next caller loads the value again.
-    }
-    return loaded;
+    return new CacheLoad<>(async, key, ttl).run(loader);
   }
 
   /**
@@ -393,8 +385,12 @@ public final class Keyspace<K, V> {
    * upgrade from release 3 or earlier is finished, each update can delay the expiry by its own
    * latency, and detaches a lease.
    *
+   * <p>The concurrent updates of a key by one client share one write, unless the keyspace has
+   * history. A function may therefore receive a value that is not stored yet. If that value is
+   * never stored, the function's result or exception is discarded.
+   *
    * @param change computes the new value from the current one. It runs on the calling thread, and
-   *     runs again after each conflict with a concurrent write.
+   *     may run several times, so it should have no side effects.
    * @return the new value, or empty if there is none
    * @throws UnavailableException if conflicts persist until the deadline or the cluster is
    *     unavailable; the row was not changed

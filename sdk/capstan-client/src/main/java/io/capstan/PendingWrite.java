@@ -22,6 +22,7 @@ public final class PendingWrite {
   private final String request;
   private final Callbacks callbacks;
   private final @Nullable UnknownWrite write;
+  private final Runnable forget;
   private final Function<Duration, CompletableFuture<WriteOutcome>> attempt;
   private @Nullable CompletableFuture<WriteOutcome> latest;
 
@@ -29,10 +30,12 @@ public final class PendingWrite {
       String request,
       Callbacks callbacks,
       @Nullable UnknownWrite write,
+      Runnable forget,
       Function<Duration, CompletableFuture<WriteOutcome>> attempt) {
     this.request = request;
     this.callbacks = callbacks;
     this.write = write;
+    this.forget = forget;
     this.attempt = attempt;
   }
 
@@ -46,12 +49,19 @@ public final class PendingWrite {
         request,
         callbacks,
         write,
+        write::forget,
         limit ->
             keyspace
                 .with(keyspace.options().withDeadline(limit))
                 .retry(write)
                 .thenApply(answer -> WriteOutcome.answered(answer.value()))
                 .toCompletableFuture());
+  }
+
+  /** Returns one caller's handle for an unanswered write that other calls may share. */
+  static PendingWrite combined(
+      String request, CombinedWrite.Unresolved share, Callbacks callbacks) {
+    return new PendingWrite(request, callbacks, share.unknown.write(), share.forget, share.settle);
   }
 
   /**
@@ -63,6 +73,7 @@ public final class PendingWrite {
         request,
         callbacks,
         null,
+        () -> {},
         limit ->
             result
                 .<WriteOutcome>thenApply(WriteOutcome::answered)
@@ -152,9 +163,7 @@ public final class PendingWrite {
 
   /** Abandons the write. Its outcome can no longer be determined from its request id. */
   public void forget() {
-    if (write != null) {
-      write.forget();
-    }
+    forget.run();
   }
 
   @Override

@@ -1,14 +1,12 @@
 package io.capstan;
 
-import io.capstan.client.Value;
-import io.capstan.runtime.Ticker;
+import com.google.protobuf.ByteString;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -17,6 +15,7 @@ import java.util.function.Supplier;
  * STRONG keyspace, with or without history. Immutable.
  *
  * <p>It uses the cluster's clock, which each client measures, so the callers' clocks may differ.
+ * The concurrent calls of one client share their requests, even through different instances.
  */
 public final class RateLimiter {
   private final AsyncKeyspace<?, ?> keyspace;
@@ -60,45 +59,41 @@ public final class RateLimiter {
       throw new IllegalArgumentException(
           permits + " permits requested; the number must be from 1 to " + permitsMax);
     }
-    Call.checkMayBlock();
-    long endNanos = Ticker.system().nanos() + keyspace.deadline().toNanos();
-    AtomicBoolean acquired = new AtomicBoolean();
-    Call.await(
-        recipe
-            .caller()
-            .read(
-                "tryAcquire",
-                recipe.name(),
-                sender ->
-                    clock
-                        .get()
-                        .thenCompose(time -> take(sender, permits, time, endNanos, acquired))));
-    return acquired.get();
+    CallDeadline deadline = CallDeadline.after(keyspace.deadline());
+    return recipe
+        .caller()
+        .blocking()
+        .read(
+            "tryAcquire",
+            recipe.name(),
+            sender -> clock.get().thenCompose(time -> take(sender, permits, time, deadline)))
+        .await();
   }
 
-  private CompletionStage<Optional<Value>> take(
-      Caller sender, int permits, InstantSource time, long endNanos, AtomicBoolean acquired) {
-    Function<Optional<Value>, Optional<ReadModifyWrite.Change>> take =
+  private CompletionStage<Boolean> take(
+      Caller sender, int permits, InstantSource time, CallDeadline deadline) {
+    AtomicBoolean acquired = new AtomicBoolean();
+    ReadModifyWrite.Modifier take =
         row -> {
-          Optional<ReadModifyWrite.Change> change = taking(permits, row, time.millis());
+          Optional<RowChange> change = taking(permits, row, time.millis());
           acquired.set(change.isPresent());
           return change;
         };
-    Duration left = Duration.ofNanos(endNanos - Ticker.system().nanos());
     byte[] key = recipe.key().toByteArray();
-    return Lease.forgetIfUnknown(new ReadModifyWrite(sender, key, take, Runnable::run, left).run());
+    return new ReadModifyWrite(sender, key, deadline, ReadModifyWrite.Kind.RECIPE, take)
+        .run()
+        .thenApply(before -> acquired.get());
   }
 
-  private Optional<ReadModifyWrite.Change> taking(
-      int permits, Optional<Value> row, long nowMillis) {
+  private Optional<RowChange> taking(int permits, Optional<ByteString> row, long nowMillis) {
     long now = TimeUnit.MILLISECONDS.toNanos(nowMillis);
     long fullAt =
-        row.map(found -> keyspace.decoded(Codec.number(), found.bytes(), "a rate limiter"))
+        row.map(found -> keyspace.decoded(Codec.number(), found.toByteArray(), "a rate limiter"))
             .orElse(now);
     long after = Math.max(fullAt, now) + permits * permitNanos;
     return after - now > permitsMax * permitNanos
         ? Optional.empty()
         : Optional.of(
-            new ReadModifyWrite.Change(Optional.of(Codec.number().encode(after)), Duration.ZERO));
+            RowChange.put(ByteString.copyFrom(Codec.number().encode(after)), Duration.ZERO));
   }
 }

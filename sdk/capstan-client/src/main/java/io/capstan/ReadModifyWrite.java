@@ -1,127 +1,215 @@
 package io.capstan;
 
-import io.capstan.client.CasOutcome;
-import io.capstan.client.Expected;
-import io.capstan.client.Level;
+import com.google.protobuf.ByteString;
+import io.capstan.client.Answer;
 import io.capstan.client.Value;
-import io.capstan.error.CapstanException;
+import io.capstan.client.contention.AttemptBudget;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
-import java.time.Duration;
+import io.capstan.runtime.Timers;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
- * An atomic read-modify-write of one row, implemented as a compare-and-set loop. An attempt fails
- * only if another writer succeeded; the next attempt starts from that writer's value.
+ * One caller's atomic read-modify-write of a row. It waits in the row's {@link RowQueue}, and takes
+ * part in one {@link CombinedAttempt} at a time.
+ *
+ * <p>A timer can fail the call at any time, except while it is {@linkplain #claim claimed} for a
+ * write. Such a failure is therefore definite.
  */
 final class ReadModifyWrite {
+  /** A function from a row's value to its change, or to empty if nothing is to be written. */
+  interface Modifier extends Function<Optional<ByteString>, Optional<RowChange>> {}
+
+  enum Kind {
+    /** A change by the application's function, which runs on the caller's executor. */
+    UPDATE,
+    /** A change by a quick function of this library. */
+    EXCHANGE,
+    /** Like EXCHANGE, but on a recipe's own row, whose intermediate values nobody watches. */
+    RECIPE
+  }
+
+  /** The result of the function for one input: a change, no change, or an exception. */
+  record Evaluation(
+      Optional<ByteString> input, Optional<RowChange> change, @Nullable Throwable thrown) {}
+
+  private enum State {
+    WAITING,
+    CLAIMED,
+    DONE
+  }
+
   private final Caller caller;
-  private final byte[] key;
-  private final Function<Optional<Value>, Optional<Change>> change;
-  private final Executor functions;
-  private final Duration limit;
-  private final Ticker ticker = Ticker.system();
-  private final long endNanos;
+  private final RowId row;
+  private final CallDeadline deadline;
+  private final Kind kind;
+  private final Modifier modifier;
+  private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
+  private final AtomicBoolean hasTimer = new AtomicBoolean();
+  private final CompletableFuture<Optional<ByteString>> result = new CompletableFuture<>();
+  private volatile String delayReason = "the cluster or the calls on this key were too slow";
+  private volatile long functionNanos;
+  private @Nullable CompletableFuture<Evaluation> evaluation;
+  private @Nullable Source source;
+  private boolean writesAlone;
 
-  /**
-   * The new state of a row.
-   *
-   * @param value the new value, or empty to delete the row
-   * @param ttl the time to live, or zero for no expiration
-   * @param keepsExpiry whether an existing row keeps its expiry, so that only a new row gets the
-   *     TTL
-   */
-  record Change(Optional<byte[]> value, Duration ttl, boolean keepsExpiry) {
-    Change(Optional<byte[]> value, Duration ttl) {
-      this(value, ttl, false);
+  /** The stored row on which an evaluation was based. */
+  private record Source(Optional<ByteString> version, Optional<Instant> expiry) {
+    Source(Optional<Value> read) {
+      this(read.map(row -> ByteString.copyFrom(row.version())), read.flatMap(Value::expiresAt));
+    }
+
+    boolean isSameOrTouched(Source later) {
+      return version.equals(later.version) || !expiry.equals(later.expiry);
     }
   }
 
-  /**
-   * Creates a read-modify-write whose time limit starts now and covers all attempts.
-   *
-   * @param change computes the new state from the current row, or returns empty to write nothing
-   * @param functions the executor that runs {@code change}
-   */
-  ReadModifyWrite(
-      Caller caller,
-      byte[] key,
-      Function<Optional<Value>, Optional<Change>> change,
-      Executor functions,
-      Duration limit) {
+  ReadModifyWrite(Caller caller, byte[] key, CallDeadline deadline, Kind kind, Modifier modifier) {
     this.caller = caller;
-    this.key = key;
-    this.change = change;
-    this.functions = functions;
-    this.limit = limit;
-    this.endNanos = ticker.nanos() + limit.toNanos();
+    this.row = new RowId(caller, key);
+    this.deadline = deadline;
+    this.kind = kind;
+    this.modifier = modifier;
   }
 
-  /** Runs the read-modify-write and returns the previous row. */
-  CompletionStage<Optional<Value>> run() {
-    return keyspace()
-        .get(key)
-        .exceptionallyCompose(thrown -> CompletableFuture.failedStage(refusal(thrown)))
-        .thenApply(caller::answered)
-        .thenComposeAsync(this::from, functions);
+  /** Runs the call, and returns the row's previous value. */
+  CompletionStage<Optional<ByteString>> run() {
+    caller.sharing().queues().add(this);
+    return result;
   }
 
-  /** Rewords an EVENTUAL keyspace's rejection of level STRONG, which the caller did not choose. */
-  private static Throwable refusal(Throwable thrown) {
-    return Failures.isFor(io.capstan.error.Failure.LEVEL_UNSUPPORTED, thrown)
-        ? CapstanException.of(
-            io.capstan.error.Failure.OPERATION_UNSUPPORTED,
-            "update requires a STRONG keyspace, but this one is EVENTUAL; use get and then put,"
-                + " which is not atomic")
-        : thrown;
+  Caller caller() {
+    return caller;
   }
 
-  private CompletionStage<Optional<Value>> from(Optional<Value> before) {
-    Optional<Change> wanted = change.apply(before);
-    if (wanted.isEmpty()) {
-      return CompletableFuture.completedStage(before);
+  RowId row() {
+    return row;
+  }
+
+  CallDeadline deadline() {
+    return deadline;
+  }
+
+  Kind kind() {
+    return kind;
+  }
+
+  /** Returns how long the function's latest run took, including the wait for its executor. */
+  long functionNanos() {
+    return functionNanos;
+  }
+
+  /**
+   * Starts the function. The application's previous result is reused if at most the row's expiry
+   * has changed, so that touches cannot starve a slow function.
+   */
+  CompletableFuture<Evaluation> evaluate(Optional<ByteString> input, Optional<Value> read) {
+    if (kind != Kind.UPDATE) {
+      return CompletableFuture.completedFuture(apply(input));
     }
-    return write(before, wanted.get())
-        .thenComposeAsync(
-            outcome -> {
-              if (outcome.applied()) {
-                return CompletableFuture.completedStage(before);
-              }
-              // The row exists but was not returned: it is expiring, or the node runs an earlier
-              // release.
-              boolean rowOmitted = outcome.version().isPresent() && outcome.present().isEmpty();
-              return rowOmitted ? run() : from(outcome.present());
-            },
-            functions);
+    Source current = new Source(read);
+    boolean reusable = source != null && source.isSameOrTouched(current);
+    source = current;
+    if (evaluation == null || !reusable || !evaluation.join().input.equals(input)) {
+      long start = Ticker.system().nanos();
+      evaluation =
+          CompletableFuture.supplyAsync(
+              () -> {
+                Evaluation done = apply(input);
+                functionNanos = Ticker.system().nanos() - start;
+                return done;
+              },
+              caller.callbacks());
+    }
+    return evaluation;
   }
 
-  private CompletionStage<CasOutcome> write(Optional<Value> before, Change wanted) {
-    if (wanted.keepsExpiry() && before.isPresent()) {
-      return keyspace()
-          .replaceKeepingExpiry(key, before.get(), wanted.value().orElseThrow())
-          .thenApply(caller::answered);
+  private Evaluation apply(Optional<ByteString> input) {
+    try {
+      return new Evaluation(input, isDone() ? Optional.empty() : modifier.apply(input), null);
+    } catch (Throwable e) { // other JVM languages throw checked exceptions from any function
+      return new Evaluation(input, Optional.empty(), e);
     }
-    Expected expected =
-        before.map(value -> Expected.version(value.version())).orElseGet(Expected::absent);
-    CompletionStage<io.capstan.client.Answer<CasOutcome>> written =
-        wanted.value().isPresent()
-            ? keyspace().compareAndSetOrGet(key, expected, wanted.value().get(), wanted.ttl())
-            : keyspace().compareAndDeleteOrGet(key, expected);
-    return written.thenApply(caller::answered);
   }
 
-  private io.capstan.client.AsyncKeyspace keyspace() {
-    long left = endNanos - ticker.nanos();
-    if (left < Duration.ofMillis(1).toNanos()) {
-      throw CapstanException.of(
-          io.capstan.error.Failure.UNAVAILABLE,
-          "every attempt conflicted with a concurrent write for " + limit.toMillis() + " ms");
+  /** Records a response that served this call. Throws if the caller's session is foreign. */
+  void observe(Answer<?> answer, io.capstan.client.Session sender) {
+    if (!isDone()) {
+      caller.sharing().observe(sender);
+      caller.notifyListener(answer.receipts());
     }
-    io.capstan.client.AsyncKeyspace keyspace = caller.keyspace();
-    return keyspace.with(
-        keyspace.options().withLevel(Level.STRONG).withDeadline(Duration.ofNanos(left)));
+  }
+
+  boolean writesAlone() {
+    return writesAlone;
+  }
+
+  /** Keeps the call out of combined writes, because the cluster may refuse its value. */
+  void isolate() {
+    writesAlone = true;
+  }
+
+  void delayedBy(String reason) {
+    delayReason = reason;
+  }
+
+  /**
+   * Enforces the deadline. A call that shares nothing relies on its requests' deadlines instead.
+   */
+  void startTimer() {
+    if (!isDone() && hasTimer.compareAndSet(false, true)) {
+      Timers.Timer timer = Timers.pooled().schedule(deadline.left(), this::expire);
+      Futures.onCompletion(result, (previous, failure) -> timer.cancel());
+    }
+  }
+
+  private void expire() {
+    if (state.compareAndSet(State.WAITING, State.DONE)) {
+      result.completeExceptionally(deadline.exceeded(delayReason));
+    }
+  }
+
+  /** Returns true if the call is waiting and has time for a write. Fails it if it has no time. */
+  boolean checkTime(AttemptBudget budget) {
+    if (deadline.spareNanos(budget) <= 0) {
+      expire();
+    }
+    return !isDone();
+  }
+
+  /** Returns true if the call's change may be sent. The sender must end or release the call. */
+  boolean claim() {
+    return state.compareAndSet(State.WAITING, State.CLAIMED);
+  }
+
+  /** Lets the call wait again, once its change is known not to have been applied. */
+  void release() {
+    state.compareAndSet(State.CLAIMED, State.WAITING);
+  }
+
+  boolean isDone() {
+    return state.get() == State.DONE;
+  }
+
+  /** Ends the call with an evaluation that has taken effect. */
+  void complete(Evaluation committed) {
+    if (committed.thrown != null) {
+      fail(committed.thrown);
+    } else if (state.getAndSet(State.DONE) != State.DONE) {
+      result.complete(committed.input);
+    }
+  }
+
+  void fail(Throwable failure) {
+    if (state.getAndSet(State.DONE) != State.DONE) {
+      result.completeExceptionally(failure);
+    }
   }
 }

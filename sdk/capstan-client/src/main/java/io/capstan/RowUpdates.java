@@ -1,15 +1,14 @@
 package io.capstan;
 
+import com.google.protobuf.ByteString;
 import io.capstan.client.Answer;
 import io.capstan.client.CasOutcome;
 import io.capstan.client.Expected;
-import io.capstan.client.Value;
 import io.capstan.client.WriteResult;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 
@@ -20,7 +19,7 @@ record RowUpdates<K, V>(AsyncKeyspace<K, V> rows, Caller caller) {
         .keyspace()
         .compareAndSetOrGet(rows.key(key), expected, rows.value(value), ttl)
         .thenApply(caller::answered)
-        .thenApply(outcome -> conditional(key, outcome));
+        .thenApplyAsync(outcome -> conditional(key, outcome), caller.callbacks());
   }
 
   CompletionStage<Conditional<V>> compareAndDelete(K key, Expected expected) {
@@ -28,7 +27,7 @@ record RowUpdates<K, V>(AsyncKeyspace<K, V> rows, Caller caller) {
         .keyspace()
         .compareAndDeleteOrGet(rows.key(key), expected)
         .thenApply(caller::answered)
-        .thenApply(outcome -> conditional(key, outcome));
+        .thenApplyAsync(outcome -> conditional(key, outcome), caller.callbacks());
   }
 
   CompletionStage<Conditional<V>> replaceValue(
@@ -55,7 +54,7 @@ record RowUpdates<K, V>(AsyncKeyspace<K, V> rows, Caller caller) {
             (reader, outcome) ->
                 CompletableFuture.completedStage(
                     !outcome.applied() && outcome.present().filter(condition::adopt).isPresent()))
-        .thenApply(outcome -> conditional(key, outcome));
+        .thenApplyAsync(outcome -> conditional(key, outcome), caller.callbacks());
   }
 
   private Conditional<V> conditional(K key, CasOutcome outcome) {
@@ -64,74 +63,78 @@ record RowUpdates<K, V>(AsyncKeyspace<K, V> rows, Caller caller) {
   }
 
   CompletionStage<Optional<V>> getAndSet(K key, V value, Duration ttl) {
+    byte[] row = rows.key(key).clone();
     byte[] bytes = rows.value(value);
-    var change = new ReadModifyWrite.Change(Optional.of(bytes), ttl);
     return oldValue(
         key,
-        caller.keyspace().getAndSet(rows.key(key), bytes, ttl),
-        exchange(key, before -> Optional.of(change), Runnable::run));
+        row,
+        caller.keyspace().getAndSet(row, bytes, ttl),
+        before -> Optional.of(RowChange.put(ByteString.copyFrom(bytes), ttl)));
   }
 
   CompletionStage<Optional<V>> getAndDelete(K key) {
-    var delete = new ReadModifyWrite.Change(Optional.empty(), Duration.ZERO);
+    byte[] row = rows.key(key).clone();
     return oldValue(
         key,
-        caller.keyspace().getAndDelete(rows.key(key)),
-        exchange(key, before -> before.map(row -> delete), Runnable::run));
-  }
-
-  CompletionStage<Optional<V>> getAndTouch(K key, Duration ttl) {
-    return exchange(
-            key,
-            before -> before.map(row -> new ReadModifyWrite.Change(Optional.of(row.bytes()), ttl)),
-            Runnable::run)
-        .run()
-        .thenApply(row -> rows.value(key, row));
+        row,
+        caller.keyspace().getAndDelete(row),
+        before -> before.map(value -> RowChange.DELETE));
   }
 
   /** Returns a get-and-set's previous value, or runs the fallback if that value is too large. */
   private CompletionStage<Optional<V>> oldValue(
-      K key, CompletionStage<Answer<WriteResult.GetAndSet>> answer, ReadModifyWrite ifTooLarge) {
+      K key,
+      byte[] row,
+      CompletionStage<Answer<WriteResult.GetAndSet>> answer,
+      ReadModifyWrite.Modifier ifTooLarge) {
+    CallDeadline deadline = CallDeadline.after(rows.deadline());
     return answer
         .thenApply(caller::answered)
         .thenApply(WriteResult.GetAndSet::oldValue)
         .exceptionallyCompose(
             thrown ->
                 Failures.isFor(io.capstan.error.Failure.OLD_VALUE_TOO_LARGE, thrown)
-                    ? ifTooLarge.run().thenApply(row -> row.map(Value::bytes))
+                    ? exchange(row, deadline, ifTooLarge)
+                        .thenApply(old -> old.map(ByteString::toByteArray))
                     : CompletableFuture.failedStage(thrown))
-        .thenApply(old -> old.map(bytes -> rows.value(key, bytes)));
+        .thenApplyAsync(old -> old.map(bytes -> rows.value(key, bytes)), caller.callbacks());
+  }
+
+  CompletionStage<Optional<V>> getAndTouch(K key, Duration ttl) {
+    RowChange.checkTtl(ttl);
+    return exchange(
+            rows.key(key),
+            CallDeadline.after(rows.deadline()),
+            before -> before.map(value -> RowChange.put(value, ttl)))
+        .thenApplyAsync(value -> decoded(key, value), caller.callbacks());
+  }
+
+  private CompletionStage<Optional<ByteString>> exchange(
+      byte[] row, CallDeadline deadline, ReadModifyWrite.Modifier modifier) {
+    return new ReadModifyWrite(caller, row, deadline, ReadModifyWrite.Kind.EXCHANGE, modifier)
+        .run();
   }
 
   CompletionStage<Optional<V>> update(
-      K key, Function<Optional<V>, Optional<V>> change, Duration ttl, Executor functions) {
+      K key, Function<Optional<V>, Optional<V>> change, Duration ttl) {
     AtomicReference<Optional<V>> latest = new AtomicReference<>(Optional.empty());
-    return exchange(
-            key,
-            before -> {
-              Optional<V> next = change.apply(rows.value(key, before));
-              latest.set(next);
-              return changed(before, next, ttl);
-            },
-            functions)
+    ReadModifyWrite.Modifier modifier =
+        before -> {
+          Optional<V> next = change.apply(decoded(key, before));
+          latest.set(next);
+          Optional<ByteString> value = next.map(found -> ByteString.copyFrom(rows.value(found)));
+          return value.isPresent()
+              ? Optional.of(new RowChange(value, ttl, /* keepsExpiry= */ true))
+              : before.map(row -> RowChange.DELETE);
+        };
+    CallDeadline deadline = CallDeadline.after(rows.deadline());
+    return new ReadModifyWrite(
+            caller, rows.key(key), deadline, ReadModifyWrite.Kind.UPDATE, modifier)
         .run()
         .thenApply(before -> latest.get());
   }
 
-  private Optional<ReadModifyWrite.Change> changed(
-      Optional<Value> before, Optional<V> next, Duration ttl) {
-    if (next.isPresent()) {
-      return Optional.of(
-          new ReadModifyWrite.Change(
-              Optional.of(rows.value(next.get())), ttl, /* keepsExpiry= */ true));
-    }
-    return before.map(row -> new ReadModifyWrite.Change(Optional.empty(), Duration.ZERO));
-  }
-
-  private ReadModifyWrite exchange(
-      K key,
-      Function<Optional<Value>, Optional<ReadModifyWrite.Change>> change,
-      Executor functions) {
-    return new ReadModifyWrite(caller, rows.key(key), change, functions, rows.deadline());
+  private Optional<V> decoded(K key, Optional<ByteString> value) {
+    return value.map(bytes -> rows.value(key, bytes.toByteArray()));
   }
 }

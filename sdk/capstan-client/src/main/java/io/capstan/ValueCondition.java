@@ -1,11 +1,10 @@
 package io.capstan;
 
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
-
 import io.capstan.client.Answer;
 import io.capstan.client.Expected;
 import io.capstan.client.Value;
-import io.capstan.runtime.Ticker;
+import io.capstan.client.contention.AttemptBudget;
+import io.capstan.runtime.Timers;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
@@ -40,28 +39,50 @@ final class ValueCondition<V> {
       Duration deadline,
       Function<io.capstan.client.AsyncKeyspace, CompletionStage<Answer<T>>> attempt,
       BiFunction<Caller, T, CompletionStage<Boolean>> adopt) {
-    long end = Ticker.system().nanos() + deadline.toNanos();
-    return attempt
-        .apply(caller.keyspace())
-        .thenApply(caller::answered)
-        .thenComposeAsync(
-            outcome ->
-                adopt
-                    .apply(until(caller, end), outcome)
-                    .thenCompose(
-                        changed ->
-                            changed && end - Ticker.system().nanos() > 0
-                                ? write(until(caller, end), timeUntil(end), attempt, adopt)
-                                : CompletableFuture.completedStage(outcome)),
-            caller.callbacks());
+    return new Loop<>(caller, CallDeadline.after(deadline), new AttemptBudget(), attempt, adopt)
+        .send(0);
   }
 
-  private static Caller until(Caller caller, long endNanos) {
-    return caller.with(caller.keyspace().options().withDeadline(timeUntil(endNanos)));
-  }
+  private record Loop<T>(
+      Caller caller,
+      CallDeadline deadline,
+      AttemptBudget budget,
+      Function<io.capstan.client.AsyncKeyspace, CompletionStage<Answer<T>>> attempt,
+      BiFunction<Caller, T, CompletionStage<Boolean>> adopt) {
+    CompletionStage<T> send(int retries) {
+      long left = deadline.leftNanos();
+      if (retries > 0 && deadline.spareNanos(budget) <= 0) {
+        throw deadline.exceeded(
+            "the row had another encoding of the expected value at every attempt");
+      }
+      return attempt
+          .apply((retries == 0 ? caller : deadline.bound(caller)).keyspace())
+          .thenApply(caller::answered)
+          .thenComposeAsync(
+              outcome ->
+                  adopt
+                      .apply(deadline.bound(caller), outcome)
+                      .thenCompose(
+                          changed ->
+                              changed
+                                  ? retry(retries, left - deadline.leftNanos())
+                                  : CompletableFuture.completedStage(outcome)),
+              caller.callbacks());
+    }
 
-  private static Duration timeUntil(long endNanos) {
-    return Duration.ofMillis(Math.max(1, NANOSECONDS.toMillis(endNanos - Ticker.system().nanos())));
+    private CompletionStage<T> retry(int retries, long attemptNanos) {
+      budget.record(attemptNanos);
+      if (retries == 0) {
+        return send(1); // the first mismatch does not imply another writer
+      }
+      long delay =
+          caller
+              .sharing()
+              .queues()
+              .backoff()
+              .rowDelayNanos(retries, attemptNanos, deadline.spareNanos(budget));
+      return Timers.pooled().delay(Duration.ofNanos(delay)).thenCompose(due -> send(retries + 1));
+    }
   }
 
   Expected expected() {

@@ -33,7 +33,8 @@ public final class ConflictBackoff {
    * one at a time, so it can try more often than a transaction.
    */
   public long rowDelayNanos(int conflicts, long attemptNanos, long leftNanos) {
-    return random.nextLong(windowNanos(conflicts, attemptNanos / 2, Math.max(0, leftNanos) / 8) + 1);
+    return random.nextLong(
+        windowNanos(conflicts, attemptNanos / 2, Math.max(0, leftNanos) / 8) + 1);
   }
 
   /** Blocks for a random part of the window. */

@@ -21,6 +21,9 @@ public final class WritePacing {
   private static final long STREAK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
   private static final long MEAN_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(1500);
 
+  /** A longer attempt is taken for a stall, such as an election. */
+  private static final long ATTEMPT_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(250);
+
   /** The shortest gap in a streak of touches, which would otherwise starve any slower writer. */
   private static final long TOUCH_GAP_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
@@ -51,7 +54,7 @@ public final class WritePacing {
   /** Starts the pause of the row with the given hash. */
   public void record(int row, Success write) {
     Pace last = find(row, write.start);
-    long attempt = write.end - write.start;
+    long attempt = Math.min(write.end - write.start, ATTEMPT_NANOS_MAX);
     long decayed = last == null ? 0 : last.mean - last.mean / 8;
     long mean = Math.min(decayed + 2 * attempt * write.conflicts, MEAN_NANOS_MAX);
     long pause = jittered(Math.max(mean < attempt / 4 ? 0 : mean, write.combined ? attempt : 0));
@@ -67,7 +70,8 @@ public final class WritePacing {
       pause = Math.max(pause, gap);
       streak = 0;
     }
-    slots.set(Math.floorMod(row, SLOTS), new Pace(row, write.end, pause, mean, streakStart, streak));
+    slots.set(
+        Math.floorMod(row, SLOTS), new Pace(row, write.end, pause, mean, streakStart, streak));
   }
 
   private long jittered(long mean) {

@@ -1,0 +1,194 @@
+package io.capstan;
+
+import io.capstan.client.Answer;
+import io.capstan.client.CasOutcome;
+import io.capstan.client.WriteResult;
+import io.capstan.client.retry.UnknownWrite;
+import io.capstan.client.retry.UnknownWriteException;
+import io.capstan.runtime.Futures;
+import io.capstan.runtime.Timers;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A compare-and-set that carries the changes of calls with different deadlines. It is sent with the
+ * earliest deadline, so that the call which times out learns whether the write may have been
+ * applied, and its request id. It is then retried under that id for the remaining calls.
+ *
+ * <p>Thread safety: the monitor guards the retry, which the callers' {@link PendingWrite}s share.
+ */
+final class CombinedWrite {
+  enum Outcome {
+    APPLIED,
+    CONFLICT,
+    /** No response. A call that has not been failed had no effect, and can try again. */
+    NONE
+  }
+
+  private final io.capstan.client.AsyncKeyspace keyspace;
+  private final io.capstan.client.Session session;
+  private final List<ReadModifyWrite> writers;
+  private final Consumer<Answer<?>> onResponse;
+
+  /** The number of callers that have not forgotten the write. */
+  private final AtomicInteger holders;
+
+  private @Nullable CompletableFuture<Answer<WriteResult>> latestRetry;
+
+  CombinedWrite(
+      io.capstan.client.AsyncKeyspace keyspace,
+      io.capstan.client.Session session,
+      List<ReadModifyWrite> writers,
+      Consumer<Answer<?>> onResponse) {
+    this.keyspace = keyspace;
+    this.session = session;
+    this.writers = writers;
+    this.onResponse = onResponse;
+    this.holders = new AtomicInteger(writers.size());
+  }
+
+  CompletionStage<Outcome> send(
+      Function<io.capstan.client.AsyncKeyspace, CompletionStage<Answer<CasOutcome>>> request) {
+    return request
+        .apply(within(earliestDeadline()))
+        .thenApply(answer -> answered(answer, answer.value().applied()))
+        .exceptionallyCompose(
+            thrown ->
+                Futures.unwrap(thrown) instanceof UnknownWriteException unknown
+                    ? resolve(unknown)
+                    : failed(thrown));
+  }
+
+  private Outcome answered(Answer<?> answer, boolean applied) {
+    onResponse.accept(answer);
+    return applied ? Outcome.APPLIED : Outcome.CONFLICT;
+  }
+
+  private CompletionStage<Outcome> failed(Throwable thrown) {
+    boolean definite =
+        Futures.unwrap(thrown) instanceof io.capstan.error.CapstanException failure
+            && failure.failure().definite();
+    if (writers.size() > 1 && Failures.isFor(io.capstan.error.Failure.LIMIT_EXCEEDED, thrown)) {
+      writers.get(writers.size() - 1).isolate(); // its value was the one sent
+    } else {
+      (definite ? removeAffected() : writers).forEach(call -> call.fail(thrown));
+    }
+    return CompletableFuture.completedStage(Outcome.NONE);
+  }
+
+  /** Removes the calls whose deadline caused a failure, or all calls if it had another cause. */
+  private List<ReadModifyWrite> removeAffected() {
+    List<ReadModifyWrite> late = writers.stream().filter(call -> call.deadline().isNear()).toList();
+    List<ReadModifyWrite> affected = late.isEmpty() ? List.copyOf(writers) : late;
+    writers.removeAll(affected);
+    return affected;
+  }
+
+  private CompletionStage<Outcome> resolve(UnknownWriteException unknown) {
+    removeAffected().forEach(call -> call.fail(share(unknown, call.caller().sharing())));
+    if (writers.isEmpty()) {
+      return CompletableFuture.completedStage(Outcome.NONE);
+    }
+    Duration limit = earliestDeadline();
+    return Timers.pooled()
+        .failAfter(limit, retry(unknown.write(), CallDeadline.after(limit)).copy())
+        .thenApply(answer -> answered(answer, WriteOutcome.answered(answer.value()).isApplied()))
+        .exceptionallyCompose(
+            thrown -> {
+              if (Futures.unwrap(thrown) instanceof TimeoutException
+                  || UnknownWrite.of(thrown).isPresent()) {
+                return resolve(unknown);
+              }
+              // One caller's lookup of the outcome fences the write, and the others try again.
+              if (!Failures.isFor(io.capstan.error.Failure.FENCED, thrown)) {
+                writers.forEach(call -> call.fail(thrown));
+              }
+              return CompletableFuture.completedStage(Outcome.NONE);
+            });
+  }
+
+  /** Returns the final result, joins the retry in flight, or starts one. */
+  private synchronized CompletableFuture<Answer<WriteResult>> retry(
+      UnknownWrite write, CallDeadline deadline) {
+    CompletableFuture<Answer<WriteResult>> earlier = latestRetry;
+    if (earlier != null && !earlier.isDone()) {
+      return earlier.exceptionallyCompose(
+          thrown -> deadline.leftNanos() > 0 ? retry(write, deadline) : earlier);
+    }
+    if (earlier != null
+        && earlier
+            .handle((answer, thrown) -> thrown == null || UnknownWrite.of(thrown).isEmpty())
+            .join()) {
+      return earlier;
+    }
+    var started = within(deadline.left()).retry(write).toCompletableFuture();
+    latestRetry = started;
+    Futures.onCompletion(started, (answer, thrown) -> forgetIfAbandoned(write));
+    return started;
+  }
+
+  private void forgetIfAbandoned(UnknownWrite write) {
+    if (holders.get() == 0) {
+      write.forget();
+    }
+  }
+
+  private Unresolved share(UnknownWriteException unknown, Sharing caller) {
+    UnknownWrite write = unknown.write();
+    AtomicBoolean forgotten = new AtomicBoolean();
+    Runnable forget =
+        () -> {
+          if (forgotten.compareAndSet(false, true)) {
+            holders.decrementAndGet();
+            forgetIfAbandoned(write);
+          }
+        };
+    Function<Duration, CompletableFuture<WriteOutcome>> settle =
+        limit ->
+            retry(write, CallDeadline.after(limit))
+                .thenApply(
+                    answer -> {
+                      caller.observe(session);
+                      return WriteOutcome.answered(answer.value());
+                    });
+    return new Unresolved(unknown, settle, forget);
+  }
+
+  private Duration earliestDeadline() {
+    return writers.stream()
+        .map(call -> call.deadline().left())
+        .min(Duration::compareTo)
+        .orElseThrow();
+  }
+
+  private io.capstan.client.AsyncKeyspace within(Duration limit) {
+    return keyspace.with(keyspace.options().withDeadline(limit));
+  }
+
+  /** One caller's share of an unknown outcome, from which its {@link PendingWrite} is made. */
+  static final class Unresolved extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    final UnknownWriteException unknown;
+    final transient Function<Duration, CompletableFuture<WriteOutcome>> settle;
+    final transient Runnable forget;
+
+    private Unresolved(
+        UnknownWriteException unknown,
+        Function<Duration, CompletableFuture<WriteOutcome>> settle,
+        Runnable forget) {
+      super(unknown);
+      this.unknown = unknown;
+      this.settle = settle;
+      this.forget = forget;
+    }
+  }
+}

@@ -1,0 +1,97 @@
+package io.capstan;
+
+import com.google.protobuf.ByteString;
+import io.capstan.runtime.Futures;
+import io.capstan.runtime.Ticker;
+import io.capstan.runtime.Timers;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLongArray;
+import org.jspecify.annotations.Nullable;
+
+/** The loads that the {@code getOrLoad} calls of one client have in flight. Thread-safe. */
+final class Loads {
+  private static final int STRIPES = 256;
+
+  private final Map<RowId, Flight> flights = new ConcurrentHashMap<>();
+
+  /** The counts of finished loads by hash, which reveal a load that overtook a read. */
+  private final AtomicLongArray finished = new AtomicLongArray(STRIPES);
+
+  /**
+   * The result of a loader.
+   *
+   * @param validAt a ticker time; only calls that began earlier may use the value
+   * @param session the session that stored the value
+   */
+  record Loaded(ByteString value, long validAt, io.capstan.client.Session session) {}
+
+  /** One run of a loader, and the put of its value. */
+  static final class Flight {
+    private final Set<CompletableFuture<Optional<Loaded>>> waiters = ConcurrentHashMap.newKeySet();
+    private final CompletableFuture<Optional<Loaded>> result = new CompletableFuture<>();
+
+    final RowId row;
+    final long started = Ticker.system().nanos();
+
+    /** The thread that is inside the loader. */
+    volatile @Nullable Thread thread;
+
+    Flight(RowId row) {
+      this.row = row;
+    }
+
+    /** Returns the result, which is empty if the loader fails or the timeout passes. */
+    @SuppressWarnings("CollectionUndefinedEquality") // waiters are compared by identity
+    CompletionStage<Optional<Loaded>> await(Duration timeout) {
+      if (waiters.size() >= RowQueue.CALLS_MAX) {
+        throw RowQueue.overloaded();
+      }
+      CompletableFuture<Optional<Loaded>> waiter = new CompletableFuture<>();
+      waiters.add(waiter);
+      Futures.onCompletion(waiter, (loaded, failure) -> waiters.remove(waiter));
+      if (result.isDone()) {
+        waiter.complete(result.join());
+      }
+      return Timers.pooled().completeAfter(timeout, waiter, Optional.empty());
+    }
+  }
+
+  /** Registers a flight and returns null, or returns the flight that the row already has. */
+  @Nullable Flight start(Flight flight) {
+    return flights.putIfAbsent(flight.row, flight);
+  }
+
+  /** Registers a flight in place of one that may never end. */
+  void takeOver(Flight flight) {
+    flights.put(flight.row, flight);
+  }
+
+  void finish(Flight flight, Optional<Loaded> loaded) {
+    if (loaded.isPresent()) {
+      finished.incrementAndGet(Math.floorMod(flight.row.hashCode(), STRIPES));
+    }
+    flights.remove(flight.row, flight);
+    flight.result.complete(loaded);
+    flight.waiters.forEach(waiter -> waiter.complete(loaded));
+  }
+
+  /** Returns a number that changes whenever a load of the row finishes. */
+  long generation(RowId row) {
+    return finished.get(Math.floorMod(row.hashCode(), STRIPES));
+  }
+
+  boolean isLoadingOnThisThread(RowId row) {
+    Flight flight = flights.get(row);
+    return flight != null && Thread.currentThread().equals(flight.thread);
+  }
+
+  boolean isEmpty() {
+    return flights.isEmpty();
+  }
+}

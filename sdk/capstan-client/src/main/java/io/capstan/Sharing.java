@@ -1,0 +1,25 @@
+package io.capstan;
+
+import io.capstan.client.CapstanClient;
+
+/**
+ * The state through which the concurrent calls of one client share requests.
+ *
+ * @param session the session of this view, which a shared request must advance
+ */
+record Sharing(RowQueues queues, Loads loads, io.capstan.client.Session session) {
+  Sharing(CapstanClient client) {
+    this(new RowQueues(client::newSession), new Loads(), client.session());
+  }
+
+  Sharing in(Session other) {
+    return new Sharing(queues, loads, other.raw());
+  }
+
+  /** Raises the floors of this view's session to those of the session that sent a request. */
+  void observe(io.capstan.client.Session sender) {
+    if (!session.equals(sender)) {
+      session.merge(sender.token());
+    }
+  }
+}

@@ -1,0 +1,121 @@
+package io.capstan;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.server.testing.Await;
+import io.capstan.server.testing.TestNode;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests concurrent calls of {@code getOrLoad}. */
+@SharedNode
+@Timeout(50)
+class CacheLoadTest {
+  private static final Duration HOUR = Duration.ofHours(1);
+  private static Capstan client;
+
+  private final AtomicInteger responses = new AtomicInteger();
+  private Keyspace<String, String> rows;
+
+  @BeforeAll
+  static void start(TestNode node) {
+    client = Capstan.builder().seeds(node.address).deadline(Duration.ofSeconds(60)).build();
+  }
+
+  @AfterAll
+  static void stop() {
+    client.close();
+  }
+
+  @BeforeEach
+  void countResponses() {
+    rows = client.keyspace("strong").receipts(receipt -> responses.incrementAndGet());
+  }
+
+  @AfterEach
+  void noStateRemains() {
+    Await.until("the loads end", rows.async().caller().sharing().loads()::isEmpty);
+  }
+
+  @Test
+  void aHundredCallersShareOneLoadButNoObject() {
+    AtomicInteger loads = new AtomicInteger();
+    Function<String, byte[]> loader =
+        key -> {
+          loads.incrementAndGet();
+          Await.until("half of the callers have missed", () -> responses.get() >= 50);
+          return new byte[] {7};
+        };
+    List<byte[]> values =
+        Callers.run(
+            100,
+            i ->
+                client
+                    .keyspace("eventual", Codec.utf8(), Codec.bytes())
+                    .receipts(receipt -> responses.incrementAndGet())
+                    .getOrLoad("hot", loader, HOUR));
+    assertEquals(1, loads.get());
+    assertTrue(responses.get() <= 200, responses::toString);
+    values.forEach(value -> assertEquals(7, value[0]++));
+  }
+
+  /** Starts a call, and returns once its loader is running. */
+  private CompletableFuture<String> load(String key, CompletableFuture<String> value) {
+    CompletableFuture<String> running = new CompletableFuture<>();
+    var call =
+        rows.async()
+            .getOrLoad(
+                key,
+                missed -> {
+                  running.complete(missed);
+                  return value;
+                },
+                HOUR);
+    running.join();
+    return call;
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"throws", "oversized", "canceled"})
+  void aWaiterSurvivesTheLoadingCall(String fate) {
+    CompletableFuture<String> value = new CompletableFuture<>();
+    var loading = load(fate, value);
+    var waiter = Callers.start(() -> rows.getOrLoad(fate, key -> "own", HOUR));
+    Await.until("both have missed", () -> responses.get() == 2);
+    switch (fate) {
+      case "throws" -> value.completeExceptionally(new IllegalStateException());
+      case "oversized" -> value.complete("x".repeat(2 << 20));
+      default -> loading.cancel(true);
+    }
+    value.complete("shared");
+    assertEquals(fate.equals("canceled") ? "shared" : "own", waiter.join());
+    assertThrows(RuntimeException.class, loading::join);
+  }
+
+  @Test
+  void aLoaderMayLoadItsOwnKey() {
+    assertEquals(
+        "ab", rows.getOrLoad("nested", key -> rows.getOrLoad(key, same -> "a", HOUR) + "b", HOUR));
+  }
+
+  @Test
+  @Tag("slow")
+  void aLoaderThatNeverReturnsIsReplacedAtTheDeadline() {
+    var unused = load("stuck", new CompletableFuture<>());
+    assertEquals("own", rows.within(Duration.ofSeconds(3)).getOrLoad("stuck", key -> "own", HOUR));
+  }
+}
