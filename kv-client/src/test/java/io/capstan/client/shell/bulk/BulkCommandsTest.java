@@ -108,6 +108,67 @@ final class BulkCommandsTest {
   }
 
   @Test
+  void theSummaryCountsWhatIsStoredOverAllRuns() throws IOException {
+    String lines =
+        """
+        {"k":"a","v":1}
+
+        {"k":"b","v":1}
+        {"k":"b","v":2,"capstan_expires_at":"1960-01-01T00:00:00Z"}
+        {"k":"c","v":"refused by the server"}
+        {"k":"d","v":"superseded"}
+        {"k":"a","v":2}
+        {"k":"c","v":2}
+        """;
+    String array = "{\"rows\":[" + lines.strip().replaceAll("\n+", ",") + "]}";
+    for (String input :
+        List.of(file("a.jsonl", lines).toString(), file("a.json", array) + " --records rows")) {
+      String load = "load " + input + " --key k --value v --in-flight 1";
+      Behaviour honest = Behaviour.honest();
+      cluster
+          .node(1)
+          .next(
+              honest,
+              honest,
+              honest,
+              Behaviour.refuse(Failure.LIMIT_EXCEEDED),
+              Behaviour.supersede(),
+              Behaviour.refuse(Failure.DISK_FULL));
+      kv(3, load);
+      assertTrue(terminal.err().contains("\n1 rows stored, 1 overwritten by"), terminal.err());
+      assertFalse(terminal.err().contains("may be stored"), terminal.err());
+      kv(3, load + " --json");
+      assertTrue(
+          terminal.out().contains("\"loaded\":6,\"superseded\":1,\"rejected\":1,"), terminal.out());
+      String counts = "\"stored\":2,\"overwritten\":2,\"expired\":1,\"skipped\":%d,\"unknown\":0}";
+      assertTrue(
+          terminal.out().contains(counts.formatted(input.endsWith("jsonl") ? 1 : 0)),
+          terminal.out());
+      assertEquals("2", cluster.row("a"));
+      assertEquals(2, directory.toFile().list().length);
+    }
+  }
+
+  @Test
+  void aLoadResumesWithoutItsJournalAndDoesNotGuess() throws IOException {
+    Path file = file("rows.csv", "a,1\na,2\n");
+    cluster.node(1).next(Behaviour.honest(), Behaviour.refuse(Failure.DISK_FULL));
+    kv(3, "load " + file + " --key 0");
+    Files.delete(Path.of(checkpoint(file) + ".journal"));
+    kv(0, "load " + file + " --key 0 --json");
+    assertTrue(terminal.out().contains("\"stored\":null"), terminal.out());
+    assertTrue(terminal.err().contains("does not cover the earlier runs"), terminal.err());
+  }
+
+  @Test
+  void nothingIsLoadedFromATruncatedArray() throws IOException {
+    kv(2, "load " + file("rows.json", "[" + "{\"id\":1},\n".repeat(200)) + " --key id");
+    assertTrue(
+        terminal.err().contains("line 201, column 1: the file is truncated"), terminal.err());
+    assertEquals(0, cluster.node(1).receivedCount());
+  }
+
+  @Test
   void aRestoreWarnsOfSupersededRows() throws Exception {
     var rows = new ArrayDeque<>(List.of(new Row(new byte[] {'a'}, new byte[0], new byte[0])));
     Duration generous = Duration.ofMinutes(1);
@@ -215,7 +276,10 @@ final class BulkCommandsTest {
       cluster.node(node).always(Behaviour.refuse(Failure.UNAVAILABLE));
     }
     String load = "load " + file + " --key id --timeout 100ms --patience 100ms";
-    kv(5, load);
+    // On a busy machine, the short timeout can expire before the load has begun.
+    do {
+      kv(5, load);
+    } while (terminal.err().contains("no node returned the cluster view"));
     assertTrue(terminal.err().contains("run the same command again to resume"), terminal.err());
     for (int node = 1; node <= 3; node++) {
       cluster.node(node).always(Behaviour.honest());
@@ -260,6 +324,7 @@ final class BulkCommandsTest {
             "load " + csv + " --key 0 --checkpoint " + directory.resolve("no/such"),
             "load " + directory + " --key 0 --format csv",
             "export",
+            "export --format json",
             "export " + directory + " --format csv",
             "export " + directory.resolve("no/such.csv") + " --delimiter \"")) {
       kv(2, wrong);

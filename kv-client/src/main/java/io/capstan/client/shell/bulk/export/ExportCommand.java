@@ -113,6 +113,11 @@ public final class ExportCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     Format format = formats.format(file);
+    if (format == Format.JSON) {
+      throw CommandFailed.usage(
+          "an export is not written as one JSON document",
+          "give --format jsonl, for one object per line");
+    }
     if (versions && format != Format.JSONL) {
       throw CommandFailed.usage("a " + format + " has no versions", "add --format jsonl");
     }

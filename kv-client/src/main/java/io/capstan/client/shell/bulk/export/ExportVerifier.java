@@ -61,7 +61,7 @@ final class ExportVerifier implements RowWriter {
         format == Format.JSONL
             ? new Columns(RowWriter.KEY, RowWriter.VALUE, Columns.By.AUTO)
             : new Columns("0", "1", Columns.By.AUTO);
-    return new LoadPlan(format, dialect, false, columns);
+    return new LoadPlan(format, dialect, false, columns, null, null);
   }
 
   /** Creates a comparison against an export that was opened as raw bytes. */

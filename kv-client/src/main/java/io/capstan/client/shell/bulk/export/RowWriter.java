@@ -29,6 +29,7 @@ public interface RowWriter {
     return switch (format) {
       case CSV, TSV -> new DelimitedWriter(dialect, /* escapeFormulas= */ false);
       case JSONL -> new JsonLines(false);
+      case JSON -> throw new IllegalArgumentException("json is only an input format");
       case LINES -> new Values();
     };
   }

@@ -12,6 +12,8 @@ public enum Format {
   TSV,
   /** One JSON object per line. */
   JSONL,
+  /** JSON documents in any layout, which are records or contain them. */
+  JSON,
   /** Values only, one per line. */
   LINES;
 
@@ -24,6 +26,7 @@ public enum Format {
       case "csv" -> Optional.of(CSV);
       case "tsv", "tab" -> Optional.of(TSV);
       case "jsonl", "ndjson" -> Optional.of(JSONL);
+      case "json" -> Optional.of(JSON);
       default -> Optional.empty();
     };
   }
@@ -36,12 +39,17 @@ public enum Format {
     return switch (this) {
       case CSV -> new Dialect(',', '"');
       case TSV -> new Dialect('\t', Dialect.NONE);
-      case JSONL, LINES -> Dialect.LINES;
+      case JSONL, JSON, LINES -> Dialect.LINES;
     };
   }
 
   public boolean isDelimited() {
     return this == CSV || this == TSV;
+  }
+
+  /** Returns the word for a record in messages. */
+  public String recordNoun() {
+    return this == JSON ? "record" : "line";
   }
 
   /** Returns the name used on the command line. */

@@ -13,7 +13,8 @@ public final class FormatFlags {
   @Option(
       names = "--format",
       paramLabel = "FORMAT",
-      description = "csv, tsv or jsonl, or lines for an export; default: from the file extension.")
+      description =
+          "csv, tsv or jsonl; json for a load, lines for an export. Default: from the extension.")
   private @Nullable Format format;
 
   @Option(
@@ -27,6 +28,10 @@ public final class FormatFlags {
       paramLabel = "none|C",
       description = "The ASCII quote character, or none to disable quoting: csv '\"', tsv none.")
   private @Nullable String quote;
+
+  public boolean namesFormat() {
+    return format != null;
+  }
 
   public boolean namesDelimiter() {
     return delimiter != null;
@@ -48,7 +53,7 @@ public final class FormatFlags {
             () ->
                 CommandFailed.usage(
                     "the format of " + name + " cannot be inferred from its name",
-                    "give it, such as --format csv"));
+                    "give it, such as --format csv or --format jsonl"));
   }
 
   /**

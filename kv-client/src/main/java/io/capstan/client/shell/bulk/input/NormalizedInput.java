@@ -19,9 +19,7 @@ import java.nio.charset.Charset;
 import java.nio.charset.CharsetDecoder;
 import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -269,13 +267,7 @@ public final class NormalizedInput implements Closeable {
 
   /** Creates and fills a temporary file that is deleted on close. */
   private static FileChannel temporary(Writing writing) throws IOException {
-    Path file = Files.createTempFile("capstan-load", "");
-    FileChannel copy =
-        FileChannel.open(
-            file,
-            StandardOpenOption.READ,
-            StandardOpenOption.WRITE,
-            StandardOpenOption.DELETE_ON_CLOSE);
+    FileChannel copy = TemporaryFile.open();
     try {
       writing.to(Channels.newOutputStream(copy));
       return copy;

@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
  * <p>A quote is special only at the start of a field. If a record's quotes are unbalanced, only its
  * first line is reported as malformed, and parsing resumes on the next line.
  */
-public final class RecordReader {
+public final class RecordReader implements Records {
   static final int RECORD_BYTES_MAX = 8 << 20;
 
-  private static final String TOO_LONG = "longer than " + (RECORD_BYTES_MAX >> 20) + " MiB";
+  static final String TOO_LONG = "longer than " + (RECORD_BYTES_MAX >> 20) + " MiB";
 
   private final ByteWindow window;
   private final Dialect dialect;
@@ -41,7 +41,7 @@ public final class RecordReader {
     return new Position(window.offset(), line);
   }
 
-  /** Returns the next record, or null at the end of the file. */
+  @Override
   public @Nullable TextRecord next() throws IOException {
     if (window.at(0) == ByteWindow.END) {
       return null;

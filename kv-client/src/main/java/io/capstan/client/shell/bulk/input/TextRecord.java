@@ -6,6 +6,7 @@ import java.util.List;
  * One record of a file, split into fields.
  *
  * @param line the line number at which the record starts
+ * @param column the one-based number of its first character in that line
  * @param next the position of the next record
  * @param text the raw record, without its line ending
  * @param fields the unquoted fields
@@ -13,9 +14,14 @@ import java.util.List;
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record TextRecord(
-    long line, Position next, byte[] text, List<byte[]> fields, String problem) {
+    long line, long column, Position next, byte[] text, List<byte[]> fields, String problem) {
   public TextRecord {
     fields = List.copyOf(fields);
+  }
+
+  /** Creates a record that starts a line. */
+  public TextRecord(long line, Position next, byte[] text, List<byte[]> fields, String problem) {
+    this(line, 1, next, text, fields, problem);
   }
 
   /** Returns true if the record has only whitespace and delimiters. A quoted space is not blank. */

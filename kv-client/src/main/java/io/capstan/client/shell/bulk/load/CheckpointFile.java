@@ -42,6 +42,11 @@ record CheckpointFile(Path path) {
     return new CheckpointFile(loaded.resolveSibling(loaded.getFileName() + SUFFIX));
   }
 
+  /** Returns the path of the {@link LoadJournal}. */
+  Path journal() {
+    return path.resolveSibling(path.getFileName() + ".journal");
+  }
+
   /** Returns the checkpoint, if there is one. Throws a usage error if the file is invalid. */
   Optional<Checkpoint> read() {
     if (!isKept()) {

@@ -13,12 +13,15 @@ import io.capstan.client.shell.bulk.input.NormalizedInput;
 import io.capstan.client.shell.bulk.input.Preamble;
 import io.capstan.client.shell.bulk.input.Streams;
 import io.capstan.client.shell.bulk.load.Checkpoint.Target;
-import io.capstan.client.shell.bulk.mapping.Columns;
 import io.capstan.client.shell.bulk.mapping.DialectDetector;
+import io.capstan.client.shell.bulk.mapping.JsonShape;
 import io.capstan.client.shell.bulk.mapping.LoadPlan;
+import io.capstan.client.shell.bulk.preview.OptionAdvice;
+import io.capstan.client.shell.bulk.preview.Preflight;
 import io.capstan.client.shell.bulk.preview.Preview;
 import io.capstan.client.shell.data.ConnectionFlags;
 import io.capstan.client.shell.data.KeyspaceFlag;
+import io.capstan.client.shell.output.Bytes;
 import io.capstan.client.shell.output.Durations;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
@@ -26,41 +29,43 @@ import io.capstan.runtime.Ticker;
 import io.capstan.v1.Keyspace;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.Spec;
 
-/** The {@code kv load} command, a resumable bulk import of a CSV, TSV or JSON Lines file. */
+/** The {@code kv load} command, a resumable bulk import of a CSV, TSV or JSON file. */
 @Command(
     name = "load",
-    description = "Writes a row for every line of a file; if interrupted, run it again to resume.",
+    description = "Writes a row for each record of a file; if interrupted, run it again to resume.",
     footer = {
       "%nExamples:",
       "  kv load UnicodeData.txt --format csv --delimiter ';' --quote none --key 0",
       "  kv load users.csv --header --key email --value name -k users",
       "  kv load orders.jsonl --key id --rejects bad.txt --max-rejects 0",
+      "  kv load page.json --records data.items --key user.id --value photo --base64 value",
+      "  kv load consul.json --from consul",
+      "  kv load scan.json --from dynamodb --key customer --key order",
       "  kv load export.csv --header --key id --encoding windows-1252 --dry-run",
       "%nThe file is UTF-8 text unless a byte-order mark or --encoding says otherwise, optionally",
-      "gzipped; lines end with \\n"
-          + ", \\r"
-          + "\\n"
-          + " or all with \\r"
-          + ", and blank lines are skipped. A csv or tsv with",
-      "control characters, or with --encoding bytes, may hold any bytes. A first line such as"
-          + " sep=;",
-      "names the delimiter. With a quote, a field in quotes may hold delimiters, line ends and",
-      "doubled quotes (RFC 4180). For jsonl, --key and --value are member names; binary data is",
-      "read from NAME_base64, as written by kv export.",
-      "%nWhen a key is in the file twice, the later line wins. A line is rejected, with its number",
-      "and the reason on standard error, when it has no such column, when its key is empty or over",
-      "4096 bytes or its value over 1 MiB, or when it is malformed. The exit code is 3 when any",
-      "line was rejected, in this run or in a run that it resumes, otherwise 0.",
+      "gzipped. Blank lines are skipped. A csv or tsv with control characters, or with --encoding",
+      "bytes, may hold any bytes. A first line such as sep=; names the delimiter. A field in quotes",
+      "may hold delimiters, line ends and doubled quotes (RFC 4180). A json file holds objects or",
+      "arrays of objects, in any layout. Binary data is read from NAME_base64, as kv export writes.",
+      "%nWhen a key is in the file twice, the later record wins. A record is rejected, with its",
+      "position and the reason on standard error, when it has no such column, when its key is empty",
+      "or over 4096 bytes or its value over 1 MiB, or when it is malformed. The exit code is 3 when",
+      "any record was rejected, in this run or in a run that it resumes, otherwise 0.",
       "%nIn an EVENTUAL keyspace a row is superseded, and not kept, when a write of its key with a",
       "later stamp exists; such rows count as loaded, and are also reported separately.",
       "%nThe checkpoint records which rows are acknowledged. It is written every second and on",
@@ -78,32 +83,11 @@ public final class LoadCommand implements Callable<Integer> {
   @Mixin private ConnectionFlags connection = new ConnectionFlags();
   @Mixin private KeyspaceFlag keyspace = new KeyspaceFlag();
   @Mixin private FormatFlags formats = new FormatFlags();
+  @Mixin private MappingFlags mapping = new MappingFlags();
+  @Spec private @Nullable CommandSpec spec;
 
   @Parameters(paramLabel = "FILE", description = "The file; - is standard input.")
   private Path file = Path.of("");
-
-  @Option(
-      names = "--key",
-      required = true,
-      paramLabel = "COLUMN",
-      description = "The key column: an index from 0, a name with --header, or a jsonl member.")
-  private String key = "";
-
-  @Option(
-      names = "--value",
-      paramLabel = "line|COLUMN",
-      description = "The value column, as for --key, or line (default) for the whole line.")
-  private @Nullable String value;
-
-  @Option(
-      names = "--columns-by",
-      paramLabel = "auto|name|number",
-      description =
-          "How to interpret --key and --value if a column is named line or has a number as its name.")
-  private Columns.By columnsBy = Columns.By.AUTO;
-
-  @Option(names = "--header", description = "The first line names the columns.")
-  private boolean header;
 
   @Option(
       names = "--skip",
@@ -170,28 +154,13 @@ public final class LoadCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    Format format = formats.format(file);
-    var plan =
-        new LoadPlan(format, formats.dialect(format), header, new Columns(key, value, columnsBy));
+    Format format = mapping.format(formats, file);
     CommandFailed.requireRange("--in-flight", inFlight, 1, IN_FLIGHT_MAX, SEE_HELP);
     CommandFailed.requireRange("--max-rejects", rejectsMax, 0, Long.MAX_VALUE, SEE_HELP);
     try (NormalizedInput source = open(encoding == null ? null : Encoding.named(encoding))) {
       Preamble preamble = Preamble.read(source.channel(), source.start(), skip);
-      LoadPlan effectivePlan =
-          formats.namesDelimiter()
-              ? plan
-              : preamble
-                  .delimiter()
-                  .map(delimiter -> new Dialect(delimiter, plan.dialect().quote()))
-                  .map(plan::with)
-                  .orElse(plan);
-      if (!formats.namesDialect()) {
-        effectivePlan = DialectDetector.fitting(source.channel(), preamble.rows(), effectivePlan);
-      }
-      Preview preview = Preview.of(source.channel(), preamble.rows(), effectivePlan);
-      terminal.say(preview.recognised(source.form()));
-      preview.warnings().forEach(terminal::say);
-      return dryRun ? preview.print(terminal).code() : load(source, preamble, effectivePlan);
+      Preview preview = preview(source, preamble, format);
+      return dryRun ? preview.print(terminal).code() : load(source, preamble, preview.plan());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw CommandFailed.unavailable("interrupted", "run the same command again to resume");
@@ -200,6 +169,28 @@ public final class LoadCommand implements Callable<Integer> {
           "a file cannot be used: " + e,
           "fix the problem, then run the same command again to resume");
     }
+  }
+
+  /** Completes the plan from the file's content, and prints the findings and warnings. */
+  private Preview preview(NormalizedInput source, Preamble preamble, Format format)
+      throws IOException {
+    FileChannel text = source.channel();
+    ParseResult parsed = Objects.requireNonNull(spec).commandLine().getParseResult();
+    var advice =
+        new OptionAdvice(
+            JsonShape.of(text, preamble.rows()), MappingFlags.remainingCommand(file, parsed));
+    LoadPlan plan = mapping.plan(format, formats.dialect(format), advice);
+    if (!formats.namesDelimiter() && preamble.delimiter().isPresent()) {
+      plan = plan.with(new Dialect(preamble.delimiter().get(), plan.dialect().quote()));
+    }
+    if (!formats.namesDialect()) {
+      plan = DialectDetector.fitting(text, preamble.rows(), plan);
+    }
+    Preview preview = Preview.of(text, preamble.rows(), plan);
+    terminal.say(preview.recognised(source.form()));
+    Preflight.check(text, preamble.rows(), preview, advice)
+        .forEach(warning -> terminal.say("warning: " + Bytes.visible(warning)));
+    return preview;
   }
 
   private NormalizedInput open(@Nullable Encoding named) throws IOException {

@@ -6,18 +6,19 @@ import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.StopSignal;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.bulk.ProgressMeter;
-import io.capstan.client.shell.bulk.ProgressMeter.Amount;
-import io.capstan.client.shell.bulk.input.ByteWindow;
 import io.capstan.client.shell.bulk.input.Position;
-import io.capstan.client.shell.bulk.input.RecordReader;
+import io.capstan.client.shell.bulk.input.Records;
 import io.capstan.client.shell.bulk.input.TextRecord;
 import io.capstan.client.shell.bulk.load.Checkpoint.Target;
 import io.capstan.client.shell.bulk.load.Loader.End;
 import io.capstan.client.shell.bulk.mapping.LoadPlan;
+import io.capstan.client.shell.bulk.mapping.LoadedLine;
+import io.capstan.client.shell.bulk.mapping.LoadedLine.Skipped;
 import io.capstan.client.shell.bulk.mapping.RowMaker;
+import io.capstan.error.CapstanException;
 import io.capstan.runtime.Ticker;
-import io.capstan.util.JsonWriter;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -51,35 +52,33 @@ record LoadJob(
   /** Runs the load, prints a summary, and returns the exit code. */
   Exit run(AsyncKeyspace rows, FileChannel source, Position start)
       throws IOException, InterruptedException {
-    RecordReader first = reader(source, start);
-    RowMaker maker = plan.rows(plan.header() ? header(first) : null);
-    LoadProgress begin =
-        resumedProgress(source).orElseGet(() -> LoadProgress.beginningAt(first.position()));
-    RecordReader reader = reader(source, begin.acknowledged());
-    try (var meter = new ProgressMeter(terminal, ticker, amount(begin), source.size());
+    TextRecord header = plan.header() ? header(plan.read(source, start)) : null;
+    RowMaker maker = plan.rows(header);
+    Position first = header == null ? start : header.next();
+    LoadProgress begin = resumedProgress(source).orElseGet(() -> LoadProgress.beginningAt(first));
+    Records reader = plan.read(source, start, begin.acknowledged());
+    try (var journal = new LoadJournal(checkpoint, first, begin);
+        var meter = new ProgressMeter(terminal, ticker, begin.amount(), source.size());
         var stop = new StopSignal()) {
-      var listener = new Listener(source, meter);
+      var listener = new Listener(source, meter, journal, begin, stop);
       listener.save(begin);
-      Loader.Source lines =
-          () -> {
-            TextRecord record = reader.next();
-            while (record != null && maker.isBlank(record)) {
-              record = reader.next();
-            }
-            return record == null ? null : maker.rowOf(record);
-          };
-      var loader = new Loader(rows, lines, begin, bounds, listener, stop::asked, ticker);
-      End end = runAndSave(loader, listener);
-      meter.close();
-      return report(end, begin, loader.progress(), meter);
+      var loader =
+          new Loader(rows, () -> next(reader, maker), begin, bounds, listener, stop::asked, ticker);
+      return exit(runAndReport(loader, listener), loader.progress());
     }
   }
 
-  private RecordReader reader(FileChannel source, Position from) throws IOException {
-    return new RecordReader(new ByteWindow(source, from.offset()), plan.dialect(), from.line());
+  private static @Nullable LoadedLine next(Records reader, RowMaker maker) throws IOException {
+    TextRecord record = reader.next();
+    if (record == null) {
+      return null;
+    }
+    return maker.isBlank(record)
+        ? new Skipped(record.line(), record.column(), record.next())
+        : maker.rowOf(record);
   }
 
-  private static TextRecord header(RecordReader reader) throws IOException {
+  private static TextRecord header(Records reader) throws IOException {
     TextRecord header = reader.next();
     if (header == null || !header.problem().isEmpty()) {
       throw CommandFailed.usage(
@@ -120,6 +119,23 @@ record LoadJob(
     return Optional.of(progress);
   }
 
+  private End runAndReport(Loader loader, Listener listener)
+      throws IOException, InterruptedException {
+    End end;
+    try {
+      end = runAndSave(loader, listener);
+    } catch (CapstanException | CommandFailed e) {
+      // With --json, standard output has only the error.
+      listener.summarize(loader, End.STOPPED, terminal.err());
+      throw e;
+    }
+    listener.summarize(loader, end, terminal.out());
+    if (end == End.COMPLETE) {
+      listener.journal.remove();
+    }
+    return end;
+  }
+
   private End runAndSave(Loader loader, Listener listener)
       throws IOException, InterruptedException {
     End end = End.STOPPED;
@@ -146,30 +162,15 @@ record LoadJob(
     return new InterruptedException("interrupted during file I/O");
   }
 
-  private static Amount amount(LoadProgress progress) {
-    return new Amount(progress.loaded(), progress.acknowledged().offset());
-  }
-
-  private Exit report(End end, LoadProgress begin, LoadProgress done, ProgressMeter meter) {
-    if (choices.json()) {
-      JsonWriter.print(
-          terminal.out(),
-          fields ->
-              fields
-                  .field("complete", end == End.COMPLETE)
-                  .field("loaded", done.loaded())
-                  .field("superseded", done.superseded())
-                  .field("rejected", done.rejected())
-                  .field("loaded_by_earlier_runs", begin.loaded())
-                  .field("seconds", Math.round(meter.seconds() * 1000) / 1000.0)
-                  .field("rows_per_second", Math.round(meter.rowsPerSecond(amount(done)))));
-    } else {
-      terminal.out().println(summary(begin, done, meter));
-    }
-    terminal.out().flush();
+  private Exit exit(End end, LoadProgress done) {
     return switch (end) {
       case TOO_MANY_REJECTED -> {
-        terminal.say("kv: more than " + bounds.rejects() + " lines are rejected");
+        terminal.say(
+            "kv: more than "
+                + bounds.rejects()
+                + " "
+                + plan.format().recordNoun()
+                + "s are rejected");
         terminal.say("    resume with a higher --max-rejects, or fix the file and --restart");
         yield Exit.REFUSED;
       }
@@ -184,37 +185,36 @@ record LoadJob(
     };
   }
 
-  private static String summary(LoadProgress begin, LoadProgress done, ProgressMeter meter) {
-    return String.format(
-        Locale.ROOT,
-        "%,d rows loaded%s, %,d lines rejected%s, in %.1f s (%s)",
-        done.loaded(),
-        done.superseded() == 0
-            ? ""
-            : String.format(
-                Locale.ROOT, ", %,d of them superseded by later writes", done.superseded()),
-        done.rejected(),
-        begin.loaded() == 0
-            ? ""
-            : String.format(Locale.ROOT, ", %,d of the rows by earlier runs", begin.loaded()),
-        meter.seconds(),
-        meter.rates(amount(done)));
-  }
-
   /** A listener that saves checkpoints and reports progress and rejected lines. */
   private final class Listener implements Loader.Events {
     private final FileChannel source;
     private final ProgressMeter meter;
+    private final LoadJournal journal;
+    private final LoadProgress begin;
+    private final StopSignal stop;
     private long savedNanos = ticker.nanos();
 
-    Listener(FileChannel source, ProgressMeter meter) {
+    Listener(
+        FileChannel source,
+        ProgressMeter meter,
+        LoadJournal journal,
+        LoadProgress begin,
+        StopSignal stop) {
       this.source = source;
       this.meter = meter;
+      this.journal = journal;
+      this.begin = begin;
+      this.stop = stop;
     }
 
     @Override
-    public void rejected(long line, String reason) throws IOException {
-      String text = "line " + line + ": " + reason;
+    public void finished(Outcome outcome) {
+      journal.append(outcome);
+    }
+
+    @Override
+    public void rejected(LoadedLine line, String reason) throws IOException {
+      String text = line.place() + ": " + reason;
       Path file = choices.rejects();
       if (file == null) {
         meter.say(text);
@@ -233,11 +233,33 @@ record LoadJob(
       if (ticker.nanos() - savedNanos >= CHECKPOINT_NANOS) {
         save(progress);
       }
-      meter.show(amount(progress));
+      meter.show(progress.amount());
+    }
+
+    void summarize(Loader loader, End end, PrintStream out) {
+      meter.close();
+      var summary =
+          new LoadSummary(
+              end == End.COMPLETE,
+              begin,
+              loader.progress(),
+              journal.counts(stop::asked),
+              loader.unknown(),
+              meter);
+      if (summary.counts().isEmpty()) {
+        terminal.warn("duplicate keys and expired rows are not counted: " + journal.problem());
+      }
+      if (choices.json()) {
+        summary.printJson(out);
+      } else {
+        summary.printText(out, plan.format().recordNoun());
+      }
+      out.flush();
     }
 
     void save(LoadProgress progress) throws IOException {
       savedNanos = ticker.nanos();
+      journal.sync();
       try {
         Fingerprint file = Fingerprint.of(source, progress.acknowledged().offset());
         checkpoint.write(new Checkpoint(target, file, progress));

@@ -1,9 +1,10 @@
 package io.capstan.client.shell.bulk.load;
 
+import io.capstan.client.shell.bulk.ProgressMeter.Amount;
 import io.capstan.client.shell.bulk.input.Position;
 
 /**
- * The progress of a load. Every record before {@code acknowledged} has been written or rejected.
+ * The progress of a load. Every record before {@code acknowledged} has been finished.
  *
  * @param acknowledged the start of the first unfinished record
  * @param loaded the number of acknowledged rows before that position
@@ -11,21 +12,32 @@ import io.capstan.client.shell.bulk.input.Position;
  * @param rejected the number of rejected records before that position
  */
 record LoadProgress(Position acknowledged, long loaded, long superseded, long rejected) {
-  /** The outcome of one record. */
+  /** The outcome of one record. The journal stores these by their order. */
   enum Fate {
     KEPT,
     SUPERSEDED,
-    REJECTED
+    REJECTED,
+    /** Written after its expiry time, which removes any earlier value of the key. */
+    EXPIRED,
+    SKIPPED;
+
+    boolean isLoaded() {
+      return this != REJECTED && this != SKIPPED;
+    }
   }
 
   static LoadProgress beginningAt(Position first) {
     return new LoadProgress(first, 0, 0, 0);
   }
 
+  Amount amount() {
+    return new Amount(loaded, acknowledged.offset());
+  }
+
   LoadProgress after(Position next, Fate fate) {
     return new LoadProgress(
         next,
-        loaded + (fate == Fate.REJECTED ? 0 : 1),
+        loaded + (fate.isLoaded() ? 1 : 0),
         superseded + (fate == Fate.SUPERSEDED ? 1 : 0),
         rejected + (fate == Fate.REJECTED ? 1 : 0));
   }

@@ -5,7 +5,11 @@ import io.capstan.client.shell.bulk.input.Position;
 import io.capstan.client.shell.bulk.load.LoadProgress.Fate;
 import io.capstan.client.shell.bulk.mapping.LoadedLine;
 import io.capstan.client.shell.bulk.mapping.LoadedLine.RowToPut;
+import io.capstan.util.Sha256;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
 import java.util.ArrayDeque;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,19 +18,30 @@ import org.jspecify.annotations.Nullable;
  */
 final class LoadWindow {
   private final ArrayDeque<Slot> slots = new ArrayDeque<>();
+  private final Consumer<Outcome> finished;
+  private final MessageDigest sha256 = Sha256.begin();
   private LoadProgress progress;
 
-  LoadWindow(LoadProgress progress) {
+  /** Creates a window that passes finished records to {@code finished}, in file order. */
+  LoadWindow(LoadProgress progress, Consumer<Outcome> finished) {
+    this.finished = finished;
     this.progress = progress;
   }
 
   /** One record and the state of its put. */
   static final class Slot {
     private final Position next;
+    private final Outcome.KeyHash key;
     private @Nullable RowToPut row;
     private Fate fate = Fate.KEPT;
 
     int failures;
+
+    /** Whether the latest attempt is in flight or has succeeded. */
+    boolean sent;
+
+    /** Whether the outcome of any attempt was unknown. */
+    boolean wasUnknown;
 
     /** The ticker time of the first failure. {@code dueNanos} is the time of the next retry. */
     long firstFailureNanos;
@@ -36,7 +51,8 @@ final class LoadWindow {
     /** The last attempt, if its outcome is unknown. */
     @Nullable UnknownWrite unknown;
 
-    private Slot(Position next, @Nullable RowToPut row) {
+    private Slot(Position next, Outcome.KeyHash key, @Nullable RowToPut row) {
+      this.key = key;
       this.next = next;
       this.row = row;
     }
@@ -59,14 +75,23 @@ final class LoadWindow {
   }
 
   Slot add(RowToPut row) {
-    var slot = new Slot(row.next(), row);
+    var slot =
+        new Slot(row.next(), Outcome.KeyHash.read(ByteBuffer.wrap(sha256.digest(row.key()))), row);
     slots.add(slot);
     return slot;
   }
 
-  void addRejected(LoadedLine.Rejected line) {
-    var slot = new Slot(line.next(), null);
-    slot.fate = Fate.REJECTED;
+  /** Returns the number of rows beyond the progress that may have been written. */
+  long unknown() {
+    return slots.stream()
+        .filter(slot -> slot.fate.isLoaded() && (slot.sent || slot.wasUnknown))
+        .count();
+  }
+
+  /** Adds a record that is rejected or skipped without a write. */
+  void addFinished(LoadedLine line, Fate fate) {
+    var slot = new Slot(line.next(), Outcome.KeyHash.NONE, null);
+    slot.fate = fate;
     slots.add(slot);
     advance();
   }
@@ -82,6 +107,7 @@ final class LoadWindow {
     Slot first = slots.peek();
     while (first != null && first.row == null) {
       progress = progress.after(first.next, first.fate);
+      finished.accept(new Outcome(first.key, first.next.offset(), first.fate));
       slots.remove();
       first = slots.peek();
     }

@@ -10,6 +10,7 @@ import io.capstan.client.shell.bulk.load.LoadWindow.Slot;
 import io.capstan.client.shell.bulk.mapping.LoadedLine;
 import io.capstan.client.shell.bulk.mapping.LoadedLine.Rejected;
 import io.capstan.client.shell.bulk.mapping.LoadedLine.RowToPut;
+import io.capstan.client.shell.bulk.mapping.LoadedLine.Skipped;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
@@ -20,6 +21,8 @@ import io.capstan.v1.Transaction;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.PriorityQueue;
@@ -67,6 +70,9 @@ final class Loader {
   private long rejected;
   private End end = End.UNDER_WAY;
 
+  /** Set, on any thread, before a row with an expiry time is sent. */
+  private volatile InstantSource clusterClock = InstantSource.fixed(Instant.MIN);
+
   /** A row that has been read but is blocked by an in-flight put of the same key. */
   private @Nullable RowToPut waiting;
 
@@ -84,7 +90,7 @@ final class Loader {
     this.events = events;
     this.stop = stop;
     this.ticker = ticker;
-    this.window = new LoadWindow(begin);
+    this.window = new LoadWindow(begin, events::finished);
     this.rejected = begin.rejected();
   }
 
@@ -95,7 +101,7 @@ final class Loader {
 
     /** Describes the location of a row for error messages. */
     default String place(RowToPut row) {
-      return "line " + row.line();
+      return row.place();
     }
 
     /** Returns the hint to print when retries of a row time out. */
@@ -109,7 +115,10 @@ final class Loader {
 
   /** A listener for load events. Called on the loader's thread. */
   interface Events {
-    void rejected(long line, String reason) throws IOException;
+    void rejected(LoadedLine line, String reason) throws IOException;
+
+    /** Reports each record that the progress passes, in file order. */
+    default void finished(Outcome outcome) {}
 
     /** Reports progress. Normally called at least ten times per second. */
     void tick(LoadProgress progress) throws IOException;
@@ -124,6 +133,11 @@ final class Loader {
   }
 
   private record Answer(Slot slot, @Nullable WriteResult result, @Nullable Throwable failure) {}
+
+  /** Returns the number of rows beyond the progress that may have been written. */
+  long unknown() {
+    return window.unknown();
+  }
 
   LoadProgress progress() {
     return window.progress();
@@ -155,8 +169,10 @@ final class Loader {
       if (line == null) {
         end = End.COMPLETE;
       } else if (line instanceof Rejected bad) {
-        window.addRejected(bad);
-        countRejected(bad.line(), bad.reason());
+        window.addFinished(bad, Fate.REJECTED);
+        countRejected(bad, bad.reason());
+      } else if (line instanceof Skipped) {
+        window.addFinished(line, Fate.SKIPPED);
       } else if (line instanceof RowToPut row && !begin(row)) {
         waiting = row;
         return;
@@ -184,6 +200,7 @@ final class Loader {
   private void send(Slot slot) {
     UnknownWrite unknown = slot.unknown;
     slot.unknown = null;
+    slot.sent = true;
     CompletionStage<WriteResult> attempt =
         unknown == null ? write(slot.row()) : keyspace.retry(unknown).thenApply(put -> put.value());
     Futures.onCompletion(
@@ -196,9 +213,16 @@ final class Loader {
         : put(row);
   }
 
+  private CompletionStage<Void> readClock() {
+    return keyspace.clusterClock().thenAccept(clock -> clusterClock = clock);
+  }
+
   private CompletionStage<WriteResult> put(RowToPut row) {
     return row.expiresAt()
-        .map(expiry -> keyspace.putUntil(row.key(), row.value(), expiry))
+        .map(
+            expiry ->
+                readClock()
+                    .thenCompose(unused -> keyspace.putUntil(row.key(), row.value(), expiry)))
         .orElseGet(() -> keyspace.put(row.key(), row.value()))
         .thenApply(put -> put.value());
   }
@@ -245,14 +269,19 @@ final class Loader {
   private void take(Answer answer) throws IOException {
     if (answer.failure() == null) {
       release(answer.slot().row());
-      window.settle(answer.slot(), fate(answer.result()));
+      window.settle(answer.slot(), fate(answer.slot().row(), answer.result()));
     } else {
       failed(answer.slot(), answer.failure());
     }
   }
 
-  private static Fate fate(@Nullable WriteResult result) {
-    return result instanceof WriteResult.Put put && put.superseded() ? Fate.SUPERSEDED : Fate.KEPT;
+  private Fate fate(RowToPut row, @Nullable WriteResult result) {
+    if (result instanceof WriteResult.Put put && put.superseded()) {
+      return Fate.SUPERSEDED;
+    }
+    boolean expired =
+        row.expiresAt().isPresent() && !row.expiresAt().get().isAfter(clusterClock.instant());
+    return expired ? Fate.EXPIRED : Fate.KEPT;
   }
 
   private void release(RowToPut row) {
@@ -263,11 +292,13 @@ final class Loader {
   private void failed(Slot slot, Throwable thrown) throws IOException {
     CapstanException cause = GrpcErrors.fromStatus(thrown);
     slot.unknown = UnknownWrite.of(thrown).orElse(null);
+    slot.sent = false;
+    slot.wasUnknown |= slot.unknown != null;
     if (isRowSpecific(cause.failure())) {
       RowToPut row = slot.row();
       release(row);
       window.settle(slot, Fate.REJECTED);
-      countRejected(row.line(), String.valueOf(cause.getMessage()));
+      countRejected(row, String.valueOf(cause.getMessage()));
     } else if (slot.unknown == null && !cause.failure().retryable()) {
       throw cause;
     } else {
@@ -292,7 +323,7 @@ final class Loader {
     retries.add(slot);
   }
 
-  private void countRejected(long line, String reason) throws IOException {
+  private void countRejected(LoadedLine line, String reason) throws IOException {
     events.rejected(line, reason);
     rejected++;
     if (rejected > bounds.rejects()) {

@@ -95,7 +95,7 @@ public record RowLoad(Terminal terminal, Duration retryTimeout, String retry) {
       }
       long line = position.line();
       position = new Position(position.offset() + row.key().length + row.value().length, line + 1);
-      return new RowToPut(line, position, row.key(), row.value(), row.expiresAt());
+      return new RowToPut(line, 1, position, row.key(), row.value(), row.expiresAt());
     }
 
     @Override
@@ -111,14 +111,15 @@ public record RowLoad(Terminal terminal, Duration retryTimeout, String retry) {
 
   private record ProgressListener(ProgressMeter pace, String retry) implements Loader.Events {
     @Override
-    public void rejected(long line, String reason) {
+    public void rejected(LoadedLine line, String reason) {
       throw CommandFailed.usage(
-          "the cluster rejected row %d: %s".formatted(line, reason), "fix the cause, and " + retry);
+          "the cluster rejected row %d: %s".formatted(line.line(), reason),
+          "fix the cause, and " + retry);
     }
 
     @Override
     public void tick(LoadProgress progress) {
-      pace.show(new Amount(progress.loaded(), progress.acknowledged().offset()));
+      pace.show(progress.amount());
     }
   }
 }

@@ -1,20 +1,29 @@
 package io.capstan.client.shell.bulk.mapping;
 
 import io.capstan.client.shell.bulk.input.TextRecord;
+import io.capstan.client.shell.bulk.mapping.RowAssembly.Part;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A converter from delimited (CSV or TSV) records to rows.
  *
- * @param key the zero-based index of the key column
+ * @param keys the zero-based indexes of the key columns
  * @param value the zero-based index of the value column, or {@link #LINE}
  * @param header the header record, or null if there is none
  * @param quoted whether the dialect supports quoting, so that quoted fields are never split
  */
-record ColumnRows(int key, int value, @Nullable TextRecord header, boolean quoted)
+record ColumnRows(
+    List<Integer> keys,
+    int value,
+    RowAssembly assembly,
+    @Nullable TextRecord header,
+    boolean quoted)
     implements RowMaker {
   /** The column index that selects the whole line as the value. */
   static final int LINE = -1;
@@ -26,6 +35,7 @@ record ColumnRows(int key, int value, @Nullable TextRecord header, boolean quote
   @Override
   public boolean isBlank(TextRecord record) {
     int columns = record.fields().size();
+    int key = keys.get(0);
     boolean single = key == 0 && value <= 0 && headerColumns() <= 1;
     boolean hasKey =
         columns > 1
@@ -48,7 +58,19 @@ record ColumnRows(int key, int value, @Nullable TextRecord header, boolean quote
       return LoadedLine.rejected(record, reason);
     }
     byte[] valueBytes = value == LINE ? record.text() : record.fields().get(value);
-    return LoadedLine.of(record, record.fields().get(key), valueBytes);
+    List<byte[]> components = new ArrayList<>(keys.size());
+    for (int key : keys) {
+      components.add(record.fields().get(key));
+    }
+    try {
+      return LoadedLine.of(
+          record,
+          assembly.key(components),
+          assembly.decode(Part.VALUE, valueBytes),
+          Optional.empty());
+    } catch (InvalidRecordException e) {
+      return e.reject(record);
+    }
   }
 
   /** Returns the reason to reject the record, or an empty string if it is valid. */
@@ -70,6 +92,7 @@ record ColumnRows(int key, int value, @Nullable TextRecord header, boolean quote
     if (expectedColumns > 1 && columns == 1) {
       return mismatch;
     }
+    int key = Collections.max(keys);
     if (Math.max(key, value) >= columns) {
       return "no column " + (key >= columns ? key : value) + ": there are 0 to " + (columns - 1);
     }

@@ -1,6 +1,7 @@
 package io.capstan.client.shell.bulk.mapping;
 
 import io.capstan.client.shell.CommandFailed;
+import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -8,9 +9,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The columns, or JSON members, that {@code --key} and {@code --value} select.
  *
+ * @param keys the components of the key
  * @param value null if the option is absent, which selects the whole line
  */
-public record Columns(String key, @Nullable String value, By by) {
+public record Columns(List<String> keys, @Nullable String value, By by, RowAssembly assembly) {
   /** The value that selects the whole line, unless columns are selected by name. */
   public static final String LINE = "line";
 
@@ -22,13 +24,17 @@ public record Columns(String key, @Nullable String value, By by) {
     NUMBER
   }
 
+  public Columns(String key, @Nullable String value, By by) {
+    this(List.of(key), value, by, RowAssembly.PLAIN);
+  }
+
   /** Returns the value's column, or null for the whole line. */
-  @Nullable String valueColumn() {
+  public @Nullable String valueColumn() {
     return by != By.NAME && LINE.equals(value) ? null : value;
   }
 
   Stream<String> selected() {
-    return Stream.concat(Stream.of(key), Stream.ofNullable(valueColumn()));
+    return Stream.concat(keys.stream(), Stream.ofNullable(valueColumn()));
   }
 
   /** Returns the columns that can only be names, which the header must therefore contain. */
@@ -78,6 +84,7 @@ public record Columns(String key, @Nullable String value, By by) {
 
   /** Returns the selection as options, which checkpoints store and compare. */
   public String text() {
+    String key = String.join(" --key ", keys) + assembly.text();
     if (by == By.AUTO) {
       return "--key " + key + " --value " + (value == null ? LINE : value);
     }

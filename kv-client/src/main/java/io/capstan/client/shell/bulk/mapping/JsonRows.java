@@ -1,45 +1,40 @@
 package io.capstan.client.shell.bulk.mapping;
 
-import static com.fasterxml.jackson.core.JsonToken.VALUE_STRING;
-
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.core.io.JsonEOFException;
+import io.capstan.client.shell.bulk.input.JsonSyntax;
 import io.capstan.client.shell.bulk.input.TextRecord;
+import io.capstan.client.shell.bulk.mapping.RowAssembly.Part;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
-import java.util.Arrays;
-import java.util.Base64;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A converter from JSON Lines records to rows. A member is looked up by name, or by its name plus
- * {@code _base64} for binary data. Strings are encoded as UTF-8; numbers, objects and arrays are
- * taken verbatim.
+ * A converter from JSON objects to rows. A member is looked up by its name, or its name plus {@code
+ * _base64} for binary data. If neither exists, the name is a path with dots. Strings are encoded as
+ * UTF-8; numbers, objects and arrays are taken verbatim.
  *
- * @param key the name of the key member
- * @param value the name of the value member, or null to use the whole line as the value
+ * @param origin the store whose conventions apply, if any
  */
-public record JsonRows(String key, @Nullable String value) implements RowMaker {
+public record JsonRows(Columns columns, @Nullable Origin origin) implements RowMaker {
   /** The member in which exports store a row's expiry time. */
   public static final String EXPIRY = "capstan_expires_at";
 
   private static final String BASE64 = "_base64";
-  private static final JsonFactory FACTORY =
-      JsonFactory.builder()
-          .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
-          .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
-          .build();
+
+  /** Selects members by name. A null {@code value} selects the whole record. */
+  public JsonRows(String key, @Nullable String value) {
+    this(new Columns(key, value, Columns.By.NAME), null);
+  }
+
+  /** A selected member. It is {@code binary} if it was found with the suffix. */
+  private record Field(JsonValue value, boolean binary) {}
 
   @Override
   public boolean isBlank(TextRecord record) {
@@ -51,146 +46,115 @@ public record JsonRows(String key, @Nullable String value) implements RowMaker {
     if (!record.problem().isEmpty()) {
       return LoadedLine.rejected(record, record.problem());
     }
-    var members = new Members(record.text());
-    try (JsonParser parser = FACTORY.createParser(record.text())) {
-      members.read(parser);
+    try {
+      return row(record, JsonValue.membersOf(record.text(), this::isWanted));
     } catch (JsonEOFException e) {
       return LoadedLine.rejected(
           record,
-          "bad JSON: the object does not end on this line; jq -c . FILE writes one per line");
+          "bad JSON: the object does not end on this line; it is truncated, or needs --format json");
     } catch (JsonProcessingException e) {
-      return LoadedLine.rejected(record, "bad JSON: " + withoutAdvice(e.getOriginalMessage()));
-    } catch (InvalidMemberException e) {
-      return LoadedLine.rejected(record, String.valueOf(e.getMessage()));
+      return LoadedLine.rejected(record, JsonSyntax.describe(e));
+    } catch (InvalidRecordException e) {
+      return e.reject(record);
     } catch (IOException e) {
-      throw new UncheckedIOException("unexpected I/O error on an in-memory buffer", e);
-    }
-    return members.row(record);
-  }
-
-  /** Strips Jackson's advice about parser settings, which kv users cannot act on. */
-  private static String withoutAdvice(String message) {
-    return message
-        .replaceFirst("Unexpected character \\(('.+?') .*", "unexpected character $1")
-        .replaceFirst("(: enable|: maybe| \\().*", "");
-  }
-
-  /** Signals that a line or one of its members cannot be converted to a row. */
-  private static final class InvalidMemberException extends Exception {
-    private static final long serialVersionUID = 1;
-
-    InvalidMemberException(String message) {
-      super(message, null, false, false);
+      return LoadedLine.rejected(record, "bad JSON: the line is not UTF-8 text");
     }
   }
 
-  /** The key, value and expiry time extracted from one line. */
-  private final class Members {
-    private final byte[] line;
-    private byte @Nullable [] keyBytes;
-    private byte @Nullable [] valueBytes;
-    private Optional<Instant> expiresAt = Optional.empty();
-
-    Members(byte[] line) {
-      this.line = line;
-    }
-
-    void read(JsonParser parser) throws IOException, InvalidMemberException {
-      if (parser.nextToken() != JsonToken.START_OBJECT) {
-        throw new InvalidMemberException(
-            parser.hasToken(JsonToken.START_ARRAY)
-                ? "the line is a JSON array; expected one object per line, as from jq -c '.[]'"
-                : "the line is not a JSON object");
-      }
-      while (parser.nextToken() == JsonToken.FIELD_NAME) {
-        String name = parser.currentName();
-        parser.nextToken();
-        take(name, parser);
-      }
-      if (parser.nextToken() != null) {
-        throw new InvalidMemberException("unexpected text after the JSON object");
-      }
-    }
-
-    private void take(String name, JsonParser parser) throws IOException, InvalidMemberException {
-      if (name.equals(key) || name.equals(key + BASE64)) {
-        keyBytes = once(keyBytes, name, bytes(name, !name.equals(key), parser));
-      }
-      if (value != null && (name.equals(value) || name.equals(value + BASE64))) {
-        valueBytes = once(valueBytes, name, bytes(name, !name.equals(value), parser));
-      }
-      if (name.equals(EXPIRY)) {
-        expiresAt = Optional.of(instant(parser.getText()));
-      }
-      parser.skipChildren();
-    }
-
-    private byte[] once(byte @Nullable [] before, String name, byte[] bytes)
-        throws InvalidMemberException {
-      if (before != null) {
-        throw new InvalidMemberException("\"" + name + "\" is given both as text and as base64");
-      }
-      return bytes;
-    }
-
-    private byte[] bytes(String name, boolean base64, JsonParser parser)
-        throws IOException, InvalidMemberException {
-      if (base64) {
-        return fromBase64(name, parser.hasToken(VALUE_STRING) ? parser.getText() : "?");
-      }
-      return switch (parser.currentToken()) {
-        case VALUE_STRING -> utf8(name, parser.getText());
-        case VALUE_NULL -> throw new InvalidMemberException("\"" + name + "\" is null");
-        case START_OBJECT, START_ARRAY -> rawBytes(parser);
-        default -> utf8(name, parser.getText());
-      };
-    }
-
-    /** Returns the raw text of the current object or array, and leaves the parser at its end. */
-    private byte[] rawBytes(JsonParser parser) throws IOException {
-      int from = (int) parser.currentTokenLocation().getByteOffset();
-      parser.skipChildren();
-      return Arrays.copyOfRange(line, from, (int) parser.currentLocation().getByteOffset());
-    }
-
-    LoadedLine row(TextRecord record) {
-      if (keyBytes == null) {
-        return LoadedLine.rejected(record, "no member \"" + key + "\"");
-      }
-      if (value == null) {
-        return LoadedLine.of(record, keyBytes, line, expiresAt);
-      }
-      return valueBytes == null
-          ? LoadedLine.rejected(record, "no member \"" + value + "\"")
-          : LoadedLine.of(record, keyBytes, valueBytes, expiresAt);
-    }
-  }
-
-  private static Instant instant(String text) throws InvalidMemberException {
+  /** Returns true if the record has an object at the path. */
+  public static boolean hasObject(TextRecord record, String path) {
     try {
-      return Instant.parse(text);
+      Field field = find(JsonValue.membersOf(record.text(), name -> leadsTo(name, path)), path);
+      return field != null && field.value().kind() == JsonToken.START_OBJECT;
+    } catch (IOException | InvalidRecordException malformed) {
+      return false;
+    }
+  }
+
+  private LoadedLine row(TextRecord record, Map<String, JsonValue> members)
+      throws IOException, InvalidRecordException {
+    List<byte[]> components = new ArrayList<>(columns.keys().size());
+    for (String key : columns.keys()) {
+      components.add(select(members, key, Part.KEY));
+    }
+    String name = columns.valueColumn();
+    byte[] value = name == null ? record.text() : select(members, name, Part.VALUE);
+    RowAssembly assembly = columns.assembly();
+    return LoadedLine.of(
+        record,
+        assembly.key(components),
+        assembly.decode(Part.VALUE, value),
+        expiry(members.get(EXPIRY)));
+  }
+
+  private boolean isWanted(String name) {
+    for (String key : columns.keys()) {
+      if (leadsTo(name, key)) {
+        return true;
+      }
+    }
+    String value = columns.valueColumn();
+    return name.equals(EXPIRY) || (value != null && leadsTo(name, value));
+  }
+
+  private static boolean leadsTo(String name, String path) {
+    return path.startsWith(name) || (name.endsWith(BASE64) && name.startsWith(path));
+  }
+
+  private byte[] select(Map<String, JsonValue> members, String path, Part part)
+      throws IOException, InvalidRecordException {
+    Field field = find(members, path);
+    boolean absent = field == null || field.value().kind() == JsonToken.VALUE_NULL;
+    if (absent && part == Part.VALUE && origin != null && origin.hasBase64Values()) {
+      return new byte[0];
+    }
+    if (field == null) {
+      throw new InvalidRecordException("no member \"" + path + "\"");
+    }
+    JsonValue value = field.value();
+    if (!absent && columns.assembly().base64().contains(part)) {
+      if (value.kind() != JsonToken.VALUE_STRING) {
+        throw new InvalidRecordException("\"" + path + "\" is not a base64 string");
+      }
+      return value.bytes(path);
+    }
+    if (field.binary()) {
+      return value.fromBase64(path + BASE64);
+    }
+    // A compound key must not depend on whether the export was pretty-printed.
+    return origin == null
+        ? value.bytes(path)
+        : origin.unwrap(part == Part.KEY ? value.minified() : value, path);
+  }
+
+  /** Resolves a path. At each level the longest matching name wins, so names may contain dots. */
+  private static @Nullable Field find(Map<String, JsonValue> members, String path)
+      throws IOException, InvalidRecordException {
+    JsonValue text = members.get(path);
+    JsonValue binary = members.get(path + BASE64);
+    if (text != null && binary != null) {
+      throw new InvalidRecordException(
+          "\"" + path + BASE64 + "\" is given both as text and as base64");
+    }
+    Field found =
+        text != null ? new Field(text, false) : binary != null ? new Field(binary, true) : null;
+    for (int dot = path.lastIndexOf('.');
+        found == null && dot > 0;
+        dot = path.lastIndexOf('.', dot - 1)) {
+      JsonValue parent = members.get(path.substring(0, dot));
+      String rest = path.substring(dot + 1);
+      found = parent == null ? null : find(parent.children(name -> leadsTo(name, rest)), rest);
+    }
+    return found;
+  }
+
+  private static Optional<Instant> expiry(@Nullable JsonValue member)
+      throws InvalidRecordException {
+    try {
+      return member == null ? Optional.empty() : Optional.of(Instant.parse(member.text()));
     } catch (DateTimeParseException e) {
-      throw new InvalidMemberException(
+      throw new InvalidRecordException(
           "\"" + EXPIRY + "\" is not a timestamp such as 2030-01-31T12:00:00Z");
-    }
-  }
-
-  private static byte[] fromBase64(String name, String text) throws InvalidMemberException {
-    try {
-      return Base64.getDecoder().decode(text);
-    } catch (IllegalArgumentException e) {
-      throw new InvalidMemberException("\"" + name + "\" is not valid base64");
-    }
-  }
-
-  private static byte[] utf8(String name, String text) throws InvalidMemberException {
-    try {
-      ByteBuffer encoded = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
-      byte[] bytes = new byte[encoded.remaining()];
-      encoded.get(bytes);
-      return bytes;
-    } catch (CharacterCodingException e) {
-      throw new InvalidMemberException("\"" + name + "\" contains an unpaired surrogate");
     }
   }
 }

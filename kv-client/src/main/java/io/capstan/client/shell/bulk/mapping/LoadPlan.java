@@ -1,10 +1,18 @@
 package io.capstan.client.shell.bulk.mapping;
 
 import io.capstan.client.shell.CommandFailed;
+import io.capstan.client.shell.bulk.input.ByteWindow;
 import io.capstan.client.shell.bulk.input.Dialect;
 import io.capstan.client.shell.bulk.input.Format;
+import io.capstan.client.shell.bulk.input.JsonRecordReader;
+import io.capstan.client.shell.bulk.input.Position;
+import io.capstan.client.shell.bulk.input.RecordReader;
+import io.capstan.client.shell.bulk.input.Records;
 import io.capstan.client.shell.bulk.input.TextRecord;
 import io.capstan.client.shell.bulk.mapping.Columns.By;
+import io.capstan.client.shell.bulk.mapping.RowAssembly.Part;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -12,17 +20,30 @@ import org.jspecify.annotations.Nullable;
  * The settings that map the records of a file to rows.
  *
  * @param header whether the first record names the columns
+ * @param records the path of the records in each JSON document, or null for the top level
+ * @param origin the store that {@code --from} names, if any
  */
-public record LoadPlan(Format format, Dialect dialect, boolean header, Columns columns) {
+public record LoadPlan(
+    Format format,
+    Dialect dialect,
+    boolean header,
+    Columns columns,
+    @Nullable String records,
+    @Nullable Origin origin) {
   public LoadPlan {
     if (format == Format.LINES) {
-      throw CommandFailed.usage("lines without keys cannot be loaded", "load csv, tsv or jsonl");
+      throw CommandFailed.usage(
+          "lines without keys cannot be loaded", "load csv, tsv, json or jsonl");
     }
     if (header && !format.isDelimited()) {
-      throw CommandFailed.usage("jsonl has no header", "name the members with --key and --value");
+      throw CommandFailed.usage(
+          format + " has no header", "name the members with --key and --value");
     }
     if (columns.by() == By.NUMBER && !format.isDelimited()) {
-      throw CommandFailed.usage("jsonl members have no numbers", "omit --columns-by number");
+      throw CommandFailed.usage(format + " members have no numbers", "omit --columns-by number");
+    }
+    if (columns.valueColumn() == null && columns.assembly().base64().contains(Part.VALUE)) {
+      throw CommandFailed.usage("--base64 value needs a field to decode", "name it with --value");
     }
     if (columns.by() == By.NAME && format.isDelimited() && !header) {
       throw CommandFailed.usage(
@@ -31,6 +52,26 @@ public record LoadPlan(Format format, Dialect dialect, boolean header, Columns c
     if (format.isDelimited() && (!header || columns.by() == By.NUMBER)) {
       columns.selected().forEach(column -> requireNumber(column, header));
     }
+  }
+
+  /** Opens a reader at the first record or the header. */
+  public Records read(FileChannel file, Position start) throws IOException {
+    return read(file, start, start);
+  }
+
+  /** Opens a reader at {@code from}, which is {@code start} or the end of a record. */
+  public Records read(FileChannel file, Position start, Position from) throws IOException {
+    if (format != Format.JSON) {
+      return new RecordReader(new ByteWindow(file, from.offset()), dialect, from.line());
+    }
+    // A position does not say which arrays and objects are open, so the parser starts over.
+    Records reader = new JsonRecordReader(file, start, records);
+    long offset = start.offset();
+    while (offset < from.offset()) {
+      TextRecord passed = reader.next();
+      offset = passed == null ? from.offset() : passed.next().offset();
+    }
+    return reader;
   }
 
   private static void requireNumber(String column, boolean header) {
@@ -47,7 +88,7 @@ public record LoadPlan(Format format, Dialect dialect, boolean header, Columns c
   public RowMaker rows(@Nullable TextRecord header) {
     String value = columns.valueColumn();
     if (!format.isDelimited()) {
-      return new JsonRows(columns.key(), value);
+      return new JsonRows(columns, origin);
     }
     if (this.header && header == null) {
       throw CommandFailed.usage(
@@ -61,8 +102,9 @@ public record LoadPlan(Format format, Dialect dialect, boolean header, Columns c
     }
     Header names = header == null ? new Header(List.of(), List.of()) : Header.of(header);
     return new ColumnRows(
-        columns.index(columns.key(), names),
+        columns.keys().stream().map(key -> columns.index(key, names)).toList(),
         value == null ? ColumnRows.LINE : columns.index(value, names),
+        columns.assembly(),
         header,
         dialect.hasQuote());
   }
@@ -78,7 +120,7 @@ public record LoadPlan(Format format, Dialect dialect, boolean header, Columns c
   }
 
   public LoadPlan with(Dialect other) {
-    return new LoadPlan(format, other, header, columns);
+    return new LoadPlan(format, other, header, columns, records, origin);
   }
 
   /** Returns the plan as one line of options, which checkpoints store and compare. */
@@ -86,6 +128,8 @@ public record LoadPlan(Format format, Dialect dialect, boolean header, Columns c
     return "--format "
         + format
         + (format.isDelimited() ? dialectText() : "")
+        + (origin == null ? "" : " --from " + origin)
+        + (records == null ? "" : " --records " + records)
         + " "
         + columns.text();
   }

@@ -54,7 +54,7 @@ record FirstRows(LoadPlan plan, List<TextRecord> records, @Nullable TextRecord h
     if (plan.format().isDelimited()) {
       return header == null ? Stream.empty() : plan.columns().ambiguities(Header.of(header));
     }
-    var withLineMember = new JsonRows(plan.columns().key(), Columns.LINE);
+    var withLineMember = new JsonRows(plan.columns().keys().get(0), Columns.LINE);
     return records.stream().map(withLineMember::rowOf).anyMatch(RowToPut.class::isInstance)
         ? plan.columns().lineAmbiguity("member")
         : Stream.empty();
@@ -121,9 +121,13 @@ record FirstRows(LoadPlan plan, List<TextRecord> records, @Nullable TextRecord h
         .findFirst()
         .map(
             key ->
-                "several lines have the key "
+                "several "
+                    + plan.format().recordNoun()
+                    + "s have the key "
                     + Bytes.visible(key)
-                    + ": the last line of each key wins");
+                    + ": the last "
+                    + plan.format().recordNoun()
+                    + " of each key wins");
   }
 
   private boolean all(Predicate<TextRecord> condition) {

@@ -2,9 +2,9 @@ package io.capstan.client.shell.bulk.preview;
 
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.bulk.input.ByteWindow;
+import io.capstan.client.shell.bulk.input.Format;
 import io.capstan.client.shell.bulk.input.Position;
-import io.capstan.client.shell.bulk.input.RecordReader;
+import io.capstan.client.shell.bulk.input.Records;
 import io.capstan.client.shell.bulk.input.TextRecord;
 import io.capstan.client.shell.bulk.mapping.LoadPlan;
 import io.capstan.client.shell.bulk.mapping.LoadedLine;
@@ -22,42 +22,55 @@ import java.util.stream.Collectors;
 public record Preview(LoadPlan plan, List<TextRecord> records) {
   private static final int ROWS = 5;
   private static final int RECORDS = 100;
+  private static final int BYTES = 8 << 20;
   private static final int LINE_CHARS = 200;
 
   public static Preview of(FileChannel file, Position start, LoadPlan plan) throws IOException {
-    var reader =
-        new RecordReader(new ByteWindow(file, start.offset()), plan.dialect(), start.line());
+    Records reader = plan.read(file, start);
+    long bytes = 0;
     List<TextRecord> records = new ArrayList<>();
     TextRecord next = reader.next();
-    while (next != null && records.size() < RECORDS) {
+    while (next != null && records.size() < (bytes < BYTES ? RECORDS : ROWS + 1)) {
       if (!next.isBlank() || (!(plan.header() && records.isEmpty()) && next.text().length > 0)) {
         records.add(next);
+        bytes += next.text().length;
       }
       next = reader.next();
     }
     return new Preview(plan, records);
   }
 
-  /** Returns the warnings to print before loading. */
-  public List<String> warnings() {
+  /** Returns the warnings that the sampled records give rise to. */
+  List<String> warnings() {
     if (records.isEmpty()) {
-      return List.of("warning: the file is empty");
+      return List.of(
+          plan.format() == Format.JSON ? "the file has no records" : "the file is empty");
     }
+    return data().isEmpty()
+        ? List.of("there is no row under the header")
+        : new FirstRows(plan, data(), named() ? records.get(0) : null).warnings(maker());
+  }
+
+  /** Returns the sampled records that are neither the header nor blank. */
+  List<TextRecord> data() {
     RowMaker maker = maker();
-    List<TextRecord> rows =
-        records.stream().skip(named() ? 1 : 0).filter(row -> !maker.isBlank(row)).toList();
-    if (rows.isEmpty()) {
-      return List.of("warning: there is no row under the header");
-    }
-    return new FirstRows(plan, rows, named() ? records.get(0) : null)
-        .warnings(maker).stream().map(text -> "warning: " + text).toList();
+    return records.stream().skip(named() ? 1 : 0).filter(row -> !maker.isBlank(row)).toList();
+  }
+
+  /** Returns the sampled rows that would be written. */
+  public List<RowToPut> rows() {
+    return data().stream()
+        .map(maker()::rowOf)
+        .filter(RowToPut.class::isInstance)
+        .map(RowToPut.class::cast)
+        .toList();
   }
 
   private boolean named() {
     return plan.header() && !records.isEmpty();
   }
 
-  private RowMaker maker() {
+  RowMaker maker() {
     return plan.rows(named() ? records.get(0) : null);
   }
 
@@ -92,14 +105,7 @@ public record Preview(LoadPlan plan, List<TextRecord> records) {
 
   /** Prints the first rows as they would be loaded, and returns the exit code for loading them. */
   public Exit print(Terminal terminal) {
-    RowMaker maker = maker();
-    List<LoadedLine> lines =
-        records.stream()
-            .skip(named() ? 1 : 0)
-            .filter(record -> !maker.isBlank(record))
-            .limit(ROWS)
-            .map(maker::rowOf)
-            .toList();
+    List<LoadedLine> lines = data().stream().limit(ROWS).map(maker()::rowOf).toList();
     lines.forEach(line -> terminal.out().println(text(line)));
     terminal.out().flush();
     return lines.stream().anyMatch(Rejected.class::isInstance) ? Exit.REFUSED : Exit.OK;
@@ -109,7 +115,7 @@ public record Preview(LoadPlan plan, List<TextRecord> records) {
     if (line instanceof RowToPut row) {
       return Bytes.visible(row.key()) + " = " + Bytes.visible(row.value());
     }
-    return "line " + line.line() + " is rejected: " + ((Rejected) line).reason();
+    return line.place() + " is rejected: " + ((Rejected) line).reason();
   }
 
   public static String named(int delimiter) {

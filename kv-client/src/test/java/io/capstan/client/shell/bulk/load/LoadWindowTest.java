@@ -20,14 +20,15 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 final class LoadWindowTest {
   private static final int RECORDS = 200;
-  private static final List<Fate> FATES = List.of(Fate.values());
+  private static final List<Fate> FATES =
+      List.of(Fate.KEPT, Fate.SUPERSEDED, Fate.REJECTED, Fate.EXPIRED);
 
   /** Compares the window with a linear scan of all records. */
   @ParameterizedTest
   @MethodSource("io.capstan.client.shell.bulk.input.RecordReaderTest#seeds")
   void progressStopsAtTheFirstUnfinishedRecord(long seed) {
     var random = new Random(seed);
-    var window = new LoadWindow(LoadProgress.beginningAt(Position.START));
+    var window = new LoadWindow(LoadProgress.beginningAt(Position.START), outcome -> {});
     var done = new boolean[RECORDS];
     var fates = new Fate[RECORDS];
     Map<Integer, Slot> open = new HashMap<>();
@@ -35,11 +36,12 @@ final class LoadWindowTest {
       fates[i] = random.nextInt(4) == 0 ? Fate.REJECTED : Fate.KEPT;
       var next = new Position(10 * i + 10, i + 2);
       if (fates[i] == Fate.REJECTED) {
-        window.addRejected(new Rejected(i + 1, next, "because"));
+        window.addFinished(new Rejected(i + 1, 1, next, "because"), Fate.REJECTED);
         done[i] = true;
       } else {
         open.put(
-            i, window.add(new RowToPut(i + 1, next, new byte[1], new byte[1], Optional.empty())));
+            i,
+            window.add(new RowToPut(i + 1, 1, next, new byte[1], new byte[1], Optional.empty())));
       }
       assertEquals(expected(done, fates), window.progress(), () -> "seed " + seed);
     }

@@ -180,6 +180,7 @@ final class LoaderTest {
       atTick = progress -> stop = progress.loaded() == 1;
       assertEquals(End.STOPPED, loader.run());
       assertEquals(new Position(1, 2), loader.progress().acknowledged());
+      assertEquals(1, loader.unknown());
       assertFalse(rejected.iterator().hasNext());
     }
   }
@@ -204,13 +205,13 @@ final class LoaderTest {
     String[] parts = lines.get(index).split("=", 2);
     var next = new Position(index + 1L, index + 2L);
     return new RowToPut(
-        index + 1L, next, parts[0].getBytes(UTF_8), parts[1].getBytes(UTF_8), Optional.empty());
+        index + 1L, 1, next, parts[0].getBytes(UTF_8), parts[1].getBytes(UTF_8), Optional.empty());
   }
 
   private final class Recorded implements Loader.Events {
     @Override
-    public void rejected(long line, String reason) {
-      rejected.add("line " + line + ": " + reason);
+    public void rejected(LoadedLine line, String reason) {
+      rejected.add(line.place() + ": " + reason);
     }
 
     @Override

@@ -50,7 +50,7 @@ final class JsonRowsTest {
         "{\"v\":\"a\"}                          | no member \"k\"",
         "{\"k\":null,\"v\":1}                   | \"k\" is null",
         "{\"k\":\"\",\"v\":1}                   | the key is empty",
-        "[1] | the line is a JSON array; expected one object per line, as from jq -c '.[]'",
+        "[1] | the line is a JSON array; --format json loads its elements",
         "~~                                     | the line is not a JSON object",
         "{\"k\":\"a\",\"v\":1} {}               | unexpected text after the JSON object",
         "{\"k\":\"a\",\"v\":\"\\ud800\"}        | \"v\" contains an unpaired surrogate",
@@ -60,6 +60,23 @@ final class JsonRowsTest {
       })
   void aLineWithoutARowIsRejectedWithTheReason(String line, String reason) {
     assertEquals(reason, ((Rejected) rowOf(line, new JsonRows("k", "v"))).reason());
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '~',
+      value = {
+        "{'a':{'b':1},'a.b':2} | a.b | 2",
+        "{'a':{'b':1},'a.b_base64':'Mg=='} | a.b | 2",
+        "{'a':{'b.c':-0.10E+400}} | a.b.c | -0.10E+400",
+        "{'a.b':{'x':0},'a':{'b':{'c':3}}} | a.b.c | 3",
+        "{'a':[5,{'b':[ 1.0 ]}]} | a.1.b | [ 1.0 ]"
+      })
+  void aNameIsAPathUnlessAMemberHasIt(String line, String path, String expected) {
+    var row = (RowToPut) rowOf(line.replace('\'', '"'), new JsonRows(path, path));
+    assertEquals(expected, new String(row.key(), UTF_8));
+    assertEquals(expected, new String(row.value(), UTF_8));
   }
 
   @Test
