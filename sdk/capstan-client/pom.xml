@@ -233,6 +233,10 @@
                   <shadedPattern>io.capstan.internal.v1</shadedPattern>
                 </relocation>
                 <relocation>
+                  <pattern>io.capstan.crdt</pattern>
+                  <shadedPattern>io.capstan.internal.crdt</shadedPattern>
+                </relocation>
+                <relocation>
                   <pattern>io.capstan.version</pattern>
                   <shadedPattern>io.capstan.internal.version</shadedPattern>
                 </relocation>

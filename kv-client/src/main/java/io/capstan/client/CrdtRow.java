@@ -104,7 +104,7 @@ public final class CrdtRow {
   }
 
   /** Sets a running total, and returns whether a majority of the replicas has it durably. */
-  CompletionStage<Boolean> contribute(CrdtUpdate.Contribute.Builder total) {
+  CompletionStage<Boolean> contribute(CrdtUpdate.Contribute total) {
     Operation.Builder put = Operations.put(key.row(), ByteString.EMPTY, Duration.ZERO).toBuilder();
     put.getPutBuilder().getCrdtBuilder().setContribute(total);
     return rows.submitTo(put.getPut().getKey(), put.build()).thenApply(Completion::settled);

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import io.capstan.client.CounterBatch.Addition;
 import io.capstan.client.routing.ClusterView;
+import io.capstan.crdt.EntryIds;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Sweeper;
@@ -125,7 +126,7 @@ final class RunningTotals {
       lane.isSending = false;
       lane.user = lane.isFree(now) ? null : lane.user;
       Iterator<List<Lane>> eldest = lanes.values().iterator();
-      while (lanes.size() > CrdtWriter.REMEMBERED_MAX && eldest.hasNext()) {
+      while (lanes.size() > EntryIds.REMEMBERED_MAX && eldest.hasNext()) {
         if (eldest.next().stream().allMatch(each -> each.isFree(now))) {
           eldest.remove();
         }
