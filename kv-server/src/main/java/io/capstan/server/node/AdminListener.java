@@ -7,11 +7,13 @@ import io.capstan.server.frontend.console.AdminHttp;
 import io.capstan.server.frontend.console.AdminPages;
 import io.capstan.server.frontend.console.ConsoleApi;
 import io.capstan.server.frontend.console.playground.Playground;
+import io.capstan.server.frontend.grpc.KeyspaceChanges;
 import io.capstan.server.frontend.http.ServerTls;
-import io.capstan.server.frontend.rest.Backend;
 import io.capstan.server.frontend.rest.RestApi;
+import io.capstan.server.frontend.rest.call.Backend;
 import io.capstan.server.node.config.HostPort;
 import io.capstan.server.node.config.ServerConfig;
+import io.capstan.server.security.UserAccounts;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
 import java.time.Duration;
@@ -26,7 +28,7 @@ record AdminListener(AdminHttp http) implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(AdminListener.class);
 
   /** Binds the admin port. */
-  static AdminListener start(NodeComponents parts, RequestPath requests) {
+  static AdminListener start(NodeComponents parts, RequestPath requests, UserAccounts users) {
     ServerConfig config = parts.config;
     return new AdminListener(
         AdminHttp.start(
@@ -34,7 +36,7 @@ record AdminListener(AdminHttp http) implements AutoCloseable {
             config.limits().adminRequests(),
             AdminHttp.limits(config),
             tls(parts),
-            pages(parts, requests)));
+            pages(parts, requests, users)));
   }
 
   /** Asks for client certificates only if they are of use, because a browser may prompt for one. */
@@ -50,7 +52,7 @@ record AdminListener(AdminHttp http) implements AutoCloseable {
                     : new ServerTls(context));
   }
 
-  private static AdminPages pages(NodeComponents parts, RequestPath requests) {
+  private static AdminPages pages(NodeComponents parts, RequestPath requests, UserAccounts users) {
     Executor workers = parts.threads.workers();
     Ticker ticker = parts.runtime.ticker();
     Backend backend =
@@ -60,6 +62,7 @@ record AdminListener(AdminHttp http) implements AutoCloseable {
             parts.view,
             parts.access,
             (node, request) -> merges(parts, node, request),
+            parts.runtime.clock(),
             ticker,
             parts.seams.timers());
     return new AdminPages(
@@ -75,7 +78,11 @@ record AdminListener(AdminHttp http) implements AutoCloseable {
             ticker),
         new Playground(
             parts.config, backend, requests.operations(), parts.connections.https(), workers),
-        new RestApi(parts.config, backend));
+        new RestApi(
+            parts.config,
+            backend,
+            new KeyspaceChanges(
+                parts.view, parts.cluster.metadata(), parts.access, users, workers)));
   }
 
   private static CompletionStage<ReadMergesResponse> merges(

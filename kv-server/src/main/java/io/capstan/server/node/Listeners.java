@@ -36,6 +36,7 @@ final class Listeners {
 
   private final NodeComponents parts;
   private final RequestPath requests;
+  private final UserAccounts users;
   private volatile @Nullable KeyValueService data;
   private volatile @Nullable PeerService peerService;
   private volatile @Nullable RunningServer server;
@@ -45,11 +46,14 @@ final class Listeners {
   Listeners(NodeComponents parts) {
     this.parts = parts;
     this.requests = RequestPath.of(parts, () -> data != null);
+    this.users =
+        new UserAccounts(
+            parts.view, parts.cluster.metadata(), parts.cluster.peers(), parts.runtime.clock());
   }
 
   /** Binds the admin port. It serves rows once {@link #startGrpc} has been called. */
   void startAdmin() throws IOException {
-    admin = AdminListener.start(parts, requests);
+    admin = AdminListener.start(parts, requests, users);
   }
 
   /**
@@ -116,9 +120,6 @@ final class Listeners {
             parts.runtime.clock(),
             parts.threads.workers());
     this.peerService = peerService;
-    UserAccounts users =
-        new UserAccounts(
-            parts.view, parts.cluster.metadata(), parts.cluster.peers(), parts.runtime.clock());
     return List.of(
         data(),
         new AdminService(

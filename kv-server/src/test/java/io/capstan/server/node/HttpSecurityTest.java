@@ -3,6 +3,8 @@ package io.capstan.server.node;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
 import io.capstan.server.frontend.rest.ApiClient;
 import io.capstan.server.security.CapturedLog;
 import io.capstan.server.security.CompanyCa;
@@ -35,6 +37,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** The HTTP API of a node with TLS and users, whose own certificate is also an administrator's. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -79,6 +82,39 @@ class HttpSecurityTest {
     if (node != null) {
       node.close();
       channels.close();
+    }
+  }
+
+  @Test
+  void onlyAdministratorsChangeKeyspacesAndEachChangeIsAudited() throws Exception {
+    String[] writer = {AUTHORIZATION, grant("wes", Role.ROLE_WRITE)};
+    String specification = "{'mode':'eventual','siblings':true}";
+    ApiClient root = client(files("live"));
+    Logger audit = (Logger) LoggerFactory.getLogger("io.capstan.audit");
+    Level level = audit.getLevel();
+    audit.setLevel(Level.INFO);
+    try (CapturedLog log = new CapturedLog()) {
+      anonymous.ensure("carts", specification).expect(401);
+      anonymous.ensure("carts", specification, writer).expect(403, "role 'admin' in all");
+      long refusals = log.count("create keyspace carts");
+      root.ensure("carts", specification).expect(201);
+      assertTrue(refusals > 0 && log.count("create keyspace carts") > refusals);
+      anonymous.ensure("carts", specification, writer).expect(200);
+      anonymous.get("carts/maps/k", writer).expect(403, "role 'read'");
+      anonymous.delete("eventual?confirm=eventual", writer).expect(403, "role 'admin'");
+      root.delete("carts?confirm=carts").expect(200);
+      assertTrue(log.count("drop keyspace carts") > 0);
+    } finally {
+      audit.setLevel(level);
+    }
+  }
+
+  @Test
+  void aReaderCannotUseTheRoutesThatReadBeforeTheyWrite() {
+    String token = grant("rae", Role.ROLE_READ);
+    for (String path :
+        List.of("keys?prefix=z", "counters/k", "sets/k?element=e", "maps/k?field=f")) {
+      anonymous.delete("eventual/" + path, AUTHORIZATION, token).expect(403, "role 'write'");
     }
   }
 

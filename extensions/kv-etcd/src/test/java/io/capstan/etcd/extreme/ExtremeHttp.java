@@ -2,6 +2,7 @@ package io.capstan.etcd.extreme;
 
 import io.capstan.limits.Limits;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -18,6 +19,10 @@ final class ExtremeHttp {
           "Authorization",
           "Accept",
           "traceparent");
+
+  private static final String SCRATCH = "scratch";
+  private static final Map<String, String> WRITE_PARAMETERS =
+      Map.of("confirm", SCRATCH, "prefix", "x", "forever", "true", "element", "e", "field", "f");
 
   private final Random random;
 
@@ -38,7 +43,7 @@ final class ExtremeHttp {
    * Returns a request. One that is not {@code extreme} still writes or reads the largest values.
    */
   String next(HttpRoute route, boolean extreme) {
-    boolean posts = route.method().equals("POST");
+    boolean posts = route.takesJson();
     Part part =
         !extreme
             ? Part.NONE
@@ -48,24 +53,44 @@ final class ExtremeHttp {
         route
             .template()
             .replace("{key}", part == Part.KEY ? text() : key)
-            .replaceAll("\\{\\w+}", part == Part.KEYSPACE ? text() : pick(SmallNode.KEYSPACES));
-    if (part == Part.QUERY) {
-      target +=
-          "?" + (name(route.parameters()) + "=" + text() + "&").repeat(pick(List.of(1, 1, 20)));
-    } else if (route.parameters().contains("revision")) {
-      target += "?revision=1";
-    }
+            .replaceAll("\\{\\w+}", part == Part.KEYSPACE ? text() : keyspace(route));
+    target += query(route, part == Part.QUERY);
     String header = part == Part.HEADER ? pick(HEADERS) + ": " + text() + "\r\n" : "";
     String body =
         part == Part.BODY || posts
             ? json(route, part == Part.BODY)
-            : "x".repeat(route.method().equals("PUT") ? Limits.VALUE_BYTES_MAX : 0);
+            : "x"
+                .repeat(
+                    route.method().equals("PUT") && !route.parameters().contains("element")
+                        ? Limits.VALUE_BYTES_MAX
+                        : 0);
     return request(route.method(), target, header, body);
   }
 
   static String request(String method, String target, String header, String body) {
     return "%s %s HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\nContent-Type: application/json\r\n%sContent-Length: %d\r\n\r\n%s"
         .formatted(method, target, header, body.length(), body);
+  }
+
+  private String keyspace(HttpRoute route) {
+    if (route.isKeyspace()) {
+      return SCRATCH;
+    }
+    return route.isCrdt() ? SmallNode.CRDTS : pick(SmallNode.KEYSPACES);
+  }
+
+  /** Returns the parameters that the route needs and, if {@code extreme}, one with a huge value. */
+  private String query(HttpRoute route, boolean extreme) {
+    String name = extreme ? name(route.parameters()) : "";
+    Map<String, String> needed =
+        route.method().equals("GET") ? Map.of("revision", "1") : WRITE_PARAMETERS;
+    String query =
+        route.parameters().stream()
+            .filter(each -> needed.containsKey(each) && !each.equals(name))
+            .map(each -> each + "=" + needed.get(each) + "&")
+            .collect(Collectors.joining());
+    query += extreme ? (name + "=" + text() + "&").repeat(pick(List.of(1, 1, 20))) : "";
+    return query.isEmpty() ? "" : "?" + query;
   }
 
   private String text() {
@@ -89,6 +114,9 @@ final class ExtremeHttp {
                           SmallNode.key(i),
                           i == 0 && count == 1 ? member : ""))
           .collect(Collectors.joining(",", batch ? "{\"gets\":[" : "{\"steps\":[", "]}"));
+    }
+    if (route.isKeyspace()) {
+      return "{\"mode\":\"eventual\"" + member + "}";
     }
     if (path.startsWith("/api/")) {
       return "{\"verb\":\"get\",\"keyspace\":\"strong\",\"key\":\"%s\"%s}"

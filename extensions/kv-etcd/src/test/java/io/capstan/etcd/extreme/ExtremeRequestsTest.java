@@ -124,6 +124,7 @@ class ExtremeRequestsTest {
             "/console/{key}",
             "/api/cluster",
             "/api/requests",
+            "/api/keyspaces",
             "/api/playground")
         .map(HttpRoute::page)
         .forEach(admin::add);
@@ -155,7 +156,7 @@ class ExtremeRequestsTest {
           route
                   .template()
                   .matches(
-                      ".*/(keys|keys/.*|batch|transact|watch|range|put|txn|leader|observe|playground)")
+                      ".*/(keys|(keys|touch|counters|sets|maps)/.*|.keyspace.|batch|transact|watch|range|put|txn|leader|observe|playground)")
               && turn++ % BURST_CYCLE == 0;
       if (!ONLY.matcher(route.template()).find()) {
         continue;

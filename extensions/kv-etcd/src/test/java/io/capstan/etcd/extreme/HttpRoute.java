@@ -9,6 +9,20 @@ public record HttpRoute(
     return new HttpRoute("GET", path, List.of(), List.of());
   }
 
+  boolean isCrdt() {
+    return template.matches(".*/(counters|sets|maps)/.*");
+  }
+
+  boolean isKeyspace() {
+    return template.endsWith("/{keyspace}");
+  }
+
+  boolean takesJson() {
+    return isKeyspace()
+        ? method.equals("PUT")
+        : method.equals("POST") && !template.matches("/v1/.*\\{key}");
+  }
+
   /** Returns true if a successful response may never end. */
   boolean isLongLived() {
     return template.matches(".*/(watch|observe|lock|campaign)");

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.CapstanClient;
+import io.capstan.client.merge.AsyncMaps;
 import io.capstan.limits.Limits;
 import io.capstan.server.Main;
 import io.capstan.server.testing.TestNode;
@@ -31,6 +32,7 @@ import java.util.stream.Stream;
 public final class SmallNode implements AutoCloseable {
   static final String CLUSTER_ID = "tests";
   static final List<String> KEYSPACES = List.of("eventual", "strong", "history");
+  static final String CRDTS = "crdts";
   static final int EVENTUAL_INCARNATION = 2;
 
   /** The number of 1 MiB values in each keyspace. */
@@ -112,6 +114,7 @@ public final class SmallNode implements AutoCloseable {
   void fill() {
     awaitReady();
     createKeyspaces();
+    fillMap();
     ByteString value = ByteString.copyFrom(new byte[Limits.VALUE_BYTES_MAX]);
     for (String keyspace : KEYSPACES) {
       for (int i = 0; i < VALUES; i++) {
@@ -126,12 +129,31 @@ public final class SmallNode implements AutoCloseable {
     etcd.shutdownNow();
   }
 
+  /** Stores a map of nearly the largest size, whose bytes take six times as much space in JSON. */
+  private void fillMap() {
+    try (CapstanClient client = CapstanClient.builder().seeds(address()).build()) {
+      client.connect(Duration.ofMinutes(2));
+      var maps = new AsyncMaps(client.keyspace(CRDTS).async());
+      for (byte field = 0; field < 3; field++) {
+        maps.put(
+                key(0).getBytes(StandardCharsets.UTF_8),
+                new byte[] {field},
+                new byte[Limits.VALUE_BYTES_MAX],
+                Duration.ZERO)
+            .toCompletableFuture()
+            .join();
+      }
+    }
+  }
+
   private void createKeyspaces() {
     var admin = AdminGrpc.newBlockingStub(channel);
     var request = CreateKeyspaceRequest.newBuilder().setMode(Mode.MODE_STRONG);
     admin.createKeyspace(request.setName(BYSTANDER).build());
     admin.createKeyspace(
         request.setName("history").setHistory(Retention.getDefaultInstance()).build());
+    admin.createKeyspace(
+        request.clear().setName(CRDTS).setMode(Mode.MODE_EVENTUAL).setSiblings(true).build());
     assertTrue(
         admin.getCluster(GetClusterRequest.getDefaultInstance()).getKeyspacesList().stream()
             .anyMatch(

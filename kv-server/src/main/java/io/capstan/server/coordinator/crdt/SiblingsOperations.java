@@ -95,7 +95,7 @@ public final class SiblingsOperations {
             () ->
                 CapstanException.of(
                     Failure.INVALID_ARGUMENT,
-                    "keyspace '%s' stores siblings and does not accept plain requests: see docs/clients/java.md, or use kv"
+                    "keyspace '%s' stores siblings and does not accept plain requests: use its counters, sets and maps (docs/guide/data-types.md), or kv"
                         .formatted(context.keyspace().getName())));
   }
 }

@@ -15,6 +15,7 @@ import io.capstan.v1.Keyspace;
 import io.capstan.v1.Operation;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -27,6 +28,7 @@ import java.util.stream.Stream;
  * node of another release, so the digests must never change.
  */
 public final class IdempotencyKeys {
+  private static final int BYTES_MAX = 255;
   private static final int DIGEST_BYTES = 16;
 
   /** A version 7 UUID (RFC 9562), whose first 48 bits are milliseconds since the Unix epoch. */
@@ -37,6 +39,21 @@ public final class IdempotencyKeys {
   private static final int UUID_TIME_SHIFT = 16;
 
   private IdempotencyKeys() {}
+
+  /** Throws LIMIT_EXCEEDED if a key is too long. */
+  public static void checkSize(int bytes) {
+    if (bytes > BYTES_MAX) {
+      throw CapstanException.of(
+          Failure.LIMIT_EXCEEDED,
+          "idempotency key bytes: %d, limit IDEMPOTENCY_KEY_BYTES_MAX = %d; use a UUID"
+              .formatted(bytes, BYTES_MAX));
+    }
+  }
+
+  /** Returns the key for one initial shard's part of a write. Parts can meet in a merged shard. */
+  public static String forShard(String key, int shard) {
+    return HexFormat.of().formatHex(digest(key.getBytes(UTF_8)).toByteArray()) + "/" + shard;
+  }
 
   public static boolean isKeyed(OperationRequest write) {
     return !write.header().getIdempotencyKey().isEmpty();
@@ -95,8 +112,19 @@ public final class IdempotencyKeys {
    * @throws CapstanException if the keyspace has siblings, or the key is not a UUIDv7
    */
   public static Stamp stamp(Keyspace keyspace, OperationRequest write) {
-    UUID key = uuid(keyspace, write.header().getIdempotencyKey());
-    long fingerprint = digest(write.operation().toByteArray()).asReadOnlyByteBuffer().getLong();
+    if (keyspace.getSiblings()) {
+      throw CapstanException.of(
+          Failure.OPERATION_UNSUPPORTED,
+          "keyspace '%s' stores siblings and does not support idempotency keys for this request; omit the key, or use the Java client, which retries safely"
+              .formatted(keyspace.getName()));
+    }
+    return stamp(keyspace, write.header().getIdempotencyKey(), write.operation());
+  }
+
+  /** Returns the stamp of an operation under a key, or throws if that is not a UUIDv7. */
+  public static Stamp stamp(Keyspace keyspace, String idempotencyKey, Operation operation) {
+    UUID key = uuid(keyspace, idempotencyKey);
+    long fingerprint = digest(operation.toByteArray()).asReadOnlyByteBuffer().getLong();
     // The next sequence number stays free for the tombstone that a node derives from the row.
     long sequence = (fingerprint >>> 3) * 2;
     long high = key.getMostSignificantBits();
@@ -108,12 +136,6 @@ public final class IdempotencyKeys {
   }
 
   private static UUID uuid(Keyspace keyspace, String key) {
-    if (keyspace.getSiblings()) {
-      throw CapstanException.of(
-          Failure.OPERATION_UNSUPPORTED,
-          "keyspace '%s' stores siblings and does not support idempotency keys; use the Java client, which retries safely, or another keyspace"
-              .formatted(keyspace.getName()));
-    }
     if (!UUID_V7.matcher(key).matches()) {
       throw CapstanException.of(
           Failure.INVALID_ARGUMENT,

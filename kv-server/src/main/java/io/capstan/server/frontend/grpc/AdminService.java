@@ -119,7 +119,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     this.digests = new DigestStreams(admin, access, workers);
     this.cluster = cluster;
     this.metadata = metadata;
-    this.keyspaces = new KeyspaceChanges(metadata);
+    this.keyspaces = new KeyspaceChanges(cluster, metadata, access, users, workers);
     this.members = members;
     this.shardChanges = shardChanges;
     this.local = local;
@@ -159,32 +159,34 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void createKeyspace(
       CreateKeyspaceRequest request, StreamObserver<CreateKeyspaceResponse> answer) {
-    onWorker(
-        Need.admin("create keyspace " + request.getName())
-            .withDetails(AuditDetails.fields(request)),
-        () -> keyspaces.create(request),
+    Responses.send(
+        () ->
+            keyspaces
+                .create(Caller.current(), request)
+                .thenApply(
+                    keyspace -> CreateKeyspaceResponse.newBuilder().setKeyspace(keyspace).build()),
         answer);
   }
 
   @Override
   public void alterKeyspace(
       AlterKeyspaceRequest request, StreamObserver<AlterKeyspaceResponse> answer) {
-    onWorker(
-        new Need(Role.ROLE_ADMIN, request.getName(), "alter keyspace " + request.getName())
-            .withDetails(AuditDetails.fields(request)),
-        () -> keyspaces.alter(request),
+    Responses.send(
+        () ->
+            keyspaces
+                .alter(Caller.current(), request)
+                .thenApply(
+                    keyspace -> AlterKeyspaceResponse.newBuilder().setKeyspace(keyspace).build()),
         answer);
   }
 
   @Override
   public void dropKeyspace(
       DropKeyspaceRequest request, StreamObserver<DropKeyspaceResponse> answer) {
-    onWorker(
-        new Need(Role.ROLE_ADMIN, request.getName(), "drop keyspace " + request.getName())
-            .withDetails(AuditDetails.dropKeyspace(request.getName(), cluster.get())),
+    Responses.send(
         () ->
-            users
-                .dropKeyspace(request)
+            keyspaces
+                .drop(Caller.current(), request)
                 .thenApply(done -> DropKeyspaceResponse.getDefaultInstance()),
         answer);
   }
@@ -192,10 +194,12 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void replaceKeyspace(
       ReplaceKeyspaceRequest request, StreamObserver<ReplaceKeyspaceResponse> answer) {
-    onWorker(
-        Need.admin("replace keyspace " + request.getName())
-            .withDetails(AuditDetails.fields(request)),
-        () -> keyspaces.replace(request),
+    Responses.send(
+        () ->
+            keyspaces
+                .replace(Caller.current(), request)
+                .thenApply(
+                    keyspace -> ReplaceKeyspaceResponse.newBuilder().setKeyspace(keyspace).build()),
         answer);
   }
 

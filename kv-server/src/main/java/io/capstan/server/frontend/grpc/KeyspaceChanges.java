@@ -1,24 +1,76 @@
 package io.capstan.server.frontend.grpc;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.MetadataCommand;
+import io.capstan.log.v1.MetadataResult;
 import io.capstan.protocol.Feature;
+import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MetadataGroup;
+import io.capstan.server.security.Access;
+import io.capstan.server.security.Caller;
+import io.capstan.server.security.KeyspaceAdministration;
+import io.capstan.server.security.Need;
+import io.capstan.server.security.UserAccounts;
 import io.capstan.v1.AlterKeyspaceRequest;
-import io.capstan.v1.AlterKeyspaceResponse;
 import io.capstan.v1.CreateKeyspaceRequest;
-import io.capstan.v1.CreateKeyspaceResponse;
+import io.capstan.v1.DropKeyspaceRequest;
+import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
 import io.capstan.v1.Mode;
 import io.capstan.v1.ReplaceKeyspaceRequest;
-import io.capstan.v1.ReplaceKeyspaceResponse;
+import io.capstan.v1.Role;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 
-/** The handler that validates and proposes changes to keyspaces. Its caller authorizes them. */
-record KeyspaceChanges(MetadataGroup metadata) {
-  CompletionStage<CreateKeyspaceResponse> create(CreateKeyspaceRequest request) {
+/** The handler that authorizes, validates and proposes changes to keyspaces, on the workers. */
+public record KeyspaceChanges(
+    Supplier<ClusterState> cluster,
+    MetadataGroup metadata,
+    Access access,
+    UserAccounts users,
+    Executor workers)
+    implements KeyspaceAdministration {
+  @Override
+  public CompletionStage<ClusterState> latest() {
+    return completedFuture(metadata).thenComposeAsync(MetadataGroup::latest, workers);
+  }
+
+  @Override
+  public CompletionStage<Keyspace> create(Caller caller, CreateKeyspaceRequest request) {
+    Need need = Need.admin("create keyspace " + request.getName());
+    return perform(caller, need.withDetails(AuditDetails.fields(request)), () -> propose(request));
+  }
+
+  @Override
+  public CompletionStage<Keyspace> alter(Caller caller, AlterKeyspaceRequest request) {
+    Need need = new Need(Role.ROLE_ADMIN, request.getName(), "alter keyspace " + request.getName());
+    return perform(caller, need.withDetails(AuditDetails.fields(request)), () -> propose(request));
+  }
+
+  @Override
+  public CompletionStage<Void> drop(Caller caller, DropKeyspaceRequest request) {
+    Need need = new Need(Role.ROLE_ADMIN, request.getName(), "drop keyspace " + request.getName());
+    String revoked = AuditDetails.dropKeyspace(request.getName(), cluster.get());
+    return perform(caller, need.withDetails(revoked), () -> users.dropKeyspace(request));
+  }
+
+  CompletionStage<Keyspace> replace(Caller caller, ReplaceKeyspaceRequest request) {
+    Need need = Need.admin("replace keyspace " + request.getName());
+    return perform(caller, need.withDetails(AuditDetails.fields(request)), () -> propose(request));
+  }
+
+  private <R> CompletionStage<R> perform(
+      Caller caller, Need need, Supplier<CompletionStage<R>> work) {
+    return completedFuture(need)
+        .thenComposeAsync(it -> access.perform(caller, it, workers, work), workers);
+  }
+
+  private CompletionStage<Keyspace> propose(CreateKeyspaceRequest request) {
     Proposals.checkCreate(request);
     if (request.getMode() == Mode.MODE_UNSPECIFIED || request.getMode() == Mode.UNRECOGNIZED) {
       throw CapstanException.of(
@@ -26,13 +78,10 @@ record KeyspaceChanges(MetadataGroup metadata) {
     }
     checkOptions(request.getOptions().getDefaultLevel(), request.getOptions().getMaxValueBytes());
     MetadataCommand create = MetadataCommand.newBuilder().setCreateKeyspace(request).build();
-    return metadata
-        .propose(create)
-        .thenApply(
-            done -> CreateKeyspaceResponse.newBuilder().setKeyspace(done.getKeyspace()).build());
+    return metadata.propose(create).thenApply(MetadataResult::getKeyspace);
   }
 
-  CompletionStage<AlterKeyspaceResponse> alter(AlterKeyspaceRequest request) {
+  private CompletionStage<Keyspace> propose(AlterKeyspaceRequest request) {
     if (request.equals(AlterKeyspaceRequest.newBuilder().setName(request.getName()).build())) {
       throw CapstanException.of(
           Failure.INVALID_ARGUMENT, "nothing to alter; specify at least one option to change");
@@ -40,20 +89,16 @@ record KeyspaceChanges(MetadataGroup metadata) {
     checkOptions(request.getDefaultLevel(), request.getMaxValueBytes());
     Limits.checkConflicts(request.getConflictJournal());
     MetadataCommand alter = MetadataCommand.newBuilder().setAlterKeyspace(request).build();
-    return metadata
-        .propose(alter)
-        .thenApply(
-            done -> AlterKeyspaceResponse.newBuilder().setKeyspace(done.getKeyspace()).build());
+    return metadata.propose(alter).thenApply(MetadataResult::getKeyspace);
   }
 
-  CompletionStage<ReplaceKeyspaceResponse> replace(ReplaceKeyspaceRequest request) {
+  private CompletionStage<Keyspace> propose(ReplaceKeyspaceRequest request) {
     Limits.checkKeyspaceName(request.getName());
     MetadataCommand replace = MetadataCommand.newBuilder().setReplaceKeyspace(request).build();
     return metadata
         .latestWith(Feature.KEYSPACE_REPLACEMENT)
         .thenCompose(state -> metadata.propose(replace))
-        .thenApply(
-            done -> ReplaceKeyspaceResponse.newBuilder().setKeyspace(done.getKeyspace()).build());
+        .thenApply(MetadataResult::getKeyspace);
   }
 
   private static void checkOptions(Level level, int maxValueBytes) {

@@ -6,6 +6,7 @@ import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.protocol.TransactSteps;
 import io.capstan.ring.SliceRanges;
+import io.capstan.server.coordinator.request.IdempotencyKeys;
 import io.capstan.server.coordinator.strong.TransactionRequests;
 import io.capstan.v1.BatchWrite;
 import io.capstan.v1.Check;
@@ -27,8 +28,6 @@ import java.util.Set;
 
 /** Validation of client requests. A limit error names the limit and the offending value. */
 final class Validation {
-  private static final int IDEMPOTENCY_KEY_BYTES_MAX = 255;
-
   /** Far above the length of any cluster id, user name or address. */
   private static final int NAME_MAX = 256;
 
@@ -112,13 +111,7 @@ final class Validation {
   }
 
   private static void idempotencyKey(OperationHeader header, Operation operation) {
-    int bytes = header.getIdempotencyKeyBytes().size();
-    if (bytes > IDEMPOTENCY_KEY_BYTES_MAX) {
-      throw CapstanException.of(
-          Failure.LIMIT_EXCEEDED,
-          "idempotency key bytes: %d, limit IDEMPOTENCY_KEY_BYTES_MAX = %d; use a UUID"
-              .formatted(bytes, IDEMPOTENCY_KEY_BYTES_MAX));
-    }
+    IdempotencyKeys.checkSize(header.getIdempotencyKeyBytes().size());
     if (header.hasRequestId() || !header.getStamp().isEmpty()) {
       throw invalid("an idempotency key replaces the request id and the stamp; send only one");
     }

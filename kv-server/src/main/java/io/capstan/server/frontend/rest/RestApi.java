@@ -11,12 +11,19 @@ import io.capstan.server.frontend.http.HeaderDecision;
 import io.capstan.server.frontend.http.SameOriginGuard;
 import io.capstan.server.frontend.http.WebRequest;
 import io.capstan.server.frontend.http.WebResponse;
+import io.capstan.server.frontend.rest.call.Backend;
+import io.capstan.server.frontend.rest.call.Call;
+import io.capstan.server.frontend.rest.call.Errors;
+import io.capstan.server.frontend.rest.call.Query;
+import io.capstan.server.frontend.rest.call.Scalars;
+import io.capstan.server.frontend.rest.call.Target;
 import io.capstan.server.node.config.ServerConfig;
 import io.capstan.server.observability.metrics.ClientRequest;
 import io.capstan.server.observability.metrics.ClientRequest.Kind;
 import io.capstan.server.observability.metrics.FrontEnd;
 import io.capstan.server.security.Authenticator;
 import io.capstan.server.security.Caller;
+import io.capstan.server.security.KeyspaceAdministration;
 import io.capstan.v1.OperationHeader;
 import java.time.Duration;
 import java.util.List;
@@ -53,17 +60,15 @@ public final class RestApi implements AutoCloseable {
   private final Backend backend;
   private final Authenticator authenticator;
   private final SameOriginGuard sameOrigin;
-  private final BulkWork work;
-  private final WatchRoute watches;
+  private final Handlers handlers;
   private volatile boolean stopping;
 
-  public RestApi(ServerConfig config, Backend backend) {
+  public RestApi(ServerConfig config, Backend backend, KeyspaceAdministration keyspaces) {
     this.config = config;
     this.backend = backend;
     this.authenticator = new Authenticator(backend.access(), config.security());
     this.sameOrigin = SameOriginGuard.of(config.http().hosts());
-    this.work = new BulkWork(config.http());
-    this.watches = new WatchRoute(config.http(), work);
+    this.handlers = new Handlers(config.http(), keyspaces);
   }
 
   /** Returns true if the path belongs to the API, whether or not the API is enabled. */
@@ -107,7 +112,7 @@ public final class RestApi implements AutoCloseable {
 
   @Override
   public void close() {
-    work.close();
+    handlers.close();
   }
 
   private static boolean isPlayground(WebRequest request) {
@@ -130,7 +135,7 @@ public final class RestApi implements AutoCloseable {
     boolean playground = isPlayground(head);
     Target target = Target.parse(head.rawPath().substring(playground ? PLAYGROUND.length() : 0));
     List<Route> routes =
-        target.routes().stream().filter(route -> !playground || route.isInPlayground()).toList();
+        Route.at(target).stream().filter(route -> !playground || route.isInPlayground()).toList();
     if (routes.isEmpty()) {
       return refused(
           Errors.refusal(
@@ -148,8 +153,8 @@ public final class RestApi implements AutoCloseable {
 
   /** Returns true if the route serves the method. A watch has no HEAD, because it never ends. */
   private static boolean serves(Route route, String method) {
-    boolean isListing = route == Route.OPENAPI || route == Route.KEYSPACES || route == Route.SCAN;
-    return route.method.equals(method) || (isListing && method.equals("HEAD"));
+    boolean hasHead = route.method.equals("GET") && route != Route.GET && route != Route.WATCH;
+    return route.method.equals(method) || (hasHead && method.equals("HEAD"));
   }
 
   private static HeaderDecision wrongMethod(List<Route> routes) {
@@ -243,18 +248,7 @@ public final class RestApi implements AutoCloseable {
 
   private CompletionStage<WebResponse> dispatch(Route route, Call call) {
     checkBody(route, call.request.body().size());
-    return switch (route) {
-      case OPENAPI -> completedFuture(Catalog.OPENAPI);
-      case KEYSPACES -> completedFuture(Catalog.keyspaces(backend.state()));
-      case SCAN -> ScanRoute.serve(call, work);
-      case GET, HEAD -> KeyRoutes.get(call);
-      case PUT -> KeyRoutes.put(call);
-      case DELETE -> KeyRoutes.delete(call);
-      case INCREMENT -> KeyRoutes.increment(call);
-      case BATCH -> new BatchRoute(call, work).serve();
-      case TRANSACT -> new TransactRoute(call, work).serve();
-      case WATCH -> watches.serve(call);
-    };
+    return handlers.serve(route, call);
   }
 
   private static HeaderDecision refused(WebResponse response) {

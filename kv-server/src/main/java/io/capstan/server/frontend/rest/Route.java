@@ -1,25 +1,46 @@
 package io.capstan.server.frontend.rest;
 
 import io.capstan.limits.Limits;
+import io.capstan.server.frontend.rest.call.Target;
 import io.capstan.server.security.Need;
 import io.capstan.v1.Operation.KindCase;
 import io.capstan.v1.Role;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The operations of the API, and the inputs that each accepts. */
 enum Route {
   OPENAPI("GET", "/v1/openapi.json"),
   KEYSPACES("GET", "/v1/keyspaces"),
+  GET_KEYSPACE("GET", Target.KEYSPACE),
+  ENSURE_KEYSPACE("PUT", Target.KEYSPACE),
+  DROP_KEYSPACE("DELETE", Target.KEYSPACE),
   SCAN("GET", Target.KEYSPACE + "/keys"),
   GET("GET", Target.KEYSPACE + "/keys/{key}"),
   HEAD("HEAD", Target.KEYSPACE + "/keys/{key}"),
   PUT("PUT", Target.KEYSPACE + "/keys/{key}"),
   DELETE("DELETE", Target.KEYSPACE + "/keys/{key}"),
+  DELETE_RANGE("DELETE", Target.KEYSPACE + "/keys"),
   INCREMENT("POST", Target.KEYSPACE + "/increment/{key}"),
+  TOUCH("POST", Target.KEYSPACE + "/touch/{key}"),
   BATCH("POST", Target.KEYSPACE + "/batch"),
   TRANSACT("POST", Target.KEYSPACE + "/transact"),
-  WATCH("GET", Target.KEYSPACE + "/watch");
+  WATCH("GET", Target.KEYSPACE + "/watch"),
+  GET_COUNTER("GET", Target.KEYSPACE + "/counters/{key}"),
+  ADD_TO_COUNTER("POST", Target.KEYSPACE + "/counters/{key}"),
+  DELETE_COUNTER("DELETE", Target.KEYSPACE + "/counters/{key}"),
+  GET_SET("GET", Target.KEYSPACE + "/sets/{key}"),
+  ADD_ELEMENT("PUT", Target.KEYSPACE + "/sets/{key}"),
+  REMOVE_ELEMENT("DELETE", Target.KEYSPACE + "/sets/{key}"),
+  GET_MAP("GET", Target.KEYSPACE + "/maps/{key}"),
+  PUT_FIELD("PUT", Target.KEYSPACE + "/maps/{key}"),
+  REMOVE_FIELD("DELETE", Target.KEYSPACE + "/maps/{key}");
+
+  private static final int SPECIFICATION_BYTES_MAX = 4 << 10;
+  private static final Map<String, List<Route>> BY_TEMPLATE =
+      Stream.of(values()).collect(Collectors.groupingBy(route -> route.template));
 
   final String method;
   final String template;
@@ -29,17 +50,28 @@ enum Route {
     this.template = template;
   }
 
+  static List<Route> at(Target target) {
+    return BY_TEMPLATE.getOrDefault(target.template(), List.of());
+  }
+
   List<String> parameters() {
     return switch (this) {
-      case OPENAPI, KEYSPACES -> List.of();
+      case OPENAPI, KEYSPACES, GET_KEYSPACE -> List.of();
+      case DROP_KEYSPACE -> List.of("confirm", "timeout");
       case SCAN -> ofRead("prefix", "start", "end", "limit", "reverse", "keys_only", "cursor");
-      case GET, HEAD -> ofRead("key");
+      case GET, HEAD, GET_COUNTER, DELETE_COUNTER -> ofRead("key");
       case PUT -> List.of("key", "ttl", "keep_expiry", "quorum", "timeout");
       case DELETE -> List.of("key", "quorum", "timeout");
+      case DELETE_RANGE -> List.of("prefix", "start", "end", "cursor", "quorum", "timeout");
       case INCREMENT -> List.of("key", "by", "ttl", "timeout");
+      case TOUCH -> List.of("key", "ttl", "forever", "timeout");
       case BATCH -> ofRead();
-      case TRANSACT -> List.of("timeout");
+      case TRANSACT, ENSURE_KEYSPACE -> List.of("timeout");
       case WATCH -> List.of("key", "prefix", "start", "end", "after", "revision", "timeout");
+      case ADD_TO_COUNTER -> List.of("key", "by", "quorum", "timeout");
+      case GET_SET, ADD_ELEMENT, REMOVE_ELEMENT -> ofRead("key", "element");
+      case GET_MAP, REMOVE_FIELD -> ofRead("key", "field");
+      case PUT_FIELD -> ofRead("key", "field", "ttl");
     };
   }
 
@@ -51,32 +83,45 @@ enum Route {
   /** Returns the headers that would change the request's meaning, but are not supported. */
   List<String> refusedHeaders() {
     return switch (this) {
-      case OPENAPI, KEYSPACES, GET, HEAD -> List.of();
+      case OPENAPI, KEYSPACES, GET_KEYSPACE, GET, HEAD -> List.of();
       case PUT, DELETE -> List.of("Content-Range", "If-Unmodified-Since");
-      case SCAN, INCREMENT, BATCH, TRANSACT ->
-          List.of("If-Match", "If-None-Match", "If-Unmodified-Since");
       case WATCH -> List.of("Capstan-Forward");
+      case PUT_FIELD -> conditionsAnd("Content-Range");
+      // A retry would also delete what was added or created after the first attempt.
+      case DELETE_COUNTER, DROP_KEYSPACE -> conditionsAnd("Idempotency-Key");
+      default -> List.of("If-Match", "If-None-Match", "If-Unmodified-Since");
     };
   }
 
-  /** Returns the permission that is checked before the body is read. The gateway checks again. */
+  private static List<String> conditionsAnd(String header) {
+    return List.of("If-Match", "If-None-Match", "If-Unmodified-Since", header);
+  }
+
+  /**
+   * Returns the permission that is checked before the body is read. Each operation, and each change
+   * of a keyspace, is authorized again.
+   */
   Need need(String keyspace) {
     return switch (this) {
-      case OPENAPI, KEYSPACES -> Need.KNOWN;
-      case SCAN, GET, HEAD, BATCH, TRANSACT, WATCH -> Need.of(Role.ROLE_READ, keyspace);
-      case PUT, DELETE, INCREMENT -> Need.of(Role.ROLE_WRITE, keyspace);
+      case OPENAPI, KEYSPACES, GET_KEYSPACE, ENSURE_KEYSPACE, DROP_KEYSPACE -> Need.KNOWN;
+      case SCAN, GET, HEAD, BATCH, TRANSACT, WATCH, GET_COUNTER, GET_SET, GET_MAP ->
+          Need.of(Role.ROLE_READ, keyspace);
+      default -> Need.of(Role.ROLE_WRITE, keyspace);
     };
   }
 
   /** Returns the operation label of a request that ends before it reaches the gateway. */
   KindCase operation() {
     return switch (this) {
-      case OPENAPI, KEYSPACES, BATCH -> KindCase.KIND_NOT_SET;
+      case OPENAPI, KEYSPACES, GET_KEYSPACE, ENSURE_KEYSPACE, DROP_KEYSPACE, BATCH ->
+          KindCase.KIND_NOT_SET;
       case SCAN -> KindCase.SCAN;
-      case GET, HEAD -> KindCase.GET;
-      case PUT -> KindCase.PUT;
-      case DELETE -> KindCase.DELETE;
+      case GET, HEAD, GET_COUNTER, GET_SET, GET_MAP -> KindCase.GET;
+      case PUT, ADD_TO_COUNTER, ADD_ELEMENT, PUT_FIELD -> KindCase.PUT;
+      case DELETE, DELETE_COUNTER, REMOVE_ELEMENT, REMOVE_FIELD -> KindCase.DELETE;
+      case DELETE_RANGE -> KindCase.DELETE_RANGE;
       case INCREMENT -> KindCase.INCREMENT;
+      case TOUCH -> KindCase.TOUCH;
       case TRANSACT -> KindCase.TRANSACT;
       case WATCH -> KindCase.READ_CHANGES;
     };
@@ -84,13 +129,29 @@ enum Route {
 
   int bodyBytesMax() {
     return switch (this) {
-      case PUT -> Limits.VALUE_BYTES_MAX;
+      case PUT, PUT_FIELD -> Limits.VALUE_BYTES_MAX;
       case BATCH, TRANSACT -> RestApi.BODY_BYTES_MAX;
+      case ENSURE_KEYSPACE -> SPECIFICATION_BYTES_MAX;
       default -> 0;
     };
   }
 
+  /**
+   * Returns true if the route looks up its keyspace in this node's metadata before the gateway
+   * does.
+   */
+  boolean resolvesKeyspace() {
+    return switch (this) {
+      case OPENAPI, KEYSPACES, ENSURE_KEYSPACE, DROP_KEYSPACE -> false;
+      case GET, HEAD, PUT, DELETE, INCREMENT, TOUCH -> false;
+      default -> true;
+    };
+  }
+
   boolean isInPlayground() {
-    return this != INCREMENT && this != BATCH && this != TRANSACT && this != WATCH;
+    return switch (this) {
+      case OPENAPI, KEYSPACES, SCAN, GET, HEAD, PUT, DELETE -> true;
+      default -> false;
+    };
   }
 }

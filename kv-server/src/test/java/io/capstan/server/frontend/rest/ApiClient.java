@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
+import io.capstan.runtime.Threads;
 import io.capstan.server.testing.TestNode;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.Mode;
@@ -21,9 +22,15 @@ import java.net.http.HttpRequest.BodyPublisher;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 
 /**
  * A client that checks every response against the OpenAPI document. A request is written as {@code
@@ -135,17 +142,52 @@ public record ApiClient(HttpClient http, String origin) {
     return send("PUT " + path, value, headers);
   }
 
+  public Reply post(String path, String... headers) {
+    return send("POST " + path, "", headers);
+  }
+
+  public Reply delete(String path, String... headers) {
+    return send("DELETE " + path, "", headers);
+  }
+
+  /** Ensures a keyspace. In the specification, ' stands for ". */
+  public Reply ensure(String keyspace, String specification, String... headers) {
+    return put(keyspace, specification.replace('\'', '"'), headers);
+  }
+
+  /** Sends requests from one thread each. */
+  static List<Reply> concurrently(int callers, IntFunction<Reply> request) {
+    ExecutorService threads = Threads.fixed("caller", callers);
+    try {
+      var replies =
+          IntStream.range(0, callers)
+              .mapToObj(i -> CompletableFuture.supplyAsync(() -> request.apply(i), threads))
+              .toList();
+      return replies.stream().map(CompletableFuture::join).toList();
+    } finally {
+      threads.shutdown();
+    }
+  }
+
+  /** Returns a header with a UUIDv7 from before now. */
+  static String[] keyFromMillisAgo(long millis) {
+    long time = InstantSource.system().millis() - millis;
+    return new String[] {
+      "Idempotency-Key", new UUID(time << 16 | 0x7000, Long.MIN_VALUE).toString()
+    };
+  }
+
   /** Sends a batch, in which ' stands for ". An accepted batch must conform to the document. */
   public Reply batch(String keyspace, String body, String... headers) {
-    return post(keyspace + "/batch", "Batch", body, headers);
+    return postJson(keyspace + "/batch", "Batch", body, headers);
   }
 
   /** Sends a transaction with these comma-separated steps, like {@link #batch}. */
   public Reply transact(String keyspace, String steps, String... headers) {
-    return post(keyspace + "/transact", "Transaction", "{'steps':[" + steps + "]}", headers);
+    return postJson(keyspace + "/transact", "Transaction", "{'steps':[" + steps + "]}", headers);
   }
 
-  private Reply post(String path, String schema, String body, String... headers) {
+  private Reply postJson(String path, String schema, String body, String... headers) {
     String json = body.replace('\'', '"');
     Reply reply = send("POST " + path, json, headers);
     if (reply.status() == 200) {

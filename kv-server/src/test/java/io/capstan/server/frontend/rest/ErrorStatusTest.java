@@ -20,12 +20,15 @@ import io.capstan.server.frontend.console.AdminPages;
 import io.capstan.server.frontend.console.ConsoleApi;
 import io.capstan.server.frontend.console.playground.Playgrounds;
 import io.capstan.server.frontend.rest.ApiClient.Reply;
+import io.capstan.server.frontend.rest.call.Backend;
+import io.capstan.server.frontend.rest.call.Errors;
 import io.capstan.server.node.config.HostPort;
 import io.capstan.server.node.config.ServerConfig;
 import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.Caller;
 import io.capstan.server.testing.Await;
+import io.capstan.server.testing.LeaderlessMetadata;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Level;
 import io.capstan.v1.Outcome;
@@ -114,6 +117,8 @@ class ErrorStatusTest implements LocalOperations {
     api.get("/v1/keyspaces").expect(403, "http-api=true");
     api.get("/api/playground/v1/keyspaces").expect(200, "'name':'strong'");
     api.send("POST /api/playground/v1/keyspaces/strong/increment/k", "").expect(404);
+    api.send("DELETE /api/playground/v1/keyspaces/strong/keys?prefix=k", "").expect(405);
+    api.send("DELETE /api/playground/v1/keyspaces/strong?confirm=strong", "").expect(404);
   }
 
   @Test
@@ -134,6 +139,14 @@ class ErrorStatusTest implements LocalOperations {
               .scrape()
               .contains("code=\"DEADLINE_EXCEEDED\",keyspace=\"strong\",outcome=\"failed\"");
         });
+  }
+
+  @Test
+  void anExistingKeyspaceIsEnsuredWithoutTheMetadataLeader() {
+    ApiClient api = start("--http-api=true");
+
+    api.ensure("strong", "{'mode':'strong'}").expect(200);
+    api.ensure("new", "{'mode':'strong'}").expect(503, "'retryable':true");
   }
 
   @Test
@@ -202,6 +215,7 @@ class ErrorStatusTest implements LocalOperations {
             cluster,
             new Access(cluster, InstantSource.system()),
             (node, read) -> new CompletableFuture<>(),
+            InstantSource.system(),
             ticker,
             Timers.system());
     ConsoleApi console =
@@ -219,7 +233,7 @@ class ErrorStatusTest implements LocalOperations {
             Optional::empty,
             console,
             Playgrounds.off(),
-            new RestApi(config, backend));
+            new RestApi(config, backend, new LeaderlessMetadata()));
     AdminHttp server =
         AdminHttp.start(
             new HostPort("127.0.0.1", 0), 1, AdminHttp.limits(config), Optional.empty(), pages);

@@ -82,6 +82,23 @@ class KeyRoutesTest {
   }
 
   @Test
+  void aTouchChangesOnlyTheExpiry() {
+    api.post("strong/touch/t%FF?ttl=1h").expect(404, "ROW_ABSENT");
+    api.put("strong/keys/t%FF", "kept").expect(200);
+    Reply touch = api.post("strong/touch/t%FF?ttl=1h", "Idempotency-Key", "touch").expect(200);
+    api.post("strong/touch/t%FF").expect(400, "either a ttl");
+    api.post("strong/touch/t%FF?ttl=1s&forever").expect(400, "either a ttl");
+    Reply row = api.get("strong/keys/t%FF").expect(200, "kept");
+    assertEquals(touch.header("ETag"), row.header("ETag"));
+    assertNotEquals("", row.header("Capstan-Expires-At"));
+
+    api.post("strong/touch/t%FF?forever").expect(200);
+    api.post("strong/touch/t%FF?ttl=1h", "Idempotency-Key", "touch").expect(200);
+    assertEquals("", api.get("strong/keys/t%FF").expect(200).header("Capstan-Expires-At"));
+    api.post("eventual/touch/t?ttl=1h").expect(422, "STRONG");
+  }
+
+  @Test
   void theLargestKeysAndSessionFit() {
     String session = "";
     for (int i = 0; i <= SessionToken.KEYS_MAX; i++) {
@@ -156,7 +173,7 @@ class KeyRoutesTest {
           PUT strong/keys/k?quorum=all                    | 400 | only to EVENTUAL
           PUT strong/keys/k?key=other                     | 400 | both have a key
           DELETE strong/keys/                             | 400 | the key is empty
-          DELETE strong/keys                              | 405 | only GET
+          PUT strong/keys                              | 405 | only GET
           GET strong/keys/k?level=best                    | 400 | [strong, session, bounded, eventual]
           GET strong/keys/k?level=bounded                 | 400 | max_staleness
           GET eventual/keys/k?level=strong                | 422 | LEVEL_UNSUPPORTED

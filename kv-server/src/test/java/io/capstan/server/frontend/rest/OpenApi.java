@@ -7,6 +7,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
+import io.capstan.server.frontend.rest.call.Target;
 import java.net.http.HttpResponse;
 import java.util.List;
 import java.util.Locale;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The OpenAPI document, and assertions that messages conform to it. */
 final class OpenApi {
-  static final JsonObject DOCUMENT = parse(Catalog.OPENAPI.body().toStringUtf8());
+  static final JsonObject DOCUMENT = parse(OpenApiDocument.RESPONSE.body().toStringUtf8());
 
   private static final Pattern API_HEADER =
       Pattern.compile("capstan-.*|etag|allow|retry-after|www-authenticate");
@@ -48,7 +49,7 @@ final class OpenApi {
   static void checkResponse(HttpResponse<?> response, @Nullable ByteString body) {
     String method = response.request().method();
     List<Route> routes =
-        Target.parse(response.uri().getRawPath().replaceFirst("^.*?/v1/", "/v1/")).routes();
+        Route.at(Target.parse(response.uri().getRawPath().replaceFirst("^.*?/v1/", "/v1/")));
     JsonObject documented =
         routes.isEmpty()
             ? at(DOCUMENT, "components", "responses", "NotFound")
@@ -116,6 +117,7 @@ final class OpenApi {
       case "enum" -> rule.getAsJsonArray().contains(value);
       case "pattern" -> value.getAsString().matches(rule.getAsString());
       case "oneOf" -> elements(rule).filter(option -> conforms(at(option), value)).count() == 1;
+      case "allOf" -> elements(rule).allMatch(part -> conforms(at(part), value));
       case "items" -> elements(value).allMatch(item -> conforms(at(rule), item));
       case "minItems" -> elements(value).count() >= rule.getAsInt();
       case "maxItems" -> elements(value).count() <= rule.getAsInt();

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.gson.JsonObject;
 import io.capstan.server.frontend.rest.ApiClient.Watch;
+import io.capstan.server.frontend.rest.keyspaces.KeyspaceParser;
+import io.capstan.server.frontend.rest.rows.BatchItem;
 import io.capstan.server.testing.Await;
 import io.capstan.server.testing.TestNode;
 import java.io.IOException;
@@ -36,6 +38,7 @@ class OpenApiTest {
     node = new TestNode(directory);
     node.start("--http-api=true", "--http-watchers=1");
     api = ApiClient.of(node);
+    api.ensure("carts", "{'mode':'eventual','siblings':true}").expect(201);
   }
 
   @AfterAll
@@ -58,6 +61,10 @@ class OpenApiTest {
     assertEquals(
         Set.copyOf(BatchItem.FIELDS),
         OpenApi.at(OpenApi.DOCUMENT, "components", "schemas", "Step", "properties").keySet());
+    assertEquals(
+        Set.copyOf(KeyspaceParser.FIELDS),
+        OpenApi.at(OpenApi.DOCUMENT, "components", "schemas", "KeyspaceSpecification", "properties")
+            .keySet());
   }
 
   @ParameterizedTest
@@ -70,7 +77,8 @@ class OpenApiTest {
             .map(parameter -> parameter.get("name").getAsString())
             .collect(Collectors.toSet());
     assertEquals(documented, Set.copyOf(route.parameters()));
-    api.send(line(route) + "?undocumented=1", body(route)).expect(400);
+    api.send(route.method + " " + path(route.template) + "?undocumented=1", body(route))
+        .expect(400, route == Route.HEAD ? "" : "undocumented");
     api.send(line(route), body(route), "Origin", "null").expect(403);
   }
 
@@ -101,18 +109,30 @@ class OpenApiTest {
   }
 
   static String line(Route route) {
-    return route.method + " " + path(route.template);
+    String path = path(route.template);
+    return route.method
+        + " "
+        + switch (route) {
+          case DROP_KEYSPACE -> "absent?confirm=absent";
+          case DELETE_RANGE -> path + "?prefix=k";
+          case TOUCH -> path + "?ttl=1h";
+          case ADD_ELEMENT, REMOVE_ELEMENT -> path + "?element=e";
+          case PUT_FIELD, REMOVE_FIELD -> path + "?field=f";
+          default -> path;
+        };
   }
 
   static String body(Route route) {
     return switch (route) {
       case BATCH -> "{\"writes\":[{\"op\":\"delete\",\"key\":\"k\"}]}";
       case TRANSACT -> "{\"steps\":[{\"op\":\"delete\",\"key\":\"k\"}]}";
+      case ENSURE_KEYSPACE -> "{\"mode\":\"strong\"}";
       default -> "";
     };
   }
 
   private static String path(String template) {
-    return template.replace("{keyspace}", "strong").replace("{key}", "k");
+    String keyspace = template.matches(".*/(counters|sets|maps)/.*") ? "carts" : "strong";
+    return template.replace("{keyspace}", keyspace).replace("{key}", "k");
   }
 }

@@ -1,6 +1,8 @@
 package io.capstan.server.frontend.rest;
 
 import io.capstan.etcd.extreme.HttpRoute;
+import io.capstan.server.frontend.rest.keyspaces.KeyspaceParser;
+import io.capstan.server.frontend.rest.rows.BatchItem;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -12,7 +14,11 @@ public final class RestRouteTable {
     return Stream.of(Route.values())
         .map(
             route ->
-                new HttpRoute(route.method, route.template, route.parameters(), BatchItem.FIELDS))
+                new HttpRoute(
+                    route.method,
+                    route.template,
+                    route.parameters(),
+                    route == Route.ENSURE_KEYSPACE ? KeyspaceParser.FIELDS : BatchItem.FIELDS))
         .toList();
   }
 }

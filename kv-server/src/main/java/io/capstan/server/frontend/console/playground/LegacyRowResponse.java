@@ -3,7 +3,7 @@ package io.capstan.server.frontend.console.playground;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import io.capstan.server.coordinator.request.OperationResponse;
-import io.capstan.server.frontend.rest.Json;
+import io.capstan.server.frontend.rest.call.Json;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.GetResult;
 import io.capstan.v1.Outcome;

@@ -2,7 +2,7 @@ package io.capstan.server.frontend.console.playground;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.server.frontend.rest.Json;
+import io.capstan.server.frontend.rest.call.Json;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.Error;
 

@@ -9,14 +9,15 @@ import io.capstan.server.coordinator.OneNode;
 import io.capstan.server.coordinator.gateway.Gateway;
 import io.capstan.server.coordinator.gateway.Gateways;
 import io.capstan.server.frontend.grpc.CheckedOperations;
-import io.capstan.server.frontend.rest.Backend;
 import io.capstan.server.frontend.rest.RestApi;
+import io.capstan.server.frontend.rest.call.Backend;
 import io.capstan.server.node.config.ServerConfig;
 import io.capstan.server.observability.metrics.ClientRequest;
 import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.KnownUser;
 import io.capstan.server.testing.Await;
+import io.capstan.server.testing.LeaderlessMetadata;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -74,7 +75,7 @@ public final class Playgrounds {
   }
 
   public RestApi api() {
-    return new RestApi(config(), backend());
+    return new RestApi(config(), backend(), new LeaderlessMetadata());
   }
 
   private Backend backend() {
@@ -85,6 +86,7 @@ public final class Playgrounds {
         this::state,
         access,
         (id, read) -> new CompletableFuture<>(),
+        InstantSource.system(),
         Ticker.system(),
         Timers.system());
   }

@@ -1,0 +1,175 @@
+package io.capstan.server.frontend.rest.keyspaces;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.protocol.KeyspaceComparison;
+import io.capstan.protocol.KeyspaceDefinition;
+import io.capstan.runtime.Timers;
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.frontend.http.WebResponse;
+import io.capstan.server.frontend.rest.call.Call;
+import io.capstan.server.frontend.rest.call.Errors;
+import io.capstan.server.frontend.rest.call.Json;
+import io.capstan.server.security.KeyspaceAdministration;
+import io.capstan.v1.DropKeyspaceRequest;
+import io.capstan.v1.Keyspace;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** The routes that list, describe, ensure and drop keyspaces. Thread-safe. */
+public record KeyspaceRoutes(KeyspaceAdministration administration) {
+  private static final Duration LEADER_WAIT_MAX = Duration.ofSeconds(2);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(500);
+
+  public WebResponse list(Call call) {
+    List<Keyspace> keyspaces = call.backend.state().metadata().getKeyspacesList();
+    return call.reserved(
+        Json.response(200, json -> json.objects("keyspaces", keyspaces, KeyspaceJson::write)));
+  }
+
+  public WebResponse get(Call call) {
+    return describe(200, call.keyspace());
+  }
+
+  /** Creates a keyspace unless it exists. Only a change needs the role admin and a majority. */
+  public CompletionStage<WebResponse> ensure(Call call) {
+    KeyspaceDefinition wanted = KeyspaceParser.parse(call.keyspaceName(), call.request.body());
+    return withinTimeout(
+        call,
+        recentState(call)
+            .thenCompose(
+                state ->
+                    state.hasKeyspace(wanted.name())
+                        ? complete(call, wanted, state.keyspace(wanted.name(), 0), 200)
+                        : create(call, wanted)));
+  }
+
+  /** Returns the leader's metadata or, if that is not available, this node's. */
+  private CompletionStage<ClusterState> recentState(Call call) {
+    Duration wait = Collections.min(List.of(LEADER_WAIT_MAX, call.timeout.dividedBy(2)));
+    return call.backend
+        .timers()
+        .failAfter(wait, administration.latest().toCompletableFuture())
+        .exceptionally(failure -> call.backend.state());
+  }
+
+  private CompletionStage<WebResponse> create(Call call, KeyspaceDefinition wanted) {
+    return awaitingMembers(call, () -> administration.create(call.caller, wanted.creation()))
+        .handle(
+            (created, failure) ->
+                failure == null
+                    ? complete(call, wanted, created, 201)
+                    : afterRace(call, wanted, failure))
+        .thenCompose(Function.identity());
+  }
+
+  /** Retries for half of the timeout, because some options are refused while any member is slow. */
+  private static CompletionStage<Keyspace> awaitingMembers(
+      Call call, Supplier<CompletionStage<Keyspace>> change) {
+    return change
+        .get()
+        .exceptionallyCompose(
+            failure -> {
+              boolean hasTime =
+                  call.remaining().minus(RETRY_DELAY).compareTo(call.timeout.dividedBy(2)) > 0
+                      && !call.ended.isDone();
+              return hasTime
+                      && CapstanException.from(failure).failure() == Failure.VERSION_UNSUPPORTED
+                  ? call.backend
+                      .timers()
+                      .delay(RETRY_DELAY)
+                      .thenCompose(due -> awaitingMembers(call, change))
+                  : failedFuture(failure);
+            });
+  }
+
+  private CompletionStage<WebResponse> afterRace(
+      Call call, KeyspaceDefinition wanted, Throwable failure) {
+    if (CapstanException.from(failure).failure() != Failure.KEYSPACE_EXISTS) {
+      return failedFuture(failure);
+    }
+    return recentState(call)
+        .thenCompose(
+            state -> {
+              if (!state.hasKeyspace(wanted.name())) {
+                throw CapstanException.of(
+                    Failure.UNAVAILABLE,
+                    "the keyspace is being created or dropped concurrently; try again");
+              }
+              return complete(call, wanted, state.keyspace(wanted.name(), 0), 200);
+            });
+  }
+
+  /** Enables a requested conflict journal, which is a second change, and compares the result. */
+  private CompletionStage<WebResponse> complete(
+      Call call, KeyspaceDefinition wanted, Keyspace existing, int status) {
+    return KeyspaceComparison.completion(wanted, existing)
+        .map(
+            journal ->
+                awaitingMembers(call, () -> administration.alter(call.caller, journal))
+                    .exceptionally(failure -> withoutJournal(existing, status == 201, failure)))
+        .orElseGet(() -> completedFuture(existing))
+        .thenApply(
+            keyspace ->
+                KeyspaceComparison.mismatch(wanted, keyspace)
+                    .map(
+                        message ->
+                            call.failed(CapstanException.of(Failure.KEYSPACE_EXISTS, message)))
+                    .orElseGet(() -> describe(status, keyspace)));
+  }
+
+  /** Returns the unchanged keyspace if the user may not alter it, and otherwise throws. */
+  private static Keyspace withoutJournal(Keyspace keyspace, boolean created, Throwable failure) {
+    CapstanException cause = CapstanException.from(failure);
+    if (created) {
+      throw CapstanException.of(
+          Failure.OUTCOME_UNKNOWN,
+          "the keyspace was created, but may lack its conflict journal; repeat the request: "
+              + cause.error().getMessage());
+    }
+    if (cause.failure() != Failure.PERMISSION_DENIED) {
+      throw cause;
+    }
+    return keyspace;
+  }
+
+  public CompletionStage<WebResponse> drop(Call call) {
+    String name = call.keyspaceName();
+    // A client or proxy can normalize the path of a key with ".." into the path of a keyspace.
+    Errors.require(
+        call.query.text("confirm").equals(name),
+        "dropping a keyspace deletes all its rows; to proceed, add ?confirm=" + name);
+    var request = DropKeyspaceRequest.newBuilder().setName(name).build();
+    return withinTimeout(call, administration.drop(call.caller, request))
+        .handle(
+            (done, failure) ->
+                failure == null
+                        || CapstanException.from(failure).failure() == Failure.KEYSPACE_UNKNOWN
+                    ? Json.response(200, json -> json.field("existed", failure == null))
+                    : Errors.of(failure, false));
+  }
+
+  private static <T> CompletionStage<T> withinTimeout(Call call, CompletionStage<T> change) {
+    CompletableFuture<T> result = change.toCompletableFuture().copy();
+    Runnable expire =
+        () ->
+            result.completeExceptionally(
+                CapstanException.of(
+                    Failure.OUTCOME_UNKNOWN,
+                    "the change did not finish within the timeout, and may still take effect"));
+    Timers.Timer timer = call.backend.timers().schedule(call.remaining(), expire);
+    return result.whenComplete((value, failure) -> timer.cancel());
+  }
+
+  private static WebResponse describe(int status, Keyspace keyspace) {
+    return Json.response(status, json -> KeyspaceJson.write(json, keyspace));
+  }
+}

@@ -1,0 +1,78 @@
+package io.capstan.server.frontend.rest.rows;
+
+import com.google.protobuf.ByteString;
+import io.capstan.server.frontend.http.WebRequest;
+import io.capstan.server.frontend.http.WebResponse;
+import io.capstan.server.frontend.rest.call.Errors;
+import io.capstan.server.frontend.rest.call.Scalars;
+import io.capstan.v1.CompareAndSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The entity tags of If-Match and If-None-Match (RFC 9110, section 13). A tag may lack its quotes,
+ * as a version from a JSON body does.
+ */
+record Preconditions(List<String> match, List<String> noneMatch) {
+  private static final String ANY = "*";
+  private static final String WEAK = "W/";
+
+  static Preconditions of(WebRequest request) {
+    List<String> match = tags(request, "If-Match");
+    Errors.require(
+        match.stream().noneMatch(tag -> tag.startsWith(WEAK)),
+        "If-Match needs a strong ETag; remove the W/ that a proxy has added");
+    return new Preconditions(match, tags(request, "If-None-Match"));
+  }
+
+  private static List<String> tags(WebRequest request, String name) {
+    List<String> tags =
+        request.headerValues(name).stream()
+            .flatMap(line -> Stream.of(line.split(",", -1)))
+            .map(String::strip)
+            .toList();
+    Errors.require(!tags.contains(""), name + " has an empty value; send an ETag or *");
+    return tags;
+  }
+
+  /** Adds the ETag header, unless the version is empty because there is no row. */
+  static WebResponse tagged(WebResponse response, ByteString version) {
+    return version.isEmpty()
+        ? response
+        : response.withHeader("ETag", '"' + Scalars.hex(version) + '"');
+  }
+
+  boolean isEmpty() {
+    return match.isEmpty() && noneMatch.isEmpty();
+  }
+
+  boolean failsMatch(ByteString version) {
+    return !match.isEmpty() && !contains(match, version);
+  }
+
+  boolean isUnmodified(ByteString version) {
+    return contains(noneMatch, version);
+  }
+
+  private static boolean contains(List<String> tags, ByteString version) {
+    return tags.contains(ANY)
+        || tags.stream()
+            .map(tag -> Scalars.unquoted(tag.startsWith(WEAK) ? tag.substring(WEAK.length()) : tag))
+            .anyMatch(Scalars.hex(version)::equalsIgnoreCase);
+  }
+
+  /** Returns the condition of a write, or empty if no row can satisfy it. */
+  Optional<CompareAndSet.Builder> condition() {
+    Errors.require(
+        match.size() + noneMatch.size() == 1 && noneMatch.stream().allMatch(ANY::equals),
+        "a write takes one condition: If-Match with one ETag or *, or If-None-Match: *");
+    CompareAndSet.Builder condition = CompareAndSet.newBuilder();
+    if (match.isEmpty()) {
+      return Optional.of(condition.setAbsent(true));
+    }
+    return match.contains(ANY)
+        ? Optional.of(condition.setPresent(true))
+        : Scalars.version(Scalars.unquoted(match.get(0))).map(condition::setVersion);
+  }
+}

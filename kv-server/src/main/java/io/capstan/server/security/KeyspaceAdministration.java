@@ -1,0 +1,20 @@
+package io.capstan.server.security;
+
+import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.v1.AlterKeyspaceRequest;
+import io.capstan.v1.CreateKeyspaceRequest;
+import io.capstan.v1.DropKeyspaceRequest;
+import io.capstan.v1.Keyspace;
+import java.util.concurrent.CompletionStage;
+
+/** The changes to keyspaces that several front ends offer, authorized and audited. Thread-safe. */
+public interface KeyspaceAdministration {
+  /** Reads the metadata through its leader, so that every completed change is visible. */
+  CompletionStage<ClusterState> latest();
+
+  CompletionStage<Keyspace> create(Caller caller, CreateKeyspaceRequest request);
+
+  CompletionStage<Keyspace> alter(Caller caller, AlterKeyspaceRequest request);
+
+  CompletionStage<Void> drop(Caller caller, DropKeyspaceRequest request);
+}

@@ -1,0 +1,175 @@
+package io.capstan.server.frontend.rest;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.capstan.limits.Limits;
+import io.capstan.log.v1.CounterState;
+import io.capstan.ring.CrdtKey;
+import io.capstan.ring.PartKey;
+import io.capstan.server.testing.TestNode;
+import io.capstan.v1.GetRequest;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class CrdtRoutesTest {
+  private static TestNode node;
+  private static ApiClient api;
+
+  @BeforeAll
+  static void start(@TempDir Path directory) throws IOException {
+    node = new TestNode(directory);
+    node.start("--http-api=true");
+    api = ApiClient.of(node);
+    api.ensure("carts", "{'mode':'eventual','siblings':true}").expect(201);
+  }
+
+  @AfterAll
+  static void stop() {
+    node.close();
+  }
+
+  @Test
+  void aCounterGrowsWithConcurrentCallersAndNotWithRequests() throws IOException {
+    ApiClient.concurrently(100, i -> api.post("carts/counters/hot").expect(200));
+    int writers = writers("hot");
+    for (int i = 0; i < 20; i++) {
+      api.post("carts/counters/hot?by=-2").expect(200);
+    }
+
+    api.get("carts/counters/hot").expect(200, "{'value':60,'value_text':'60'}");
+    assertTrue(writers > 0);
+    assertEquals(writers, writers("hot"));
+  }
+
+  @Test
+  void aKeyedAdditionCountsOnceEvenAfterADeletion() {
+    api.post("carts/counters/c?by=100").expect(200);
+    api.post("carts/counters/c?by=5", "Idempotency-Key", "a").expect(200);
+    api.post("carts/counters/c?by=5", "Idempotency-Key", "a").expect(200);
+    api.get("carts/counters/c").expect(200, "'value':105,");
+    api.delete("carts/counters/c", "Idempotency-Key", "b").expect(400);
+    api.delete("carts/counters/c").expect(200);
+    api.post("carts/counters/c?by=5", "Idempotency-Key", "a").expect(200);
+    api.post("carts/counters/c").expect(200);
+    api.get("carts/counters/c").expect(200, "'value':1,");
+  }
+
+  @Test
+  void aTotalNeitherWrapsAroundNorOutlivesItsKeyspace() {
+    for (int round = 0; round < 2; round++) {
+      api.ensure("again", "{'mode':'eventual','siblings':true}").expect(201);
+      api.post("again/counters/c").expect(200);
+      api.get("again/counters/c").expect(200, "'value':1,");
+      api.post("again/counters/c?by=" + Long.MAX_VALUE).expect(200);
+      api.get("again/counters/c").expect(413, "overflow");
+      api.post("again/counters/c?by=-2").expect(200);
+      api.get("again/counters/c").expect(200, "'9223372036854775806'");
+      api.delete("again?confirm=again").expect(200);
+    }
+  }
+
+  @Test
+  void setsAndMapsHoldAnyBytesAndKeepOneEntryPerName() {
+    for (String name : List.of("b", "%FF%00", "", "b")) {
+      api.put("carts/sets/k%00?element=" + name, "").expect(200);
+      api.put("carts/maps/k%00?ttl=1h&field=" + name, "v" + name).expect(200);
+    }
+    assertEquals(6, api.get("carts/keys?prefix=k").json().getAsJsonArray("rows").size());
+    api.get("carts/sets/k%00")
+        .expect(200, "[{'element':''},{'element':'b'},{'element_base64':'/wA='}]");
+    api.get("carts/maps/k%00").expect(200, "'field':'b','value':'vb'", "expires_at");
+    assertEquals("vb", api.get("carts/maps/k%00?field=b").text());
+    api.send("HEAD carts/sets/k%00?element=b", "").expect(200);
+    api.delete("carts/sets/k%00?element=b").expect(200, "'existed':true");
+    api.delete("carts/sets/k%00?element=b").expect(200, "'existed':false");
+    api.get("carts/sets/k%00?element=b").expect(404, "ROW_ABSENT");
+  }
+
+  @Test
+  void aRetryUndoesNoLaterUpdate() {
+    String field = "carts/maps/retried?field=f";
+    String[] put = ApiClient.keyFromMillisAgo(2000);
+    String[] removal = ApiClient.keyFromMillisAgo(1000);
+    assertEquals(api.put(field, "old", put).expect(200).text(), api.put(field, "old", put).text());
+    api.delete(field, removal).expect(200, "'existed':true");
+    api.put(field, "old", put).expect(200);
+    api.get(field).expect(404);
+
+    String session = api.put(field, "new").header("Capstan-Session");
+    api.put(field, "old", put).expect(200, "'superseded':true");
+    api.delete(field, removal).expect(200, "'superseded':true");
+    api.put(field, "old", put[0], put[1], "Capstan-Session", session).expect(409, "STAMP_TOO_OLD");
+    api.put(field, "old", ApiClient.keyFromMillisAgo(3_600_000)).expect(409, "STAMP_TOO_OLD");
+    api.get(field).expect(200, "new");
+  }
+
+  @Test
+  void aPrefixDeletionRemovesEveryType() {
+    for (String key : List.of("t1", "t2")) {
+      api.post("carts/counters/" + key).expect(200);
+      api.put("carts/sets/" + key + "?element=a", "").expect(200);
+      api.put("carts/sets/" + key + "?element=b", "").expect(200);
+      api.put("carts/maps/" + key + "?field=f", "v").expect(200);
+    }
+    api.delete("carts/keys?prefix=t1", ApiClient.keyFromMillisAgo(0)).expect(422, "omit the key");
+    api.delete("carts/keys?prefix=t1").expect(200, "{'deleted':4,'superseded':0}");
+    api.get("carts/keys?prefix=t1").expect(200, "'rows':[]");
+    api.get("carts/counters/t2").expect(200, "'value':1,");
+  }
+
+  @Test
+  void unsuitableRequestsAreRefused() {
+    api.post("strong/counters/c").expect(422, "/increment");
+    api.get("eventual/sets/s").expect(422, "siblings");
+    api.delete("carts/maps/m").expect(400, "field is missing");
+    api.put("carts/sets/s?element=e", "body").expect(400, "no body");
+    api.put("carts/sets/s?element=" + "e".repeat(4090), "").expect(413);
+    api.put("carts/maps/m?field=f", "", "If-None-Match", "*").expect(400);
+    api.put("carts/maps/m?field=f", "", "Idempotency-Key", "a").expect(400, "version 7");
+  }
+
+  @Test
+  @Tag("slow")
+  void aFieldWithTooManyLargeEntriesForOneReadCanBeReadAndReplaced() {
+    String value = "x".repeat(Limits.VALUE_BYTES_MAX - 1);
+    for (int i = 1; i <= 8; i++) {
+      PartKey part =
+          PartKey.near(
+              ByteString.copyFromUtf8("big"),
+              PartKey.Kind.FIELD,
+              ByteString.copyFromUtf8("f"),
+              i * 1_000_000L);
+      api.put(
+              "carts/keys/" + HexFormat.of().withPrefix("%").formatHex(part.row().toByteArray()),
+              value + i)
+          .expect(200);
+    }
+    api.get("carts/maps/big").expect(200, "x8'");
+    api.put("carts/maps/big?field=f", value + 9).expect(200);
+    assertEquals(value + 9, api.get("carts/maps/big?field=f").text());
+    api.delete("carts/keys?prefix=big").expect(200, "'deleted':1,");
+  }
+
+  /** Returns the number of running totals, which the context of a deletion lists. */
+  private static int writers(String key) throws IOException {
+    GetRequest.Builder get = GetRequest.newBuilder();
+    get.getHeaderBuilder().setKeyspace("carts");
+    get.getGetBuilder()
+        .setKey(new CrdtKey(ByteString.copyFromUtf8(key), PartKey.Kind.COUNT).row())
+        .getCrdtBuilder()
+        .setWantContext(true);
+    ByteString context = node.data().get(get.build()).getResult().getCrdt().getContext();
+    return CounterState.parseFrom(context.substring(Long.BYTES)).getDeleted().getWritersCount();
+  }
+}
