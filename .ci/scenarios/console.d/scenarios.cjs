@@ -18,7 +18,7 @@ async function put(path, body) {
 async function paging(ui) {
   await ui.sees('#keys-message', 'This keyspace is empty');
   const keys = Array.from({length: 23}, (_, i) => `orders/${1001 + i}`);
-  const order = JSON.stringify({status: 'paid', items: ['rope', 'anchor'], total: 129.5}, null, 2);
+  const order = JSON.stringify({status: 'paid', items: ['rope', 'anchor'], total: 129.5});
   await Promise.all(keys.map(key => put(`${key}?ttl=1h`, order)));
   await ui.list('strong', 'orders/');
   await ui.press('orders/1003');
@@ -58,6 +58,58 @@ async function unusualRows(ui) {
   }
 }
 
+async function jsonValues(ui) {
+  const exact = '{"id":12345678901234567890,"2":[1.10,1e999,{}],"id":"<img src=x>\\",:[\\u00e9"}';
+  const rows = [
+    ['exact', exact, '{\n  "id": 12345678901234567890,\n  "2": [\n    1.10,\n    1e999,\n    {}\n  ],\n  "id": "<img src=x>\\",:[\\u00e9"\n}'],
+    ['broken', '{"a":1,}', '{"a":1,}'],
+    ['deep', '['.repeat(1 << 19) + ']'.repeat(1 << 19)],
+    ['escapes', `["${'\\n'.repeat(500_000)}"]`],
+  ];
+  for (const [name, value, shown] of rows) {
+    await put(`json/${name}`, value);
+    await ui.list('strong', `json/${name}`);
+    await ui.press(`json/${name}`);
+    await ui.sees('#value h3', name);
+    assert.equal(await ui.page.isVisible('.truncated'), !shown);
+    if (shown) {
+      assert.equal(await ui.page.textContent('#value pre'), shown);
+      await ui.capture(`json-${name}`, '#keys');
+    }
+  }
+}
+
+async function keyspaces(ui) {
+  const longName = `tenant_${'x'.repeat(57)}`;
+  kv('keyspace', 'create', 'carts', '--mode', 'eventual', '--siblings', '--write-quorum', 'one');
+  kv('keyspace', 'create', longName, '--hash-tags', '--history', '10m', '--default-level', 'strong');
+  await ui.sees('#keyspaces tr', /^cartsEVENTUALsessionsiblings, read quorum majority, write quorum one/);
+  await ui.sees('#keyspaces tr', /STRONGstronghash tags, history of 10 min/);
+  await ui.sees('#keyspaces tr', /^strongSTRONGsession–[1-9]/);
+  await ui.capture('keyspaces', '#keyspaces');
+  // This put opens a session, which the metrics count under the label "none".
+  kv('put', '-k', longName, 'k', 'v');
+  await ui.sees('#traffic tbody', longName);
+  assert.ok(!(await ui.page.locator('#traffic tbody th').allTextContents()).some(name => name.startsWith('none')));
+  await fetch(`${process.env.CONSOLE_URL}/v1/keyspaces/${longName}?confirm=${longName}`, {method: 'DELETE'});
+  await ui.sees('#traffic tbody', `${longName} (dropped)`);
+}
+
+async function forwarding(ui) {
+  const leader = await ui.page.locator('#nodes li', {hasText: 'Leader of shard 0'}).locator('h3').textContent();
+  const follower = leader === 'n2' ? 3 : 2;
+  const url = new URL(process.env.CONSOLE_URL);
+  url.port = Number(url.port) + follower - 1;
+  await ui.page.goto(url.href);
+  await ui.send('Put', {keyspace: 'strong'});
+  await ui.sees('#picture .hop .id', `n${follower}`);
+  await ui.sees('#picture .served', `${leader} (leader)`);
+  await ui.capture('forwarding', '#playground');
+  await ui.send('Get', {level: 'eventual'});
+  assert.ok(await ui.page.isHidden('#picture .hop .id'));
+  await ui.page.goto('/');
+}
+
 async function playground(ui) {
   const leader = await ui.page.locator('#nodes li', {hasText: 'Leader of shard 0'}).locator('h3').textContent();
   await ui.send('Put', {keyspace: 'strong'});
@@ -91,6 +143,7 @@ async function failures(ui) {
   await ui.sees('#nodes .down', /n3.*Not responding/);
   await ui.list('strong', 'orders/');
   await ui.sees('#range', '1–10');
+  await ui.sees('#keyspaces caption', '2 of 3 nodes');
   await ui.capture('node-down');
   kill('n2');
   await ui.sees('#health', 'Leader unavailable');
@@ -108,7 +161,7 @@ async function failures(ui) {
 const scenarios = {
   async cluster(ui) {
     await ui.sees('#health', /Healthy.*3 of 3 nodes/);
-    for (const step of [paging, unusualRows, playground, failures]) {
+    for (const step of [paging, unusualRows, jsonValues, keyspaces, forwarding, playground, failures]) {
       await step(ui);
     }
   },

@@ -23,6 +23,7 @@ import java.util.function.Supplier;
  * <ul>
  *   <li>{@code /api/cluster}: members, shards, slices and alarms
  *   <li>{@code /api/requests}: request counts sampled over the last few minutes
+ *   <li>{@code /api/keyspaces}: options and sizes, which cost more to collect
  * </ul>
  *
  * <p>Thread safety: safe for concurrent use.
@@ -41,6 +42,7 @@ public final class ConsoleApi {
   private final Executor workers;
   private final CachedResponse clusterJson;
   private final CachedResponse requestsJson;
+  private final CachedResponse keyspacesJson;
 
   /**
    * Creates the API.
@@ -63,8 +65,19 @@ public final class ConsoleApi {
     this.localStatus = localStatus;
     this.members = members;
     this.workers = workers;
-    this.clusterJson = new CachedResponse(() -> answer(false, ClusterJson::write), ticker);
-    this.requestsJson = new CachedResponse(() -> answer(true, RequestsJson::write), ticker);
+    this.clusterJson =
+        new CachedResponse(
+            () -> answer(GetNodeStatusRequest.newBuilder(), ClusterJson::write), ticker);
+    this.requestsJson =
+        new CachedResponse(
+            () ->
+                answer(
+                    GetNodeStatusRequest.newBuilder().setRecentRequests(true), RequestsJson::write),
+            ticker);
+    this.keyspacesJson =
+        new CachedResponse(
+            () -> answer(GetNodeStatusRequest.newBuilder().setSpace(true), KeyspacesJson::write),
+            ticker);
   }
 
   /** Returns the JSON for a path, or empty if the path is unknown. */
@@ -72,14 +85,14 @@ public final class ConsoleApi {
     return switch (path) {
       case "/api/cluster" -> Optional.of(clusterJson.get());
       case "/api/requests" -> Optional.of(requestsJson.get());
+      case "/api/keyspaces" -> Optional.of(keyspacesJson.get());
       default -> Optional.empty();
     };
   }
 
-  private CompletableFuture<String> answer(boolean recentRequests, Content content) {
+  private CompletableFuture<String> answer(GetNodeStatusRequest.Builder wanted, Content content) {
     ClusterState state = cluster.get();
-    GetNodeStatusRequest request =
-        GetNodeStatusRequest.newBuilder().setRecentRequests(recentRequests).build();
+    GetNodeStatusRequest request = wanted.build();
     List<CompletableFuture<Member>> pending =
         state.nodes().stream().map(node -> fetchStatus(node, request)).toList();
     return CompletableFuture.allOf(pending.toArray(CompletableFuture[]::new))

@@ -4,6 +4,7 @@ import {getJson} from './api.js';
 import {Chart} from './charts.js';
 import {DataSections} from './data.js';
 import {Colors, each, html, show, showName} from './dom.js';
+import {KeyspaceTable} from './keyspaces.js';
 import {showDisconnected, showOverview} from './overview.js';
 import {Ring} from './ring.js';
 import {showNodes, showShards} from './tables.js';
@@ -19,6 +20,7 @@ const keyspaceColors = new Colors(true);
 const ring = new Ring(find('#ring'), find('#slice'), find('#holders'), nodeColors);
 const throughput = new Chart(find('#throughput'), 'Requests per second', rate);
 const latency = new Chart(find('#latency'), 'Latency, 99th percentile', duration);
+const keyspaceTable = new KeyspaceTable(find('#keyspaces'), keyspaceColors);
 const traffic = new Traffic();
 const data = new DataSections(nodeColors);
 let lastResponse = new Date();
@@ -39,7 +41,8 @@ async function poll() {
     update(cluster);
     lastResponse = new Date();
     find('main').classList.remove('stale');
-    await data.refresh(cluster);
+    await Promise.all([data.refresh(cluster), keyspaceTable.refresh(cluster.epoch)]);
+    showTraffic(traffic.series(seconds()).filter(({name}) => keyspaceTable.titleOf(name)));
   } catch (failure) {
     console.warn(failure);
     showDisconnected(find('#overview'), lastResponse);
@@ -64,7 +67,6 @@ function update(cluster) {
   showNodes(find('#members tbody'), cluster.nodes, nodeColors);
   showShards(find('#shards tbody'), cluster, nodeColors);
   recordTraffic(cluster.nodes);
-  showTraffic(traffic.series(seconds()));
 }
 
 function showTraffic(keyspaces) {
@@ -72,9 +74,9 @@ function showTraffic(keyspaces) {
     {color: keyspaceColors.of(keyspace.name), values: keyspace[values]}));
   throughput.update(lines('rates'));
   latency.update(lines('percentiles'));
-  each(find('#keyspaces'), keyspaces, keyspaceRow, (line, keyspace) => {
+  each(find('#traffic tbody'), keyspaces, keyspaceRow, (line, keyspace) => {
     const [name, requests, percentile] = line.children;
-    showName(name, keyspace.name, keyspaceColors.of(keyspace.name));
+    showName(name, keyspaceTable.titleOf(keyspace.name), keyspaceColors.of(keyspace.name));
     show(requests, rate(keyspace.rates.at(-1)));
     show(percentile, duration(keyspace.percentiles.at(-1)));
   });

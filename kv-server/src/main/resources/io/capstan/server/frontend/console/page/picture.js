@@ -1,4 +1,4 @@
-// A diagram of a receipt: the serving node, the replicas it contacted, and which of them responded.
+// A diagram of a receipt: the way to the serving node, the replicas it contacted, and which of them responded.
 
 import {each, set, show, svg} from './dom.js';
 import {outcome} from './words.js';
@@ -6,6 +6,8 @@ import {outcome} from './words.js';
 const WIDTH = 360;
 const TOP = 34;
 const BOTTOM = 128;
+const CLIENT_EDGE = 44;
+const HOP = 98;
 const RADIUS = 15;
 const CHARACTER_WIDTH = 6.6;
 const SINGLE_ROW_MAX = 4;
@@ -15,6 +17,8 @@ export class Picture {
   #svg = svg('svg', {viewBox: `0 0 ${WIDTH} 190`, role: 'img'});
   #others = svg('g', {});
   #served = svg('g', {class: 'served'});
+  #hop = svg('g', {class: 'hop'});
+  #route = svg('path', {});
   #client = svg('text', {class: 'client'});
   #parent;
 
@@ -22,14 +26,19 @@ export class Picture {
     this.#parent = parent;
     this.#colors = colors;
     const arrow = svg('g', {class: 'counted'});
-    arrow.append(svg('path', {d: `M44 ${TOP}H${WIDTH / 2 - RADIUS - 6}m-7 -5l7 5l-7 5`}));
+    arrow.append(this.#route);
+    this.#hop.append(
+      svg('circle', {cx: HOP, cy: TOP, r: RADIUS}),
+      svg('text', {x: HOP, y: TOP - RADIUS - 5, class: 'id'}),
+      svg('text', {x: HOP, y: TOP + RADIUS + 14, class: 'note'}));
+    this.#hop.lastElementChild.textContent = 'forwarded';
     this.#served.append(
       svg('circle', {cx: WIDTH / 2, cy: TOP, r: RADIUS}),
       svg('text', {x: WIDTH / 2 + RADIUS + 8, y: TOP - 2}),
       svg('text', {x: WIDTH / 2 + RADIUS + 8, y: TOP + 12, class: 'note'}),
       arrow);
     this.#client.textContent = 'client';
-    this.#svg.append(this.#others, this.#served, this.#client);
+    this.#svg.append(this.#others, this.#served, this.#hop, this.#client);
   }
 
   /** Shows how a request was served. */
@@ -44,11 +53,27 @@ export class Picture {
     show(note, noteOf(answer));
     set(this.#served, {visibility: 'visible'});
     set(this.#client, {x: 20, y: TOP + 4});
-    this.#draw(others, `${answer.node}${role(answer)} received the request`);
+    const forwarded = answer.receivedBy !== answer.node;
+    this.#showHop(forwarded ? answer.receivedBy : null);
+    const server = answer.node + role(answer);
+    this.#draw(others, forwarded ? `${answer.receivedBy} forwarded the request to ${server}` : `${server} received the request`);
+  }
+
+  /** Shows the node that forwarded the request, if any, between the client and the serving node. */
+  #showHop(node) {
+    const arrow = (from, center) => `M${from} ${TOP}H${center - RADIUS - 6}m-7 -5l7 5l-7 5`;
+    set(this.#route, {d: node ? arrow(CLIENT_EDGE, HOP) + arrow(HOP + RADIUS + 4, WIDTH / 2) : arrow(CLIENT_EDGE, WIDTH / 2)});
+    set(this.#hop, {visibility: node ? 'visible' : 'hidden'});
+    if (node) {
+      const [circle, name] = this.#hop.children;
+      set(circle, {class: this.#colors.of(node)});
+      show(name, node);
+    }
   }
 
   /** Shows the responses of several nodes that were queried separately. */
   compare(answers) {
+    this.#showHop(null);
     set(this.#served, {visibility: 'hidden'});
     set(this.#client, {x: WIDTH / 2, y: TOP - 8});
     this.#draw(answers.map(answer => {

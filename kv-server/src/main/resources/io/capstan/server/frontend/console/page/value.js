@@ -2,6 +2,7 @@
 
 import {decode, escapeBytes, hexDump, truncate} from './bytes.js';
 import {html, set, show} from './dom.js';
+import {formatJson} from './json.js';
 import {bytes} from './tables.js';
 
 /** Laying out a whole large value would freeze the page. */
@@ -30,15 +31,18 @@ export class ValueView {
   showRow({key, value, version, expiresAt}) {
     const text = decode(value);
     const binary = text === null || BINARY.test(text);
+    const json = binary ? null : formatJson(text, PREVIEW_BYTES);
+    const shown = json ?? text;
+    const kind = json === null ? 'text' : 'JSON';
     const width = this.#panel.clientWidth >= WIDE_DUMP_PIXELS ? 16 : 8;
     this.#panel.replaceChildren(document.querySelector('#value-template').content.cloneNode(true));
     show(this.#find('h3'), escapeBytes(key));
-    show(this.#find('.size'), value.length === 0 ? 'Empty' : `${bytes(value.length)}, ${binary ? 'binary' : 'text'}`);
+    show(this.#find('.size'), value.length === 0 ? 'Empty' : `${bytes(value.length)}, ${binary ? 'binary' : kind}`);
     show(this.#find('.version'), version);
     show(this.#find('.expiry'), expiresAt?.toLocaleString('en', {dateStyle: 'medium', timeStyle: 'long'}) ?? 'Never');
-    show(this.#find('pre'), binary ? hexDump(value.subarray(0, PREVIEW_BYTES), width) : truncate(text, PREVIEW_BYTES));
+    show(this.#find('pre'), binary ? hexDump(value.subarray(0, PREVIEW_BYTES), width) : truncate(shown, PREVIEW_BYTES));
     set(this.#find('pre'), {class: binary ? 'dump' : null});
-    this.#find('.truncated').hidden = (binary ? value : text).length <= PREVIEW_BYTES;
+    this.#find('.truncated').hidden = (binary ? value : shown).length <= PREVIEW_BYTES;
     // With any other type, a browser could render the stored value in the console's origin.
     this.#download = URL.createObjectURL(new Blob([value], {type: 'application/octet-stream'}));
     set(this.#find('a'), {href: this.#download});
