@@ -13,6 +13,7 @@ import io.capstan.transport.ChannelFactory;
 import io.capstan.transport.PlaintextChannels;
 import io.capstan.transport.TlsChannels;
 import io.capstan.transport.TlsFiles;
+import io.capstan.transport.Tunnels;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -209,6 +210,9 @@ public final class CapstanClient implements AutoCloseable {
                 + "(6553[0-5]|655[0-2]\\d|65[0-4]\\d{2}|6[0-4]\\d{3}|[1-5]\\d{4}|[1-9]\\d{0,3})");
 
     private List<String> seeds = List.of();
+    private boolean seedsOnly;
+    private Consumer<String> fallback =
+        notice -> System.getLogger("io.capstan").log(System.Logger.Level.WARNING, notice);
     private Duration deadline = DEADLINE;
     private Optional<SessionToken> session = Optional.empty();
     private int callsUnderWayMax = CALLS_UNDER_WAY_MAX;
@@ -243,6 +247,26 @@ public final class CapstanClient implements AutoCloseable {
 
     public Builder seeds(String... hostPorts) {
       return seeds(List.of(hostPorts));
+    }
+
+    /**
+     * Confines the client to its seeds, which relay its connections to the other nodes. All
+     * guarantees are unchanged. By default, the client uses a seed in this way only for nodes whose
+     * advertised addresses it cannot reach.
+     */
+    public Builder seedsOnly() {
+      this.seedsOnly = true;
+      return this;
+    }
+
+    /**
+     * Sets the receiver of the message that an advertised address is unreachable, and that requests
+     * go through a seed. It is called at most once, and must be fast. By default, the message is a
+     * warning of the logger {@code io.capstan}.
+     */
+    public Builder onSeedFallback(Consumer<String> notice) {
+      this.fallback = notice;
+      return this;
     }
 
     /** Sets the time limit of each request, including all retries. The default is 5 seconds. */
@@ -327,7 +351,8 @@ public final class CapstanClient implements AutoCloseable {
 
     /**
      * Sets the factory that opens connections, which the caller must close. By default, the client
-     * creates and closes its own.
+     * creates and closes its own. With a custom implementation, the client never connects through a
+     * seed.
      */
     public Builder clientChannels(ChannelFactory channels) {
       this.channels = Optional.of(channels);
@@ -398,16 +423,22 @@ public final class CapstanClient implements AutoCloseable {
         throw new IllegalArgumentException("a client needs at least one seed, host:port");
       }
       ChannelFactory factory = channels.orElseGet(this::ownChannels);
+      if (seedsOnly && Tunnels.of(factory).isEmpty()) {
+        throw new IllegalArgumentException(
+            "seedsOnly() cannot be combined with a custom channel factory; remove one of them");
+      }
       Wiring wiring =
           new Wiring(
               new Wiring.Settings(
                   seeds,
+                  seedsOnly,
                   new Router.Preference(preferred, zone),
                   clusterId,
                   session,
                   callsUnderWayMax,
                   channels.isEmpty(),
-                  nodes),
+                  nodes,
+                  fallback),
               factory,
               ticker,
               timers,

@@ -19,6 +19,7 @@ import io.capstan.client.transport.TimeCalls;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Stamper;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
@@ -26,6 +27,7 @@ import io.capstan.runtime.Timers;
 import io.capstan.session.SessionToken;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.v1.GetClusterResponse;
+import io.capstan.v1.Node;
 import io.capstan.v1.RequestContext;
 import io.capstan.v1.ResponseFrame;
 import java.time.Duration;
@@ -42,6 +44,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
 /** The composition root of a client, which creates and connects all its components. */
@@ -91,15 +94,18 @@ final class Wiring implements AutoCloseable {
    *
    * @param ownsChannels whether closing the client also closes the channel factory
    * @param nodes notified when a node stops or resumes responding
+   * @param fallback notified when the client first falls back to a seed
    */
   record Settings(
       List<String> seeds,
+      boolean seedsOnly,
       Router.Preference preference,
       Optional<String> clusterId,
       Optional<SessionToken> session,
       int callsUnderWayMax,
       boolean ownsChannels,
-      BiConsumer<String, Boolean> nodes) {}
+      BiConsumer<String, Boolean> nodes,
+      Consumer<String> fallback) {}
 
   Wiring(
       Settings settings,
@@ -118,7 +124,17 @@ final class Wiring implements AutoCloseable {
     this.crdts = new CrdtWriter(clock, ticker, timers);
     this.conflictBackoff = new ConflictBackoff(random);
     this.healths = new NodeHealths(ticker, settings.nodes());
-    this.nodes = new Nodes(channels, Events::new);
+    this.nodes =
+        new Nodes(
+            channels,
+            Events::new,
+            new Nodes.Fallback(
+                settings.seeds(),
+                settings.seedsOnly(),
+                settings.fallback(),
+                this::refreshView,
+                ticker,
+                timeouts));
     this.adminCalls = new AdminCalls(nodes, random);
     Router router = new Router(leaders, healths, new StreamLoad(nodes), settings.preference());
     this.views =
@@ -239,8 +255,8 @@ final class Wiring implements AutoCloseable {
       nodes.reconnectNow(address);
     }
     int doubled = Math.min(viewTimeouts.get() / settings.seeds().size(), VIEW_LIMIT_DOUBLED_MAX);
-    return adminCalls
-        .cluster(address, VIEW_LIMIT.multipliedBy(1L << doubled))
+    return nodes
+        .fetchView(address, VIEW_LIMIT.multipliedBy(1L << doubled))
         .whenComplete(
             (view, failure) -> {
               boolean timedOut =
@@ -248,6 +264,10 @@ final class Wiring implements AutoCloseable {
                       && GrpcErrors.fromStatus(failure).failure() == Failure.DEADLINE_EXCEEDED;
               viewTimeouts.updateAndGet(before -> timedOut ? before + 1 : 0);
             });
+  }
+
+  private void refreshView() {
+    Futures.ignoreFailure(views.refresh());
   }
 
   private void viewArrived(ClusterView view) {
@@ -262,6 +282,7 @@ final class Wiring implements AutoCloseable {
               + " was expected");
     }
     token.bindTo(view.newSession());
+    nodes.viewArrived(view.toProto());
     leaders.viewChanged();
     leaders.retain(view.layout());
   }
@@ -275,6 +296,13 @@ final class Wiring implements AutoCloseable {
     @Override
     public boolean hasOpenFrame(String address) {
       return nodes.stream(address).hasOpenFrame();
+    }
+
+    @Override
+    public List<Node> nearest(List<Node> candidates) {
+      return nodes.isRelaying()
+          ? candidates.stream().filter(node -> nodes.isOneHopAway(node.getAddress())).toList()
+          : List.of();
     }
   }
 

@@ -2,10 +2,12 @@ package io.capstan.transport;
 
 import io.capstan.limits.Limits;
 import io.capstan.runtime.Threads;
+import io.grpc.Channel;
 import io.grpc.ChannelCredentials;
 import io.grpc.ClientInterceptor;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.channel.AbstractChannel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -16,6 +18,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * A factory of channels that share a small group of Netty event loops. Thread-safe.
@@ -61,10 +64,32 @@ public final class NettyChannels implements ChannelFactory {
 
   @Override
   public ManagedChannel open(String hostPort) {
+    return build(
+        builder(hostPort),
+        NioSocketChannel::new,
+        () -> builder(hostPort).channelType(NioSocketChannel.class).build());
+  }
+
+  /** Implements {@link Tunnels#open}. */
+  ManagedChannel openTunnel(String hostPort, Channel via, Supplier<Channel> alternative) {
+    return build(
+        tunnelBuilder(hostPort),
+        () -> new TunnelSocket(hostPort, via),
+        () ->
+            tunnelBuilder(hostPort)
+                .channelFactory(() -> new TunnelSocket(hostPort, alternative.get()))
+                .build());
+  }
+
+  private ManagedChannel build(
+      NettyChannelBuilder builder,
+      Supplier<AbstractChannel> sockets,
+      Supplier<ManagedChannel> trials) {
     channels.removeIf(ManagedChannel::isTerminated);
     ManagedChannel channel =
-        builder(hostPort)
-            .channelFactory(() -> probedSocket(hostPort))
+        builder
+            .channelFactory(
+                () -> sockets.get().pipeline().addLast(new ConnectionProbe(trials)).channel())
             .intercept(interceptors)
             .disableRetry()
             .maxInboundMessageSize(Limits.ANSWER_BYTES_MAX)
@@ -88,14 +113,11 @@ public final class NettyChannels implements ChannelFactory {
         .directExecutor();
   }
 
-  private NioSocketChannel probedSocket(String hostPort) {
-    NioSocketChannel socket = new NioSocketChannel();
-    socket
-        .pipeline()
-        .addLast(
-            new ConnectionProbe(
-                () -> builder(hostPort).channelType(NioSocketChannel.class).build()));
-    return socket;
+  private NettyChannelBuilder tunnelBuilder(String hostPort) {
+    return NettyChannelBuilder.forAddress(TunnelSocket.ADDRESS, credentials)
+        .overrideAuthority(hostPort)
+        .eventLoopGroup(eventLoops)
+        .directExecutor();
   }
 
   @Override

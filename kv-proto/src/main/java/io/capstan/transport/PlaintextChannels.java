@@ -6,7 +6,7 @@ import java.util.concurrent.Executor;
 
 /** A factory of channels without TLS, for use only on trusted networks. Thread-safe. */
 public final class PlaintextChannels implements ChannelFactory {
-  private final ChannelFactory channels;
+  final ChannelFactory channels;
 
   /**
    * Creates a factory. No thread starts until the first channel is used.

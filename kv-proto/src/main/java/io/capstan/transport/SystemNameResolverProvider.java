@@ -41,7 +41,7 @@ public final class SystemNameResolverProvider extends NameResolverProvider {
     }
   }
 
-  private static boolean isUriHost(String hostPort) {
+  static boolean isUriHost(String hostPort) {
     try {
       return new URI("//" + hostPort).getHost() != null;
     } catch (URISyntaxException e) {

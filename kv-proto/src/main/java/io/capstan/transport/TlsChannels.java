@@ -21,7 +21,7 @@ public final class TlsChannels implements ChannelFactory {
 
   private final ScheduledExecutorService refreshing =
       Threads.scheduler("capstan-client-certificates");
-  private final ChannelFactory channels;
+  final ChannelFactory channels;
   private String rejection = ""; // confined to the refreshing thread
 
   /**

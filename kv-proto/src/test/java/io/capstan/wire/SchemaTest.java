@@ -24,6 +24,7 @@ import io.capstan.v1.Error;
 import io.capstan.v1.GetClusterRequest;
 import io.capstan.v1.HistoryWrite;
 import io.capstan.v1.RequestFrame;
+import io.capstan.v1.TunnelFrame;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -59,7 +60,8 @@ final class SchemaTest {
           CrdtState.getDescriptor().getFile(),
           RaftFrame.getDescriptor().getFile(),
           MigrationStep.getDescriptor().getFile(),
-          Intent.getDescriptor().getFile());
+          Intent.getDescriptor().getFile(),
+          TunnelFrame.getDescriptor().getFile());
 
   private static final String INDENT = "  ";
 

@@ -29,7 +29,11 @@ public final class Capstan implements AutoCloseable {
   private Capstan(Builder builder) {
     this.callbacks = new Callbacks(builder.callbacks);
     this.client =
-        builder.client.onNode((address, responding) -> log(callbacks, address, responding)).build();
+        builder
+            .client
+            .onNode((address, responding) -> log(callbacks, address, responding))
+            .onSeedFallback(notice -> callbacks.log(System.Logger.Level.WARNING, notice, null))
+            .build();
     this.sharing = new Sharing(client);
     this.deadline = builder.deadline;
     this.listener = builder.listener;
@@ -222,6 +226,16 @@ public final class Capstan implements AutoCloseable {
     /** Like {@link #seeds(String...)}, but takes a list. */
     public Builder seeds(List<String> hostPorts) {
       client.seeds(hostPorts);
+      return this;
+    }
+
+    /**
+     * Confines the client to its seeds, which relay its connections to the other nodes. All
+     * guarantees are unchanged. By default, the client uses a seed in this way only for nodes whose
+     * advertised addresses it cannot reach, and logs one warning.
+     */
+    public Builder seedsOnly() {
+      client.seedsOnly();
       return this;
     }
 

@@ -60,6 +60,10 @@ final class Proxy implements ChannelFactory {
     throttled = true;
   }
 
+  String address() {
+    return "127.0.0.1:" + listener.getLocalPort();
+  }
+
   int connections() {
     return connections.get();
   }
@@ -120,7 +124,7 @@ final class Proxy implements ChannelFactory {
 
   @Override
   public ManagedChannel open(String hostPort) {
-    return channels.open("127.0.0.1:" + listener.getLocalPort());
+    return channels.open(address());
   }
 
   @Override

@@ -18,8 +18,10 @@ import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Shard;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -132,22 +134,24 @@ public final class Requests implements AutoCloseable {
    */
   public CompletableFuture<ClusterView> ready(long deadlineNanos) {
     long end = endAfter(deadlineNanos);
+    Map<Integer, String> errors = new ConcurrentHashMap<>();
     return view(deadlineNanos)
         .thenCompose(
             view ->
-                completeAt(end, openSessions(view, end), false)
+                completeAt(end, openSessions(view, end, errors), false)
                     .thenApply(
                         opened -> {
-                          requireOpened(opened, deadlineNanos);
+                          requireOpened(opened, deadlineNanos, errors);
                           return view;
                         }));
   }
 
-  private CompletableFuture<Boolean> openSessions(ClusterView view, long end) {
+  private CompletableFuture<Boolean> openSessions(
+      ClusterView view, long end, Map<Integer, String> errors) {
     return CompletableFuture.allOf(
             view.shards().stream()
                 .filter(view.layout()::isServing)
-                .map(shard -> session(shard.getId(), end))
+                .map(shard -> session(shard.getId(), end, errors))
                 .toArray(CompletableFuture<?>[]::new))
         .thenApply(opened -> true);
   }
@@ -157,22 +161,27 @@ public final class Requests implements AutoCloseable {
     return context.timeouts.completeAfter(Duration.ofNanos(leftUntil(endNanos)), future, fallback);
   }
 
-  private static void requireOpened(boolean opened, long deadlineNanos) {
+  private static void requireOpened(
+      boolean opened, long deadlineNanos, Map<Integer, String> errors) {
     if (!opened) {
       throw CapstanException.of(
           Failure.UNAVAILABLE,
-          "not every shard has opened a session within %d ms: one may have no leader; see kv admin node list"
-              .formatted(TimeUnit.NANOSECONDS.toMillis(deadlineNanos)));
+          "not every shard has opened a session within %d ms: %s; see kv admin node list"
+              .formatted(
+                  TimeUnit.NANOSECONDS.toMillis(deadlineNanos),
+                  errors.values().stream().findAny().orElse("one may have no leader")));
     }
   }
 
-  private CompletableFuture<Void> session(int shard, long endNanos) {
+  /** Opens a shard's session. Until that succeeds, {@code errors} holds the shard's last error. */
+  private CompletableFuture<Void> session(int shard, long endNanos, Map<Integer, String> errors) {
     CompletableFuture<Void> opened = new CompletableFuture<>();
     context.ids.acquire(
         shard,
         new IdWaiter() {
           @Override
           public boolean granted(WriteId id) {
+            errors.remove(shard);
             opened.complete(null);
             return false; // no write needs the id
           }
@@ -193,9 +202,10 @@ public final class Requests implements AutoCloseable {
             return CompletableFuture.allOf(); // a merge has removed the shard
           }
           CapstanException cause = GrpcErrors.fromStatus(failure);
+          errors.put(shard, "shard " + shard + ": " + cause.error().getMessage());
           boolean again = cause.failure().retryable() || !cause.failure().definite();
           return again && !context.closed && leftUntil(endNanos) > 1
-              ? session(shard, endNanos)
+              ? session(shard, endNanos, errors)
               : CompletableFuture.failedFuture(cause);
         });
   }

@@ -44,6 +44,13 @@ public final class Router {
 
     /** Returns true if a frame is about to be sent, and further requests should join it. */
     boolean hasOpenFrame(String address);
+
+    /**
+     * Returns the candidates that no other node relays for, or none if the client relays nothing.
+     */
+    default List<Node> nearest(List<Node> candidates) {
+      return List.of();
+    }
   }
 
   public Router(Leaders leaders, NodeHealths healths, Load load, Preference preference) {
@@ -88,12 +95,12 @@ public final class Router {
     if (wanted.isPresent()) {
       return wanted.get();
     }
-    List<Node> near = preference.nodesOfZone(candidates);
-    List<Node> nodes = near.isEmpty() ? candidates : near;
+    List<Node> nodes = orAll(load.nearest(candidates), candidates);
+    nodes = orAll(preference.nodesOfZone(nodes), nodes);
     if (affinity != Affinity.ANY) {
       boolean wantsLeader = affinity == Affinity.ANY_LEADER_FIRST;
       List<Node> best = filter(nodes, node -> node.getId().equals(leader) == wantsLeader);
-      nodes = best.isEmpty() ? nodes : best;
+      nodes = orAll(best, nodes);
     }
     for (Node node : nodes) {
       if (load.hasOpenFrame(node.getAddress())) {
@@ -101,6 +108,10 @@ public final class Router {
       }
     }
     return lessBusyOfTwo(nodes);
+  }
+
+  private static List<Node> orAll(List<Node> preferred, List<Node> all) {
+    return preferred.isEmpty() ? all : preferred;
   }
 
   private Node lessBusyOfTwo(List<Node> nodes) {

@@ -47,6 +47,7 @@ import io.capstan.v1.SetReplicationRequest;
 import io.capstan.v1.SetUserRequest;
 import io.capstan.v1.SetUserResponse;
 import io.capstan.v1.User;
+import io.grpc.Channel;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -72,8 +73,12 @@ public final class AdminCalls {
   }
 
   public CompletableFuture<GetClusterResponse> cluster(String address, Duration limit) {
+    return cluster(nodes.channel(address), limit);
+  }
+
+  static CompletableFuture<GetClusterResponse> cluster(Channel channel, Duration limit) {
     return call(
-        stub(address, limit),
+        stub(channel, limit),
         AdminStub::getCluster,
         GetClusterRequest.newBuilder().setKnowsSplits(true).build());
   }
@@ -228,7 +233,10 @@ public final class AdminCalls {
   }
 
   private AdminStub stub(String address, Duration limit) {
-    return AdminGrpc.newStub(nodes.channel(address))
-        .withDeadlineAfter(limit.toNanos(), TimeUnit.NANOSECONDS);
+    return stub(nodes.channel(address), limit);
+  }
+
+  private static AdminStub stub(Channel channel, Duration limit) {
+    return AdminGrpc.newStub(channel).withDeadlineAfter(limit.toNanos(), TimeUnit.NANOSECONDS);
   }
 }

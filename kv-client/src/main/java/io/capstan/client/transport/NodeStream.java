@@ -4,7 +4,9 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.v1.KeyValueGrpc;
 import io.capstan.v1.ResponseFrame;
-import io.grpc.ManagedChannel;
+import io.grpc.Channel;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
@@ -38,7 +40,8 @@ public final class NodeStream {
    */
   static final int GETS_PER_FRAME = 128;
 
-  private final ManagedChannel channel;
+  private final Channel channel;
+  private final Runnable resetBackoff;
   private final Executor writer;
   private final StreamEvents events;
   private final AtomicBoolean writeScheduled = new AtomicBoolean();
@@ -55,11 +58,16 @@ public final class NodeStream {
   /** Confined to the drainer. */
   private @Nullable Pipeline pipeline;
 
+  /** The replaced pipelines that still await responses. Confined to the drainer. */
+  private final List<Pipeline> finishing = new ArrayList<>();
+
+  private volatile boolean renewing;
   private volatile boolean closed;
 
-  NodeStream(ManagedChannel channel, Executor writer, StreamEvents events) {
+  NodeStream(Channel channel, Runnable resetBackoff, Executor writer, StreamEvents events) {
     this.writer = writer;
     this.channel = channel;
+    this.resetBackoff = resetBackoff;
     this.events = events;
   }
 
@@ -96,6 +104,12 @@ public final class NodeStream {
     return writeScheduled.get() && queuedGets.get() < GETS_PER_FRAME;
   }
 
+  /** Sends further operations on a new pipeline. Those in flight finish on the current one. */
+  void renew() {
+    renewing = true;
+    drain();
+  }
+
   /** Fails all current and future operations. */
   void close() {
     closed = true;
@@ -130,10 +144,32 @@ public final class NodeStream {
     } while (seen != 0);
   }
 
+  private void finishReplaced() {
+    if (renewing) {
+      renewing = false;
+      if (pipeline != null) {
+        pipeline.finish();
+        finishing.add(pipeline);
+        pipeline = null;
+      }
+    }
+    for (int i = finishing.size() - 1; i >= 0; i--) {
+      CapstanException end = closed ? clientClosed() : finishing.get(i).broken();
+      if (end != null) {
+        finishing.remove(i).abandon(end);
+      }
+    }
+  }
+
+  private static CapstanException clientClosed() {
+    return CapstanException.of(Failure.UNAVAILABLE, "the client is closed");
+  }
+
   private void drainQueue() {
+    finishReplaced();
     Pipeline current = pipeline;
     if (closed) {
-      loseAll(current, CapstanException.of(Failure.UNAVAILABLE, "the client is closed"));
+      loseAll(current, clientClosed());
       return;
     }
     CapstanException broken = current == null ? null : current.broken();
@@ -176,7 +212,7 @@ public final class NodeStream {
 
   private Pipeline open() {
     // Skip gRPC's growing reconnect backoff, because there is an operation to send.
-    channel.resetConnectBackoff();
+    resetBackoff.run();
     Pipeline opened = new Pipeline(this, events, inFlight);
     pipeline = opened;
     KeyValueGrpc.newStub(channel).pipeline(opened);

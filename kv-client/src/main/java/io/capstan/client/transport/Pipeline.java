@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * One bidirectional gRPC stream to a node. It writes request frames and matches responses by id. A
  * broken pipeline never recovers.
  *
- * <p>Thread safety: {@link #write}, {@link #isReady} and {@link #abandon} are confined to the
- * stream's drainer; gRPC calls the observer's methods one at a time.
+ * <p>Thread safety: {@link #write}, {@link #isReady}, {@link #finish} and {@link #abandon} are
+ * confined to the stream's drainer; gRPC calls the observer's methods one at a time.
  */
 final class Pipeline implements ClientResponseObserver<RequestFrame, ResponseFrame> {
   private static final int FRAME_ITEMS_MAX = 256;
@@ -129,6 +129,14 @@ final class Pipeline implements ClientResponseObserver<RequestFrame, ResponseFra
       if (exchange != null) {
         exchange.answer(FramePacker.unpack(item, i, exchange));
       }
+    }
+  }
+
+  /** Half-closes the stream. The node ends it after its last response. */
+  void finish() {
+    ClientCallStreamObserver<RequestFrame> stream = requests;
+    if (broken == null && stream != null) {
+      stream.onCompleted();
     }
   }
 

@@ -26,7 +26,8 @@ class NodeStreamTest {
 
   private final ManagedChannel channel = InProcessChannelBuilder.forName("no-node").build();
   private final Queue<Runnable> writes = new ArrayDeque<>();
-  private final NodeStream stream = new NodeStream(channel, writes::add, new Ignored());
+  private final NodeStream stream =
+      new NodeStream(channel, channel::resetConnectBackoff, writes::add, new Ignored());
 
   @AfterEach
   void close() {

@@ -8,6 +8,7 @@ import io.capstan.server.frontend.grpc.AdminService;
 import io.capstan.server.frontend.grpc.BackupService;
 import io.capstan.server.frontend.grpc.KeyValueService;
 import io.capstan.server.frontend.grpc.PeerService;
+import io.capstan.server.frontend.grpc.TunnelService;
 import io.capstan.server.node.config.HostPort;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.security.UserAccounts;
@@ -39,6 +40,7 @@ final class Listeners {
   private final UserAccounts users;
   private volatile @Nullable KeyValueService data;
   private volatile @Nullable PeerService peerService;
+  private volatile @Nullable TunnelService tunnels;
   private volatile @Nullable RunningServer server;
   private volatile @Nullable AdminListener admin;
   private volatile @Nullable EtcdListener etcd;
@@ -140,7 +142,24 @@ final class Listeners {
             users,
             parts.access,
             parts.threads.backup()),
+        tunnels(),
         peerService);
+  }
+
+  private TunnelService tunnels() {
+    TunnelService service = new TunnelService(this::tunnelDestination, parts.access);
+    tunnels = service;
+    return service;
+  }
+
+  /**
+   * Uses the listening address for this node, which behind NAT may not reach its advertised one.
+   */
+  private Optional<String> tunnelDestination(String address) {
+    RunningServer listening = server;
+    return listening != null && address.equals(parts.self.getAddress())
+        ? Optional.of(listening.localAddress())
+        : Optional.of(address).filter(parts.view.addresses()::containsValue);
   }
 
   private KeyValueService data() {
@@ -164,6 +183,7 @@ final class Listeners {
   void close() {
     Optional.ofNullable(admin).ifPresent(http -> http.drain(parts.config.timeouts().drain()));
     Optional.ofNullable(etcd).ifPresent(EtcdListener::close);
+    Optional.ofNullable(tunnels).ifPresent(TunnelService::close);
     RunningServer listening = server;
     KeyValueService service = data;
     PeerService peerService = this.peerService;

@@ -3,7 +3,10 @@ package io.capstan.server.transport;
 import io.grpc.Server;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
+import io.grpc.netty.shaded.io.netty.util.NetUtil;
 import io.grpc.protobuf.services.HealthStatusManager;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
@@ -23,6 +26,13 @@ public final class RunningServer implements AutoCloseable {
   /** Returns the bound port, which is the actual port if 0 was requested. */
   public int port() {
     return server.getPort();
+  }
+
+  /** Returns the {@code host:port} at which this process can connect to the server. */
+  public String localAddress() {
+    InetAddress bound = ((InetSocketAddress) server.getListenSockets().get(0)).getAddress();
+    InetAddress host = bound.isAnyLocalAddress() ? InetAddress.getLoopbackAddress() : bound;
+    return NetUtil.toSocketAddressString(host.getHostAddress(), port());
   }
 
   /** Sets the status that the gRPC health service reports for the whole server. */

@@ -81,6 +81,12 @@ final class CapstanLanes {
           overHttp("http-eventual-session", "eventual-session"),
           overHttp(HTTP_UNKEYED, "strong"));
 
+  /** The lanes whose clients connect to one node only, which relays to the others. */
+  private static final List<Row> THROUGH_A_SEED =
+      List.of(
+          variant("seed-strong", "strong", "through a seed"),
+          variant("seed-eventual-session", "eventual-session", "through a seed"));
+
   /**
    * The client configuration of a lane.
    *
@@ -104,12 +110,16 @@ final class CapstanLanes {
     return OF_HTTP_API.stream().anyMatch(row -> row.lane().name().equals(lane));
   }
 
+  static boolean usesOneSeed(String lane) {
+    return THROUGH_A_SEED.stream().anyMatch(row -> row.lane().name().equals(lane));
+  }
+
   static Row of(Lane lane) {
     return named(lane.name(), rows());
   }
 
   private static Stream<Row> rows() {
-    return Stream.concat(ROWS.stream(), OF_HTTP_API.stream());
+    return Stream.of(ROWS, OF_HTTP_API, THROUGH_A_SEED).flatMap(List::stream);
   }
 
   private static Row named(String name, Stream<Row> rows) {
@@ -164,8 +174,12 @@ final class CapstanLanes {
   }
 
   private static Row overHttp(String name, String nativeLane) {
+    return variant(name, nativeLane, "HTTP API");
+  }
+
+  private static Row variant(String name, String nativeLane, String access) {
     Row row = named(nativeLane, ROWS.stream());
-    Lane lane = row.lane().renamed(name, row.lane().reads() + ", HTTP API");
+    Lane lane = row.lane().renamed(name, row.lane().reads() + ", " + access);
     return new Row(lane, row.keyspace(), row.level(), row.quorum());
   }
 

@@ -184,9 +184,7 @@ public final class CapstanTarget implements Target {
   }
 
   private static boolean isDefault(Lane lane) {
-    return !lane.coordinates()
-        && !CapstanLanes.usesEtcdApi(lane.name())
-        && !CapstanLanes.usesHttpApi(lane.name());
+    return !lane.coordinates() && failsOver(lane);
   }
 
   /** Returns the number of lanes that a run of the workload uses if it names none. */
@@ -210,7 +208,9 @@ public final class CapstanTarget implements Target {
 
   /** Returns true if the lane's clients use other nodes when their own is faulty. */
   public static boolean failsOver(Lane lane) {
-    return !CapstanLanes.usesEtcdApi(lane.name()) && !CapstanLanes.usesHttpApi(lane.name());
+    return !CapstanLanes.usesEtcdApi(lane.name())
+        && !CapstanLanes.usesHttpApi(lane.name())
+        && !CapstanLanes.usesOneSeed(lane.name());
   }
 
   private String adminAddress(String node) {
@@ -242,7 +242,11 @@ public final class CapstanTarget implements Target {
           session, row, nodes().stream().map(Node::id).toList(), Randoms.system());
     }
     return new CapstanStoreClient(
-        row, timeout, Ticker.system(), this::colocatedClient, transactions);
+        row,
+        timeout,
+        Ticker.system(),
+        CapstanLanes.usesOneSeed(lane.name()) ? this::confinedClient : this::colocatedClient,
+        transactions);
   }
 
   /** Creates a keyspace on first use, unless servers have it by default. */
@@ -261,6 +265,12 @@ public final class CapstanTarget implements Target {
           keyspace,
           () -> adminClient.admin().createHistoryKeyspace(keyspace, all, false, usual));
     }
+  }
+
+  /** Creates a client that reaches all nodes through one. */
+  private CapstanClient confinedClient(String node, CapstanClient.Builder builder) {
+    String seed = network.hostOf(node) + ":" + cluster.node(node).plan().ports().client();
+    return builder.seeds(seed).seedsOnly().deadline(timeout).build();
   }
 
   /** Creates a client that prefers the node and reaches the others through that node's links. */

@@ -150,6 +150,8 @@ public final class ConnectionFlags {
 
   private CapstanClient connect(Terminal terminal) {
     var builder = CapstanClient.builder().deadline(timeout().orElse(TIMEOUT));
+    // Terminal.warn would flush standard output, which may block the network thread.
+    builder.onSeedFallback(notice -> terminal.err().println("kv: warning: " + notice));
     try {
       builder.seeds(server == null ? local(terminal, builder) : withPorts(server));
     } catch (IllegalArgumentException e) {

@@ -1,0 +1,133 @@
+package io.capstan;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.client.CapstanClient;
+import io.capstan.client.shell.security.DevCertificates;
+import io.capstan.error.GrpcErrors;
+import io.capstan.server.node.Seams;
+import io.capstan.server.testing.Await;
+import io.capstan.server.testing.TestNode;
+import io.capstan.transport.TlsChannels;
+import io.capstan.transport.TlsFiles;
+import io.capstan.transport.Tunnels;
+import io.capstan.v1.AdminGrpc;
+import io.capstan.v1.GetTimeRequest;
+import io.capstan.v1.Grant;
+import io.capstan.v1.Role;
+import io.capstan.v1.SetUserRequest;
+import io.grpc.Channel;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests TLS and roles on connections through a seed. */
+@Tag("slow")
+@Timeout(180)
+@EnabledOnOs(OS.LINUX)
+class SeedSecurityTest {
+  private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final String CERTIFIED = "127.0.0.1";
+  @TempDir private static Path tls;
+  private static TlsFiles admin;
+
+  @BeforeAll
+  static void issue() {
+    DevCertificates certificates = new DevCertificates(tls);
+    assertTrue(certificates.makeAuthority());
+    certificates.makeNode(List.of());
+    certificates.makeUser(DevCertificates.ADMIN);
+    admin = certificates.of(DevCertificates.ADMIN).orElseThrow();
+  }
+
+  @Test
+  void rolesApplyInsideATunnel(@TempDir Path data) throws IOException {
+    try (TestNode node = advertising(CERTIFIED, data);
+        CapstanClient operator = operator(node)) {
+      operator.connect();
+      var reader =
+          SetUserRequest.newBuilder()
+              .setName("reader")
+              .setNewToken(true)
+              .setGrants(
+                  SetUserRequest.Grants.newBuilder()
+                      .addGrants(Grant.newBuilder().setRole(Role.ROLE_READ)));
+      String token = Await.result(operator.admin().setUser(reader.build())).getToken();
+      try (Proxy seed = new Proxy(node.address);
+          Capstan client =
+              Capstan.builder()
+                  .seeds(seed.address())
+                  .seedsOnly()
+                  .tls(admin.authorities())
+                  .token(token)
+                  .deadline(LIMIT)
+                  .build()) {
+        Keyspace<String, String> rows = client.keyspace("strong");
+        assertEquals(Optional.empty(), rows.get("k"));
+        assertEquals(
+            Failure.PERMISSION_DENIED,
+            assertThrows(CapstanException.class, () -> rows.put("k", "v")).failure());
+      }
+      try (var anonymous =
+          new TlsChannels(
+              1, new TlsFiles(admin.authorities(), Optional.empty()), Optional.empty())) {
+        assertEquals("UNAUTHENTICATED", refusal(anonymous, node, CERTIFIED + ":" + node.port));
+      }
+      try (var channels = new TlsChannels(1, admin, Optional.empty())) {
+        assertEquals("EPOCH_STALE", refusal(channels, node, "127.0.0.1:" + node.adminPort));
+      }
+    }
+  }
+
+  @Test
+  void theCertificateMustCoverTheAdvertisedHost(@TempDir Path data) throws IOException {
+    try (TestNode node = advertising("127.0.0.3", data);
+        CapstanClient operator = operator(node)) {
+      String message = Await.failure(operator.admin().nodeStatus("n1")).toString();
+      assertTrue(message.contains("not valid for the host name 127.0.0.3"), message);
+    }
+  }
+
+  /** Returns the error with which the node refuses to open a tunnel. */
+  private static String refusal(TlsChannels channels, TestNode node, String address) {
+    Channel seed = channels.open(node.address);
+    var stub =
+        AdminGrpc.newBlockingStub(
+            Tunnels.of(channels).orElseThrow().open(address, seed, () -> seed));
+    var thrown =
+        assertThrows(
+            StatusRuntimeException.class, () -> stub.getTime(GetTimeRequest.getDefaultInstance()));
+    assertInstanceOf(ConnectException.class, thrown.getCause());
+    return GrpcErrors.fromStatus(thrown).failure().name();
+  }
+
+  private static CapstanClient operator(TestNode node) {
+    return CapstanClient.builder().seeds(node.address).tls(admin).deadline(LIMIT).build();
+  }
+
+  private static TestNode advertising(String host, Path data) throws IOException {
+    TestNode node = new TestNode(data);
+    node.launch(
+        Seams.system(),
+        "--advertise=" + host,
+        "--initial-nodes=n1=" + host + ":" + node.port,
+        "--tls-ca=" + tls.resolve("ca.crt"),
+        "--tls-cert=" + tls.resolve("node.crt"),
+        "--tls-key=" + tls.resolve("node.key"));
+    return node;
+  }
+}
