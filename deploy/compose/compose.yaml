@@ -7,8 +7,9 @@
 # (http://127.0.0.1:3000). --profile tracing adds Jaeger (http://127.0.0.1:16686), to which the
 # nodes send traces when CAPSTAN_TRACE_ENDPOINT is http://jaeger:4318/v1/traces.
 #
-# Clients connect to the names n1, n2 and n3, so they need to be in the network "capstan", like any
-# other service in this file. The project's name, capstan, is in .env: docker-compose 1.29
+# Clients connect to the names n1, n2 and n3, so they belong in the network "capstan". For clients
+# on the host, publish one node's port 7400.
+# The project's name, capstan, is in .env: docker-compose 1.29
 # cannot read it from this file.
 x-node: &node
   image: capstan
