@@ -110,6 +110,7 @@ class ForwardedPortIT {
     assertEquals(
         IntStream.range(0, 3 * WRITES).boxed().toList(), watched.stream().sorted().toList());
     leader.start();
+    cluster.awaitReady();
     Lab.awaitAgreement(client);
     assertEquals(1, notices.size(), notices::toString);
   }
@@ -175,6 +176,7 @@ class ForwardedPortIT {
     assertEquals(1, increment(client));
     cluster.node("n2").kill();
     cluster.othersThan("n1").forEach(ServerProcess::start);
+    cluster.awaitReady();
     Lab.awaitAgreement(client);
     assertEquals(List.of(), notices);
   }
@@ -205,6 +207,9 @@ class ForwardedPortIT {
       assertEquals(seed.address(), local.put(KEY, KEY).receipt().orElseThrow().nodeAddress());
       assertTrue(local.exists(KEY).value());
     }
+    var strong = RequestOptions.DEFAULT.withLevel(Level.STRONG).withDeadline(Duration.ofSeconds(1));
+    assertTrue(
+        Lab.failure(client.keyspaceAsync("strong").with(strong).get(KEY)).failure().definite());
     var brief =
         client.transactions().with(RequestOptions.DEFAULT.withDeadline(Duration.ofSeconds(3)));
     CapstanException refusal =
@@ -220,7 +225,17 @@ class ForwardedPortIT {
     Path rows = Files.writeString(directory.resolve("rows.csv"), "key,value\na,1\nb,2\nc,3\nd,4\n");
     Path exported = directory.resolve("rows.jsonl");
     kv(seed, "keyspace", "create", "loaded");
-    kv(seed, "load", rows.toString(), "-k", "loaded", "--key", "key", "--value", "value");
+    kv(
+        seed,
+        "load",
+        rows.toString(),
+        "-k",
+        "loaded",
+        "--header",
+        "--key",
+        "key",
+        "--value",
+        "value");
     kv(seed, "export", exported.toString(), "-k", "loaded");
     assertEquals(4, Files.readAllLines(exported).size());
     kv(seed, "admin", "node", "list");

@@ -4,9 +4,11 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
 import io.capstan.runtime.Futures;
+import io.capstan.runtime.Ticker;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
+import io.grpc.ClientInterceptors;
 import io.grpc.ConnectivityState;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
@@ -51,7 +53,17 @@ final class Route extends Channel {
    */
   private static final int QUIET_PROBES = 6;
 
-  private record Connection(ManagedChannel channel, boolean direct) {
+  /** A verified channel, and the view of it that calls use. */
+  private record Connection(ManagedChannel channel, Channel calls, boolean direct) {
+    static Connection ofSocket(ManagedChannel channel) {
+      return new Connection(channel, channel, true);
+    }
+
+    static Connection ofTunnel(ManagedChannel channel, Ticker ticker) {
+      return new Connection(
+          channel, ClientInterceptors.intercept(channel, new IdleCheck(ticker)), false);
+    }
+
     boolean is(ConnectivityState state) {
       return channel.getState(false) == state;
     }
@@ -92,7 +104,7 @@ final class Route extends Channel {
       if (known.is(ConnectivityState.TRANSIENT_FAILURE)) {
         routes.serial.execute(this::tunnelIfDue);
       }
-      return known.channel().newCall(method, options);
+      return known.calls().newCall(method, options);
     }
     CompletableFuture<Channel> found = new CompletableFuture<>();
     routes.serial.execute(() -> await(found, options.getDeadline()));
@@ -116,7 +128,7 @@ final class Route extends Channel {
     routes.serial.execute(
         () -> {
           if (current == null) {
-            use(new Connection(connector.seeds.channel(address), true));
+            use(Connection.ofSocket(connector.seeds.channel(address)));
           }
         });
   }
@@ -136,7 +148,7 @@ final class Route extends Channel {
     if (connector.isClosed()) {
       close();
     } else if (known != null && known.isUsable()) {
-      release(each -> each.complete(known.channel()));
+      release(each -> each.complete(known.calls()));
     } else {
       search();
       limitWait(call, deadline);
@@ -239,10 +251,7 @@ final class Route extends Channel {
 
   private void connectDirectly(Runnable onFailure) {
     attempt(
-        direct,
-        connector.direct(address),
-        channel -> use(new Connection(channel, true)),
-        onFailure);
+        direct, connector.direct(address), channel -> use(Connection.ofSocket(channel)), onFailure);
   }
 
   private void tunnelIfDue() {
@@ -257,7 +266,7 @@ final class Route extends Channel {
     attempt(
         tunnel,
         connector.through(seed, address),
-        channel -> tunnelOpened(new Connection(channel, false)),
+        channel -> tunnelOpened(Connection.ofTunnel(channel, routes.settings.ticker())),
         () -> {
           if (tunnel.hasFailedWith(Failure.EPOCH_STALE)) {
             routes.settings.refreshView().run();
@@ -341,7 +350,7 @@ final class Route extends Channel {
     if (previous != null) {
       retire(previous.channel());
     }
-    release(call -> call.complete(next.channel()));
+    release(call -> call.complete(next.calls()));
     if (!next.direct()) {
       probeLater(next, 1);
     }
