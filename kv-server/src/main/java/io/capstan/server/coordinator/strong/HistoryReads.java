@@ -116,6 +116,11 @@ record HistoryReads(
     }
     Watched watched = new Watched(lineage, keyspace, request.getKeys(), request.getWantBefore());
     ChangesResult cached = recent.from(watched, from);
+    if (cached != null && request.getWaitMillis() == 0) {
+      // A reader that does not wait wants the latest revision, and would ask again at once.
+      readAhead(view, request, watched, cached.getNext());
+      cached = recent.from(watched, from);
+    }
     if (cached != null) {
       return cached.toBuilder()
           .setRevision(Math.max(cached.getRevision(), view.head().getRevision()))
@@ -124,6 +129,12 @@ record HistoryReads(
     ChangesResult page = ChangeReads.page(view, request);
     recent.add(watched, from, page);
     return page;
+  }
+
+  private void readAhead(HistoryView view, ReadChanges request, Watched watched, Position from) {
+    if (from.getRevision() <= view.head().getRevision() && recent.from(watched, from) == null) {
+      recent.add(watched, from, ChangeReads.page(view, request.toBuilder().setFrom(from).build()));
+    }
   }
 
   /** Adds a transaction's reads to its response. Never fails, because the write is committed. */
