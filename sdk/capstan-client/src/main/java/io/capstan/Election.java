@@ -1,8 +1,9 @@
 package io.capstan;
 
 import com.google.protobuf.ByteString;
-import io.capstan.client.recipes.WaitQueue;
+import io.capstan.ring.KeyRanges;
 import io.capstan.runtime.Ticker;
+import io.capstan.v1.KeyRange;
 import io.capstan.v1.RowRevision;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -48,7 +49,7 @@ public final class Election<V> {
 
   /** Returns the current leader, or empty if there is none. */
   public Optional<Leader<V>> leader() {
-    return members().first().map(this::leader);
+    return first().row().map(this::leader);
   }
 
   /**
@@ -60,18 +61,20 @@ public final class Election<V> {
   public Optional<Leader<V>> awaitLeaderAfter(long token, Duration wait) {
     long endNanos = Recipe.endOf(wait);
     while (true) {
-      WaitQueue.Members members = members();
-      Optional<RowRevision> later = members.first().filter(row -> row.getCreated() > token);
+      Waiters.First first = first();
+      Optional<RowRevision> later = first.row().filter(row -> row.getCreated() > token);
       long left = endNanos - Ticker.system().nanos();
       if (later.isPresent() || left <= 0) {
         return later.map(this::leader);
       }
-      recipe.awaitChange(members.revision(), left);
+      // While there is a leader, other candidates come and go without effect.
+      KeyRange keys = first.row().map(row -> KeyRanges.one(row.getKey())).orElseGet(recipe::rows);
+      recipe.awaitChange(keys, first.revision(), left);
     }
   }
 
-  private WaitQueue.Members members() {
-    return recipe.await("leader", shard -> new WaitQueue(shard, recipe.key()).members());
+  private Waiters.First first() {
+    return recipe.await("leader", recipe.waiters()::first);
   }
 
   private Leader<V> leader(RowRevision row) {

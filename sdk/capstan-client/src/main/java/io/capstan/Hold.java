@@ -33,13 +33,14 @@ public final class Hold implements AutoCloseable {
     Call.checkMayBlock();
     long endNanos = Recipe.endOf(wait);
     Lease lease = Lease.keptAlive(recipe.caller(), recipe.name(), recipe.shard(), ttl);
-    WaitQueue queue = new WaitQueue(lease.shard(), recipe.key());
     Optional<Hold> hold = Optional.empty();
-    try {
+    try (Waiters.View view = recipe.waiters().view(lease.shard())) {
+      WaitQueue queue = new WaitQueue(view, recipe.key());
       hold =
           Call.await(
               recipe
                   .caller()
+                  .blocking()
                   .read(
                       recipe.kind(), recipe.name(), sender -> turn(queue, lease, value, endNanos)));
       return hold;

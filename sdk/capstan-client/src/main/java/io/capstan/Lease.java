@@ -45,11 +45,30 @@ public final class Lease implements AutoCloseable {
   static Lease keptAlive(
       Caller caller, Object name, CompletionStage<ShardHistory> shard, Duration ttl) {
     checkTtl(ttl);
-    Lease lease =
-        Call.await(caller.read("lease", name, sender -> shard.thenCompose(own -> grant(own, ttl))));
-    lease.renewed(lease.endNanos - lease.ttlNanos);
-    lease.endWhenDue();
-    return lease;
+    CompletableFuture<Boolean> abandoned = new CompletableFuture<>();
+    try {
+      return Call.await(
+          caller
+              .blocking()
+              .read(
+                  "lease",
+                  name,
+                  sender ->
+                      shard
+                          .thenCompose(own -> grant(own, ttl))
+                          .thenApply(lease -> lease.start(abandoned))));
+    } catch (RuntimeException | Error e) {
+      abandoned.complete(true);
+      throw e;
+    }
+  }
+
+  /** Starts the renewals as soon as the grant arrives, before any application code runs. */
+  private Lease start(CompletionStage<Boolean> abandoned) {
+    Futures.reportFailure(abandoned.thenAccept(ended::complete));
+    renewed(endNanos - ttlNanos);
+    endWhenDue();
+    return this;
   }
 
   static void checkTtl(Duration ttl) {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.client.ShardHistory;
 import io.capstan.ring.KeyRanges;
 import io.capstan.runtime.Ticker;
+import io.capstan.v1.KeyRange;
 import io.capstan.v1.ReadChanges;
 import java.time.Duration;
 import java.util.Optional;
@@ -34,6 +35,15 @@ record Recipe(Caller caller, String name, String kind) {
     return key().concat(ByteString.copyFromUtf8(suffix));
   }
 
+  /** Returns the keys of the items or waiters. */
+  KeyRange rows() {
+    return KeyRanges.prefix(key("/"));
+  }
+
+  Waiters waiters() {
+    return caller.sharing().recipes().waiters(this);
+  }
+
   CompletionStage<ShardHistory> shard() {
     return caller
         .keyspace()
@@ -43,8 +53,8 @@ record Recipe(Caller caller, String name, String kind) {
 
   /** Sends one request, which must be {@link #repeatable}, and blocks for the result. */
   <T> T await(String verb, Function<ShardHistory, CompletionStage<T>> request) {
-    Call.checkMayBlock();
-    return Call.await(caller.read(verb, name, sender -> repeatable(shard().thenCompose(request))));
+    return Call.await(
+        caller.blocking().read(verb, name, sender -> repeatable(shard().thenCompose(request))));
   }
 
   /** Reports an unknown outcome as UNAVAILABLE, for a write that is harmless to repeat. */
@@ -72,27 +82,23 @@ record Recipe(Caller caller, String name, String kind) {
                     : CompletableFuture.failedFuture(failure));
   }
 
-  /** Blocks for up to a second until one of this recipe's rows changes after {@code revision}. */
-  void awaitChange(long revision, long nanosMax) {
+  /** Blocks for up to a second until one of the keys changes after {@code revision}. */
+  void awaitChange(KeyRange keys, long revision, long nanosMax) {
     ReadChanges.Builder request =
         ReadChanges.newBuilder()
-            .setKeys(KeyRanges.prefix(key("/")))
+            .setKeys(keys)
+            .setMaxBytes(CatchUp.SMALL_PAGE_BYTES)
             .setWaitMillis(
                 (int) Math.max(1, Math.min(1_000, TimeUnit.NANOSECONDS.toMillis(nanosMax))));
     request.getFromBuilder().setRevision(revision + 1);
-    Call.await(
-        caller
-            .withoutListener()
-            .read(
-                "wait",
-                name,
-                sender ->
-                    shard()
-                        .thenCompose(
-                            shard ->
-                                unless(
-                                    io.capstan.error.Failure.REVISION_COMPACTED,
-                                    shard.changes(request.build())))));
+    awaitUnreported(
+        shard ->
+            unless(io.capstan.error.Failure.REVISION_COMPACTED, shard.changes(request.build())));
+  }
+
+  /** Blocks for a wait, which the listener must not count as a slow request. */
+  <T> void awaitUnreported(Function<ShardHistory, CompletionStage<T>> wait) {
+    Call.await(caller.withoutListener().read("wait", name, sender -> shard().thenCompose(wait)));
   }
 
   /** Returns the ticker time at which a wait that starts now ends. */

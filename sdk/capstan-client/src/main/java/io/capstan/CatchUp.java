@@ -1,0 +1,81 @@
+package io.capstan;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.capstan.client.HistoryOperations;
+import io.capstan.v1.Change;
+import io.capstan.v1.ChangesResult;
+import io.capstan.v1.KeyRange;
+import io.capstan.v1.Position;
+import io.capstan.v1.ReadChanges;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+/** A read of the changes that bring a cached range of keys up to date. Used once. */
+final class CatchUp {
+  /** The page size above which changes carry so many values that listing the keys is cheaper. */
+  static final int SMALL_PAGE_BYTES = 32 << 10;
+
+  private static final int PAGES_MAX = 8;
+
+  private final HistoryOperations shard;
+  private final ReadChanges.Builder request;
+  private final List<Change> changes = new ArrayList<>();
+  private long target = Long.MAX_VALUE;
+
+  /** The changes up to and including a revision, in order. */
+  record Delta(List<Change> changes, long revision) {}
+
+  /** Creates a read that is linearizable if the reads of {@code shard} are. */
+  CatchUp(HistoryOperations shard, KeyRange keys) {
+    this.shard = shard;
+    this.request = ReadChanges.newBuilder().setKeys(keys);
+  }
+
+  /** Stops at a revision instead of the latest one. */
+  CatchUp through(long revision) {
+    target = revision;
+    return this;
+  }
+
+  /** Gives up instead of transferring a large page. */
+  CatchUp ifSmall() {
+    request.setMaxBytes(SMALL_PAGE_BYTES);
+    return this;
+  }
+
+  /** Returns the changes after a revision, or empty if they are compacted or too many. */
+  CompletionStage<Optional<Delta>> after(long revision) {
+    if (target == revision) {
+      return completedFuture(Optional.of(new Delta(changes, revision)));
+    }
+    return read(Position.newBuilder().setRevision(revision + 1).build(), PAGES_MAX)
+        .thenApply(delta -> delta.filter(found -> found.revision() >= revision));
+  }
+
+  private CompletionStage<Optional<Delta>> read(Position from, int pagesLeft) {
+    return Recipe.unless(
+            io.capstan.error.Failure.REVISION_COMPACTED,
+            shard.changes(request.setFrom(from).build()))
+        .thenCompose(
+            page ->
+                page.isEmpty() || page.get().getWithheld()
+                    ? completedFuture(Optional.empty())
+                    : add(page.get(), pagesLeft - 1));
+  }
+
+  private CompletionStage<Optional<Delta>> add(ChangesResult page, int pagesLeft) {
+    target = Math.min(target, page.getRevision());
+    for (Change change : page.getChangesList()) {
+      if (change.getRevision() <= target) {
+        changes.add(change);
+      }
+    }
+    if (page.getNext().getRevision() > target) {
+      return completedFuture(Optional.of(new Delta(changes, target)));
+    }
+    return pagesLeft == 0 ? completedFuture(Optional.empty()) : read(page.getNext(), pagesLeft);
+  }
+}
