@@ -21,6 +21,11 @@
       <artifactId>kv-client</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.capstan</groupId>
+      <artifactId>capstan-client</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-core</artifactId>
     </dependency>

@@ -4,8 +4,8 @@ import java.util.Optional;
 import java.util.stream.DoubleStream;
 
 /** The median and the range of a set of values. */
-record Spread(double median, double min, double max) {
-  static Optional<Spread> of(DoubleStream values) {
+public record Spread(double median, double min, double max) {
+  public static Optional<Spread> of(DoubleStream values) {
     double[] sorted = values.sorted().toArray();
     int count = sorted.length;
     if (count == 0) {
