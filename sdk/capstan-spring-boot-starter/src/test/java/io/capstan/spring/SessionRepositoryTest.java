@@ -1,0 +1,208 @@
+package io.capstan.spring;
+
+import static io.capstan.spring.Applications.FIRST;
+import static io.capstan.spring.Applications.SECOND;
+import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.springframework.session.FindByIndexNameSessionRepository.PRINCIPAL_NAME_INDEX_NAME;
+
+import io.capstan.Capstan;
+import io.capstan.Codec;
+import io.capstan.Entry;
+import io.capstan.Level;
+import io.capstan.RefusedException;
+import java.io.InvalidObjectException;
+import java.io.ObjectStreamException;
+import java.io.Serializable;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.session.FindByIndexNameSessionRepository;
+import org.springframework.session.Session;
+
+/** Interleavings of requests, each represented by its own copy of a session. */
+@Tag("slow")
+class SessionRepositoryTest {
+  private final FindByIndexNameSessionRepository<Session> first = repository(FIRST);
+  private final FindByIndexNameSessionRepository<Session> second = repository(SECOND);
+
+  record Unreadable() implements Serializable {
+    private Object readResolve() throws ObjectStreamException {
+      throw new InvalidObjectException("from another release");
+    }
+  }
+
+  @Test
+  void noSlowRequestUndoesALogout() {
+    List<Consumer<Session>> changes =
+        List.of(
+            slow -> slow.setAttribute("a", 1),
+            Session::changeSessionId,
+            SessionRepositoryTest::accessLater,
+            slow -> slow.setMaxInactiveInterval(Duration.ofDays(1)));
+    for (Consumer<Session> change : changes) {
+      Session slow = logIn("slow");
+      String id = slow.getId();
+      change.accept(slow);
+      String newId = slow.getId();
+      second.deleteById(id);
+      first.save(slow);
+      assertNull(first.findById(id));
+      assertNull(first.findById(newId));
+      assertEquals(Map.of(), first.findByPrincipalName("slow"));
+    }
+  }
+
+  @Test
+  void aLogoutUnderTheOldIdEndsARenamedSession() {
+    Session session = logIn("renamed");
+    String oldId = session.getId();
+    session.changeSessionId();
+    first.save(session);
+    assertNull(second.findById(oldId));
+    assertEquals(Set.of(session.getId()), second.findByPrincipalName("renamed").keySet());
+    second.deleteById(oldId);
+    assertNull(first.findById(session.getId()));
+  }
+
+  @Test
+  void aLogoutUnderAnUnsavedIdEndsTheSession() {
+    Session session = logIn("unsaved");
+    String oldId = session.getId();
+    first.deleteById(session.changeSessionId());
+    assertNull(second.findById(oldId));
+  }
+
+  @Test
+  void aRequestWithTheOldIdNeitherWritesNorLearnsTheNewId() {
+    Session login = logIn("fixation");
+    Session slow = load(login);
+    String oldId = slow.getId();
+    login.changeSessionId();
+    first.save(login);
+    slow.setAttribute("a", 1);
+    slow.changeSessionId();
+    second.save(slow);
+    assertEquals(oldId, slow.getId());
+    assertNull(load(login).getAttribute("a"));
+  }
+
+  @Test
+  void aHundredRequestsMergeTheirChangesWhileRenewing() {
+    Session session = logIn("busy");
+    List<Session> copies = Stream.generate(() -> load(session)).limit(100).toList();
+    Applications.inParallel(
+        100,
+        i -> {
+          accessLater(copies.get(i));
+          copies.get(i).setAttribute("a" + i, i);
+          (i % 2 == 0 ? first : second).save(copies.get(i));
+        });
+    assertEquals(101, load(session).getAttributeNames().size());
+  }
+
+  @Test
+  void theExpirySlidesWithoutAWritePerRequest() {
+    Session session = logIn("sliding");
+    assertEquals(Duration.ofMinutes(45), session.getMaxInactiveInterval());
+    Entry<String, byte[]> created = row(session);
+    session.setLastAccessedTime(session.getCreationTime().plusSeconds(30));
+    first.save(session);
+    assertEquals(created.version(), row(session).version());
+    accessLater(session);
+    first.save(session);
+    assertTrue(row(session).expiresAt().orElseThrow().isAfter(created.expiresAt().orElseThrow()));
+  }
+
+  @Test
+  void aSlowRenewalKeepsANewerTimeout() {
+    Session session = logIn("remembered");
+    Session slow = load(session);
+    session.setMaxInactiveInterval(Duration.ofSeconds(Integer.MAX_VALUE));
+    first.save(session);
+    accessLater(slow);
+    second.save(slow);
+    assertEquals(Optional.empty(), row(session).expiresAt());
+  }
+
+  @Test
+  @Timeout(120)
+  void anExpiredSessionStaysExpired() {
+    Session session = logIn("expired");
+    session.setMaxInactiveInterval(Duration.ofMillis(20));
+    first.save(session);
+    while (second.findById(session.getId()) != null) {
+      Thread.onSpinWait();
+    }
+    session.setMaxInactiveInterval(Duration.ofHours(1));
+    first.save(session);
+    assertEquals(Map.of(), second.findByPrincipalName("expired"));
+  }
+
+  @Test
+  void aLookupFindsExactlyTheUsersSessions() {
+    Session phone = logIn("ann}");
+    Session laptop = logIn("ann}");
+    Set<String> ids = Set.of(phone.getId(), laptop.getId());
+    Session switched = logIn("ann}");
+    switched.setAttribute(PRINCIPAL_NAME_INDEX_NAME, "ann");
+    first.save(switched);
+    assertEquals(ids, second.findByPrincipalName("ann}").keySet());
+    assertEquals(Set.of(switched.getId()), second.findByPrincipalName("ann").keySet());
+  }
+
+  @Test
+  void badIdsAndAttributesLockNobodyOut() {
+    assertNull(first.findById("x".repeat(5000)));
+    Session session = logIn("deployed");
+    session.setAttribute("old", new Unreadable());
+    session.setAttribute("large", new byte[900_000]);
+    first.save(session);
+    session.setAttribute("too large", new byte[900_000]);
+    assertThrows(RefusedException.class, () -> first.save(session));
+    assertEquals(Set.of(PRINCIPAL_NAME_INDEX_NAME, "large"), load(session).getAttributeNames());
+    first.deleteById(session.getId());
+    assertNull(second.findById(session.getId()));
+  }
+
+  private Session logIn(String user) {
+    Session session = first.createSession();
+    session.setAttribute(PRINCIPAL_NAME_INDEX_NAME, user);
+    first.save(session);
+    return session;
+  }
+
+  private Session load(Session session) {
+    return requireNonNull(second.findById(session.getId()));
+  }
+
+  private static void accessLater(Session session) {
+    session.setLastAccessedTime(session.getCreationTime().plus(Duration.ofMinutes(5)));
+  }
+
+  private static Entry<String, byte[]> row(Session session) {
+    return FIRST
+        .getBean(Capstan.class)
+        .keyspace("spring-sessions", Codec.utf8(), Codec.bytes())
+        .at(Level.STRONG)
+        .entry(session.getId().substring(0, 36))
+        .orElseThrow();
+  }
+
+  @SuppressWarnings("unchecked")
+  static FindByIndexNameSessionRepository<Session> repository(
+      ConfigurableApplicationContext instance) {
+    return instance.getBean(FindByIndexNameSessionRepository.class);
+  }
+}
