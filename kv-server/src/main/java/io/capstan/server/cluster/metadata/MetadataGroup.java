@@ -163,8 +163,8 @@ public final class MetadataGroup {
       return CompletableFuture.failedFuture(rescaling.refusal());
     }
     // Every node that handles the change checks, because the originating node may predate the
-    // check.
-    return needsAllMembers(command)
+    // check. A cluster-wide format proves the support of all members, even of those that are down.
+    return needsAllMembers(command) && !view.get().supports(Feature.CLUSTER_FORMAT)
         ? requireSupport(view.members(), command).thenCompose(supported -> append(command))
         : append(command);
   }

@@ -113,6 +113,15 @@ class MetadataGroupTest {
     assertEquals(DONE, Await.result(group.propose(registers)));
   }
 
+  @Test
+  void aMemberThatIsDownDoesNotBlockAFeatureOfTheClustersFormat() {
+    group.open(new Leader());
+    view.advance(DONE.getMetadata().toBuilder().setFormat(Feature.CLUSTER_FORMAT.format()).build());
+    var siblings = COMMAND.toBuilder();
+    siblings.getCreateKeyspaceBuilder().setSiblings(true);
+    assertEquals(DONE, Await.result(group.propose(siblings.build())));
+  }
+
   private void greets(int number, int format) {
     HelloResponse greeting =
         HelloResponse.newBuilder().setNode(Clusters.node(number)).setMetadataFormat(format).build();
