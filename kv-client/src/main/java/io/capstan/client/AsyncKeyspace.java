@@ -68,6 +68,25 @@ public final class AsyncKeyspace {
     this.header = Operations.header(name, options);
   }
 
+  private AsyncKeyspace(AsyncKeyspace original, int incarnation, Duration deadline) {
+    this.requests = original.requests;
+    this.watchCalls = original.watchCalls;
+    this.expiries = original.expiries;
+    this.crdts = original.crdts;
+    this.session = original.session;
+    this.name = original.name;
+    this.options = original.options;
+    this.deadlineNanos = deadline.toNanos();
+    this.header = original.header(incarnation);
+  }
+
+  /**
+   * Returns a view whose requests fail with KEYSPACE_GONE in any other incarnation, unless it is 0.
+   */
+  AsyncKeyspace confinedTo(int incarnation, Duration deadline) {
+    return new AsyncKeyspace(this, incarnation, deadline);
+  }
+
   public String name() {
     return name;
   }

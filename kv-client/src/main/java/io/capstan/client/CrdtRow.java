@@ -132,8 +132,8 @@ public final class CrdtRow {
         result);
   }
 
-  CrdtRow withDeadline(Duration deadline) {
-    return new CrdtRow(rows.with(rows.options().withDeadline(deadline)), writer, key);
+  CrdtRow confinedTo(int incarnation, Duration deadline) {
+    return new CrdtRow(rows.confinedTo(incarnation, deadline), writer, key);
   }
 
   AsyncKeyspace rows() {

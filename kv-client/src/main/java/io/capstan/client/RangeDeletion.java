@@ -147,6 +147,12 @@ public final class RangeDeletion {
 
   private CompletionStage<Progress> stepFailed(Throwable failure) {
     forget(failure);
+    if (plan != null
+        && reads.isOutdated(plan)
+        && CapstanException.from(failure).failure().definite()) {
+      plan = null;
+      return nextStep();
+    }
     return CapstanException.from(failure).failure() == Failure.EPOCH_STALE
         ? nextStep()
         : CompletableFuture.failedStage(failure);

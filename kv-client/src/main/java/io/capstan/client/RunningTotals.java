@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.client.CounterBatch.Addition;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.crdt.EntryIds;
+import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Sweeper;
@@ -21,6 +22,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * earlier call.
  */
 final class RunningTotals {
+  private static final CompletionStage<Void> DONE = CompletableFuture.allOf();
   private static final long SWEEP_MILLIS = 10;
   private static final long WRITE_NANOS_MIN = Duration.ofMillis(1).toNanos();
 
@@ -178,17 +181,44 @@ final class RunningTotals {
       return CompletableFuture.completedFuture(null);
     }
 
-    CrdtRow counter = first.counter().withDeadline(Duration.ofNanos(timeoutNanos));
+    // The total includes earlier additions, which must not reach a recreated keyspace.
+    int incarnation = incarnation(first.counter(), view);
+    CrdtRow counter = first.counter().confinedTo(incarnation, Duration.ofNanos(timeoutNanos));
     CompletionStage<?> written = total.write(counter, sum, batch, nowMillis, first.lease());
     if (additions.size() > 1) {
       sharedWrites.add(batch);
       sweeper.soon();
     }
-    return written.handle(
-        (done, failure) -> {
-          sharedWrites.remove(batch);
-          batch.complete(failure);
-          return null;
-        });
+    return written
+        .handle(
+            (done, failure) -> {
+              sharedWrites.remove(batch);
+              if (failure != null
+                  && CapstanException.from(failure).failure() == Failure.KEYSPACE_GONE) {
+                return startOver(total, additions, incarnation, failure);
+              }
+              batch.complete(failure);
+              return DONE;
+            })
+        .thenCompose(Function.identity());
+  }
+
+  /** Repeats refused additions with a new total, if the view shows another incarnation. */
+  private CompletionStage<Void> startOver(
+      RunningTotal total, List<Addition> additions, int dropped, Throwable refusal) {
+    CrdtRow counter = additions.get(0).counter();
+    List<Addition> pending = additions.stream().filter(each -> !each.promise().isDone()).toList();
+    return counter
+        .rows()
+        .view()
+        .thenCompose(
+            view ->
+                pending.isEmpty() || incarnation(counter, view) == dropped
+                    ? CompletableFuture.failedFuture(refusal)
+                    : write(total, pending, view));
+  }
+
+  private static int incarnation(CrdtRow counter, ClusterView view) {
+    return view.keyspace(counter.rows().name()).map(known -> known.getIncarnation()).orElse(0);
   }
 }

@@ -97,7 +97,18 @@ public final class Scanner {
             reads.scan(cursor.target, request(cursor), range.reverse()).thenApply(cursor::take));
       }
     }
-    return ShardedReads.allOf(fetches).thenCompose(this::merge);
+    return ShardedReads.allOf(fetches)
+        .exceptionallyCompose(this::ignoreIfOutdated)
+        .thenCompose(this::merge);
+  }
+
+  /**
+   * Lets {@link #merge} plan again if the requests did not suit the mode of a recreated keyspace.
+   */
+  private CompletionStage<List<Completion>> ignoreIfOutdated(Throwable failure) {
+    return plan != null && reads.isOutdated(plan)
+        ? CompletableFuture.completedFuture(List.of())
+        : CompletableFuture.failedFuture(failure);
   }
 
   /** Divides a cursor among the current owners of its slices, so that no node has to relay it. */

@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -133,8 +134,17 @@ final class ShardedReads {
     List<CompletableFuture<List<Completion>>> answers = new ArrayList<>();
     positions.forEach(
         (target, part) ->
-            answers.add(readKeys(target, part.stream().map(keys::get).toList(), endNanos)));
-    return allOf(answers).thenApply(completions -> merge(keys.size(), parts, completions));
+            answers.add(readKeys(view, target, part.stream().map(keys::get).toList(), endNanos)));
+    return allOf(answers)
+        .thenApply(completions -> merge(keys.size(), parts, completions))
+        .exceptionallyCompose(
+            failure -> {
+              // A recreated keyspace may place the keys differently.
+              ClusterView latest = requests.cachedView();
+              return latest != null && incarnation(latest) != incarnation(view)
+                  ? batchGet(latest, keys, endNanos)
+                  : CompletableFuture.failedFuture(failure);
+            });
   }
 
   /**
@@ -142,24 +152,32 @@ final class ShardedReads {
    * too large for one response is split in half.
    */
   private CompletableFuture<List<Completion>> readKeys(
-      Target target, List<ByteString> keys, long endNanos) {
-    return send(target, Operations.batchGet(keys), requests.leftUntil(endNanos))
+      ClusterView planned, Target target, List<ByteString> keys, long endNanos) {
+    Function<ClusterView, Target> unlessRecreated =
+        view -> {
+          if (incarnation(view) != incarnation(planned)) {
+            throw CapstanException.of(
+                Failure.KEYSPACE_GONE, "the keyspace was dropped or recreated");
+          }
+          return target;
+        };
+    return send(unlessRecreated, Operations.batchGet(keys), requests.leftUntil(endNanos))
         .thenApply(List::of)
         .exceptionallyCompose(
             failure -> {
               boolean tooLarge = CapstanException.from(failure).failure() == Failure.LIMIT_EXCEEDED;
               return tooLarge && target.eventual() && keys.size() > 1
-                  ? readInHalves(target, keys, endNanos)
+                  ? readInHalves(planned, target, keys, endNanos)
                   : CompletableFuture.failedFuture(failure);
             });
   }
 
   private CompletableFuture<List<Completion>> readInHalves(
-      Target target, List<ByteString> keys, long endNanos) {
+      ClusterView planned, Target target, List<ByteString> keys, long endNanos) {
     int middle = keys.size() / 2;
-    return readKeys(target, keys.subList(0, middle), endNanos)
+    return readKeys(planned, target, keys.subList(0, middle), endNanos)
         .thenCombine(
-            readKeys(target, keys.subList(middle, keys.size()), endNanos),
+            readKeys(planned, target, keys.subList(middle, keys.size()), endNanos),
             (first, second) -> Stream.concat(first.stream(), second.stream()).toList());
   }
 
@@ -223,7 +241,7 @@ final class ShardedReads {
     } else {
       operation.setScan(scan);
     }
-    return send(target, operation.build(), deadlineNanos);
+    return send(view -> target, operation.build(), deadlineNanos);
   }
 
   List<Receipt> receipts(List<Completion> completions) {
@@ -237,7 +255,8 @@ final class ShardedReads {
         .thenApply(done -> parts.stream().map(CompletableFuture::join).toList());
   }
 
-  private CompletableFuture<Completion> send(Target target, Operation operation, long nanos) {
-    return requests.submit(new Request(operation, header, view -> target, nanos, session));
+  private CompletableFuture<Completion> send(
+      Function<ClusterView, Target> target, Operation operation, long nanos) {
+    return requests.submit(new Request(operation, header, target, nanos, session));
   }
 }
