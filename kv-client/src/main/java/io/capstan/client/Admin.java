@@ -92,6 +92,11 @@ public final class Admin {
     this.deadline = deadline;
   }
 
+  /** Returns the client's deadline, which applies to calls that take no limit. */
+  public Duration deadline() {
+    return deadline;
+  }
+
   /**
    * Creates the keyspaces that do not exist, and waits briefly until all responding members know
    * them. Safe to repeat, and to call from many clients at once. Fails with KEYSPACE_EXISTS if a
@@ -146,8 +151,8 @@ public final class Admin {
 
   /**
    * Creates an EVENTUAL keyspace whose rows are linearizable registers: STRONG reads see every
-   * completed write, without a leader. Fails with VERSION_UNSUPPORTED unless all members respond
-   * and support registers.
+   * completed write, without a leader. Fails with VERSION_UNSUPPORTED until all members support
+   * registers.
    *
    * @return the keyspace, which has plain rows if a node of an earlier release handled the request
    */
@@ -164,7 +169,7 @@ public final class Admin {
   /**
    * Creates an EVENTUAL keyspace that keeps siblings, for {@link
    * io.capstan.client.merge.AsyncSiblings} and the other CRDTs in its package. Fails with
-   * VERSION_UNSUPPORTED unless all members respond and support siblings.
+   * VERSION_UNSUPPORTED until all members support siblings.
    *
    * @return the keyspace, which lacks siblings if a node of an earlier release handled the request
    */
@@ -180,7 +185,7 @@ public final class Admin {
 
   /**
    * Creates a STRONG keyspace with history, for {@link ShardHistory}. Fails with
-   * VERSION_UNSUPPORTED unless all members respond and support history.
+   * VERSION_UNSUPPORTED until all members support history.
    *
    * @return the keyspace, which lacks history if a node of an earlier release handled the request
    */

@@ -220,9 +220,9 @@ final class KeyspaceRun {
         .take(left())
         .thenCompose(
             found ->
-                survey
-                    .propagate(found, lacksIt, left())
-                    .thenApply(done -> lacksIt.test(found.newest())))
+                lacksIt.test(found.newest())
+                    ? survey.propagate(found, lacksIt, left()).thenApply(done -> true)
+                    : CompletableFuture.completedFuture(false))
         .exceptionally(failure -> false);
   }
 

@@ -11,7 +11,9 @@ import io.capstan.client.fake.DigestScript;
 import io.capstan.client.fake.FakeCluster;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.KeyspaceDefinition;
 import io.capstan.v1.AlterKeyspaceRequest;
+import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Level;
@@ -20,6 +22,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -155,6 +158,53 @@ final class AdminTest {
       assertEquals(2, cluster.node(1).changeCalls());
       assertEquals(1, cluster.node(3).changeCalls());
     }
+  }
+
+  private CompletionStage<List<Keyspace>> ensure(String name) {
+    var permanent = CreateKeyspaceRequest.newBuilder().setName(name).setMode(Mode.MODE_STRONG);
+    var definition =
+        new KeyspaceDefinition(permanent.build(), AlterKeyspaceRequest.getDefaultInstance());
+    return client.admin().ensureKeyspaces(List.of(definition), Duration.ofMinutes(1));
+  }
+
+  private void nextChangeOfEachNode(Change change) {
+    IntStream.rangeClosed(1, 3).forEach(node -> cluster.node(node).nextChange(change));
+  }
+
+  private int changeCalls() {
+    return IntStream.rangeClosed(1, 3).map(node -> cluster.node(node).changeCalls()).sum();
+  }
+
+  @Test
+  void ensureResolvesAnUnknownOutcome() throws Exception {
+    nextChangeOfEachNode(Change.carryOutThenBreak());
+
+    assertEquals("new", done(ensure("new")).get(0).getName());
+    assertEquals(1, changeCalls());
+  }
+
+  @Test
+  void ensureRepeatsACreationThatWasLost() throws Exception {
+    nextChangeOfEachNode(Change.refuse(Failure.OUTCOME_UNKNOWN));
+
+    assertEquals("new", done(ensure("new")).get(0).getName());
+  }
+
+  @Test
+  void dropIfExistsResolvesAnUnknownOutcome() throws Exception {
+    nextChangeOfEachNode(Change.carryOutThenBreak());
+
+    assertTrue(done(client.admin().dropKeyspaceIfExists("k", Duration.ofMinutes(1))));
+  }
+
+  @Test
+  void dropIfExistsDoesNotRepeatADropThatMayStillBeApplied() throws Exception {
+    nextChangeOfEachNode(Change.refuse(Failure.OUTCOME_UNKNOWN));
+
+    assertEquals(
+        Failure.OUTCOME_UNKNOWN,
+        failed(client.admin().dropKeyspaceIfExists("k", Duration.ofMinutes(1))).failure());
+    assertEquals(1, changeCalls());
   }
 
   @Test

@@ -288,6 +288,15 @@ final class CommandsTest {
         prints(
             "keyspace create orders --default-level strong", 0, "(?s)KEYSPACE.*orders .*strong.*"),
         fails("keyspace create orders", 3, "(?s)kv: KEYSPACE_EXISTS.*"),
+        prints("keyspace create orders --if-not-exists", 0, "(?s)KEYSPACE.*orders .*strong.*"),
+        fails(
+            "keyspace create orders --if-not-exists --default-level session",
+            3,
+            "(?s).*default-level is strong instead of session.*alter orders --default-level session.*"),
+        fails("keyspace create other --if-not-exists --siblings", 2, "(?s)kv: --siblings is for.*"),
+        prints("keyspace create other --if-not-exists", 0, "(?s)KEYSPACE.*other .*"),
+        prints("keyspace drop other --if-exists --yes", 0, "dropped other"),
+        prints("keyspace drop other --if-exists --yes", 0, "there is no keyspace other"),
         prints(
             "keyspace list --json", 0, "(?s)\\{\"keyspace\":\"k\".*\n\\{\"keyspace\":\"orders\".*"),
         prints("keyspace describe orders", 0, "(?s)KEYSPACE.*orders.*"),

@@ -33,7 +33,7 @@ public final class HistoryWrites {
     if (needed && !keyspace.hasHistory()) {
       throw CapstanException.of(
           Failure.OPERATION_UNSUPPORTED,
-          "keyspace '%s' keeps no history, which watches, leases and transactions need; create one that does: kv keyspace create NAME --history 10m"
+          "keyspace '%s' keeps no history, which watches, leases, locks, queues and revision-based transactions need; use a separate keyspace for them, because history rules out client.transact, TTLs and splits: kv keyspace create NAME --history 10m"
               .formatted(keyspace.getName()));
     }
   }

@@ -1,16 +1,20 @@
 package io.capstan.client.shell.admin.keyspace;
 
+import io.capstan.client.Admin;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.admin.AdminFlags;
+import io.capstan.protocol.KeyspaceDefinition;
 import io.capstan.v1.AlterKeyspaceRequest;
+import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Retention;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -24,6 +28,7 @@ import picocli.CommandLine.Parameters;
     footer = {
       "%nExamples:",
       "  kv keyspace create orders",
+      "  kv keyspace create logins --default-level strong --if-not-exists",
       "  kv keyspace create carts --hash-tags",
       "  kv keyspace create ledger --pinned",
       "  kv keyspace create config --history 10m",
@@ -82,8 +87,16 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
       converter = RetentionText.class,
       description =
           "STRONG, permanent: retains changes for a duration, for N revisions, or forever. Enables"
-              + " watches, leases and transactions.")
+              + " watches, leases, locks and queues. Rules out TTLs, splits, and transactions"
+              + " with begin or client.transact.")
   private @Nullable Retention history;
+
+  @Option(
+      names = "--if-not-exists",
+      description =
+          "Succeeds if the keyspace exists with the same permanent properties and the given"
+              + " options. Otherwise names the differences.")
+  private boolean ifNotExists;
 
   private final Terminal terminal;
 
@@ -128,92 +141,87 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
           "--history requires ordered writes, which EVENTUAL keyspaces do not have",
           "leave it out, or give --mode strong");
     }
-  }
-
-  @Override
-  public Integer call() {
-    KeyspaceOptions chosen = options.chosen();
-    checkCombination();
-    if (history != null) {
-      return createWithHistory(history, chosen);
-    }
-    if (linearizableRegister) {
-      return createRegisters(chosen);
-    }
-    if (siblings) {
-      return createSiblings(chosen);
-    }
-    if (pinned) {
-      return print(
-          flags.ask(
-              terminal, client -> client.admin().createPinnedKeyspace(name, hashTags, chosen)));
-    }
-    Keyspace created =
-        flags.ask(
-            terminal,
-            client ->
-                hashTags
-                    ? client.admin().createTaggedKeyspace(name, chosen)
-                    : client.admin().createKeyspace(name, mode.proto, chosen));
-    if (hashTags && !created.getHashTags()) {
-      throw CommandFailed.unavailable(
-          "keyspace '" + name + "' was created without hash tags: a node runs an earlier release",
-          "upgrade all nodes, drop the keyspace, and create it again");
-    }
-    return print(created);
-  }
-
-  private int createWithHistory(Retention retention, KeyspaceOptions chosen) {
-    Keyspace created =
-        flags.ask(
-            terminal,
-            client -> client.admin().createHistoryKeyspace(name, retention, hashTags, chosen));
-    if (!created.hasHistory()) {
-      throw CommandFailed.unavailable(
-          "keyspace '" + name + "' was created without history: a node runs an earlier release",
-          "upgrade all nodes, drop the keyspace, and create it again");
-    }
-    return print(created);
-  }
-
-  private int createRegisters(KeyspaceOptions chosen) {
-    if (mode != Replication.eventual) {
+    if (linearizableRegister && mode != Replication.eventual) {
       throw CommandFailed.usage(
           "--linearizable-register is for EVENTUAL keyspaces; the rows of STRONG ones are"
               + " linearizable",
           "give --mode eventual, or leave it out");
     }
-    Keyspace created =
-        flags.ask(terminal, client -> client.admin().createRegisterKeyspace(name, chosen));
-    if (!created.getLinearizableRegister()) {
-      throw CommandFailed.unavailable(
-          "keyspace '" + name + "' was created without registers: a node runs an earlier release",
-          "upgrade all nodes, drop the keyspace, and create it again");
-    }
-    return print(created);
-  }
-
-  private int createSiblings(KeyspaceOptions chosen) {
-    if (mode != Replication.eventual) {
+    if (siblings && mode != Replication.eventual) {
       throw CommandFailed.usage(
           "--siblings is for EVENTUAL keyspaces; STRONG keyspaces have no concurrent writes",
           "give --mode eventual, or leave it out");
     }
-    Keyspace created =
-        flags.ask(terminal, client -> client.admin().createSiblingsKeyspace(name, chosen));
-    if (!created.getSiblings()) {
-      throw CommandFailed.unavailable(
-          "keyspace '" + name + "' was created without siblings: a node runs an earlier release",
-          "upgrade all nodes, drop the keyspace, and create it again");
-    }
-    return print(created);
   }
 
-  /** Enables the conflict journal if requested, then prints the new keyspace. */
-  private int print(Keyspace created) {
-    Keyspace configured = options.journal(name).map(this::alter).orElse(created);
-    KeyspaceText.print(terminal, flags.json(), List.of(configured));
+  @Override
+  public Integer call() {
+    KeyspaceDefinition definition = definition();
+    checkCombination();
+    Keyspace keyspace = ifNotExists ? ensure(definition) : create(definition);
+    KeyspaceText.print(terminal, flags.json(), List.of(keyspace));
     return Exit.OK.code();
+  }
+
+  private KeyspaceDefinition definition() {
+    var permanent =
+        CreateKeyspaceRequest.newBuilder()
+            .setName(name)
+            .setMode(mode.proto)
+            .setHashTags(hashTags)
+            .setPinned(pinned)
+            .setLinearizableRegister(linearizableRegister)
+            .setSiblings(siblings);
+    if (history != null) {
+      permanent.setHistory(history);
+    }
+    return new KeyspaceDefinition(permanent.build(), options.change(name));
+  }
+
+  private Keyspace ensure(KeyspaceDefinition definition) {
+    return flags
+        .ask(
+            terminal,
+            client ->
+                client.admin().ensureKeyspaces(List.of(definition), client.admin().deadline()))
+        .get(0);
+  }
+
+  private Keyspace create(KeyspaceDefinition definition) {
+    KeyspaceOptions chosen = definition.creation().getOptions();
+    Keyspace created = flags.ask(terminal, client -> send(client.admin(), chosen));
+    requireCreatedWith("history", history == null || created.hasHistory());
+    requireCreatedWith("hash tags", !hashTags || created.getHashTags());
+    requireCreatedWith("registers", !linearizableRegister || created.getLinearizableRegister());
+    requireCreatedWith("siblings", !siblings || created.getSiblings());
+    return options.journal(name).map(this::alter).orElse(created);
+  }
+
+  private CompletionStage<Keyspace> send(Admin admin, KeyspaceOptions chosen) {
+    if (history != null) {
+      return admin.createHistoryKeyspace(name, history, hashTags, chosen);
+    }
+    if (linearizableRegister) {
+      return admin.createRegisterKeyspace(name, chosen);
+    }
+    if (siblings) {
+      return admin.createSiblingsKeyspace(name, chosen);
+    }
+    if (pinned) {
+      return admin.createPinnedKeyspace(name, hashTags, chosen);
+    }
+    return hashTags
+        ? admin.createTaggedKeyspace(name, chosen)
+        : admin.createKeyspace(name, mode.proto, chosen);
+  }
+
+  private void requireCreatedWith(String property, boolean satisfied) {
+    if (!satisfied) {
+      throw CommandFailed.unavailable(
+          "keyspace '%s' was created without %s: a node runs an earlier release"
+              .formatted(name, property),
+          "upgrade all nodes, drop the keyspace, and create it again");
+    }
   }
 
   private Keyspace alter(AlterKeyspaceRequest journal) {

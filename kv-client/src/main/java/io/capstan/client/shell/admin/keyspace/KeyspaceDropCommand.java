@@ -25,6 +25,9 @@ final class KeyspaceDropCommand implements Callable<Integer> {
   @Option(names = "--yes", description = "Confirms it.")
   private boolean confirmed;
 
+  @Option(names = "--if-exists", description = "Succeeds if there is no such keyspace.")
+  private boolean ifExists;
+
   private final Terminal terminal;
 
   KeyspaceDropCommand(Terminal terminal) {
@@ -36,13 +39,19 @@ final class KeyspaceDropCommand implements Callable<Integer> {
     if (!confirmed) {
       throw CommandFailed.usage(
           "all rows of \"" + name + "\" would be lost",
-          "to confirm it: kv keyspace drop " + name + " --yes");
+          "to confirm it: kv keyspace drop " + name + (ifExists ? " --if-exists" : "") + " --yes");
     }
-    flags.ask(terminal, client -> client.admin().dropKeyspace(name));
+    boolean existed =
+        flags.ask(
+            terminal,
+            client ->
+                ifExists
+                    ? client.admin().dropKeyspaceIfExists(name, client.admin().deadline())
+                    : client.admin().dropKeyspace(name).thenApply(done -> true));
     if (flags.json()) {
-      JsonWriter.print(terminal.out(), json -> json.field("dropped", name));
+      JsonWriter.print(terminal.out(), json -> json.field(existed ? "dropped" : "absent", name));
     } else {
-      terminal.out().println("dropped " + name);
+      terminal.out().println(existed ? "dropped " + name : "there is no keyspace " + name);
     }
     return Exit.OK.code();
   }

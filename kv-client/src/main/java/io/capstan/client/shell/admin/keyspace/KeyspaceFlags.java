@@ -9,7 +9,6 @@ import io.capstan.client.shell.output.Amounts;
 import io.capstan.limits.Limits;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.Keyspace;
-import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Quorum;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -66,18 +65,6 @@ final class KeyspaceFlags {
           "EVENTUAL: number of lost writes that each node keeps for kv conflicts; 0 (default)"
               + " disables the journal.")
   private @Nullable Integer conflictJournal;
-
-  /** Returns the given options for a new keyspace, except the {@link #journal} size. */
-  KeyspaceOptions chosen() {
-    var chosen = KeyspaceOptions.newBuilder();
-    defaultLevel().ifPresent(chosen::setDefaultLevel);
-    maxValueBytes().ifPresent(chosen::setMaxValueBytes);
-    readQuorum().ifPresent(chosen::setReadQuorum);
-    writeQuorum().ifPresent(chosen::setWriteQuorum);
-    count("--min-write", minWrite).ifPresent(chosen::setMinWrite);
-    count("--sync-interval", syncIntervalMillis).ifPresent(chosen::setSyncIntervalMillis);
-    return chosen.build();
-  }
 
   /**
    * Returns the request that enables the conflict journal of a new keyspace, if one was requested.

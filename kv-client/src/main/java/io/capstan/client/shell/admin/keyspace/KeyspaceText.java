@@ -6,6 +6,7 @@ import io.capstan.client.shell.output.ByteSizes;
 import io.capstan.client.shell.output.Table;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.KeyspaceComparison;
 import io.capstan.ring.ShardLayout;
 import io.capstan.util.JsonWriter;
 import io.capstan.util.Spelling;
@@ -64,7 +65,9 @@ final class KeyspaceText {
             + (keyspace.getPinned() ? ", pinned" : "")
             + (keyspace.getLinearizableRegister() ? ", registers" : "")
             + (keyspace.getSiblings() ? ", siblings" : "")
-            + (keyspace.hasHistory() ? ", history " + RetentionText.of(keyspace.getHistory()) : "")
+            + (keyspace.hasHistory()
+                ? ", history " + KeyspaceComparison.text(keyspace.getHistory())
+                : "")
             + journal(keyspace.getOptions().getConflictJournal()),
         level(keyspace.getOptions().getDefaultLevel()),
         maxValueBytes(keyspace),
@@ -114,7 +117,7 @@ final class KeyspaceText {
                 .field("pinned", ShardLayout.isPinned(keyspace));
           }
           if (keyspace.hasHistory()) {
-            json.field("history", RetentionText.of(keyspace.getHistory()));
+            json.field("history", KeyspaceComparison.text(keyspace.getHistory()));
           }
           json.field("incarnation", keyspace.getIncarnation());
           if (size != null) {

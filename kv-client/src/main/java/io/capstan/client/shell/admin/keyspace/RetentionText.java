@@ -7,7 +7,7 @@ import java.time.Duration;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Parsing and formatting of history retention: a duration, a revision count, or {@code all}. */
+/** The parser of history retention: a duration, a revision count, or {@code all}. */
 final class RetentionText implements ITypeConverter<Retention> {
   @Override
   public Retention convert(String text) {
@@ -26,14 +26,5 @@ final class RetentionText implements ITypeConverter<Retention> {
           "history retention must be positive, for example 10m, 1000 (revisions), or all");
     }
     return retention.build();
-  }
-
-  static String of(Retention retention) {
-    if (retention.getMillis() > 0) {
-      return retention.getMillis() % 1000 == 0
-          ? retention.getMillis() / 1000 + "s"
-          : retention.getMillis() + "ms";
-    }
-    return retention.getRevisions() > 0 ? Long.toString(retention.getRevisions()) : "all";
   }
 }
