@@ -30,6 +30,7 @@
     <module>sdk/capstan-bom</module>
     <module>sdk/capstan-ycsb</module>
     <module>jepsen-lite</module>
+    <module>sdk/capstan-test</module>
     <module>deploy</module>
     <module>deploy/bench/harness</module>
   </modules>

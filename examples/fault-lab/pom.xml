@@ -15,7 +15,7 @@
   <dependencies>
     <dependency>
       <groupId>io.capstan</groupId>
-      <artifactId>jepsen-lite</artifactId>
+      <artifactId>capstan-test</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

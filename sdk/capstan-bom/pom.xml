@@ -33,6 +33,11 @@
       <!-- For tests. -->
       <dependency>
         <groupId>io.capstan</groupId>
+        <artifactId>capstan-test</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.capstan</groupId>
         <artifactId>jepsen-lite</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -3,10 +3,10 @@ package shop;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.capstan.Capstan;
-import io.capstan.jepsen.checker.Verdict;
-import io.capstan.jepsen.junit.ApplicationHistory;
-import io.capstan.jepsen.junit.CapstanCluster;
-import io.capstan.jepsen.junit.FaultyCluster;
+import io.capstan.test.ApplicationHistory;
+import io.capstan.test.CapstanCluster;
+import io.capstan.test.TestCluster;
+import io.capstan.test.Verdict;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -21,20 +21,20 @@ class BoxOfficeTest {
   }
 
   @Test
-  void twoPeopleCannotHaveOneSeat(FaultyCluster cluster) {
+  void twoPeopleCannotHaveOneSeat(TestCluster cluster) {
     sell(cluster, "balcony", BoxOffice::book);
     seats.assertValid();
   }
 
   @Test
-  void anUnsafeBookingSellsASeatTwice(FaultyCluster cluster) {
+  void anUnsafeBookingSellsASeatTwice(TestCluster cluster) {
     sell(cluster, "stalls", BoxOffice::bookInHaste);
     Verdict verdict = seats.check();
     assertEquals(Verdict.Kind.INVALID, verdict.kind(), verdict.reason());
     System.out.println(verdict.reason());
   }
 
-  private void sell(FaultyCluster cluster, String block, Sale sale) {
+  private void sell(TestCluster cluster, String block, Sale sale) {
     String away = cluster.followers("strong").get(0);
     try (Capstan anns = client(cluster, cluster.leader("strong"));
         Capstan bobs = client(cluster, away)) {
@@ -56,7 +56,7 @@ class BoxOfficeTest {
     }
   }
 
-  private static Capstan client(FaultyCluster cluster, String preferred) {
+  private static Capstan client(TestCluster cluster, String preferred) {
     return Capstan.builder()
         .seeds(cluster.seeds())
         .prefer(preferred)

@@ -53,16 +53,20 @@ public record ServerJvm(
    */
   public static ServerJvm ofThisProcess() {
     ServerJvm jvm =
-        new ServerJvm(
-            Path.of(System.getProperty("java.home"), "bin", "java"),
-            Runtime.version().feature(),
-            System.getProperty("java.class.path"),
-            HEAP_MEBIBYTES,
-            ClassArchive.inheritedOptions(),
-            List.of());
+        of(System.getProperty("java.class.path"))
+            .withArchiving(ClassArchive.inheritedOptions().toArray(String[]::new));
     return jvm.archiving.isEmpty()
         ? ServerArchive.addTo(jvm, System.getenv(ARCHIVES_VARIABLE))
         : jvm;
+  }
+
+  /** Returns a configuration with this process's JVM, another class path and no archive. */
+  public static ServerJvm of(String classPath) {
+    return new ServerJvm(
+        Path.of(System.getProperty("java.home"), "bin", "java"),
+        Runtime.version().feature(),
+        classPath,
+        HEAP_MEBIBYTES);
   }
 
   ServerJvm withArchiving(String... switches) {

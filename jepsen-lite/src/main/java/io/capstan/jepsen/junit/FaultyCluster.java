@@ -61,7 +61,7 @@ public final class FaultyCluster implements AutoCloseable {
    * @throws IllegalStateException if the cluster does not become ready; the message gives the cause
    */
   public static FaultyCluster start(Path directory, int nodes, Map<String, String> settings) {
-    return serving(new FaultyCluster(directory, nodes, ServerJvm.ofThisProcess(), settings));
+    return start(directory, nodes, ServerJvm.ofThisProcess(), settings);
   }
 
   /**
@@ -73,10 +73,12 @@ public final class FaultyCluster implements AutoCloseable {
   public static FaultyCluster startWithDiskFaults(
       Path directory, int nodes, Map<String, String> settings) {
     ServerJvm jvm = SyncDelay.install(ServerJvm.ofThisProcess(), directory);
-    return serving(new FaultyCluster(directory, nodes, jvm, settings));
+    return start(directory, nodes, jvm, settings);
   }
 
-  private static FaultyCluster serving(FaultyCluster started) {
+  static FaultyCluster start(
+      Path directory, int nodes, ServerJvm jvm, Map<String, String> settings) {
+    FaultyCluster started = new FaultyCluster(directory, nodes, jvm, settings);
     try {
       started.restore();
       return started;
@@ -89,6 +91,14 @@ public final class FaultyCluster implements AutoCloseable {
   /** Returns the {@code host:port} of every node, for {@code Capstan.builder().seeds(…)}. */
   public List<String> seeds() {
     return cluster.addresses();
+  }
+
+  /**
+   * Returns the {@code host:port} of one node. A client with only this seed and {@code seedsOnly()}
+   * is on that node's side of a partition.
+   */
+  public String address(String node) {
+    return cluster.node(node).address();
   }
 
   /** Returns the ids of all nodes: {@code n1}, {@code n2} and so on. */

@@ -1,13 +1,18 @@
 package io.capstan.jepsen.junit;
 
 import io.capstan.jepsen.cluster.Directories;
+import io.capstan.jepsen.cluster.ServerJvm;
+import io.capstan.jepsen.cluster.SyncDelay;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** The cluster of one test or test class. Not thread-safe. */
+/**
+ * The cluster of one test or test class. capstan-test calls its methods by reflection. Not
+ * thread-safe.
+ */
 final class TestCluster {
   private final FaultyCluster cluster;
   private final Path directory;
@@ -20,14 +25,32 @@ final class TestCluster {
 
   /** Starts a cluster in a directory named after the test, and blocks until it is serving. */
   static TestCluster start(String test, CapstanCluster annotation) throws IOException {
+    return start(
+        test,
+        annotation.nodes(),
+        annotation.settings(),
+        annotation.diskFaults(),
+        ServerJvm.ofThisProcess());
+  }
+
+  /** Starts nodes with their own class path. This is the entry point of capstan-test. */
+  static TestCluster start(
+      String test, int nodes, String[] settings, boolean diskFaults, String classPath)
+      throws IOException {
+    return start(test, nodes, settings, diskFaults, ServerJvm.of(classPath));
+  }
+
+  private static TestCluster start(
+      String test, int nodes, String[] settings, boolean diskFaults, ServerJvm jvm)
+      throws IOException {
+    if (nodes < 1) {
+      throw new IllegalArgumentException("a cluster needs at least one node, not " + nodes);
+    }
+    Map<String, String> parsed = Settings.of(settings);
     Path all = Files.createDirectories(output().resolve("capstan-clusters"));
     Path directory = Files.createTempDirectory(all, test + "-");
-    Map<String, String> settings = Settings.of(annotation.settings());
-    return new TestCluster(
-        annotation.diskFaults()
-            ? FaultyCluster.startWithDiskFaults(directory, annotation.nodes(), settings)
-            : FaultyCluster.start(directory, annotation.nodes(), settings),
-        directory);
+    ServerJvm chosen = diskFaults ? SyncDelay.install(jvm, directory) : jvm;
+    return new TestCluster(FaultyCluster.start(directory, nodes, chosen, parsed), directory);
   }
 
   /** Returns the build output directory, or the temporary directory if there is none. */

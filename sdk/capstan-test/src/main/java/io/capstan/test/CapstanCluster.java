@@ -1,0 +1,49 @@
+package io.capstan.test;
+
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Inherited;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+
+/**
+ * Starts a cluster of local server processes before the tests of a class, and stops it afterwards.
+ * Test and lifecycle methods receive the cluster by declaring a parameter of type {@link
+ * TestCluster}.
+ *
+ * <p>By default, the tests of the class run sequentially on the same cluster, and data persists
+ * between them. Before each test, all faults are healed and all nodes are running. If a test fails,
+ * the nodes' logs are kept, and their location is attached to the failure.
+ *
+ * <p>Use {@link TestCluster#start} instead if the seeds are needed earlier, as for a Spring
+ * context.
+ */
+@Documented
+@Inherited
+@Target(ElementType.TYPE)
+@Retention(RetentionPolicy.RUNTIME)
+@ExtendWith(ClusterExtension.class)
+@Execution(ExecutionMode.SAME_THREAD)
+public @interface CapstanCluster {
+  /** The number of nodes, which are named {@code n1}, {@code n2} and so on. */
+  int nodes() default 3;
+
+  /**
+   * Settings for every node, each written as {@code key=value}. See
+   * docs/reference/configuration.md.
+   */
+  String[] settings() default {};
+
+  /** Whether to start a new cluster for each test, which takes a few seconds each time. */
+  boolean freshForEachTest() default false;
+
+  /**
+   * Whether tests may hang and slow down disks, which requires Linux and a C compiler named {@code
+   * cc}.
+   */
+  boolean diskFaults() default false;
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.capstan.test;
+
+import org.jspecify.annotations.NullMarked;
