@@ -27,6 +27,7 @@
     <module>extensions/kv-backup-s3</module>
     <module>testing/kv-sim</module>
     <module>sdk/capstan-client</module>
+    <module>sdk/capstan-spring-boot-starter</module>
     <module>sdk/capstan-bom</module>
     <module>sdk/capstan-ycsb</module>
     <module>jepsen-lite</module>
@@ -70,6 +71,9 @@
     <ratis.version>3.3.0</ratis.version>
     <rocksdb.version>11.8.1</rocksdb.version>
     <slf4j.version>2.0.17</slf4j.version>
+    <spring-boot.version>4.2.0</spring-boot.version>
+    <spring-boot-3.version>3.5.16</spring-boot-3.version>
+    <spring-session-3.version>3.5.7</spring-session-3.version>
     <testcontainers.version>2.0.5</testcontainers.version>
 
     <plugin.assembly.version>3.7.1</plugin.assembly.version>

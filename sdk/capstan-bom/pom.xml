@@ -22,6 +22,11 @@
       </dependency>
       <dependency>
         <groupId>io.capstan</groupId>
+        <artifactId>capstan-spring-boot-starter</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.capstan</groupId>
         <artifactId>kv-client</artifactId>
         <version>${project.version}</version>
       </dependency>
