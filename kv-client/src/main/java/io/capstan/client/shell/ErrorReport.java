@@ -15,6 +15,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.InvalidPathException;
 import java.util.Arrays;
+import java.util.Locale;
 import java.util.Optional;
 import picocli.CommandLine;
 import picocli.CommandLine.IExecutionExceptionHandler;
@@ -72,10 +73,18 @@ final class ErrorReport implements IExecutionExceptionHandler, IParameterExcepti
   }
 
   private static String didYouMean(String word, CommandLine command) {
-    return Spelling.nearest(word, command.getSubcommands().keySet())
-        .map(near -> "did you mean '" + near + "'? ")
-        .orElse("")
-        .concat(helpOf(command));
+    Optional<String> similar =
+        Spelling.nearest(word.toLowerCase(Locale.ROOT), command.getSubcommands().keySet())
+            .map(near -> "did you mean '" + near + "'? ");
+    // In "set KEY VALUE", the unknown word is the key.
+    boolean topLevel = command.getParent() == null;
+    Optional<String> equivalent =
+        Equivalents.of(topLevel ? word : command.getCommandName()).map(text -> text + "; ");
+    String advice =
+        topLevel
+            ? equivalent.or(() -> similar).orElse("")
+            : similar.orElse("") + equivalent.orElse("");
+    return advice + helpOf(command);
   }
 
   private static String helpOf(CommandLine command) {

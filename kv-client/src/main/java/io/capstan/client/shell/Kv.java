@@ -48,6 +48,7 @@ import picocli.CommandLine.Help;
 import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
@@ -64,9 +65,7 @@ import picocli.CommandLine.Spec;
       "  kv get greeting --receipt      the value, and how the read was served",
       "  kv demo                        each level in three zones, and in a partition",
       "  kv shell                       many commands on one connection",
-      "  kv server --help               runs one node in the foreground, as under systemd",
       "  kv server --check              validates a node's configuration without starting it",
-      "  kv archive                     writes a class-data archive, so that both start faster",
       "  kv help put                    more about one command",
       "%nEnvironment: KV_HOME is the local cluster's directory (default .kv)."
     })
@@ -178,6 +177,8 @@ public final class Kv implements Callable<Integer> {
       builtIns.forEach((name, command) -> kv.addSubcommand(name, command.apply(terminal)));
       plugIns.forEach(command -> kv.addSubcommand(command.name(), command.command(terminal)));
       kv.addSubcommand(new HelpCommand());
+      kv.getCommandSpec().usageMessage().commandListHeading("");
+      kv.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, new CommandList());
     }
     return configure(kv, terminal);
   }

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 import picocli.CommandLine.HelpCommand;
@@ -25,6 +26,38 @@ class KvTest {
             help.contains(exit.code() + "   " + exit.meaning()), () -> exit + " is not in " + help);
       }
     }
+  }
+
+  @Test
+  void theHelpGroupsCommandsByPurpose() {
+    var terminal = CapturedTerminal.piped();
+    assertEquals(0, terminal.kv("--help"));
+    String help = terminal.out();
+    assertTrue(
+        help.matches("(?s).*\nLocal cluster:\n  up .*\nRows:\n  get .*\nOther:.*added-by-test.*"),
+        help);
+    Kv.builtIns().keySet().forEach(name -> assertTrue(help.contains("\n  " + name), name));
+  }
+
+  @Test
+  void redisCommandsGetTheirEquivalents() {
+    Map.of(
+            "ttl k",
+            "get KEY --json",
+            "GET k",
+            "did you mean 'get'?",
+            "SET k v",
+            "put KEY VALUE",
+            "set k v",
+            "put KEY VALUE",
+            "EXPIRE k 5",
+            "touch KEY --ttl")
+        .forEach(
+            (line, advice) -> {
+              var terminal = CapturedTerminal.piped();
+              assertEquals(2, terminal.kv(line.split(" ")));
+              assertTrue(terminal.err().contains(advice), terminal.err());
+            });
   }
 
   @Test

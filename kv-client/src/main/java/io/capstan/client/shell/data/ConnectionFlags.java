@@ -119,6 +119,20 @@ public final class ConnectionFlags {
             .anyMatch(Objects::nonNull);
   }
 
+  /**
+   * Returns true if an address or credentials are given, so that a directory alone does not say how
+   * to connect.
+   */
+  public boolean isRemote(Terminal terminal) {
+    ConnectionFlags all = withDefaults(terminal);
+    return all.server != null || all.authority != null || all.namesUser();
+  }
+
+  /** Returns these options, with those of the kv shell, if any, in place of omitted ones. */
+  public ConnectionFlags withDefaults(Terminal terminal) {
+    return terminal.shared().map(shell -> or(shell.connection())).orElse(this);
+  }
+
   boolean namesCluster() {
     return server != null || dir != null;
   }
@@ -129,7 +143,7 @@ public final class ConnectionFlags {
 
   /** Opens a new client. Inside the kv shell, omitted options default to the shell's. */
   public CapstanClient open(Terminal terminal) {
-    return terminal.shared().map(shell -> or(shell.connection())).orElse(this).connect(terminal);
+    return withDefaults(terminal).connect(terminal);
   }
 
   private ConnectionFlags or(ConnectionFlags shell) {

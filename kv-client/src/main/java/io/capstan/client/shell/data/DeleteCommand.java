@@ -10,6 +10,8 @@ import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.WritingCommand;
 import io.capstan.client.shell.output.Bytes;
+import java.util.Arrays;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -50,7 +52,7 @@ public final class DeleteCommand implements Callable<Integer>, TransactionStep, 
   private String start = "";
 
   @Option(names = "--end", paramLabel = "KEY", description = "The end key, exclusive.")
-  private String end = "";
+  private @Nullable String end;
 
   @Option(names = "--yes", description = "Deletes a range without asking.")
   private boolean confirmed;
@@ -69,7 +71,8 @@ public final class DeleteCommand implements Callable<Integer>, TransactionStep, 
 
   @Override
   public Integer call() {
-    boolean isRange = !(prefix + start + end).isEmpty();
+    String before = Objects.requireNonNullElse(end, "");
+    boolean isRange = !(prefix + start + before).isEmpty();
     if (isRange == (key != null)) {
       throw CommandFailed.usage(
           isRange
@@ -85,7 +88,8 @@ public final class DeleteCommand implements Callable<Integer>, TransactionStep, 
       throw CommandFailed.usage("--counter deletes one counter, not a range", "give a KEY");
     }
     ScanRange range =
-        ScanRange.prefix(form.bytes(prefix)).from(form.bytes(start)).to(form.bytes(end));
+        ScanRange.prefix(form.bytes(prefix)).from(form.bytes(start)).to(form.bytes(before));
+    warnOfBounds(range);
     return request.run(
         terminal,
         rows -> {
@@ -93,6 +97,18 @@ public final class DeleteCommand implements Callable<Integer>, TransactionStep, 
           Exit exit = confirmed || deleter.isConfirmed() ? deleter.run() : Exit.REFUSED;
           return exit.code();
         });
+  }
+
+  private void warnOfBounds(ScanRange range) {
+    if (end == null) {
+      return;
+    }
+    if (range.end().isEmpty()) {
+      terminal.warn("--end is empty, so the range has no end; leave it out if that is intended");
+    } else if (Arrays.compareUnsigned(range.start().toByteArray(), range.end().toByteArray())
+        >= 0) {
+      terminal.warn("--start is not before --end in byte order, so the range has no rows");
+    }
   }
 
   @Override

@@ -50,7 +50,9 @@ record EventualExplanation(
 
   private void explainCoordinator(List<String> replicas) {
     String wanted = request.node().orElse("");
-    if (replicas.contains(wanted)) {
+    if (replicas.size() == 1) {
+      to.line("asks", "%s, the only replica", to.node(replicas.get(0)));
+    } else if (replicas.contains(wanted)) {
       to.line("asks", "%s, as requested, which forwards to the other replicas", to.node(wanted));
     } else {
       to.line(

@@ -17,6 +17,10 @@ final class LineParser implements Parser {
       String missing = words.missing().get();
       throw new EOFError(-1, -1, "the line continues until " + missing, missing);
     }
+    // An empty second line confirms that a bracket is the whole value.
+    if (context == ParseContext.ACCEPT_LINE && words.mayOpenJson() && !line.endsWith("\n")) {
+      throw new EOFError(-1, -1, "the line continues until the JSON ends", "json");
+    }
     return Line.at(line, cursor, words.words());
   }
 

@@ -25,9 +25,16 @@ record Script(Terminal terminal, Shell shell, boolean keepGoing) {
   private int runLines(LineSource lines) {
     int first = Exit.OK.code();
     int number = 0;
-    for (String line = next(lines); line != null && !shell.ended(); line = next(lines)) {
+    String line = next(lines);
+    while (line != null && !shell.ended()) {
       int begin = ++number;
       String input = line;
+      String ahead = Words.of(input).mayOpenJson() ? next(lines) : null;
+      if (ahead != null && Words.continuesJson(input, ahead)) {
+        number++;
+        input += "\n" + ahead;
+        ahead = null;
+      }
       while (Words.of(input).missing().isPresent() && (line = next(lines)) != null) {
         number++;
         input += "\n" + line;
@@ -39,6 +46,7 @@ record Script(Terminal terminal, Shell shell, boolean keepGoing) {
             "kv: stopped at line " + begin + "; use --keep-going to continue after failures");
         return code;
       }
+      line = ahead == null ? next(lines) : ahead;
     }
     return first;
   }

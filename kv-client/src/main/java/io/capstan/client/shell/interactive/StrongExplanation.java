@@ -83,6 +83,10 @@ record StrongExplanation(
 
   private void explainReplicaContact(Shard shard, boolean leaderLast) {
     List<String> replicas = shard.getReplicasList();
+    if (replicas.size() == 1) {
+      to.line("asks", "%s, the only replica", to.node(replicas.get(0)));
+      return;
+    }
     String wanted = request.node().orElse("");
     if (replicas.contains(wanted)) {
       to.line("asks", "%s, as requested, then the others", to.node(wanted));
@@ -92,8 +96,9 @@ record StrongExplanation(
         replicas.stream().filter(id -> !leaderLast || !id.equals(shard.getLeader())).toList();
     to.line(
         "asks",
-        "%s, the less busy of two; then the others",
-        Explanation.anyOf(first.stream().map(to::node).toList()));
+        "%s%s",
+        Explanation.anyOf(first.stream().map(to::node).toList()),
+        first.size() == 1 ? "; then the leader" : ", the less busy of two; then the others");
   }
 
   private String guarantee(Level level, Shard shard) {

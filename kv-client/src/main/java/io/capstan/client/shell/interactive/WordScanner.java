@@ -4,6 +4,7 @@ import io.capstan.client.shell.interactive.Words.Word;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** A tokenizer that splits one input into {@link Words}. Single-use; not thread-safe. */
 final class WordScanner {
@@ -12,9 +13,12 @@ final class WordScanner {
   /** The word separators. Other whitespace, such as an ideographic space, is part of a word. */
   private static final String BLANKS = " \t\r\n";
 
+  private static final Set<String> VALUE_COMMANDS = Set.of("put", "cas", "getset", "set", "map");
+
   private final String input;
   private final List<Word> words = new ArrayList<>();
   private final StringBuilder text = new StringBuilder();
+  private boolean mayOpenJson;
   private int at;
   private int start = -1;
   private Optional<String> missing = Optional.empty();
@@ -31,12 +35,44 @@ final class WordScanner {
         at++;
       } else if (c == '#' && start < 0 && words.isEmpty()) {
         skipComment();
-      } else {
+      } else if ((c != '{' && c != '[') || !startsArgument() || !takeJson()) {
         takePart(c);
       }
     }
     endWord();
-    return new Words(words, missing);
+    return new Words(words, missing, mayOpenJson);
+  }
+
+  /** Consumes a JSON object or array as typed. Returns false if the word is something else. */
+  private boolean takeJson() {
+    JsonSpan json = JsonSpan.at(input, at).orElse(null);
+    if (json == null) {
+      return false;
+    }
+    String typed = input.substring(at, json.end()).replace("\\\n", "");
+    if (!json.hasField() && !(json.complete() && typed.contains("\"")) && !mayBeValue()) {
+      return false;
+    }
+    if (!json.complete()) {
+      if (!json.hasField() && !typed.strip().contains("\n")) {
+        mayOpenJson |= typed.matches("(?s).*[\\[{,]\\s*");
+        return false;
+      }
+      missing = Optional.of(typed.startsWith("{") ? "}" : "]");
+    }
+    start = start < 0 ? at : start;
+    text.append(typed);
+    at = json.end();
+    return true;
+  }
+
+  private boolean startsArgument() {
+    return start < 0 || (input.startsWith("--", start) && input.indexOf('=', start) == at - 1);
+  }
+
+  private boolean mayBeValue() {
+    List<String> before = Shell.withoutKv(words.stream().map(Word::text).toList());
+    return before.size() >= 2 && VALUE_COMMANDS.contains(before.get(0));
   }
 
   private void takePart(char c) {

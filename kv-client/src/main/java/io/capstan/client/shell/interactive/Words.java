@@ -11,11 +11,12 @@ import java.util.Optional;
  * literal. {@code """…"""} quotes lines literally, dropping the newline just after the opening
  * delimiter and the one just before the closing delimiter. Outside quotes, a backslash escapes the
  * next character, or continues the line if a newline follows. A line that starts with {@code #} is
- * a comment.
+ * a comment. A JSON object or array is one word, and is kept as typed.
  *
  * @param missing the delimiter that incomplete input still needs, or empty if it is complete
+ * @param mayOpenJson whether the input is complete, but its end may also be the first line of JSON
  */
-record Words(List<Word> words, Optional<String> missing) {
+record Words(List<Word> words, Optional<String> missing, boolean mayOpenJson) {
   Words {
     words = List.copyOf(words);
   }
@@ -28,6 +29,12 @@ record Words(List<Word> words, Optional<String> missing) {
     return new WordScanner(input).scan();
   }
 
+  /** Returns whether {@code line} continues JSON that the end of {@code input} opens. */
+  static boolean continuesJson(String input, String line) {
+    return of(input + "\n" + line).words().stream()
+        .anyMatch(word -> word.start() < input.length() && word.end() > input.length());
+  }
+
   List<String> texts() {
     return words.stream().map(Word::text).toList();
   }
@@ -36,6 +43,7 @@ record Words(List<Word> words, Optional<String> missing) {
   static String quoted(String text) {
     boolean plain =
         !text.isEmpty()
+            && !text.matches("[\\[{][^\\]}]*")
             && text.chars().noneMatch(c -> Character.isWhitespace(c) || "'\"\\#".indexOf(c) >= 0);
     return plain ? text : "'" + text.replace("'", "'\\''") + "'";
   }

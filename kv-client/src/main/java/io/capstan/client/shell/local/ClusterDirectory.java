@@ -191,9 +191,9 @@ public record ClusterDirectory(Path root) {
     } catch (IOException e) {
       throw CommandFailed.usage(
           "cannot write in " + root + ": " + FileErrors.reason(e),
-          e instanceof AccessDeniedException
-              ? "run it as the owner of the directory"
-              : "choose another directory with --dir");
+          e instanceof AccessDeniedException && Files.exists(file())
+              ? "run it as the owner of this cluster, or choose another directory with --dir"
+              : "choose another directory with --dir DIR, or KV_HOME");
     }
   }
 

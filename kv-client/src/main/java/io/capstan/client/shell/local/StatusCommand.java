@@ -2,17 +2,20 @@ package io.capstan.client.shell.local;
 
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
+import io.capstan.client.shell.admin.NodeAnswers;
+import io.capstan.client.shell.data.ConnectionFlags;
 import io.capstan.client.shell.output.ByteSizes;
-import io.capstan.client.shell.output.Durations;
 import io.capstan.client.shell.output.Recoveries;
 import io.capstan.client.shell.output.Table;
 import io.capstan.ring.ShardUsages;
 import io.capstan.runtime.Clocks;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.Node;
 import io.capstan.v1.ShardStatus;
 import io.capstan.v1.ShardUsage;
-import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -26,32 +29,25 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The {@code kv status} command, which shows the state of each node of a local cluster. */
+/** The {@code kv status} command, which shows the state of each node of a cluster. */
 @Command(
     name = "status",
-    description = "Shows the status of each node of the cluster on this machine.",
+    description = "Shows the status of each node of the local cluster, or of the one at --server.",
     footer = {
       "%nExamples:",
       "  kv status",
       "  kv status --json",
+      "  kv status --server db1.example",
       "%nExits with 0 when every member of the cluster is ready, with 5 otherwise."
     })
 public final class StatusCommand implements Callable<Integer> {
   private static final double MEBIBYTE = 1 << 20;
   private static final double GIBIBYTE = 1 << 30;
 
-  @Mixin private DirectoryFlag flag = new DirectoryFlag();
+  @Mixin private ConnectionFlags connection = new ConnectionFlags();
 
   @Option(names = "--json", description = "Prints one JSON object.")
   private boolean json;
-
-  @Option(
-      names = "--timeout",
-      paramLabel = "TIME",
-      converter = Durations.class,
-      defaultValue = "5s",
-      description = "How long to wait for a node's answer: ${DEFAULT-VALUE}.")
-  private Duration timeout = NodeProbe.DEFAULT_TIMEOUT;
 
   private final Terminal terminal;
 
@@ -59,65 +55,51 @@ public final class StatusCommand implements Callable<Integer> {
     this.terminal = terminal;
   }
 
-  /** A node's process and reported status. {@code member} is false if it is known to be removed. */
-  record NodeLine(
-      LocalNode node,
-      Optional<ProcessHandle> process,
-      Optional<GetNodeStatusResponse> status,
-      boolean member) {
-    NodeLine unanswered() {
-      return new NodeLine(node, process, Optional.empty(), member);
-    }
-
-    NodeLine notMember() {
-      return new NodeLine(node, process, status, false);
-    }
-
-    boolean isDown() {
-      return process.isEmpty() && status.isEmpty();
-    }
-
-    boolean ready() {
-      return status.map(GetNodeStatusResponse::getReady).orElse(false);
-    }
-
-    String state() {
-      if (ready()) {
-        return "ready";
-      }
-      return status
-          .map(s -> "not ready: " + s.getNotReadyBecause())
-          .orElseGet(this::unresponsiveState);
-    }
-
-    private String unresponsiveState() {
-      return process
-          .map(p -> NodeProcess.hangs(p).map(NodeProcess.Hang::text).orElse("does not answer"))
-          .orElse(member ? "down" : "down, and no member of the cluster");
-    }
-
-    /** Returns the shards that the node reports it leads. */
-    List<ShardStatus> led() {
-      return shards().stream().filter(shard -> shard.getLeader().equals(node.id())).toList();
-    }
-
-    List<ShardStatus> shards() {
-      return status.map(GetNodeStatusResponse::getShardsList).orElse(List.of());
-    }
-  }
-
   @Override
   public Integer call() {
-    ClusterDirectory directory = flag.choose(terminal);
+    return connection.isRemote(terminal) ? showRemote() : showLocal();
+  }
+
+  private int showLocal() {
+    ClusterDirectory directory =
+        ClusterDirectory.choose(
+            connection.withDefaults(terminal).directory().orElse(null), terminal);
     LocalCluster cluster = directory.require();
     List<NodeLine> lines = lines(directory, cluster);
-    if (json) {
-      JsonWriter.print(terminal.out(), fields -> writeJson(fields, cluster, lines));
-    } else {
-      printTable(lines);
-    }
+    int code = show(cluster.clusterId(), lines);
     if (directory.administrator().isPresent()) {
       printHandshakeFailures(directory, lines);
+    }
+    return code;
+  }
+
+  private int showRemote() {
+    NodeAnswers<GetNodeStatusResponse> answers =
+        connection.use(
+            terminal,
+            client ->
+                NodeAnswers.ask(client, client.admin()::nodeStatus).toCompletableFuture().join());
+    answers.reportUnresponsive(terminal);
+    List<NodeLine> lines = new ArrayList<>();
+    for (Node node : answers.view().nodes()) {
+      var status = Optional.ofNullable(answers.responses().get(node.getId()));
+      lines.add(
+          new NodeLine(node.getId(), node.getAddress(), false, Optional.empty(), status, true));
+    }
+    lines.sort(Comparator.comparing(NodeLine::id));
+    return show(answers.view().clusterId(), lines);
+  }
+
+  private int show(String clusterId, List<NodeLine> lines) {
+    if (json) {
+      JsonWriter.print(
+          terminal.out(),
+          fields ->
+              fields
+                  .field("cluster_id", clusterId)
+                  .objects("nodes", lines, StatusCommand::writeNode));
+    } else {
+      printTable(lines);
     }
     lines.stream()
         .flatMap(line -> line.status().stream())
@@ -130,17 +112,18 @@ public final class StatusCommand implements Callable<Integer> {
 
   private List<NodeLine> lines(ClusterDirectory directory, LocalCluster cluster) {
     try (var channels = directory.channels()) {
-      var probe = new NodeProbe(channels, timeout);
+      var probe = new NodeProbe(channels, connection.timeout().orElse(NodeProbe.DEFAULT_TIMEOUT));
       var responses = cluster.nodes().stream().map(node -> probe.status(node.address())).toList();
       List<NodeLine> lines =
           IntStream.range(0, responses.size())
               .mapToObj(i -> line(directory, cluster.nodes().get(i), responses.get(i).get()))
               .map(line -> isOtherCluster(cluster, line, probe) ? line.unanswered() : line)
               .toList();
-      List<LocalNode> down = lines.stream().filter(NodeLine::isDown).map(NodeLine::node).toList();
+      List<LocalNode> down =
+          lines.stream().filter(NodeLine::isDown).map(line -> cluster.node(line.id())).toList();
       Set<LocalNode> removed = new RemovedNodes(directory, cluster, probe).among(down);
       return lines.stream()
-          .map(line -> removed.contains(line.node()) ? line.notMember() : line)
+          .map(line -> removed.contains(cluster.node(line.id())) ? line.notMember() : line)
           .toList();
     }
   }
@@ -150,7 +133,7 @@ public final class StatusCommand implements Callable<Integer> {
     return line.process().isEmpty()
         && line.status().isPresent()
         && probe
-            .cluster(line.node().address())
+            .cluster(line.address())
             .get()
             .filter(answer -> !answer.getClusterId().equals(cluster.clusterId()))
             .isPresent();
@@ -158,7 +141,8 @@ public final class StatusCommand implements Callable<Integer> {
 
   private static NodeLine line(
       ClusterDirectory directory, LocalNode node, Optional<GetNodeStatusResponse> status) {
-    return new NodeLine(node, NodeProcess.find(directory, node), status, true);
+    return new NodeLine(
+        node.id(), node.address(), true, NodeProcess.find(directory, node), status, true);
   }
 
   private void printTable(List<NodeLine> lines) {
@@ -167,15 +151,15 @@ public final class StatusCommand implements Callable<Integer> {
             "NODE",
             "ADDRESS",
             "PID",
-            "LEADS",
+            "LEADS SHARD",
             "APPLIED (SHARD:INDEX)",
             "LOG",
             "DISK FREE",
             "STATE");
     for (NodeLine line : lines) {
       table.row(
-          line.node().id(),
-          line.node().address(),
+          line.id(),
+          line.address(),
           line.process().map(process -> Long.toString(process.pid())).orElse("-"),
           shown(line.led(), shard -> Integer.toString(shard.getShard())),
           shown(line.shards(), shard -> shard.getShard() + ":" + shard.getAppliedIndex()),
@@ -208,8 +192,8 @@ public final class StatusCommand implements Callable<Integer> {
     try (var channels = directory.channels()) {
       for (NodeLine line : lines) {
         if (line.process().isPresent() && line.status().isEmpty()) {
-          CertificateStatus.handshakeFailure(channels, line.node().address())
-              .ifPresent(cause -> terminal.warn(line.node().id() + ": " + cause));
+          CertificateStatus.handshakeFailure(channels, line.address())
+              .ifPresent(cause -> terminal.warn(line.id() + ": " + cause));
         }
       }
     }
@@ -219,7 +203,7 @@ public final class StatusCommand implements Callable<Integer> {
     for (ShardStatus shard : line.shards()) {
       if (!shard.getFailure().isEmpty()) {
         terminal.warn(
-            line.node().id()
+            line.id()
                 + ": its replica of shard "
                 + shard.getShard()
                 + " stopped: "
@@ -249,14 +233,8 @@ public final class StatusCommand implements Callable<Integer> {
         refused);
   }
 
-  private static void writeJson(JsonWriter json, LocalCluster cluster, List<NodeLine> lines) {
-    json.field("cluster_id", cluster.clusterId()).objects("nodes", lines, StatusCommand::writeNode);
-  }
-
   private static void writeNode(JsonWriter json, NodeLine line) {
-    json.field("node", line.node().id())
-        .field("address", line.node().address())
-        .field("up", line.process().isPresent());
+    json.field("node", line.id()).field("address", line.address()).field("up", line.isUp());
     if (line.process().isPresent()) {
       json.field("pid", line.process().get().pid());
     }

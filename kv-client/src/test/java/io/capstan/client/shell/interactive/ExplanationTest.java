@@ -63,6 +63,17 @@ final class ExplanationTest {
   }
 
   @Test
+  void aSingleReplicaIsNamed() {
+    eventual(KeyspaceOptions.newBuilder());
+    cluster.getShardsBuilder(0).clearReplicas().addReplicas("n3");
+    cluster.getSliceReplicasBuilderList().forEach(slice -> slice.clearReplicas().addReplicas("n3"));
+    for (String keyspace : List.of("s", "e")) {
+      assertHasLine(
+          "asks      n3 (n3:1), the only replica", explain("get", keyspace, Level.SESSION, EMPTY));
+    }
+  }
+
+  @Test
   void aStrongReadGoesToTheLeaderAndASessionReadToTheOthersFirst() {
     assertHasLine(
         "asks      n3 (n3:1), because it leads", explain("get", "s", Level.STRONG, EMPTY));

@@ -16,6 +16,36 @@ final class WordsTest {
   }
 
   @Test
+  void jsonIsKeptAsTyped() {
+    for (String json :
+        List.of(
+            "{\"a\":\"b\"}",
+            "{ \"a\" : [1, {\"it's\": \"} \\\" \\\\ \\n\"}] }",
+            "[\"a b\", null]",
+            "[1, -2.5e3]",
+            "{ }",
+            "[\n  {\"a\": true}\n]",
+            "{\"typo\": yes,}",
+            "{\"a\":\"b\"};",
+            "[\"" + "x\\n".repeat(350_000) + "\"]")) {
+      assertWords("put {c1}/1 " + json + " --ttl 1m", "put", "{c1}/1", json, "--ttl", "1m");
+    }
+    assertWords(
+        "cas k --equals={\"a\": 1} {\"a\": 2}", "cas", "k", "--equals={\"a\": 1}", "{\"a\": 2}");
+    assertIncomplete("}", "put k {\"a\": [1,");
+  }
+
+  @Test
+  void otherWordsWithBracketsFollowTheQuotingRules() {
+    assertWords("put {\"a b\"}/1 {\\\"a\\\":1}", "put", "{a b}/1", "{\"a\":1}");
+    assertWords("put {\"a b\":7}/1 {\"a b\"}", "put", "{a b:7}/1", "{a b}");
+    assertWords("put [ ]", "put", "[", "]");
+    assertWords("put k [a'b c']", "put", "k", "[ab c]");
+    assertWords("scan {1 --server [::1]:7400", "scan", "{1", "--server", "[::1]:7400");
+    assertWords("put k {", "put", "k", "{");
+  }
+
+  @Test
   void singleQuotedTextIsLiteral() {
     assertWords("put a 'b  c \\n \"d\"'", "put", "a", "b  c \\n \"d\"");
     assertWords("put a ''", "put", "a", "");

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.client.fake.FakeCluster;
 import io.capstan.client.shell.CapturedTerminal;
 import io.capstan.runtime.Poll;
 import io.capstan.transport.UnusedPorts;
@@ -35,6 +36,19 @@ class LocalCommandsTest {
   void withoutAClusterStatusSaysHowToStartOne() {
     assertEquals(5, kv("status"));
     assertTrue(terminal.err().contains("kv up"), terminal.err());
+  }
+
+  @Test
+  void statusOfAServerNeedsNoDirectory() throws IOException {
+    try (FakeCluster cluster = FakeCluster.overTcp(1)) {
+      assertEquals(
+          0, kv("status", "--server", cluster.address("n1"), "--json", "--timeout", "30s"));
+      assertTrue(
+          terminal.out().contains(cluster.address("n3") + "\",\"up\":true,\"ready\":true"),
+          terminal.out());
+    }
+    assertEquals(
+        5, kv("status", "--server", "127.0.0.1:" + UnusedPorts.one(), "--timeout", "100ms"));
   }
 
   @Test
