@@ -2,6 +2,7 @@ package io.capstan.runtime;
 
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -25,6 +26,13 @@ public final class Threads {
   /** Returns true if the calling thread may block, for example to wait for a response. */
   public static boolean mayBlock() {
     return !(Thread.currentThread() instanceof Unblocked);
+  }
+
+  /**
+   * Blocks until the blocker is released. The caller's fork-join pool, if any, may add a thread.
+   */
+  public static void block(ForkJoinPool.ManagedBlocker blocker) throws InterruptedException {
+    ForkJoinPool.managedBlock(blocker);
   }
 
   private static final class Unblocked extends Thread {

@@ -9,6 +9,7 @@ import io.capstan.client.Value;
 import io.capstan.client.WriteResult;
 import io.capstan.ring.KeyRanges;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Objects;
@@ -372,7 +373,27 @@ public final class AsyncKeyspace<K, V> {
    * @see Keyspace#deleteRange
    */
   public CompletableFuture<Long> deleteRange(K start, K end) {
-    return deleteAll("deleteRange", start, () -> range(start, end));
+    return deleteAll(
+        "deleteRange",
+        start,
+        () -> {
+          warnOfBounds(start, end);
+          return range(start, end);
+        });
+  }
+
+  /** Warns of bounds that are valid, but usually a mistake. */
+  private void warnOfBounds(K start, K end) {
+    byte[] first = key(start);
+    byte[] limit = key(end);
+    String request = "a deleteRange of " + name();
+    if (limit.length == 0 && first.length > 0) {
+      caller.threads().warnOnce(request + " deletes up to the last key, because its end is empty");
+    } else if (DecimalRange.of(keys, start, end)
+        .map(DecimalRange::isInverted)
+        .orElse(Arrays.compareUnsigned(first, limit) > 0)) {
+      caller.threads().warnOnce(request + " deletes nothing, because its start is after its end");
+    }
   }
 
   private CompletableFuture<Long> deleteAll(String verb, K first, Supplier<RowRange<K, V>> range) {

@@ -3,6 +3,8 @@ package io.capstan;
 import io.capstan.client.CapstanClient;
 import io.capstan.runtime.Timers;
 import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -21,6 +23,7 @@ final class Callbacks implements Executor {
   private final TaskSequence logs = new TaskSequence(pool);
   private final @Nullable Executor application;
   private final boolean direct;
+  private final Set<String> warnings = ConcurrentHashMap.newKeySet();
 
   /** Creates the executors. Without an {@code application} executor, callbacks use the pool. */
   Callbacks(@Nullable Executor application) {
@@ -106,6 +109,13 @@ final class Callbacks implements Executor {
   /** Logs in order on the pool, because log handlers are application code. */
   void log(System.Logger.Level level, String message, @Nullable Throwable thrown) {
     logs.execute(() -> System.getLogger("io.capstan").log(level, message, thrown));
+  }
+
+  /** Logs a warning unless it was logged before. It must not contain keys or values. */
+  void warnOnce(String message) {
+    if (warnings.add(message)) {
+      log(System.Logger.Level.WARNING, message, null);
+    }
   }
 
   boolean isClosed() {

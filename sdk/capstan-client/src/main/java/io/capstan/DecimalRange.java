@@ -77,6 +77,10 @@ final class DecimalRange implements KeyFilter {
     addRun(Long.MIN_VALUE, -least);
   }
 
+  boolean isInverted() {
+    return start > end;
+  }
+
   private void addRun(long least, long greatest) {
     long low = Math.max(least, start);
     long high = Math.min(greatest, end - 1);

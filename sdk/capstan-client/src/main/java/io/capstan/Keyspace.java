@@ -497,7 +497,8 @@ public final class Keyspace<K, V> {
   /**
    * Deletes the rows from {@code start}, inclusive, to {@code end}, exclusive, with the same
    * guarantees as {@link #deletePrefix}. The bounds are those of {@link #scan(Object, Object)}, so
-   * an empty {@code end} deletes to the end of the keyspace.
+   * an empty {@code end} deletes to the end of the keyspace, and a {@code start} after {@code end}
+   * deletes nothing, even in a reversed view. Each logs a warning once.
    *
    * @return the number of rows deleted
    */

@@ -1,5 +1,6 @@
 package io.capstan;
 
+import io.capstan.runtime.Threads;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
@@ -36,7 +37,7 @@ final class WaitingThread implements Executor, ForkJoinPool.ManagedBlocker {
   void runUntilDone(Future<?> call) throws InterruptedException {
     try {
       while (!stoppedWaiting && !call.isDone()) {
-        ForkJoinPool.managedBlock(this); // lets a fork-join pool start a spare worker
+        Threads.block(this);
         tasks.remove().run();
       }
     } finally {

@@ -68,6 +68,12 @@ final class Proxy implements ChannelFactory {
     return connections.get();
   }
 
+  /** Closes all connections, and refuses new ones. */
+  void refuse() throws IOException {
+    listener.close();
+    heal();
+  }
+
   /** Stops dropping traffic, and closes all connections so that clients reconnect. */
   void heal() throws IOException {
     mute = false;

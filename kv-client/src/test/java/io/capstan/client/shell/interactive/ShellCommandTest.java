@@ -50,6 +50,21 @@ final class ShellCommandTest {
   }
 
   @Test
+  void jsonMaySpanLinesAndALoneBracketIsStillAValue() {
+    Result result = runs("put a {", "  \"b\": [\"c d\"]", "}", "put b [", "put c {");
+    assertEquals(0, result.exit(), result.err());
+    assertEquals("{\n  \"b\": [\"c d\"]\n}", cluster.row("a"));
+    assertEquals("[", cluster.row("b"));
+    assertEquals("{", cluster.row("c"));
+  }
+
+  @Test
+  void suspiciousBoundsOfADeletionGetAWarning() {
+    assertTrue(runs("del --start b --end a").err().contains("--start is not before --end"));
+    assertTrue(runs("del --start b --end ''").err().contains("--end is empty"));
+  }
+
+  @Test
   void allCommandsShareOneClient() {
     runs("put a 1", "put b 2", "put c 3 --timeout 4s");
     assertEquals(4, cluster.index(), "one session with the shard, and three writes");
