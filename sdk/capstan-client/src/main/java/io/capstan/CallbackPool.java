@@ -103,6 +103,15 @@ final class CallbackPool implements Executor {
     };
   }
 
+  /** Runs a task ahead of the queue, even if that takes a thread beyond the limit. */
+  void executeNow(Runnable task) {
+    submitted.incrementAndGet();
+    tasks.addFirst(task);
+    if (!wake(true)) {
+      scheduleCheck();
+    }
+  }
+
   /** Returns the approximate number of queued tasks. */
   long backlog() {
     return submitted.get() - started.get();

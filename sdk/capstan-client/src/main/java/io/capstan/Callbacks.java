@@ -97,6 +97,11 @@ final class Callbacks implements Executor {
     return pool;
   }
 
+  /** Runs a callback that must not wait for others, such as the notice of a lost lock. */
+  void executeNow(Runnable task) {
+    pool.executeNow(task);
+  }
+
   /** Throws OVERLOADED if the application starts calls faster than its callbacks finish. */
   void checkBacklog() {
     if (pool.backlog() > CapstanClient.CALLS_UNDER_WAY_MAX) {

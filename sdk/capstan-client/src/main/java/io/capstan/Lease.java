@@ -25,13 +25,15 @@ public final class Lease implements AutoCloseable {
 
   private final Ticker ticker = Ticker.system();
   private final ShardHistory shard;
+  private final Callbacks callbacks;
   private final long id;
   private final long ttlNanos;
   private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
   private volatile long endNanos;
 
-  private Lease(ShardHistory shard, long id, Duration ttl, long sentNanos) {
+  private Lease(ShardHistory shard, Callbacks callbacks, long id, Duration ttl, long sentNanos) {
     this.shard = shard;
+    this.callbacks = callbacks;
     this.id = id;
     this.ttlNanos = ttl.toNanos();
     this.endNanos = sentNanos + ttlNanos;
@@ -55,7 +57,7 @@ public final class Lease implements AutoCloseable {
                   name,
                   sender ->
                       shard
-                          .thenCompose(own -> grant(own, ttl))
+                          .thenCompose(own -> grant(own, caller.threads(), ttl))
                           .thenApply(lease -> lease.start(abandoned))));
     } catch (RuntimeException | Error e) {
       abandoned.complete(true);
@@ -77,10 +79,13 @@ public final class Lease implements AutoCloseable {
     }
   }
 
-  private static CompletionStage<Lease> grant(ShardHistory shard, Duration ttl) {
+  private static CompletionStage<Lease> grant(
+      ShardHistory shard, Callbacks callbacks, Duration ttl) {
     long sent = Ticker.system().nanos();
     return Recipe.repeatable(shard.grant(0, ttl))
-        .thenApply(granted -> new Lease(shard, granted.getLease().getLease().getId(), ttl, sent));
+        .thenApply(
+            granted ->
+                new Lease(shard, callbacks, granted.getLease().getLease().getId(), ttl, sent));
   }
 
   /**
@@ -113,7 +118,7 @@ public final class Lease implements AutoCloseable {
    * Returns a stage that completes when {@link #isAlive} becomes false. Its callbacks may block.
    */
   public CompletionStage<Void> ended() {
-    return ended.thenRunAsync(() -> {}, task -> Threads.start("capstan-lease-ended", task));
+    return ended.thenRunAsync(() -> {}, callbacks::executeNow);
   }
 
   /** Runs {@code task}, which must be fast, when the lease ends. */

@@ -62,6 +62,7 @@ class CallbackPoolTest {
     assertEquals(2, manual.wakeUps());
     check(110);
     assertEquals(3, manual.wakeUps());
+    CompletableFuture.runAsync(() -> {}, manual::executeNow).join();
     gate.release(10);
     running.acquireUninterruptibly(8);
   }
