@@ -92,11 +92,6 @@ final class Callbacks implements Executor {
     return new WaitingThread(pool);
   }
 
-  /** Returns the client's own threads, which may block, whatever executor the application set. */
-  Executor pool() {
-    return pool;
-  }
-
   /** Runs a callback that must not wait for others, such as the notice of a lost lock. */
   void executeNow(Runnable task) {
     pool.executeNow(task);
