@@ -490,14 +490,14 @@ public final class AsyncKeyspace {
    * if the target must be divided again.
    */
   CompletionStage<Answer<WriteResult.DeleteRange>> deleteRange(
-      Target shard, ScanRange range, ByteString start) {
+      Target shard, Function<ClusterView, Target> route, ScanRange range, ByteString start) {
     return submit(
         Operations.deleteRange(shard.number(), range, start),
         view -> {
           if (!view.divide(name, shard).equals(List.of(shard))) {
             throw CapstanException.of(Failure.EPOCH_STALE, "the slices have migrated");
           }
-          return shard;
+          return route.apply(view);
         },
         outcome -> Results.rangeDeleted(outcome.getDeleteRange()));
   }

@@ -114,7 +114,8 @@ public final class RangeDeletion {
     Part next = left.pop();
     view.divide(rows.name(), next.target())
         .forEach(target -> left.push(new Part(target, next.start())));
-    return rows.deleteRange(left.element().target(), range, next.start())
+    Target target = left.element().target();
+    return rows.deleteRange(target, reads.within(plan.incarnation(), target), range, next.start())
         .thenApply(this::advance)
         .exceptionallyCompose(this::stepFailed);
   }

@@ -94,7 +94,9 @@ public final class Scanner {
     for (Cursor cursor : cursors) {
       if (cursor.needsRows()) {
         fetches.add(
-            reads.scan(cursor.target, request(cursor), range.reverse()).thenApply(cursor::take));
+            reads
+                .scan(plan, cursor.target, request(cursor), range.reverse())
+                .thenApply(cursor::take));
       }
     }
     return ShardedReads.allOf(fetches)
@@ -102,9 +104,7 @@ public final class Scanner {
         .thenCompose(this::merge);
   }
 
-  /**
-   * Lets {@link #merge} plan again if the requests did not suit the mode of a recreated keyspace.
-   */
+  /** Lets {@link #merge} plan again if the requests were planned for a dropped keyspace. */
   private CompletionStage<List<Completion>> ignoreIfOutdated(Throwable failure) {
     return plan != null && reads.isOutdated(plan)
         ? CompletableFuture.completedFuture(List.of())

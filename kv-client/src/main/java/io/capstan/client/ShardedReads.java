@@ -27,6 +27,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Scatter-gather reads: sends one request per shard and combines the responses. Immutable. */
 final class ShardedReads {
@@ -153,15 +154,10 @@ final class ShardedReads {
    */
   private CompletableFuture<List<Completion>> readKeys(
       ClusterView planned, Target target, List<ByteString> keys, long endNanos) {
-    Function<ClusterView, Target> unlessRecreated =
-        view -> {
-          if (incarnation(view) != incarnation(planned)) {
-            throw CapstanException.of(
-                Failure.KEYSPACE_GONE, "the keyspace was dropped or recreated");
-          }
-          return target;
-        };
-    return send(unlessRecreated, Operations.batchGet(keys), requests.leftUntil(endNanos))
+    return send(
+            within(incarnation(planned), target),
+            Operations.batchGet(keys),
+            requests.leftUntil(endNanos))
         .thenApply(List::of)
         .exceptionallyCompose(
             failure -> {
@@ -219,6 +215,16 @@ final class ShardedReads {
     return view != null && incarnation(view) != plan.incarnation();
   }
 
+  /** Routes to a target, or fails once the view shows that it was chosen for a dropped keyspace. */
+  Function<ClusterView, Target> within(int incarnation, Target target) {
+    return view -> {
+      if (incarnation(view) != incarnation) {
+        throw CapstanException.of(Failure.KEYSPACE_GONE, "the keyspace was dropped or recreated");
+      }
+      return target;
+    };
+  }
+
   private int incarnation(ClusterView view) {
     return view.keyspace(header.getKeyspace()).map(keyspace -> keyspace.getIncarnation()).orElse(0);
   }
@@ -229,7 +235,8 @@ final class ShardedReads {
     return view == null ? List.of(target) : view.divide(header.getKeyspace(), target);
   }
 
-  CompletableFuture<Completion> scan(Target target, Scan.Builder scan, boolean reverse) {
+  CompletableFuture<Completion> scan(
+      @Nullable Plan plan, Target target, Scan.Builder scan, boolean reverse) {
     if (target.eventual()) {
       scan.addAllSlices(target.numbers());
     } else {
@@ -241,7 +248,10 @@ final class ShardedReads {
     } else {
       operation.setScan(scan);
     }
-    return send(view -> target, operation.build(), deadlineNanos);
+    return send(
+        plan == null ? view -> target : within(plan.incarnation(), target),
+        operation.build(),
+        deadlineNanos);
   }
 
   List<Receipt> receipts(List<Completion> completions) {

@@ -35,8 +35,9 @@ class KeyspacesTest {
     keyspaces = client.keyspaces();
   }
 
+  /** Opens a client whose deadline exceeds the timeout, so no test passes by waiting for it. */
   private static Capstan open() {
-    return Capstan.builder().seeds(node.address).deadline(Duration.ofSeconds(60)).build();
+    return Capstan.builder().seeds(node.address).deadline(Duration.ofMinutes(5)).build();
   }
 
   @AfterAll
