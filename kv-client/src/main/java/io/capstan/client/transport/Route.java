@@ -46,6 +46,7 @@ final class Route extends Channel {
   private static final Duration RETRY = Duration.ofMillis(50);
 
   private static final Duration BACKGROUND_RETRY = Duration.ofSeconds(1);
+  private static final Duration WAIT_STEP = Duration.ofMillis(100);
   private static final int PROBE_DOUBLINGS = 4;
 
   /**
@@ -151,7 +152,7 @@ final class Route extends Channel {
       release(each -> each.complete(known.calls()));
     } else {
       search();
-      limitWait(call, deadline);
+      limitWait(call, deadline, HEAD_START);
     }
   }
 
@@ -159,19 +160,20 @@ final class Route extends Channel {
    * Fails a call at its deadline. A pipeline has none, but its requests are retried on other nodes,
    * so it does not wait long for an attempt that will probably fail.
    */
-  private void limitWait(CompletableFuture<Channel> call, @Nullable Deadline deadline) {
+  private void limitWait(
+      CompletableFuture<Channel> call, @Nullable Deadline deadline, Duration step) {
     if (call.isDone()) {
       waiting.removeIf(CompletableFuture::isDone);
       return;
     }
     long nanos = deadline == null ? Long.MAX_VALUE : deadline.timeRemaining(TimeUnit.NANOSECONDS);
     routes.later(
-        Duration.ofNanos(Math.min(nanos, HEAD_START.toNanos())),
+        Duration.ofNanos(Math.min(nanos, step.toNanos())),
         () -> {
           if (deadline == null ? isProbablyUnreachable() : deadline.isExpired()) {
             call.completeExceptionally(unreachable());
           }
-          limitWait(call, deadline);
+          limitWait(call, deadline, WAIT_STEP);
         });
   }
 
