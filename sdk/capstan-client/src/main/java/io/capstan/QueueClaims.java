@@ -33,7 +33,7 @@ final class QueueClaims {
 
   // Confined to the running round.
   private final QueueHead head;
-  private int depth = ClaimPlan.DEPTH_MAX;
+  private int depth = 1;
 
   // Guarded by this.
   private final List<Worker> waiting = new ArrayList<>();
