@@ -84,7 +84,7 @@ class SeedsOnlyTest {
     client.keyspace("crdts").counters().add("n", 3);
     assertEquals(3, client.keyspace("crdts").counters().get("n"));
     Keyspace<String, String> history = client.keyspace("history");
-    try (Hold unused = history.lock("{lock}", LIMIT).acquire();
+    try (Hold unused = history.lock("lock", LIMIT).acquire();
         Watcher watcher = new Watcher(history.watch("k"))) {
       history.put("k", "v");
       assertEquals(List.of("k=v"), watcher.next(1));
