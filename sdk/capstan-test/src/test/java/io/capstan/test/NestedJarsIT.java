@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests the packaged jar, with none of the nodes' libraries on the class path. */
-class TestClusterIT {
+class NestedJarsIT {
   @RegisterExtension static final TestCluster CLUSTER = TestCluster.start(1);
 
   @AfterAll
