@@ -81,21 +81,34 @@ final class CacheLoad<K, V> {
         sender -> {
           RowId row = new RowId(sender, rows.key(key));
           reentrant = loads.isLoadingOnThisThread(row);
-          return read(sender, row, Optional.empty());
+          return get(sender, row).thenCompose(found -> orMissed(found, sender, row));
         },
         found -> found.map(bytes -> rows.value(key, bytes)));
   }
 
-  private CompletionStage<Optional<byte[]>> read(
-      Caller sender, RowId row, Optional<Loads.Loaded> awaited) {
+  private CompletionStage<Optional<byte[]>> get(Caller sender, RowId row) {
     generation = loads.generation(row);
     return sender
         .keyspace()
         .get(row.key().toByteArray())
-        .thenApply(answer -> sender.answered(answer).map(Value::bytes).or(() -> adopt(awaited)))
-        .thenCompose(
-            found ->
-                found.isPresent() ? CompletableFuture.completedStage(found) : missed(sender, row));
+        .thenApply(answer -> sender.answered(answer).map(Value::bytes));
+  }
+
+  /** Reads after another call's load. This call has already missed, so an outage is a miss too. */
+  private CompletionStage<Optional<byte[]>> reread(
+      Caller sender, RowId row, Optional<Loads.Loaded> awaited) {
+    return get(deadline.bound(sender), row)
+        .exceptionallyCompose(
+            thrown ->
+                isTransient(Failures.translate(thrown, "get"))
+                    ? CompletableFuture.completedStage(Optional.empty())
+                    : CompletableFuture.failedStage(thrown))
+        .thenCompose(found -> orMissed(found.or(() -> adopt(awaited)), sender, row));
+  }
+
+  private CompletionStage<Optional<byte[]>> orMissed(
+      Optional<byte[]> found, Caller sender, RowId row) {
+    return found.isPresent() ? CompletableFuture.completedStage(found) : missed(sender, row);
   }
 
   /** Takes an awaited value that the read missed, as on a lagging replica, unless it is stale. */
@@ -111,14 +124,14 @@ final class CacheLoad<K, V> {
     if (other == null && !rechecked && generation != loads.generation(row)) {
       rechecked = true;
       loads.finish(flight, Optional.empty());
-      return read(sender, row, Optional.empty());
+      return reread(sender, row, Optional.empty());
     }
     if (other != null && !reentrant) {
       if (deadline.leftNanos() > 0) {
         return other
             .await(deadline.left())
             .thenCompose(
-                result -> result.isPresent() ? read(sender, row, result) : missed(sender, row));
+                result -> result.isPresent() ? reread(sender, row, result) : missed(sender, row));
       }
       loads.takeOver(flight);
     }
@@ -172,7 +185,7 @@ final class CacheLoad<K, V> {
             });
   }
 
-  /** Returns true for a failed put that only makes a later call load the value again. */
+  /** Returns true for a failure that at worst makes a call load the value again. */
   private static boolean isTransient(Throwable failure) {
     return failure instanceof UnavailableException || failure instanceof OutcomeUnknownException;
   }

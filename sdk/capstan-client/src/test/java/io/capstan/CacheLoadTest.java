@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.server.testing.Await;
 import io.capstan.server.testing.TestNode;
+import io.capstan.v1.Operation.KindCase;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -104,6 +105,26 @@ class CacheLoadTest {
     value.complete("shared");
     assertEquals(fate.equals("canceled") ? "shared" : "own", waiter.join());
     assertThrows(RuntimeException.class, loading::join);
+  }
+
+  @Test
+  @Tag("slow")
+  void aWaiterGetsTheValueIfItsSecondReadFails(TestNode node) {
+    Duration limit = Duration.ofSeconds(40);
+    try (RequestGate gate = new RequestGate();
+        Capstan gated =
+            Capstan.builder().seeds(node.address).channels(gate).deadline(limit).build()) {
+      gated.connect();
+      rows = gated.keyspace("strong").receipts(receipt -> responses.incrementAndGet());
+      CompletableFuture<String> value = new CompletableFuture<>();
+      var unused = load("outage", value);
+      var waiter =
+          rows.async().within(Duration.ofSeconds(5)).getOrLoad("outage", key -> value, HOUR);
+      Await.until("both have missed", () -> responses.get() >= 2);
+      var unusedRelease = gate.hold(KindCase.GET);
+      value.complete("loaded");
+      assertEquals("loaded", waiter.join());
+    }
   }
 
   @Test

@@ -95,6 +95,16 @@ class CombinedAttemptTest {
   }
 
   @Test
+  void oneWriteMayCreateAndDeleteARow() {
+    var release = occupy(rows);
+    var create = rows.update(KEY, append("a"));
+    var delete = rows.update(KEY, old -> Optional.empty());
+    release.complete(true);
+    assertEquals(Optional.of("a"), create.join());
+    assertEquals(Optional.empty(), delete.join());
+  }
+
+  @Test
   void aBadCallFailsAlone() {
     var release = occupy(rows);
     var first = rows.update(KEY, append("a"));
