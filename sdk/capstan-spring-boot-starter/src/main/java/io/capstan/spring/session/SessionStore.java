@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /**
- * The rows of sessions. Every read is STRONG, and every write after the first is conditional, so
+ * The rows of sessions. Every read is STRONG, and every save after the first is conditional, so
  * nothing can restore a deleted session. Thread-safe.
  */
 final class SessionStore {
@@ -51,7 +51,10 @@ final class SessionStore {
 
   /** Deletes a session, even if a concurrent request has just changed its ID. */
   void delete(SessionId id) {
-    rows.getAndDelete(id.key()).ifPresent(row -> index.remove(id.key(), row));
+    // getAndDelete is conditional for large rows, so the session's own writes could starve it.
+    Optional<SessionRow> last = rows.get(id.key());
+    rows.delete(id.key());
+    last.ifPresent(row -> index.remove(id.key(), row));
   }
 
   Optional<SessionRow> create(SessionRow empty, SessionDelta delta) {
