@@ -115,11 +115,29 @@ public final class JsonRecordReader implements Records {
     do {
       last = cursor.position().line();
       cursor.skipLine();
-    } while (hasDocument() && (cursor.column() > column || "{[".indexOf(cursor.peek()) < 0));
+    } while (hasDocument() && (cursor.column() > column || !startsDocument()));
     return TextRecord.malformed(
         first,
         cursor.position(),
         last == first ? problem : problem + " (through line " + last + ")");
+  }
+
+  /** Tells a document from an unindented inner value, which a comma or closing bracket follows. */
+  private boolean startsDocument() throws IOException {
+    if ("{[".indexOf(cursor.peek()) < 0) {
+      return false;
+    }
+    long start = cursor.position().offset();
+    try (JsonParser parser = JsonSyntax.lenient(file, start)) {
+      parser.nextToken();
+      long end = start + parser.skipChildren().currentLocation().getByteOffset();
+      var after = new TextCursor(file, new Position(end, cursor.position().line()));
+      after.skipSpace();
+      return ",]}".indexOf(after.peek()) < 0;
+    } catch (JsonProcessingException e) {
+      // A malformed object is rejected in turn, but an array would yield its first elements.
+      return cursor.peek() == '{';
+    }
   }
 
   /** Consumes a token or a value of the open document, and returns it if it is a record. */

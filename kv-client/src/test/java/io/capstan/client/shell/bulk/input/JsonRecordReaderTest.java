@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares the reader with a generator that knows the text and position of every record. */
 final class JsonRecordReaderTest {
@@ -69,6 +70,31 @@ final class JsonRecordReaderTest {
       assertEquals(
           List.of("longer than 8 MiB", "the record is not a JSON object", ""),
           read(file, null, Position.START).stream().map(TextRecord::problem).toList());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "{'k':oops,'items':[\n{'k':2}\n]}",
+        "{'items':[\n{'k':2},\n{'k':3}\n],'k':oops}",
+        "{\n'k':oops,\n'owner':\n{\n'k':2\n}\n}",
+        "{'k':oops,'items':\n[\n{'k':2}\n]\n}",
+        "{'items':\n[\n{'k':2},\n{'k':oops}\n]\n}",
+        "{'k':",
+        "{'k':1,'items':["
+      })
+  void theInnerObjectsOfAMalformedRecordAreNotRecords(String malformed) throws IOException {
+    try (FileChannel file = file((malformed + "\n{'k':8}\n{'k':9}\n").replace('\'', '"'))) {
+      List<TextRecord> records = read(file, null, Position.START);
+
+      assertTrue(records.get(0).problem().startsWith("bad JSON"));
+      assertEquals(
+          List.of("{\"k\":8}", "{\"k\":9}"),
+          records.stream()
+              .filter(record -> record.problem().isEmpty())
+              .map(record -> new String(record.text(), UTF_8))
+              .toList());
     }
   }
 
