@@ -167,7 +167,7 @@ final class KeyspaceRun {
             found
                 .newest()
                 .keyspace(name)
-                .map(keyspace -> drop(keyspace, address))
+                .map(keyspace -> drop(keyspace, found.newest().epoch(), address))
                 // Only the leader can confirm that the keyspace is absent.
                 .orElseGet(
                     () ->
@@ -177,27 +177,28 @@ final class KeyspaceRun {
                                 latest ->
                                     new ClusterView(latest)
                                         .keyspace(name)
-                                        .map(keyspace -> drop(keyspace, address))
+                                        .map(keyspace -> drop(keyspace, latest.getEpoch(), address))
                                         .orElseGet(
                                             () -> CompletableFuture.completedFuture(false)))));
   }
 
-  private CompletableFuture<Boolean> drop(Keyspace keyspace, String address) {
+  private CompletableFuture<Boolean> drop(Keyspace keyspace, long epoch, String address) {
     var request = DropKeyspaceRequest.newBuilder().setName(keyspace.getName()).build();
     return calls
         .dropKeyspace(address, request, left())
-        .thenCompose(done -> awaitAbsence(keyspace).thenApply(seen -> true))
-        .exceptionallyCompose(thrown -> dropFailed(keyspace, GrpcErrors.fromStatus(thrown)));
+        .thenCompose(done -> awaitAbsence(keyspace, epoch).thenApply(seen -> true))
+        .exceptionallyCompose(thrown -> dropFailed(keyspace, epoch, GrpcErrors.fromStatus(thrown)));
   }
 
-  private CompletableFuture<Boolean> dropFailed(Keyspace keyspace, CapstanException cause) {
+  private CompletableFuture<Boolean> dropFailed(
+      Keyspace keyspace, long epoch, CapstanException cause) {
     if (cause.failure() == Failure.KEYSPACE_UNKNOWN) {
-      return awaitAbsence(keyspace).thenApply(seen -> false);
+      return awaitAbsence(keyspace, epoch).thenApply(seen -> false);
     }
     if (cause.failure().definite()) {
       throw cause;
     }
-    return awaitAbsence(keyspace)
+    return awaitAbsence(keyspace, epoch)
         .thenApply(
             seen -> {
               if (!seen) {
@@ -210,12 +211,17 @@ final class KeyspaceRun {
             });
   }
 
-  /** Returns whether a survey shows the drop, after waiting for lagging members. Never fails. */
-  private CompletableFuture<Boolean> awaitAbsence(Keyspace dropped) {
+  /**
+   * Returns whether a survey shows the drop, after waiting for lagging members. Never fails.
+   *
+   * @param epoch an epoch in which the keyspace existed; an earlier view may precede its creation
+   */
+  private CompletableFuture<Boolean> awaitAbsence(Keyspace dropped, long epoch) {
     Predicate<ClusterView> lacksIt =
         view ->
-            view.keyspaces().stream()
-                .noneMatch(each -> each.getIncarnation() == dropped.getIncarnation());
+            view.epoch() >= epoch
+                && view.keyspaces().stream()
+                    .noneMatch(each -> each.getIncarnation() == dropped.getIncarnation());
     return survey
         .take(left())
         .thenCompose(

@@ -208,6 +208,21 @@ final class AdminTest {
   }
 
   @Test
+  void aViewFromBeforeTheCreationDoesNotConfirmADrop() throws Exception {
+    cluster.node(3).describedEpochIs(100);
+    nextChangeOfEachNode(
+        change -> {
+          // The remaining members lack the keyspace, but in an earlier epoch.
+          cluster.node(3).doesNotDescribe();
+          return Change.carryOutThenBreak().carryOut(change);
+        });
+
+    assertEquals(
+        Failure.OUTCOME_UNKNOWN,
+        failed(client.admin().dropKeyspaceIfExists("k", Duration.ofMinutes(1))).failure());
+  }
+
+  @Test
   void aChangeWithAnUnknownOutcomeIsNotRetried() throws Exception {
     for (Function<Admin, CompletionStage<?>> change : CHANGES) {
       restart();
