@@ -63,6 +63,11 @@ final class Connector {
     return HostLookup.of(address).thenCompose(found -> verify(address, channels.open(address)));
   }
 
+  /** Opens a channel to whichever node responds at the address. */
+  ManagedChannel unverified(String address) {
+    return track(channels.open(address));
+  }
+
   CompletableFuture<ManagedChannel> through(String seed, String address) {
     return CompletableFuture.completedFuture(seed)
         .thenApply(seeds::channel)

@@ -6,6 +6,7 @@ import io.capstan.runtime.Futures;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -24,6 +25,9 @@ final class DeferredCall<Q, R> extends ClientCall<Q, R> {
   private final MethodDescriptor<Q, R> method;
   private final CallOptions options;
   private final CompletableFuture<Channel> channel;
+
+  /** The creator's context. The channel may be found in that of an unrelated, shorter call. */
+  private final Context context = Context.current();
 
   /** The steps that wait for the channel. Guarded by this. */
   private final Queue<Consumer<ClientCall<Q, R>>> backlog = new ArrayDeque<>();
@@ -46,7 +50,7 @@ final class DeferredCall<Q, R> extends ClientCall<Q, R> {
           if (found == null) {
             listener.onClose(Status.UNAVAILABLE.withCause(failure), new Metadata());
           } else {
-            startOn(found, listener, headers);
+            context.run(() -> startOn(found, listener, headers));
           }
         });
   }

@@ -5,6 +5,7 @@ import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
+import io.capstan.v1.AdminGrpc;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -53,6 +54,9 @@ final class Route extends Channel {
    * The probes, 47 s in all, that outlast a restarted node's old address in the JVM's DNS cache.
    */
   private static final int QUIET_PROBES = 6;
+
+  /** The text with which every release refuses GetCluster until the node has joined. */
+  private static final String UNFORMED = "has not formed or joined a cluster";
 
   /** A verified channel, and the view of it that calls use. */
   private record Connection(ManagedChannel channel, Channel calls, boolean direct) {
@@ -108,8 +112,22 @@ final class Route extends Channel {
       return known.calls().newCall(method, options);
     }
     CompletableFuture<Channel> found = new CompletableFuture<>();
+    CompletableFuture<Channel> channel =
+        method.equals(AdminGrpc.getGetNodeStatusMethod())
+            ? found.exceptionallyCompose(this::toUnformedNode)
+            : found;
     routes.serial.execute(() -> await(found, options.getDeadline()));
-    return new DeferredCall<>(method, options, found);
+    return new DeferredCall<>(method, options, channel);
+  }
+
+  /** Returns a channel for one status request, if the node cannot be verified until it joins. */
+  private CompletableFuture<Channel> toUnformedNode(Throwable unreachable) {
+    if (connector.isClosed() || !direct.reason().contains(UNFORMED)) {
+      return CompletableFuture.failedFuture(unreachable);
+    }
+    ManagedChannel channel = connector.unverified(address);
+    routes.later(BACKGROUND_RETRY, channel::shutdown);
+    return CompletableFuture.completedFuture(channel);
   }
 
   boolean isDirect() {
@@ -172,6 +190,8 @@ final class Route extends Channel {
         () -> {
           if (deadline == null ? isProbablyUnreachable() : deadline.isExpired()) {
             call.completeExceptionally(unreachable());
+          } else if (!call.isDone() && direct.hasFailed()) {
+            tunnelIfDue(); // a silent direct attempt outlasts a failed tunnel
           }
           limitWait(call, deadline, WAIT_STEP);
         });

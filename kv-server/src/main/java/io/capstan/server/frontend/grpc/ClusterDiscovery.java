@@ -33,6 +33,7 @@ record ClusterDiscovery(
 
   private GetClusterResponse response(ClusterState state) {
     if (!state.formed()) {
+      // Clients recognize this text.
       throw CapstanException.of(
           Failure.UNAVAILABLE, "this node has not formed or joined a cluster yet; try again");
     }
