@@ -115,6 +115,22 @@ class CrdtRoutesTest {
   }
 
   @Test
+  void aRetryOfARemovedPutReplacesNothing() {
+    String field = "carts/maps/skewed?field=f";
+    String[] slow = ApiClient.keyFromMillisAgo(2000);
+    String[] fast = ApiClient.keyFromMillisAgo(1000);
+    api.put(field, "a", fast).expect(200);
+    api.delete(field).expect(200);
+    api.put(field, "b", slow).expect(200);
+    api.put(field, "a", fast).expect(200);
+    assertEquals("b", api.get(field).expect(200).text());
+
+    api.put(field, "c", ApiClient.keyFromMillisAgo(0)).expect(200);
+    assertEquals("c", api.get(field).text());
+    assertEquals(1, api.get("carts/keys?prefix=skewed").json().getAsJsonArray("rows").size());
+  }
+
+  @Test
   void aPrefixDeletionRemovesEveryType() {
     for (String key : List.of("t1", "t2")) {
       api.post("carts/counters/" + key).expect(200);
