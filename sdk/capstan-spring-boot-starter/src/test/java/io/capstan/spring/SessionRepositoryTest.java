@@ -13,6 +13,7 @@ import io.capstan.Capstan;
 import io.capstan.Codec;
 import io.capstan.Entry;
 import io.capstan.Level;
+import io.capstan.OutcomeUnknownException;
 import io.capstan.RefusedException;
 import java.io.InvalidObjectException;
 import java.io.ObjectStreamException;
@@ -61,6 +62,26 @@ class SessionRepositoryTest {
       assertNull(first.findById(id));
       assertNull(first.findById(newId));
       assertEquals(Map.of(), first.findByPrincipalName("slow"));
+    }
+  }
+
+  @Test
+  void aSecondSaveAfterAnUnknownOutcomeDoesNotUndoALogout() {
+    try (var instance = Applications.start(Applications.CLUSTER, "--capstan.deadline=5s")) {
+      FindByIndexNameSessionRepository<Session> impatient = repository(instance);
+      impatient.save(impatient.createSession());
+      Session session = impatient.createSession();
+      OutcomeUnknownException unknown;
+      Applications.CLUSTER.pause("n1");
+      try {
+        unknown = assertThrows(OutcomeUnknownException.class, () -> impatient.save(session));
+      } finally {
+        Applications.CLUSTER.resume("n1");
+      }
+      assertTrue(unknown.pendingWrite().orElseThrow().settle(Duration.ofMinutes(1)));
+      second.deleteById(load(session).getId());
+      assertThrows(IllegalStateException.class, () -> impatient.save(session));
+      assertNull(second.findById(session.getId()));
     }
   }
 

@@ -3,6 +3,7 @@ package io.capstan.spring.session;
 import io.capstan.Entry;
 import io.capstan.Keyspace;
 import io.capstan.OutcomeUnknownException;
+import io.capstan.PendingWrite;
 import io.capstan.UnavailableException;
 import java.time.Duration;
 import java.util.List;
@@ -30,6 +31,7 @@ record PrincipalIndex(Keyspace<String, String> entries) {
       }
     } catch (UnavailableException | OutcomeUnknownException harmless) {
       // The logout has succeeded, and lookups skip the entry.
+      harmless.pendingWrite().ifPresent(PendingWrite::forget);
     }
   }
 

@@ -57,14 +57,12 @@ final class SessionStore {
     last.ifPresent(row -> index.remove(id.key(), row));
   }
 
-  Optional<SessionRow> create(SessionRow empty, SessionDelta delta) {
+  SessionRow create(SessionRow empty, SessionDelta delta) {
     String key = delta.newId().key();
     SessionRow row = delta.applyTo(empty);
     index.add(key, row);
-    // The row exists if an earlier save had an unknown outcome.
-    return rows.putIfAbsent(key, row, row.ttl()).applied()
-        ? Optional.of(row)
-        : update(empty, delta);
+    rows.put(key, row, row.ttl());
+    return row;
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.capstan.spring.session;
 
 import io.capstan.OutcomeUnknownException;
+import io.capstan.PendingWrite;
 import io.capstan.UnavailableException;
 import java.time.Duration;
 import java.time.Instant;
@@ -21,6 +22,7 @@ final class StoredSession implements Session {
   private SessionRow row;
   private SessionId id;
   private boolean isNew;
+  private @Nullable OutcomeUnknownException unknownCreation;
   private Optional<Instant> accessed = Optional.empty();
   private Optional<Duration> timeout = Optional.empty();
 
@@ -33,14 +35,24 @@ final class StoredSession implements Session {
 
   /** Saves the changes, or discards them if the session has ended or has another ID. */
   synchronized void saveTo(SessionStore store) {
+    if (unknownCreation != null) {
+      // The row may have been created and deleted since, so another creation could undo a logout.
+      throw new IllegalStateException(
+          "the HTTP session was not saved, because its first save had an unknown outcome; create a new session",
+          unknownCreation);
+    }
     SessionDelta delta = delta();
     try {
-      row = (isNew ? store.create(row, delta) : store.update(row, delta)).orElse(row);
+      row = isNew ? store.create(row, delta) : store.update(row, delta).orElse(row);
     } catch (UnavailableException | OutcomeUnknownException e) {
+      if (isNew && e instanceof OutcomeUnknownException unknown) {
+        unknownCreation = unknown;
+      }
       if (isNew || !delta.isOnlyAccess()) {
         throw e;
       }
       // The next request renews the TTL.
+      e.pendingWrite().ifPresent(PendingWrite::forget);
     }
     // A discarded ID must not replace the cookie that a concurrent login has set.
     id = new SessionId(id.key(), row.secret());
