@@ -499,6 +499,9 @@
     <profile>
       <!-- Checks formatting, and compiles with Error Prone and NullAway. .ci/run enables it. -->
       <id>lint</id>
+      <modules>
+        <module>examples/lint.xml</module>
+      </modules>
       <build>
         <plugins>
           <plugin>

@@ -9,7 +9,8 @@
          ./kv up, with the etcd API     a cluster for them; see docs/clients/etcd.md
          a keyspace "coordination"      with history; see docs/guide/coordination.md
          ./mvnw -f examples verify
-         Their own .mvn directory builds them one at a time, because several start a cluster. -->
+         Their own .mvn directory builds them one at a time, because several start a cluster.
+       The shop is a project of its own; see shop/README.md. -->
   <groupId>shop</groupId>
   <artifactId>examples</artifactId>
   <version>1</version>
@@ -18,7 +19,6 @@
   <modules>
     <module>applications</module>
     <module>fault-lab</module>
-    <module>spring-boot</module>
     <module>etcd-election</module>
     <module>beside-jetcd</module>
     <module>beside-lettuce</module>

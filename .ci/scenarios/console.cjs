@@ -3,7 +3,7 @@
 const assert = require('node:assert/strict');
 const {execFileSync} = require('node:child_process');
 const {readFileSync} = require('node:fs');
-const {run} = require('./browser.cjs');
+const {Page, run} = require('../support/browser.cjs');
 
 const MARKUP = '<img src=x> & "a+b"?#%2F/../é';
 
@@ -11,7 +11,7 @@ const kv = (...words) => execFileSync(process.env.KV, words, {encoding: 'utf8', 
 const kill = node => process.kill(Number(readFileSync(`${process.env.KV_HOME}/${node}/pid`)), 'SIGKILL');
 
 async function put(path, body) {
-  const response = await fetch(`${process.env.CONSOLE_URL}/v1/keyspaces/strong/keys/${path}`, {method: 'PUT', body});
+  const response = await fetch(`${process.env.PAGE_URL}/v1/keyspaces/strong/keys/${path}`, {method: 'PUT', body});
   assert.ok(response.ok, await response.text());
 }
 
@@ -91,14 +91,14 @@ async function keyspaces(ui) {
   kv('put', '-k', longName, 'k', 'v');
   await ui.sees('#traffic tbody', longName);
   assert.ok(!(await ui.page.locator('#traffic tbody th').allTextContents()).some(name => name.startsWith('none')));
-  await fetch(`${process.env.CONSOLE_URL}/v1/keyspaces/${longName}?confirm=${longName}`, {method: 'DELETE'});
+  await fetch(`${process.env.PAGE_URL}/v1/keyspaces/${longName}?confirm=${longName}`, {method: 'DELETE'});
   await ui.sees('#traffic tbody', `${longName} (dropped)`);
 }
 
 async function forwarding(ui) {
   const leader = await ui.page.locator('#nodes li', {hasText: 'Leader of shard 0'}).locator('h3').textContent();
   const follower = leader === 'n2' ? 3 : 2;
-  const url = new URL(process.env.CONSOLE_URL);
+  const url = new URL(process.env.PAGE_URL);
   url.port = Number(url.port) + follower - 1;
   await ui.page.goto(url.href);
   await ui.send('Put', {keyspace: 'strong'});
@@ -200,4 +200,26 @@ const scenarios = {
   },
 };
 
-run(scenarios[process.argv[2]]);
+class ConsolePage extends Page {
+  async list(keyspace, prefix) {
+    await this.page.selectOption('#keys select', keyspace);
+    await this.page.fill('[name=prefix]', prefix);
+    await this.press('List keys');
+  }
+
+  /** Sends a playground request, after choosing the options in `selections`. */
+  async send(verb, selections = {}) {
+    for (const [name, value] of Object.entries(selections)) {
+      await this.page.selectOption(`#row [name=${name}]`, value);
+    }
+    await this.press(verb);
+    await this.sees('#playground:not([aria-busy])');
+  }
+
+  async checkLayout(name, viewport) {
+    const {y, height} = await this.page.locator('#overview').boundingBox();
+    assert.ok(y + height <= viewport.height, `${name}: the overview needs scrolling`);
+  }
+}
+
+run(scenarios[process.argv[2]], ConsolePage);

@@ -1,0 +1,101 @@
+package shop;
+
+import static org.springframework.http.HttpStatus.BAD_REQUEST;
+
+import io.capstan.Capstan;
+import io.capstan.Codec;
+import io.capstan.Entry;
+import io.capstan.Key;
+import io.capstan.Keyspace;
+import io.capstan.Session;
+import io.capstan.TransactionContext;
+import io.capstan.spring.CapstanJson;
+import jakarta.servlet.http.HttpServletRequest;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PutMapping;
+import org.springframework.web.bind.annotation.RequestBody;
+import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.server.ResponseStatusException;
+import shop.Catalog.Product;
+
+/**
+ * Checkout in one transaction, and order history at SESSION. The starter carries each browser's
+ * {@link Session} in a cookie, so customers see their own orders on every instance.
+ */
+@RestController
+class Orders {
+  record Line(Product product, long quantity) {}
+
+  record Order(UUID id, String customer, Instant placed, List<Line> lines) {}
+
+  private final Capstan capstan;
+  private final Catalog catalog;
+  private final Stock stock;
+
+  /** Each order under its id and under its time. All keys of a customer are in one shard. */
+  private final Keyspace<Key, Order> orders;
+
+  Orders(Capstan capstan, CapstanJson json, Catalog catalog, Stock stock) {
+    this.capstan = capstan;
+    this.catalog = catalog;
+    this.stock = stock;
+    this.orders = capstan.keyspace("shop-orders", Codec.tuple(1), json.codec(Order.class));
+  }
+
+  @GetMapping("/api/orders")
+  Served<List<Order>> latest(Session session, HttpServletRequest request) {
+    Key history = Key.of(Logins.customer(request), "by-time");
+    return Served.by(
+        receipts -> {
+          var page = orders.in(session).receipts(receipts).reversed().range(history).page(20);
+          return page.items().stream().map(Entry::value).toList();
+        });
+  }
+
+  /**
+   * Buys the quantities that the customer saw, rather than the stored cart, which may still merge
+   * with other changes. The browser chooses the id, so repeating the request orders nothing twice.
+   */
+  @PutMapping("/api/orders/{id}")
+  Order checkOut(
+      @PathVariable UUID id,
+      @RequestBody Map<String, Long> quantities,
+      Session session,
+      HttpServletRequest request) {
+    return place(
+        new Order(id, Logins.customer(request), Instant.now(), lines(quantities)), session);
+  }
+
+  Order place(Order order, Session session) {
+    return capstan.transactions().in(session).call(tx -> placeOnce(tx, order));
+  }
+
+  private Order placeOnce(TransactionContext tx, Order order) {
+    Key byId = Key.of(order.customer(), "by-id", order.id());
+    Optional<Order> earlier = tx.get(orders, byId);
+    if (earlier.isPresent()) {
+      return earlier.get();
+    }
+    order.lines().forEach(line -> stock.take(tx, line.product(), line.quantity()));
+    tx.put(orders, byId, order);
+    tx.put(orders, Key.of(order.customer(), "by-time", order.placed(), order.id()), order);
+    return order;
+  }
+
+  private List<Line> lines(Map<String, Long> quantities) {
+    if (quantities.isEmpty()) {
+      throw new ResponseStatusException(BAD_REQUEST, "Your cart is empty.");
+    }
+    List<Line> lines = new ArrayList<>();
+    quantities.forEach(
+        (id, quantity) -> lines.add(new Line(catalog.get(id), Carts.checked(quantity))));
+    return lines;
+  }
+}
