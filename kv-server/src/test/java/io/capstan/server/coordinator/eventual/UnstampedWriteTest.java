@@ -136,7 +136,7 @@ class UnstampedWriteTest {
       assertRefused(Failure.OPERATION_UNSUPPORTED, "STRONG", keyed(keyspace, 0), increment("k", 1));
     }
     for (Operation plain : List.of(get("k"), put("k", "v"), delete("k"))) {
-      assertRefused(Failure.INVALID_ARGUMENT, "use kv", in("siblings"), plain);
+      assertRefused(Failure.INVALID_ARGUMENT, "counters, sets and maps", in("siblings"), plain);
     }
     assertRefused(Failure.OPERATION_UNSUPPORTED, "Java client", keyed("siblings", 0), delete("k"));
   }
