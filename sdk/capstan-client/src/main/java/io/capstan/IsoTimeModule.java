@@ -54,7 +54,8 @@ final class IsoTimeModule extends SimpleModule {
         new JsonDeserializer<T>() {
           @Override
           public T deserialize(JsonParser json, DeserializationContext context) throws IOException {
-            return json.hasToken(JsonToken.VALUE_STRING)
+            // Jackson itself writes a year as a number.
+            return json.hasToken(JsonToken.VALUE_STRING) || type.equals(Year.class)
                 ? parse.apply(json.getText())
                 : context.reportInputMismatch(
                     type,

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalTime;
+import java.time.Year;
 import java.time.ZonedDateTime;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -52,6 +53,12 @@ class CodecTest {
     Codec<Delivery> codec = Codec.json(Delivery.class);
     String message = assertThrows(RuntimeException.class, () -> codec.decode(row)).toString();
     assertTrue(message.contains("add jackson-datatype-jsr310"), message);
+  }
+
+  @Test
+  void aYearFromJackson3IsReadWithoutAModule() {
+    byte[] row = Jackson3Codec.of(Year.class).encode(Year.of(2026));
+    assertEquals(Year.of(2026), Codec.json(Year.class).decode(row));
   }
 
   @Test
