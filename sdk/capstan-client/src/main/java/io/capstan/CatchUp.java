@@ -40,7 +40,7 @@ final class CatchUp {
     return this;
   }
 
-  /** Gives up instead of transferring a large page. */
+  /** Limits the page size, so that large changes are not transferred. */
   CatchUp ifSmall() {
     request.setMaxBytes(SMALL_PAGE_BYTES);
     return this;

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: the steps run on various threads, one after another.
  */
 final class CombinedAttempt {
-  /** How long other calls wait for a function, and finished changes wait for further ones. */
+  /** The time to wait for one update function, and to collect changes before writing them. */
   private static final long FUNCTION_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private static final long SLOW_FUNCTION_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);

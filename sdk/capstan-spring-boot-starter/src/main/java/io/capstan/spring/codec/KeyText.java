@@ -139,7 +139,7 @@ public final class KeyText {
     return type.getName().startsWith("java.");
   }
 
-  /** Also escapes surrogates, because UTF-8 cannot encode an unpaired one. */
+  /** Quotes a string. Surrogates are escaped, because UTF-8 cannot encode an unpaired one. */
   private static String quote(String string) {
     StringBuilder quoted = new StringBuilder("\"");
     for (int i = 0; i < string.length(); i++) {

@@ -87,7 +87,10 @@ final class CapstanSessionAutoConfiguration {
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(DispatcherServlet.class)
   static class LazySessions {
-    /** Also covers {@code @EnableWebMvc}, whose flash map manager cannot be overridden. */
+    /**
+     * Keeps Spring MVC from loading the session on every request. This needs a post-processor,
+     * because the flash map manager of {@code @EnableWebMvc} cannot be overridden.
+     */
     @Bean
     static BeanPostProcessor capstanLazySessions(Environment environment) {
       return new BeanPostProcessor() {

@@ -122,7 +122,7 @@ public final class JsonRecordReader implements Records {
         last == first ? problem : problem + " (through line " + last + ")");
   }
 
-  /** Tells a document from an unindented inner value, which a comma or closing bracket follows. */
+  /** Returns true at an object or array that is not followed by a comma or closing bracket. */
   private boolean startsDocument() throws IOException {
     if ("{[".indexOf(cursor.peek()) < 0) {
       return false;

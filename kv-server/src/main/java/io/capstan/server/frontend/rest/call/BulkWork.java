@@ -75,7 +75,7 @@ public final class BulkWork implements AutoCloseable {
         .queue(FIRST_TURN);
   }
 
-  /** Runs a read with a permit, until {@code finish} has reserved the memory for what it keeps. */
+  /** Runs a read with a permit, held until {@code finish} has reserved memory for the result. */
   public <T, R> CompletionStage<R> collect(
       Call call, Supplier<CompletionStage<T>> read, Function<T, R> finish) {
     return new Read<>(call, dependency(call), read, finish).queue(FIRST_TURN);
