@@ -1,10 +1,8 @@
 package io.capstan.server.coordinator.crdt;
 
-import io.capstan.crdt.EntryIds;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
-import io.capstan.log.v1.CrdtEntry;
 import io.capstan.log.v1.CrdtState;
 import io.capstan.protocol.Feature;
 import io.capstan.ring.CrdtKey;
@@ -14,14 +12,12 @@ import io.capstan.server.coordinator.eventual.EventualWrites;
 import io.capstan.server.coordinator.eventual.EventualWrites.CompletedWrite;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.core.crdt.CrdtRows;
-import io.capstan.server.core.crdt.Entries;
 import io.capstan.server.core.crdt.Part;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.WriteResult;
 import io.capstan.v1.CrdtUpdate;
 import io.capstan.v1.Operation;
 import io.capstan.version.Stamp;
-import io.capstan.version.Version;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.List;
@@ -86,36 +82,9 @@ final class CrdtWrites {
     return states
         .peek(context, crdt, nodes)
         .thenCompose(
-            baseline -> {
-              CrdtState sent =
-                  withoutLateReplacements(
-                      context.request().operation().getPut().getCrdt().getAdd(),
-                      crdt,
-                      update,
-                      baseline.state());
-              return limits.admit(
-                  key, crdt.kind(), baseline, sent, () -> merge(context, key, sent));
-            });
-  }
-
-  /**
-   * Keeps the retry of a keyed addition whose entry was removed from replacing anything new. Unlike
-   * other retries, it reads again, so it may list entries that were written after the removal. A
-   * stored state that has missed the removal cannot prevent this.
-   */
-  private static CrdtState withoutLateReplacements(
-      CrdtUpdate.Add add, CrdtKey crdt, CrdtState update, CrdtState stored) {
-    if (add.getReplacesCount() == 0 || !Entries.isRemoved(stored, add.getId())) {
-      return update;
-    }
-    CrdtEntry entry = update.getEntries(0);
-    Stamp stamp = (Stamp) Version.parse(entry.getVersion().toByteArray());
-    boolean keyed = EntryIds.of(stamp, crdt, add.getName()).getId() == add.getId();
-    return keyed
-        ? Entries.addition(
-            entry,
-            add.getReplacesList().stream().filter(id -> Entries.isRemoved(stored, id)).toList())
-        : update;
+            baseline ->
+                limits.admit(
+                    key, crdt.kind(), baseline, update, () -> merge(context, key, update)));
   }
 
   /** Sends an update to the replicas, regardless of limits. */

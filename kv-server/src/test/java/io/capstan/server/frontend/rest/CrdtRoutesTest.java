@@ -20,9 +20,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class CrdtRoutesTest {
+  private static final String CONTEXT = "Capstan-Context";
+
   private static TestNode node;
   private static ApiClient api;
 
@@ -99,9 +104,9 @@ class CrdtRoutesTest {
   @Test
   void aRetryUndoesNoLaterUpdate() {
     String field = "carts/maps/retried?field=f";
-    String[] put = ApiClient.keyFromMillisAgo(2000);
-    String[] removal = ApiClient.keyFromMillisAgo(1000);
+    String[] put = keyed(field, 2000);
     assertEquals(api.put(field, "old", put).expect(200).text(), api.put(field, "old", put).text());
+    String[] removal = keyed(field, 1000);
     api.delete(field, removal).expect(200, "'existed':true");
     api.put(field, "old", put).expect(200);
     api.get(field).expect(404);
@@ -109,25 +114,110 @@ class CrdtRoutesTest {
     String session = api.put(field, "new").header("Capstan-Session");
     api.put(field, "old", put).expect(200, "'superseded':true");
     api.delete(field, removal).expect(200, "'superseded':true");
-    api.put(field, "old", put[0], put[1], "Capstan-Session", session).expect(409, "STAMP_TOO_OLD");
-    api.put(field, "old", ApiClient.keyFromMillisAgo(3_600_000)).expect(409, "STAMP_TOO_OLD");
+    api.put(field, "old", put[0], put[1], put[2], put[3], "Capstan-Session", session)
+        .expect(409, "STAMP_TOO_OLD");
+    String[] expired = ApiClient.keyFromMillisAgo(3_600_000);
+    api.put(field, "old", expired[0], expired[1], put[2], put[3]).expect(409, "STAMP_TOO_OLD");
     api.get(field).expect(200, "new");
   }
 
   @Test
   void aRetryOfARemovedPutReplacesNothing() {
     String field = "carts/maps/skewed?field=f";
-    String[] slow = ApiClient.keyFromMillisAgo(2000);
-    String[] fast = ApiClient.keyFromMillisAgo(1000);
+    String[] slow = keyed(field, 2000);
+    String[] fast = keyed(field, 1000);
     api.put(field, "a", fast).expect(200);
     api.delete(field).expect(200);
     api.put(field, "b", slow).expect(200);
     api.put(field, "a", fast).expect(200);
     assertEquals("b", api.get(field).expect(200).text());
 
-    api.put(field, "c", ApiClient.keyFromMillisAgo(0)).expect(200);
+    api.put(field, "c", keyed(field, 0)).expect(200);
     assertEquals("c", api.get(field).text());
     assertEquals(1, api.get("carts/keys?prefix=skewed").json().getAsJsonArray("rows").size());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"maps/missed1?field=f", "sets/missed2?element=e"})
+  void aRetriedPutKeepsAnUnseenWriteOnAReplicaThatHasMissedItsRemoval(String name) {
+    String path = "carts/" + name;
+    String[] slow = keyed(path, 2000);
+    String[] fast = keyed(path, 1000);
+    api.put(path, "", fast).expect(200);
+    String[] delayedRemoval = keyed(path, 0);
+    api.put(path, "", slow).expect(200);
+
+    api.put(path, "", fast).expect(200);
+
+    assertEquals(2, entries(name.split("[/?]", -1)[1]));
+    api.delete(path, delayedRemoval).expect(200);
+    api.get(path).expect(200);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"maps/r1?field=f,true", "maps/r2?field=f,false", "sets/r3?element=e,true"})
+  void aRetriedRemovalKeepsAnUnseenWrite(String name, boolean existed) {
+    String path = "carts/" + name;
+    String[] slow = keyed(path, 2000);
+    if (existed) {
+      api.put(path, "", keyed(path, 1000)).expect(200);
+    }
+    String[] removal = keyed(path, 0);
+    api.delete(path, removal).expect(200, "'superseded':false,'existed':" + existed);
+    api.put(path, "", slow).expect(200);
+
+    var retry = api.delete(path, removal);
+
+    api.get(path).expect(200);
+    retry.expect(200, "'superseded':true");
+  }
+
+  @Test
+  void aRetryOfAnExpiredPutKeepsAnUnseenWrite() {
+    String field = "carts/maps/expired?field=f";
+    String[] slow = keyed(field, 2000);
+    String[] fast = keyed(field, 1000);
+    api.put(field + "&ttl=1ms", "a", fast).expect(200);
+    api.put(field, "b", slow).expect(200);
+    api.put(field + "&ttl=1ms", "a", fast).expect(200);
+    assertEquals("b", api.get(field).expect(200).text());
+  }
+
+  @Test
+  void aKeyNeedsAnIntactContextOfTheSameField() {
+    String field = "carts/maps/guarded?field=f";
+    String[] early = ApiClient.keyFromMillisAgo(2000);
+    api.put(field, "v").expect(200);
+    String[] key = keyed(field, 0);
+    String context = key[3];
+    api.put(field, "w", key[0], key[1]).expect(400, "need each other");
+    api.delete(field, key[0], key[1]).expect(400, "need each other");
+    api.delete(field, CONTEXT, context).expect(400, "need each other");
+    api.delete(field, early[0], early[1], CONTEXT, context).expect(409, "STAMP_TOO_OLD");
+    for (String other :
+        List.of("maps/guarded?field=g", "maps/g?field=f", "sets/guarded?element=f")) {
+      api.delete("carts/" + other, key).expect(400, "not from a GET");
+    }
+    for (String corrupt : List.of("", "?", "AAAA", context.substring(0, 22), context + "AAAA")) {
+      api.delete(field, key[0], key[1], CONTEXT, corrupt).expect(400, "not from a GET");
+    }
+    assertEquals("v", api.get(field).text());
+  }
+
+  @Test
+  @Tag("slow")
+  void aRemovalOfMoreEntriesThanAContextHoldsKeepsTheLatestAndSaysSo() {
+    String field = "carts/maps/crowded?field=f";
+    String empty = api.get(field).header(CONTEXT);
+    for (int i = 0; i <= 256; i++) {
+      String[] key = ApiClient.keyFromMillisAgo(0);
+      api.put(field, "v" + i, key[0], key[1], CONTEXT, empty).expect(200);
+    }
+    String latest = api.get(field).text();
+    api.delete(field, keyed(field, 0)).expect(200, "'superseded':true");
+    assertEquals(latest, api.get(field).text());
+    api.delete(field, keyed(field, 0)).expect(200, "'superseded':false");
+    assertEquals(0, entries("crowded"));
   }
 
   @Test
@@ -152,7 +242,9 @@ class CrdtRoutesTest {
     api.put("carts/sets/s?element=e", "body").expect(400, "no body");
     api.put("carts/sets/s?element=" + "e".repeat(4090), "").expect(413);
     api.put("carts/maps/m?field=f", "", "If-None-Match", "*").expect(400);
-    api.put("carts/maps/m?field=f", "", "Idempotency-Key", "a").expect(400, "version 7");
+    String context = api.get("carts/maps/m?field=f").header(CONTEXT);
+    api.put("carts/maps/m?field=f", "", "Idempotency-Key", "a", CONTEXT, context)
+        .expect(400, "version 7");
   }
 
   @Test
@@ -175,6 +267,17 @@ class CrdtRoutesTest {
     api.put("carts/maps/big?field=f", value + 9).expect(200);
     assertEquals(value + 9, api.get("carts/maps/big?field=f").text());
     api.delete("carts/keys?prefix=big").expect(200, "'deleted':1,");
+  }
+
+  /** Reads an element or field, and returns the headers for a keyed update of it. */
+  private static String[] keyed(String path, int millisAgo) {
+    String context = api.get(path).header(CONTEXT);
+    String[] key = ApiClient.keyFromMillisAgo(millisAgo);
+    return new String[] {key[0], key[1], CONTEXT, context};
+  }
+
+  private static int entries(String key) {
+    return api.get("carts/keys?prefix=" + key).json().getAsJsonArray("rows").size();
   }
 
   /** Returns the number of running totals, which the context of a deletion lists. */

@@ -44,12 +44,17 @@ public final class CollectionRoutes {
     if (!call.query.has(noun)) {
       return work.read(call, () -> crdt.entries(null, true).thenApply(this::listing));
     }
-    return crdt.entries(name(crdt), true)
+    ByteString name = name(crdt);
+    return crdt.entries(name, true)
         .thenApply(
-            entries ->
-                entries.isEmpty()
-                    ? Errors.absent(noun)
-                    : call.reserved(value(Collections.max(entries, BY_STAMP))));
+            entries -> {
+              WebResponse response =
+                  entries.isEmpty()
+                      ? Errors.absent(noun)
+                      : call.reserved(value(Collections.max(entries, BY_STAMP)));
+              return response.withHeader(
+                  EntryContext.HEADER, EntryContext.of(entries).token(crdt, name));
+            });
   }
 
   public CompletionStage<WebResponse> put(Call call) {
