@@ -24,13 +24,20 @@ import org.jspecify.annotations.Nullable;
  * {@linkplain #left leaves}, so no wake-up is lost.
  *
  * <p>A client that was woken in vain delays its next wake-up by a random time, so that idle clients
- * do not all claim each new item. Thread-safe.
+ * do not all claim each new item. At the longest backoff, the client is on <em>standby</em>: a
+ * timer replaces its watch. It reacts as soon as with that backoff, but its requests no longer grow
+ * with the items that others take. Thread-safe.
  */
 @SuppressWarnings("CollectionUndefinedEquality") // futures are compared by identity
 final class IdleWorkers {
   private static final int POLL_MILLIS = 1_000;
   private static final int BACKOFF_MILLIS_MIN = 125;
   private static final int BACKOFF_MILLIS_MAX = 1_000;
+
+  // Under a second, so that the QueueHead stays cached between two checks.
+  private static final int STANDBY_MILLIS_MIN = 750;
+  private static final int STANDBY_MILLIS_MAX = 950;
+
   private static final RandomGenerator JITTER = Randoms.system();
 
   private final KeyRange keys;
@@ -39,6 +46,9 @@ final class IdleWorkers {
   private final Set<CompletableFuture<Boolean>> waiting = new LinkedHashSet<>();
   private boolean watching;
   private int backoffMillis;
+
+  /** The latest delay, whose completion ends the watch. */
+  private CompletableFuture<Boolean> delay = CompletableFuture.completedFuture(true);
 
   IdleWorkers(KeyRange keys) {
     this.keys = keys;
@@ -52,13 +62,17 @@ final class IdleWorkers {
   CompletionStage<Boolean> await(
       ShardHistory shard, long revision, CompletableFuture<Boolean> woken) {
     boolean start;
+    boolean standby;
     synchronized (this) {
       waiting.add(woken);
       start = !watching;
       watching = true;
+      standby = backoffMillis == BACKOFF_MILLIS_MAX;
     }
     Futures.onCompletion(woken, (value, failure) -> remove(woken));
-    if (start) {
+    if (start && standby) {
+      wakeAfter(JITTER.nextInt(STANDBY_MILLIS_MIN, STANDBY_MILLIS_MAX));
+    } else if (start) {
       poll(shard, Position.newBuilder().setRevision(revision + 1).build());
     }
     return woken;
@@ -67,9 +81,14 @@ final class IdleWorkers {
   /** Records that a worker's {@code take} has ended, in whatever way. */
   void left(boolean withItem) {
     boolean unwatched;
+    CompletableFuture<Boolean> pending;
     synchronized (this) {
       backoffMillis = withItem ? 0 : backoffMillis;
       unwatched = !watching;
+      pending = delay;
+    }
+    if (withItem) {
+      pending.complete(true);
     }
     wake(unwatched ? 1 : 0);
   }
@@ -143,8 +162,17 @@ final class IdleWorkers {
     if (millis == 0) {
       endWatch(1);
     } else {
-      Timers.system().schedule(Duration.ofMillis(millis), () -> endWatch(1));
+      wakeAfter(millis);
     }
+  }
+
+  private void wakeAfter(int millis) {
+    CompletableFuture<Boolean> next =
+        Timers.system().completeAfter(Duration.ofMillis(millis), new CompletableFuture<>(), true);
+    synchronized (this) {
+      delay = next;
+    }
+    Futures.onCompletion(next, (value, failure) -> endWatch(1));
   }
 
   /** Returns the delay of this wake-up, and assumes that it is in vain until an item is taken. */

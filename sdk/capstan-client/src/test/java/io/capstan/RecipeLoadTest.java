@@ -218,6 +218,29 @@ class RecipeLoadTest {
     double unused = requestsPerArrival("scattered", 32, 16);
   }
 
+  @Test
+  void aClientThatKeepsLosingChecksOnATimerUntilItGetsAnItem() {
+    Recipe recipe = new Recipe(rows(0).async().caller(), "standby", "queue");
+    var shard = Await.result(recipe.shard());
+    IdleWorkers idle = new IdleWorkers(recipe.rows());
+    long before = rows(0).history().revision("{standby}");
+    queue(0, "standby").add("a");
+    long after = rows(0).history().revision("{standby}");
+    for (int loss = 0; loss < 4; loss++) {
+      assertTrue(Await.result(idle.await(shard, before, new CompletableFuture<>())));
+    }
+
+    // Nothing changes, so a watch would wake no worker.
+    assertTrue(Await.result(idle.await(shard, after, new CompletableFuture<>())));
+
+    idle.left(true);
+    Await.until("no client watches", () -> metric("capstan_watch_waiting_requests") == 0);
+    var woken = idle.await(shard, after, new CompletableFuture<>());
+    Await.until("the client watches", () -> metric("capstan_watch_waiting_requests") == 1);
+    queue(0, "standby").add("b");
+    assertTrue(Await.result(woken));
+  }
+
   private double requestsPerArrival(String name, int workers, int clientCount) {
     var taken =
         IntStream.range(0, workers).mapToObj(i -> new CompletableFuture<Boolean>()).toList();
