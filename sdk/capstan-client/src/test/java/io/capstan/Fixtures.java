@@ -4,10 +4,13 @@ import io.capstan.client.CapstanClient;
 import io.capstan.server.node.Seams;
 import io.capstan.server.testing.Await;
 import io.capstan.server.testing.TestNode;
+import io.capstan.server.testing.ThreeNodes;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Retention;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 
 /** The node settings and keyspaces that the tests of the client library have in common. */
 final class Fixtures {
@@ -22,6 +25,20 @@ final class Fixtures {
     TestNode node = new TestNode(directory);
     node.start(seams, "--strong-shards=4", "--eventual-clock-skew-max=1h");
     return node;
+  }
+
+  /** Returns the number of the node that leads the first shard. */
+  static int leader(ThreeNodes cluster) {
+    try (CapstanClient operator = CapstanClient.builder().seeds(cluster.addresses()).build()) {
+      List<String> named = new ArrayList<>();
+      Await.until(
+          "a node names the leader",
+          () -> {
+            String id = operator.cluster().toCompletableFuture().join().shards().get(0).getLeader();
+            return !id.isEmpty() && named.add(id);
+          });
+      return Integer.parseInt(named.get(0).substring(1));
+    }
   }
 
   /** Creates a keyspace with hash tags. */

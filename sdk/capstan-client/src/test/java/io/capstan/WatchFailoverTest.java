@@ -3,13 +3,11 @@ package io.capstan;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.capstan.client.CapstanClient;
 import io.capstan.server.testing.Await;
 import io.capstan.server.testing.ThreeNodes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -35,7 +33,7 @@ class WatchFailoverTest {
         eventual.put("other", "v");
         for (String value : List.of("1", "2", "3")) {
           if (value.equals("2")) {
-            cluster.stop(leader(cluster));
+            cluster.stop(Fixtures.leader(cluster));
           }
           strong.put("k", value);
           eventual.put("k", value);
@@ -61,19 +59,6 @@ class WatchFailoverTest {
     } catch (RefusedException notYet) {
       assertEquals(Failure.KEYSPACE_UNKNOWN, notYet.failure());
       return false;
-    }
-  }
-
-  private static int leader(ThreeNodes cluster) {
-    try (CapstanClient operator = CapstanClient.builder().seeds(cluster.addresses()).build()) {
-      List<String> named = new ArrayList<>();
-      Await.until(
-          "a node names the leader",
-          () -> {
-            String id = operator.cluster().toCompletableFuture().join().shards().get(0).getLeader();
-            return !id.isEmpty() && named.add(id);
-          });
-      return Integer.parseInt(named.get(0).substring(1));
     }
   }
 }
