@@ -34,6 +34,9 @@ import java.util.stream.Collectors;
  * between nodes, so clients can always reach every running node. The servers are killed when this
  * process exits for any reason.
  *
+ * <p>To create a keyspace from a {@code KeyspaceSpec}, call {@code keyspaces().ensure(spec)} on a
+ * {@code Capstan} client of {@link #seeds}, or on capstan-test's {@code TestCluster}.
+ *
  * <p>Thread safety: query methods may be called from any thread. Methods that inject or heal faults
  * must not be called concurrently.
  */
