@@ -9,7 +9,6 @@ import io.capstan.client.Value;
 import io.capstan.client.WriteResult;
 import io.capstan.ring.KeyRanges;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Objects;
@@ -97,10 +96,8 @@ public final class AsyncKeyspace<K, V> {
     return with(caller.blocking());
   }
 
-  /** Returns a view that sends through {@code other}, which is usually this view's own caller. */
-  @SuppressWarnings("ReferenceEquality") // a false mismatch only costs an allocation
   private AsyncKeyspace<K, V> with(Caller other) {
-    return other == caller ? this : new AsyncKeyspace<>(other, keys, values, deadline, reverse);
+    return new AsyncKeyspace<>(other, keys, values, deadline, reverse);
   }
 
   /**
@@ -109,7 +106,7 @@ public final class AsyncKeyspace<K, V> {
    * @see Keyspace#get
    */
   public CompletableFuture<Optional<V>> get(K key) {
-    return caller.read("get", key, sender -> with(sender).row(key), row -> value(key, row));
+    return caller.read("get", key, sender -> row(sender, key), row -> value(key, row));
   }
 
   /**
@@ -122,7 +119,7 @@ public final class AsyncKeyspace<K, V> {
     return caller.read(
         "entry",
         key,
-        sender -> with(sender).row(key),
+        sender -> row(sender, key),
         row ->
             row.map(
                 found ->
@@ -139,8 +136,7 @@ public final class AsyncKeyspace<K, V> {
    * @see Keyspace#exists
    */
   public CompletableFuture<Boolean> exists(K key) {
-    return caller.read(
-        "exists", key, sender -> with(sender).row(key).thenApply(Optional::isPresent));
+    return caller.read("exists", key, sender -> row(sender, key).thenApply(Optional::isPresent));
   }
 
   /**
@@ -175,12 +171,8 @@ public final class AsyncKeyspace<K, V> {
     return caller.write(
         "put",
         key,
-        sender -> with(sender).put(key(key), value(value), ttl),
+        sender -> sender.keyspace().put(key(key), value(value), ttl).thenApply(sender::answered),
         AsyncKeyspace::version);
-  }
-
-  private CompletionStage<WriteResult.Put> put(byte[] key, byte[] value, Duration ttl) {
-    return caller.keyspace().put(key, value, ttl).thenApply(caller::answered);
   }
 
   static Version version(WriteResult.Put put) {
@@ -204,23 +196,7 @@ public final class AsyncKeyspace<K, V> {
    * @see Keyspace#putAll(Map, Duration)
    */
   public CompletableFuture<PutAllResult<K>> putAll(Map<K, V> rows, Duration ttl) {
-    return caller.write(
-        "putAll",
-        null,
-        sender -> {
-          AsyncKeyspace<K, V> each = with(sender.withoutListener());
-          return ManyRows.put(
-              sender.callbacks(),
-              rows,
-              keys,
-              values,
-              (row, bytes) ->
-                  each.caller.write(
-                      "put",
-                      row,
-                      part -> each.put(bytes.key(), bytes.value(), ttl),
-                      AsyncKeyspace::version));
-        });
+    return caller.write("putAll", null, sender -> ManyRows.put(sender, rows, keys, values, ttl));
   }
 
   /**
@@ -377,23 +353,9 @@ public final class AsyncKeyspace<K, V> {
         "deleteRange",
         start,
         () -> {
-          warnOfBounds(start, end);
+          ManyRows.warnOfBounds(this, keys, start, end);
           return range(start, end);
         });
-  }
-
-  /** Warns of bounds that are valid, but usually a mistake. */
-  private void warnOfBounds(K start, K end) {
-    byte[] first = key(start);
-    byte[] limit = key(end);
-    String request = "a deleteRange of " + name();
-    if (limit.length == 0 && first.length > 0) {
-      caller.threads().warnOnce(request + " deletes up to the last key, because its end is empty");
-    } else if (DecimalRange.of(keys, start, end)
-        .map(DecimalRange::isInverted)
-        .orElse(Arrays.compareUnsigned(first, limit) > 0)) {
-      caller.threads().warnOnce(request + " deletes nothing, because its start is after its end");
-    }
   }
 
   private CompletableFuture<Long> deleteAll(String verb, K first, Supplier<RowRange<K, V>> range) {
@@ -566,12 +528,12 @@ public final class AsyncKeyspace<K, V> {
 
   Entry<K, V> decodedRow(Row row) {
     K key = decodedKey(row.key());
-    V value = decoded(values, row.value(), "the value of " + Failures.printed(key));
+    V value = decodedValue(key, row.value());
     return new Entry<>(key, value, new Version(row.version()), row.expiresAt());
   }
 
-  private CompletionStage<Optional<Value>> row(K key) {
-    return caller.keyspace().get(key(key)).thenApply(caller::answered);
+  private CompletionStage<Optional<Value>> row(Caller sender, K key) {
+    return sender.keyspace().get(key(key)).thenApply(sender::answered);
   }
 
   /**

@@ -3,7 +3,9 @@ package io.capstan;
 import io.capstan.client.RangeDeletion;
 import io.capstan.client.Value;
 import io.capstan.limits.Limits;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -21,7 +23,7 @@ final class ManyRows {
   private ManyRows() {}
 
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  record Bytes(byte[] key, byte[] value) {}
+  private record Bytes(byte[] key, byte[] value) {}
 
   /** Returns the values of the keys that exist, in the order of {@code wanted}. */
   static <K, V> CompletionStage<Map<K, V>> get(
@@ -85,21 +87,26 @@ final class ManyRows {
   /**
    * Writes each row independently. If every write of a chunk fails as unavailable, the remaining
    * chunks are not sent.
-   *
-   * @param callbacks runs the steps that call the keys' own methods
-   * @param put writes one row, and fails with a {@link CapstanException}
    */
   static <K, V> CompletionStage<PutAllResult<K>> put(
-      Executor callbacks,
-      Map<K, V> rows,
-      Codec<K> keys,
-      Codec<V> values,
-      BiFunction<K, Bytes, CompletableFuture<Version>> put) {
+      Caller caller, Map<K, V> rows, Codec<K> keys, Codec<V> values, Duration ttl) {
+    Caller each = caller.withoutListener();
+    BiFunction<K, Bytes, CompletableFuture<Version>> put =
+        (key, bytes) ->
+            each.write(
+                "put",
+                key,
+                part ->
+                    each.keyspace().put(bytes.key(), bytes.value(), ttl).thenApply(each::answered),
+                AsyncKeyspace::version);
     Map<K, Bytes> encoded = new LinkedHashMap<>();
     rows.forEach(
         (key, value) -> encoded.put(key, new Bytes(keys.encode(key), values.encode(value))));
     return put(
-        callbacks, List.copyOf(encoded.entrySet()), put, new PutAllResult<>(Map.of(), Map.of()));
+        caller.callbacks(),
+        List.copyOf(encoded.entrySet()),
+        put,
+        new PutAllResult<>(Map.of(), Map.of()));
   }
 
   private static <K> CompletionStage<PutAllResult<K>> put(
@@ -127,6 +134,24 @@ final class ManyRows {
                   : put(callbacks, rest, put, sum);
             },
             callbacks);
+  }
+
+  /** Warns of a range deletion's bounds that are valid, but usually a mistake. */
+  static <K> void warnOfBounds(AsyncKeyspace<K, ?> rows, Codec<K> keys, K start, K end) {
+    byte[] first = rows.key(start);
+    byte[] limit = rows.key(end);
+    String request = "a deleteRange of " + rows.name();
+    if (limit.length == 0 && first.length > 0) {
+      rows.caller()
+          .threads()
+          .warnOnce(request + " deletes up to the last key, because its end is empty");
+    } else if (DecimalRange.of(keys, start, end)
+        .map(DecimalRange::isInverted)
+        .orElse(Arrays.compareUnsigned(first, limit) > 0)) {
+      rows.caller()
+          .threads()
+          .warnOnce(request + " deletes nothing, because its start is after its end");
+    }
   }
 
   /** Runs a range deletion to completion and returns it. */
