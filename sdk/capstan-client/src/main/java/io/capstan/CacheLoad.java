@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.client.Value;
 import io.capstan.client.WriteResult;
 import io.capstan.runtime.Futures;
+import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Ticker;
 import java.time.Duration;
 import java.util.Objects;
@@ -19,18 +20,20 @@ import org.jspecify.annotations.Nullable;
  * and then reads again, with its own level, session and codec.
  *
  * <p>Another call's loader never fails this call: if that loader throws or outlasts the deadline,
- * this call's loader takes its place.
+ * one waiter's loader takes its place. The others wait for one to three more deadlines, at random,
+ * so that they neither wait forever nor all load at once.
  */
 final class CacheLoad<K, V> {
   private final AsyncKeyspace<K, V> rows;
   private final K key;
   private final Duration ttl;
   private final Loads loads;
-  private final CallDeadline deadline;
+  private CallDeadline deadline;
   private final long began = Ticker.system().nanos();
   private long generation;
   private boolean reentrant;
   private boolean rechecked;
+  private boolean extended;
   private Loads.@Nullable Flight own;
   private volatile Optional<Loads.Loaded> loaded = Optional.empty();
 
@@ -97,7 +100,7 @@ final class CacheLoad<K, V> {
   /** Reads after another call's load. This call has already missed, so an outage is a miss too. */
   private CompletionStage<Optional<byte[]>> reread(
       Caller sender, RowId row, Optional<Loads.Loaded> awaited) {
-    return get(deadline.bound(sender), row)
+    return get(extended ? sender : deadline.bound(sender), row)
         .exceptionallyCompose(
             thrown ->
                 isTransient(Failures.translate(thrown, "get"))
@@ -126,14 +129,19 @@ final class CacheLoad<K, V> {
       loads.finish(flight, Optional.empty());
       return reread(sender, row, Optional.empty());
     }
-    if (other != null && !reentrant) {
-      if (deadline.leftNanos() > 0) {
-        return other
-            .await(deadline.left())
-            .thenCompose(
-                result -> result.isPresent() ? reread(sender, row, result) : missed(sender, row));
+    if (other != null && !reentrant && !extended && deadline.leftNanos() <= 0) {
+      long limit = deadline.limit().toNanos();
+      extended = true;
+      deadline = CallDeadline.after(Duration.ofNanos(Randoms.system().nextLong(limit, 3 * limit)));
+      boolean stuck = flight.started - other.started > limit / 2;
+      if (!stuck || !loads.replace(other, flight)) {
+        return missed(sender, row);
       }
-      loads.takeOver(flight);
+    } else if (other != null && !reentrant && deadline.leftNanos() > 0) {
+      return other
+          .await(deadline.left())
+          .thenCompose(
+              result -> result.isPresent() ? reread(sender, row, result) : missed(sender, row));
     }
     own = flight;
     return CompletableFuture.completedStage(Optional.empty());

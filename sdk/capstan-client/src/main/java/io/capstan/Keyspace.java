@@ -243,8 +243,9 @@ public final class Keyspace<K, V> {
   /**
    * Returns the value of {@code key}, first loading and storing it if the row does not exist.
    *
-   * <p>A client runs one loader per key at a time. Its other calls wait for that value, and run
-   * their own loaders only if that one fails or outlasts their deadline.
+   * <p>A client runs one loader per key at a time. Its other calls wait for that value. If the
+   * loader fails or outlasts their deadline, one of them runs its own. A call that still has no
+   * value after two to four deadlines does so too.
    *
    * <p>This is not atomic. Several clients may load at once, the last write wins, and a loaded
    * value may overwrite a concurrent put. Set a TTL and delete outdated rows to limit staleness.

@@ -46,6 +46,11 @@ final class Loads {
       this.row = row;
     }
 
+    private void wake(Optional<Loaded> loaded) {
+      result.complete(loaded);
+      waiters.forEach(waiter -> waiter.complete(loaded));
+    }
+
     /** Returns the result, which is empty if the loader fails or the timeout passes. */
     @SuppressWarnings("CollectionUndefinedEquality") // waiters are compared by identity
     CompletionStage<Optional<Loaded>> await(Duration timeout) {
@@ -67,18 +72,26 @@ final class Loads {
     return flights.putIfAbsent(flight.row, flight);
   }
 
-  /** Registers a flight in place of one that may never end. */
-  void takeOver(Flight flight) {
-    flights.put(flight.row, flight);
+  /** Registers a flight in place of one that may never end. Returns false if that one is gone. */
+  boolean replace(Flight stuck, Flight flight) {
+    if (!flights.replace(flight.row, stuck, flight)) {
+      return false;
+    }
+    stuck.wake(Optional.empty()); // its waiters move to the new flight
+    return true;
   }
 
+  /** Ends a flight. Its value also ends any other flight of the row, which may be stuck. */
   void finish(Flight flight, Optional<Loaded> loaded) {
     if (loaded.isPresent()) {
       finished.incrementAndGet(Math.floorMod(flight.row.hashCode(), STRIPES));
+      Flight current = flights.remove(flight.row);
+      if (current != null) {
+        current.wake(loaded);
+      }
+    } else if (flights.remove(flight.row, flight)) {
+      flight.wake(loaded);
     }
-    flights.remove(flight.row, flight);
-    flight.result.complete(loaded);
-    flight.waiters.forEach(waiter -> waiter.complete(loaded));
   }
 
   /** Returns a number that changes whenever a load of the row finishes. */

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -138,5 +139,42 @@ class CacheLoadTest {
   void aLoaderThatNeverReturnsIsReplacedAtTheDeadline() {
     var unused = load("stuck", new CompletableFuture<>());
     assertEquals("own", rows.within(Duration.ofSeconds(3)).getOrLoad("stuck", key -> "own", HOUR));
+  }
+
+  @Test
+  @Tag("slow")
+  void onlyOneWaiterReplacesAStuckLoader() {
+    var unused = load("herd", new CompletableFuture<>());
+    AtomicInteger loads = new AtomicInteger();
+    var brief = rows.async().within(Duration.ofSeconds(4));
+    var waiters =
+        Stream.generate(
+                () ->
+                    brief.getOrLoad(
+                        "herd",
+                        key -> CompletableFuture.completedFuture("load " + loads.incrementAndGet()),
+                        HOUR))
+            .limit(50)
+            .toList();
+    waiters.forEach(CompletableFuture::join);
+    assertEquals(1, loads.get());
+  }
+
+  @Test
+  @Tag("slow")
+  void aReplacedLoaderStillServesTheWaiters() {
+    CompletableFuture<String> slow = new CompletableFuture<>();
+    CompletableFuture<String> stuck = new CompletableFuture<>();
+    var unused = load("late", slow);
+    var patient = rows.async();
+    rows = rows.within(Duration.ofSeconds(3));
+    var replacement = load("late", stuck);
+    var waiter = patient.getOrLoad("late", key -> stuck, HOUR);
+    Await.until("all have missed", () -> responses.get() >= 3);
+    slow.complete("first");
+    Await.until("the waiter has a value", waiter::isDone);
+    assertEquals("first", waiter.join());
+    stuck.complete("second");
+    replacement.join();
   }
 }
