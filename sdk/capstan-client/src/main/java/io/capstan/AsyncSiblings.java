@@ -40,17 +40,18 @@ public final class AsyncSiblings<K, V> extends CrdtView<AsyncSiblings<K, V>> {
 
   /** Reads all siblings of a key, newest first. */
   public CompletableFuture<List<V>> getAll(K key) {
-    return caller.read("get", key, sender -> read(sender, key), SiblingValues::values);
+    return caller.read(
+        "get", key, sender -> read(sender, key, rows.key(key)), SiblingValues::values);
   }
 
   /** Reads all siblings of a key with their causal context. */
   public CompletableFuture<SiblingValues<V>> read(K key) {
-    return caller.read("get", key, sender -> read(sender, key));
+    return caller.read("get", key, sender -> read(sender, key, rows.key(key)));
   }
 
-  private CompletionStage<SiblingValues<V>> read(Caller sender, K key) {
+  private CompletionStage<SiblingValues<V>> read(Caller sender, K key, byte[] row) {
     return siblings(sender)
-        .get(rows.key(key))
+        .get(row)
         .thenApplyAsync(
             found -> {
               sender.notifyListener(found.receipts());
@@ -99,12 +100,32 @@ public final class AsyncSiblings<K, V> extends CrdtView<AsyncSiblings<K, V>> {
    */
   public CompletableFuture<Optional<V>> update(
       K key, Function<Optional<V>, Optional<V>> change, Duration ttl) {
-    return read(key)
+    UpdateTurns.Turn turn = newTurn();
+    return readInTurn(key, turn)
         .thenCompose(
             read -> {
               Optional<V> changed = change.apply(resolved(read.values()));
               return replace(key, changed, read.seen(), ttl).thenApply(written -> changed);
-            });
+            })
+        .whenComplete((changed, failure) -> turn.end())
+        .copy(); // canceling the copy does not strand the turn
+  }
+
+  UpdateTurns.Turn newTurn() {
+    return caller.sharing().turns().newTurn();
+  }
+
+  /** Reads a key after this client's earlier updates of it. */
+  Call<SiblingValues<V>> readInTurn(K key, UpdateTurns.Turn turn) {
+    Duration timeout = caller.keyspace().options().deadline().orElse(rows.deadline());
+    return caller.read(
+        "get",
+        key,
+        sender -> {
+          RowId row = new RowId(sender, rows.key(key));
+          return turn.await(row, timeout)
+              .thenCompose(ready -> read(sender, key, row.key().toByteArray()));
+        });
   }
 
   /** Replaces the siblings in {@code seen} with a value, or deletes them if there is none. */

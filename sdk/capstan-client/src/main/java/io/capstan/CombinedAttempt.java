@@ -200,7 +200,7 @@ final class CombinedAttempt {
       value = change.value();
     }
     long now = ticker.nanos();
-    long latest = now + call.deadline().spareNanos(queue.budget()) / 2;
+    long latest = now + call.spareNanos(queue.budget()) / 2;
     firstStagedAt = staged.isEmpty() ? now : firstStagedAt;
     writeAt = staged.isEmpty() || latest - writeAt < 0 ? latest : writeAt;
     staged.add(new Step(call, evaluation));

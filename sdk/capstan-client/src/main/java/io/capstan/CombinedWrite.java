@@ -10,6 +10,7 @@ import io.capstan.runtime.Timers;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -37,6 +38,8 @@ final class CombinedWrite {
   private final io.capstan.client.Session session;
   private final List<ReadModifyWrite> writers;
   private final Consumer<Answer<?>> onResponse;
+  private final RowQueues queues;
+  private final boolean combined;
 
   /** The number of callers that have not forgotten the write. */
   private final AtomicInteger holders;
@@ -52,6 +55,8 @@ final class CombinedWrite {
     this.session = session;
     this.writers = writers;
     this.onResponse = onResponse;
+    this.queues = writers.get(0).caller().sharing().queues();
+    this.combined = writers.size() > 1;
     this.holders = new AtomicInteger(writers.size());
   }
 
@@ -63,7 +68,7 @@ final class CombinedWrite {
         .exceptionallyCompose(
             thrown ->
                 Futures.unwrap(thrown) instanceof UnknownWriteException unknown
-                    ? resolve(unknown)
+                    ? unanswered(unknown)
                     : failed(thrown));
   }
 
@@ -76,7 +81,7 @@ final class CombinedWrite {
     boolean definite =
         Futures.unwrap(thrown) instanceof io.capstan.error.CapstanException failure
             && failure.failure().definite();
-    if (writers.size() > 1 && Failures.isFor(io.capstan.error.Failure.LIMIT_EXCEEDED, thrown)) {
+    if (combined && Failures.isFor(io.capstan.error.Failure.LIMIT_EXCEEDED, thrown)) {
       writers.get(writers.size() - 1).isolate(); // its value was the one sent
     } else {
       (definite ? removeAffected() : writers).forEach(call -> call.fail(thrown));
@@ -92,11 +97,17 @@ final class CombinedWrite {
     return affected;
   }
 
+  private CompletionStage<Outcome> unanswered(UnknownWriteException unknown) {
+    boolean early = writers.stream().noneMatch(call -> call.deadline().isNear());
+    return combined && early ? awaitRetry(unknown) : resolve(unknown);
+  }
+
   private CompletionStage<Outcome> resolve(UnknownWriteException unknown) {
     removeAffected().forEach(call -> call.fail(share(unknown, call.caller().sharing())));
-    if (writers.isEmpty()) {
-      return CompletableFuture.completedStage(Outcome.NONE);
-    }
+    return writers.isEmpty() ? CompletableFuture.completedStage(Outcome.NONE) : awaitRetry(unknown);
+  }
+
+  private CompletionStage<Outcome> awaitRetry(UnknownWriteException unknown) {
     Duration limit = earliestDeadline();
     return Timers.pooled()
         .failAfter(limit, retry(unknown.write(), CallDeadline.after(limit)).copy())
@@ -107,7 +118,7 @@ final class CombinedWrite {
                   || UnknownWrite.of(thrown).isPresent()) {
                 return resolve(unknown);
               }
-              // One caller's lookup of the outcome fences the write, and the others try again.
+              // A lookup of the outcome fences the write, and the remaining calls try again.
               if (!Failures.isFor(io.capstan.error.Failure.FENCED, thrown)) {
                 writers.forEach(call -> call.fail(thrown));
               }
@@ -129,10 +140,36 @@ final class CombinedWrite {
             .join()) {
       return earlier;
     }
-    var started = within(deadline.left()).retry(write).toCompletableFuture();
+    var started =
+        within(deadline.left())
+            .retry(write)
+            .exceptionallyCompose(
+                thrown ->
+                    combined && !deadline.isNear() && UnknownWrite.of(thrown).isPresent()
+                        ? fence(write, deadline, thrown)
+                        : CompletableFuture.failedStage(thrown))
+            .toCompletableFuture();
     latestRetry = started;
     Futures.onCompletion(started, (answer, thrown) -> forgetIfAbandoned(write));
     return started;
+  }
+
+  /**
+   * Fences a write whose retry was refused, for example because one call's value is too large. The
+   * refusal says nothing about earlier attempts, so the calls may try again only after the fence.
+   */
+  private CompletionStage<Answer<WriteResult>> fence(
+      UnknownWrite write, CallDeadline deadline, Throwable unknown) {
+    return queues
+        .outcome(write.requestId(), deadline.left())
+        .handle(
+            (outcome, thrown) -> {
+              if (outcome instanceof io.capstan.client.WriteOutcome.Never never) {
+                write.forget();
+                throw io.capstan.error.CapstanException.of(never.failure(), never.reason());
+              }
+              throw new CompletionException(Futures.unwrap(unknown));
+            });
   }
 
   private void forgetIfAbandoned(UnknownWrite write) {

@@ -59,6 +59,7 @@ final class ReadModifyWrite {
   private @Nullable CompletableFuture<Evaluation> evaluation;
   private @Nullable Source source;
   private boolean writesAlone;
+  private boolean attempted;
 
   /** The stored row on which an evaluation was based. */
   private record Source(Optional<ByteString> version, Optional<Instant> expiry) {
@@ -176,9 +177,16 @@ final class ReadModifyWrite {
     }
   }
 
+  /** Returns how long the call can still wait before its next write. */
+  long spareNanos(AttemptBudget budget) {
+    return attempted
+        ? deadline.spareNanos(budget)
+        : budget.firstSpareNanos(deadline.leftNanos(), deadline.limit());
+  }
+
   /** Returns true if the call is waiting and has time for a write. Fails it if it has no time. */
   boolean checkTime(AttemptBudget budget) {
-    if (deadline.spareNanos(budget) <= 0) {
+    if (spareNanos(budget) <= 0) {
       expire();
     }
     return !isDone();
@@ -191,7 +199,7 @@ final class ReadModifyWrite {
 
   /** Lets the call wait again, once its change is known not to have been applied. */
   void release() {
-    state.compareAndSet(State.CLAIMED, State.WAITING);
+    attempted |= state.compareAndSet(State.CLAIMED, State.WAITING);
   }
 
   boolean isDone() {

@@ -171,7 +171,7 @@ final class RowQueue {
       ReadModifyWrite call = calls.get(i);
       call.release();
       if (call.checkTime(budget)) {
-        spare = Math.min(spare, call.deadline().spareNanos(budget));
+        spare = Math.min(spare, call.spareNanos(budget));
         synchronized (this) {
           waiting.addFirst(call);
         }

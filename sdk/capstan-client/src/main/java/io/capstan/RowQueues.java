@@ -1,21 +1,23 @@
 package io.capstan;
 
+import io.capstan.client.CapstanClient;
 import io.capstan.client.contention.ConflictBackoff;
 import io.capstan.client.contention.WritePacing;
 import io.capstan.runtime.Randoms;
+import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
 
 /** The queues of the rows that one client is modifying. An idle row has none. Thread-safe. */
 final class RowQueues {
   private final Map<RowId, RowQueue> queues = new ConcurrentHashMap<>();
   private final ConflictBackoff backoff = new ConflictBackoff(Randoms.system());
   private final WritePacing pacing = new WritePacing(Randoms.system());
-  private final Supplier<io.capstan.client.Session> sessions;
+  private final CapstanClient client;
 
-  RowQueues(Supplier<io.capstan.client.Session> sessions) {
-    this.sessions = sessions;
+  RowQueues(CapstanClient client) {
+    this.client = client;
   }
 
   void add(ReadModifyWrite call) {
@@ -42,6 +44,11 @@ final class RowQueues {
   }
 
   io.capstan.client.Session newSession() {
-    return sessions.get();
+    return client.newSession();
+  }
+
+  /** Looks up the outcome of a write, and fences the write if it has not been applied. */
+  CompletionStage<io.capstan.client.WriteOutcome> outcome(String requestId, Duration limit) {
+    return client.outcome(requestId, limit);
   }
 }

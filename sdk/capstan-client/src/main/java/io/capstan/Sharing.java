@@ -8,13 +8,22 @@ import io.capstan.client.CapstanClient;
  * @param session the session of this view, which a shared request must advance
  */
 record Sharing(
-    RowQueues queues, Loads loads, RecipeStates recipes, io.capstan.client.Session session) {
+    RowQueues queues,
+    UpdateTurns turns,
+    Loads loads,
+    RecipeStates recipes,
+    io.capstan.client.Session session) {
   Sharing(CapstanClient client) {
-    this(new RowQueues(client::newSession), new Loads(), new RecipeStates(), client.session());
+    this(
+        new RowQueues(client),
+        new UpdateTurns(),
+        new Loads(),
+        new RecipeStates(),
+        client.session());
   }
 
   Sharing in(Session other) {
-    return new Sharing(queues, loads, recipes, other.raw());
+    return new Sharing(queues, turns, loads, recipes, other.raw());
   }
 
   /** Raises the floors of this view's session to those of the session that sent a request. */

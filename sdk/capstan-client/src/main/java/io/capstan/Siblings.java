@@ -90,6 +90,10 @@ public final class Siblings<K, V> extends CrdtView<Siblings<K, V>> {
    * Reads a key and replaces all the siblings it read with the result of {@code change}. Concurrent
    * writes remain as siblings.
    *
+   * <p>A client's updates of one key take turns, so that they do not pile up siblings. The wait,
+   * the read and the write each take at most the deadline. A call whose wait runs out proceeds out
+   * of turn.
+   *
    * @param change computes the new value, or returns empty to delete. It runs once, on the calling
    *     thread.
    * @param ttl the new value's time to live, or zero for no expiration
@@ -97,9 +101,14 @@ public final class Siblings<K, V> extends CrdtView<Siblings<K, V>> {
    * @throws OutcomeUnknownException if the write may or may not have been applied
    */
   public Optional<V> update(K key, Function<Optional<V>, Optional<V>> change, Duration ttl) {
-    SiblingValues<V> read = read(key);
-    Optional<V> changed = change.apply(async.resolved(read.values()));
-    var unused = Call.await(blocking().replace(key, changed, read.seen(), ttl));
-    return changed;
+    UpdateTurns.Turn turn = async.newTurn();
+    try {
+      SiblingValues<V> read = blocking().readInTurn(key, turn).await();
+      Optional<V> changed = change.apply(async.resolved(read.values()));
+      var unused = Call.await(blocking().replace(key, changed, read.seen(), ttl));
+      return changed;
+    } finally {
+      turn.end();
+    }
   }
 }

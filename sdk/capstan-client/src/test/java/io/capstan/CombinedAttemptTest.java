@@ -12,7 +12,9 @@ import io.capstan.server.testing.TestNode;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.Operation.KindCase;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Base64;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -310,5 +312,52 @@ class CombinedAttemptTest {
       assertEquals(Optional.of("abc"), patient.join());
       assertEquals(Optional.of("abc"), other.get(KEY));
     }
+  }
+
+  @Test
+  @Tag("slow")
+  void anUpdateIsTriedAfterAStalledWrite() {
+    int before = gate.withheld.get();
+    var release = gate.hold(KindCase.COMPARE_AND_SET);
+    var stalled = rows.update(KEY, append("a"));
+    Await.until("the write stalls", () -> gate.withheld.get() > before);
+    var brief = rows.within(Duration.ofSeconds(3));
+    Callers.failure(UnavailableException.class, brief.update(KEY, append("late")));
+    var next = brief.update(KEY, append("b"));
+    release.complete(true);
+    stalled.join();
+    assertEquals(Optional.of("ab"), next.join());
+  }
+
+  @Test
+  @Tag("slow")
+  void aValueRefusedOnARetryDoesNotFailTheOtherWriters() {
+    client.keyspaces().ensure(KeyspaceSpec.strong("tiny").maxValueBytes(4));
+    client.keyspace("tiny").putIfAbsent("session", "open");
+    Caller caller = client.keyspace("tiny").async().caller();
+    byte[] key = {1};
+    var calls =
+        Stream.of(3, 15, 15)
+            .map(
+                seconds ->
+                    new ReadModifyWrite(
+                        caller,
+                        key,
+                        CallDeadline.after(Duration.ofSeconds(seconds)),
+                        ReadModifyWrite.Kind.UPDATE,
+                        old -> Optional.empty()))
+            .toList();
+    RowChange oversized = RowChange.put(ByteString.copyFromUtf8("12345"), HOUR);
+    var release = gate.hold(KindCase.COMPARE_AND_SET);
+    var outcome =
+        new CombinedWrite(
+                caller.keyspace(), caller.sharing().session(), new ArrayList<>(calls), answer -> {})
+            .send(
+                raw ->
+                    oversized
+                        .write(raw, key, Optional.empty())
+                        .whenComplete((answer, thrown) -> release.complete(true)));
+    assertEquals(CombinedWrite.Outcome.NONE, outcome.toCompletableFuture().join());
+    assertEquals(List.of(true, false, false), calls.stream().map(ReadModifyWrite::isDone).toList());
   }
 }

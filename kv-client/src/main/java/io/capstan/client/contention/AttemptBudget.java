@@ -14,6 +14,7 @@ public final class AttemptBudget {
   private long count;
   private long median;
   private long slowest;
+  private long secondSlowest;
 
   /** Records the duration of an attempt. */
   public void record(long nanos) {
@@ -22,6 +23,7 @@ public final class AttemptBudget {
     Arrays.sort(sorted);
     median = sorted[(sorted.length - 1) / 2];
     slowest = sorted[sorted.length - 1];
+    secondSlowest = sorted.length > 1 ? sorted[sorted.length - 2] : 0;
   }
 
   /**
@@ -33,8 +35,20 @@ public final class AttemptBudget {
    * does not fail the calls that follow it.
    */
   public long spareNanos(long leftNanos, Duration deadline) {
+    return leftNanos - reserve(median, slowest, deadline);
+  }
+
+  /**
+   * Like {@link #spareNanos}, for a call that has made no attempt yet. Ignores the slowest attempt,
+   * so that one stall of another call never refuses this one.
+   */
+  public long firstSpareNanos(long leftNanos, Duration deadline) {
+    return leftNanos - reserve(Math.min(median, secondSlowest), secondSlowest, deadline);
+  }
+
+  private static long reserve(long median, long slowest, Duration deadline) {
     long limit = deadline.toNanos();
     long typical = Math.max(limit / 10, median + median / 4);
-    return leftNanos - Math.max(typical, Math.min(3 * slowest, limit / 2));
+    return Math.max(typical, Math.min(3 * slowest, limit / 2));
   }
 }

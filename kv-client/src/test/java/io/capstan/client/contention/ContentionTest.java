@@ -57,6 +57,15 @@ class ContentionTest {
     assertEquals(0, budget.spareNanos(2500 * MILLI, DEADLINE));
   }
 
+  @Test
+  void aFirstAttemptIgnoresOneStallButNotTwo() {
+    AttemptBudget budget = new AttemptBudget();
+    budget.record(4000 * MILLI);
+    assertEquals(0, budget.firstSpareNanos(500 * MILLI, DEADLINE));
+    budget.record(4000 * MILLI);
+    assertEquals(0, budget.firstSpareNanos(5000 * MILLI, DEADLINE));
+  }
+
   private void after(long nanos, Runnable action) {
     events.add(new Event(now + nanos, action));
   }
