@@ -22,6 +22,9 @@ import java.time.YearMonth;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeFormatterBuilder;
+import java.util.Locale;
 import java.util.function.Function;
 
 /**
@@ -30,6 +33,10 @@ import java.util.function.Function;
  * that module and Jackson 3 read too.
  */
 final class IsoTimeModule extends SimpleModule {
+  /** Accepts the unsigned years above 9999 that {@link YearMonth#toString} writes. */
+  private static final DateTimeFormatter YEAR_MONTH =
+      new DateTimeFormatterBuilder().parseLenient().appendPattern("u-MM").toFormatter(Locale.ROOT);
+
   IsoTimeModule() {
     add(Duration.class, Duration::parse);
     add(Instant.class, Instant::parse);
@@ -41,7 +48,7 @@ final class IsoTimeModule extends SimpleModule {
     add(OffsetTime.class, OffsetTime::parse);
     add(Period.class, Period::parse);
     add(Year.class, Year::parse);
-    add(YearMonth.class, YearMonth::parse);
+    add(YearMonth.class, text -> YearMonth.parse(text, YEAR_MONTH));
     add(ZoneId.class, ZoneId::of);
     add(ZoneOffset.class, ZoneOffset::of);
     add(ZonedDateTime.class, ZonedDateTime::parse);

@@ -87,6 +87,7 @@ public final class Jackson3Codec<T> implements Codec<T> {
   private static final class SharedMapper {
     static final ObjectMapper MAPPER =
         JsonMapper.builderWithJackson2Defaults()
+            .accessorNaming(new Jackson2Naming())
             .findAndAddModules()
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .disable(

@@ -11,7 +11,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalTime;
+import java.time.Month;
 import java.time.Year;
+import java.time.YearMonth;
 import java.time.ZonedDateTime;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -29,6 +31,27 @@ class CodecTest {
 
   record Tagged(Set<String> tags, List<String> steps) {}
 
+  public static final class Bean {
+    private int eTag;
+    private int xPos;
+
+    public int getETag() {
+      return eTag;
+    }
+
+    public void setETag(int eTag) {
+      this.eTag = eTag;
+    }
+
+    public int getxPos() {
+      return xPos;
+    }
+
+    public void setxPos(int xPos) {
+      this.xPos = xPos;
+    }
+  }
+
   @Test
   void bothJacksonVersionsReadEachOthersTimesWithoutAModule() {
     Delivery delivery =
@@ -37,13 +60,31 @@ class CodecTest {
             ZonedDateTime.parse("2027-01-02T10:00+01:00[Europe/Berlin]"),
             Duration.ofHours(2),
             Map.of(LocalDate.of(2027, 1, 1), LocalTime.NOON));
-    List<Codec<Delivery>> codecs =
-        List.of(Codec.json(Delivery.class), Jackson3Codec.of(Delivery.class));
-    for (Codec<Delivery> writer : codecs) {
-      for (Codec<Delivery> reader : codecs) {
-        assertEquals(delivery, reader.decode(writer.encode(delivery)));
-      }
+    assertInterchangeable(Delivery.class, delivery);
+    assertInterchangeable(YearMonth.class, YearMonth.from(LocalDate.MAX));
+    assertInterchangeable(Month.class, Month.DECEMBER);
+  }
+
+  @Test
+  void bothJacksonVersionsGiveBeanPropertiesTheSameNames() {
+    Bean bean = new Bean();
+    bean.setETag(1);
+    bean.setxPos(2);
+    for (Bean copy : copies(Bean.class, bean)) {
+      assertEquals(List.of(1, 2), List.of(copy.getETag(), copy.getxPos()));
     }
+  }
+
+  private static <T> void assertInterchangeable(Class<T> type, T value) {
+    copies(type, value).forEach(copy -> assertEquals(value, copy));
+  }
+
+  /** Writes the value with each version of Jackson, and reads both rows with each. */
+  private static <T> List<T> copies(Class<T> type, T value) {
+    List<Codec<T>> codecs = List.of(Codec.json(type), Jackson3Codec.of(type));
+    return codecs.stream()
+        .flatMap(writer -> codecs.stream().map(reader -> reader.decode(writer.encode(value))))
+        .toList();
   }
 
   @Test
