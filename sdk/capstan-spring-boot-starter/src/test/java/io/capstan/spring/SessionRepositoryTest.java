@@ -15,6 +15,7 @@ import io.capstan.Entry;
 import io.capstan.Level;
 import io.capstan.OutcomeUnknownException;
 import io.capstan.RefusedException;
+import java.io.IOException;
 import java.io.InvalidObjectException;
 import java.io.ObjectStreamException;
 import java.io.Serializable;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -83,6 +85,33 @@ class SessionRepositoryTest {
       assertThrows(IllegalStateException.class, () -> impatient.save(session));
       assertNull(second.findById(session.getId()));
     }
+  }
+
+  @Test
+  void aLargeSessionCannotDelayItsLogoutByWriting() throws IOException {
+    Session session = logIn("large");
+    session.setAttribute("large", new byte[20_000]);
+    first.save(session);
+    String id = session.getId();
+    AtomicInteger writes = new AtomicInteger();
+    try (Forwarder forwarder = new Forwarder(Applications.CLUSTER.address("n1"));
+        var instance =
+            Applications.start(
+                Applications.CLUSTER,
+                "--capstan.seeds=" + forwarder.address(),
+                "--capstan.seeds-only=true")) {
+      forwarder.beforeEachRequest(
+          () -> {
+            Session busy = second.findById(id);
+            if (busy != null) {
+              busy.setAttribute("writes", writes.incrementAndGet());
+              second.save(busy);
+            }
+          });
+      repository(instance).deleteById(id);
+    }
+    assertTrue(writes.get() > 0);
+    assertNull(second.findById(id));
   }
 
   @Test
