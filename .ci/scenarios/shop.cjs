@@ -46,6 +46,28 @@ run(async shop => {
   await shop.sees('#orders', '1 × Compass');
   assert.equal(await page.locator('#orders li').count(), 2);
 
+  // The order is placed, but the page does not learn that.
+  const checkOutUnconfirmed = async () => {
+    await page.route('**/api/orders/*', async route => {
+      await route.fetch();
+      await route.fulfill({status: 504, json: {detail: 'The response was lost.'}});
+    }, {times: 1});
+    await shop.press('Check out €4.20');
+    await shop.sees('#message', 'The response was lost');
+  };
+  await shop.press('Add Shackle');
+  await checkOutUnconfirmed();
+  await shop.press('Add Shackle');
+  await shop.press('Check out €8.40');
+  await shop.sees('#message', 'You ordered 1 × Shackle');
+  await shop.sees('#cart', '1 × Shackle');
+  await checkOutUnconfirmed();
+  await shop.press('Remove Shackle');
+  await shop.press('Add Anchor');
+  await shop.press('Check out €129.00');
+  await shop.sees('#message', 'You ordered 1 × Anchor');
+  await shop.sees('#products small', '498 in stock');
+
   await shop.press('Log out');
   await logIn('<i>Ann</i> {#%}');
   assert.equal(await page.locator('#orders li').count(), 0);

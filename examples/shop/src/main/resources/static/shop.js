@@ -4,6 +4,7 @@ const cartPath = `carts/${localStorage.cart ??= crypto.randomUUID()}`;
 const $ = id => document.getElementById(id);
 const price = cents => (cents / 100).toLocaleString('en', {style: 'currency', currency: 'EUR'});
 const total = lines => price(lines.reduce((sum, line) => sum + line.quantity * line.product.cents, 0));
+const isCartEmpty = () => Object.keys(state.cart).length === 0;
 const describe = line => `${line.quantity} × ${line.product.name}`;
 
 async function api(method, path, body) {
@@ -33,6 +34,7 @@ async function loadCustomer() {
 // A read at EVENTUAL may miss the latest write, so the page applies its own changes to the cart.
 async function setQuantity(id, quantity) {
   if (quantity > 0) {
+    if (isCartEmpty()) delete localStorage.order; // a new cart is not a retry of an unconfirmed order
     await api('PUT', `${cartPath}/${id}`, quantity);
     state.cart[id] = quantity;
   } else {
@@ -43,9 +45,10 @@ async function setQuantity(id, quantity) {
 
 // The order keeps its id until it is confirmed, so a retry is safe even after a reload.
 async function checkOut() {
-  if (Object.keys(state.cart).length === 0) return $('message').textContent; // a double click
+  if (isCartEmpty()) return $('message').textContent; // a double click
   const order = await api('PUT', `orders/${localStorage.order ??= crypto.randomUUID()}`, state.cart);
-  await Promise.all(order.lines.map(line => setQuantity(line.product.id, 0)));
+  // A retry returns the original order, so anything added since then stays in the cart.
+  for (const {product, quantity} of order.lines) await setQuantity(product.id, (state.cart[product.id] ?? 0) - quantity);
   delete localStorage.order;
   await Promise.all([load('stock'), loadCustomer()]);
   return `Thank you. You ordered ${order.lines.map(describe).join(', ')}.`;
