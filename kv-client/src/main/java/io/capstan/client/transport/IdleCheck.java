@@ -10,6 +10,7 @@ import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
+import io.grpc.Context;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.Metadata;
@@ -45,6 +46,8 @@ final class IdleCheck implements ClientInterceptor {
     private final Channel tunnel;
     private final AtomicBoolean checking = new AtomicBoolean();
     private volatile Runnable onReady = () -> {};
+    private volatile boolean checkFailed;
+    private volatile boolean canceled;
 
     CheckedCall(ClientCall<Q, R> call, Channel tunnel) {
       super(call);
@@ -67,18 +70,35 @@ final class IdleCheck implements ClientInterceptor {
 
     @Override
     public boolean isReady() {
+      if (checkFailed) {
+        // Nothing else would wake the queued requests. The cause is omitted: it may be definite.
+        canceled = true;
+        cancel("the tunnel no longer reaches the node", null);
+        return false;
+      }
       if (ticker.nanos() - heardNanos < IDLE_NANOS) {
         return super.isReady();
       }
       if (super.isReady() && checking.compareAndSet(false, true)) {
-        Futures.onCompletion(
-            UnaryAnswer.call(
-                AdminGrpc.newStub(tunnel),
-                AdminGrpc.AdminStub::getTime,
-                GetTimeRequest.getDefaultInstance()),
-            (time, failure) -> checked(failure));
+        Context.ROOT.run(this::check); // the current context may belong to an unrelated call
       }
       return false;
+    }
+
+    @Override
+    public void halfClose() {
+      if (!canceled) { // gRPC would throw, and the caller may not have seen the call end yet
+        super.halfClose();
+      }
+    }
+
+    private void check() {
+      Futures.onCompletion(
+          UnaryAnswer.call(
+              AdminGrpc.newStub(tunnel),
+              AdminGrpc.AdminStub::getTime,
+              GetTimeRequest.getDefaultInstance()),
+          (time, failure) -> checked(failure));
     }
 
     /** Counts a refusal as a response too, such as that of a release without the method. */
@@ -87,8 +107,10 @@ final class IdleCheck implements ClientInterceptor {
       Failure failure = thrown == null ? null : GrpcErrors.fromStatus(thrown).failure();
       if (failure != Failure.UNAVAILABLE && failure != Failure.OUTCOME_UNKNOWN) {
         heardNanos = ticker.nanos();
-        onReady.run();
+      } else {
+        checkFailed = true;
       }
+      onReady.run();
     }
   }
 }

@@ -88,6 +88,9 @@ final class Route extends Channel {
   private volatile @Nullable Connection current;
   private @Nullable String lastSeed;
 
+  /** Ends the wait for the direct attempt that precedes the first fallback. Idempotent. */
+  private Runnable endRecheck = () -> {};
+
   Route(String address, Routes routes) {
     this.address = address;
     this.routes = routes;
@@ -108,6 +111,8 @@ final class Route extends Channel {
     if (known != null && known.isUsable()) {
       if (known.is(ConnectivityState.TRANSIENT_FAILURE)) {
         routes.serial.execute(this::tunnelIfDue);
+      } else if (!known.is(ConnectivityState.READY)) {
+        routes.later(HEAD_START, () -> tunnelIfConnecting(known));
       }
       return known.calls().newCall(method, options);
     }
@@ -150,6 +155,14 @@ final class Route extends Channel {
             use(Connection.ofSocket(connector.seeds.channel(address)));
           }
         });
+  }
+
+  /** Stops waiting for a direct connection, because another member has needed a tunnel. */
+  void relayingStarted() {
+    endRecheck.run();
+    if (!waiting.isEmpty()) {
+      tunnelIfDue();
+    }
   }
 
   void close() {
@@ -276,6 +289,13 @@ final class Route extends Channel {
         direct, connector.direct(address), channel -> use(Connection.ofSocket(channel)), onFailure);
   }
 
+  /** Tries a tunnel early, because gRPC's connect timeout is as long as a typical deadline. */
+  private void tunnelIfConnecting(Connection known) {
+    if (known.equals(current) && known.is(ConnectivityState.CONNECTING)) {
+      tunnelIfDue();
+    }
+  }
+
   private void tunnelIfDue() {
     if (tunnel.isDue(routes.isRelaying() ? RETRY : BACKGROUND_RETRY)) {
       connectThrough(connector.seeds.after(lastSeed).iterator());
@@ -285,9 +305,24 @@ final class Route extends Channel {
   private void connectThrough(Iterator<String> seeds) {
     String seed = seeds.next();
     lastSeed = seed;
+    Runnable tryNext =
+        once(
+            () -> {
+              if (seeds.hasNext() && !isConnected()) {
+                connectThrough(seeds);
+              }
+            });
+    CompletableFuture<ManagedChannel> opening = connector.through(seed, address);
+    routes.later(
+        HEAD_START,
+        () -> {
+          if (!opening.isDone() && !connector.seeds.isReady(seed)) {
+            tryNext.run();
+          }
+        });
     attempt(
         tunnel,
-        connector.through(seed, address),
+        opening,
         channel -> tunnelOpened(Connection.ofTunnel(channel, routes.settings.ticker())),
         () -> {
           if (tunnel.hasFailedWith(Failure.EPOCH_STALE)) {
@@ -295,8 +330,8 @@ final class Route extends Channel {
           }
           boolean seedFailed =
               !connector.seeds.isReady(seed) || tunnel.hasFailedWith(Failure.VERSION_UNSUPPORTED);
-          if (seedFailed && seeds.hasNext()) {
-            connectThrough(seeds);
+          if (seedFailed) {
+            tryNext.run();
           }
           failUnlessPending();
         });
@@ -335,33 +370,48 @@ final class Route extends Channel {
       return;
     }
     tunnel.started();
-    AtomicBoolean decided = new AtomicBoolean();
     Runnable decide =
+        once(
+            () -> {
+              tunnel.ended();
+              if (current == null && opened.isUsable()) {
+                announce();
+              }
+              use(opened);
+            });
+    endRecheck = decide;
+    connectDirectly(
         () -> {
-          if (!decided.getAndSet(true)) {
-            tunnel.ended();
-            if (current == null && opened.isUsable()) {
-              announce();
-            }
-            use(opened);
-          }
+          decide.run();
           failUnlessPending();
-        };
-    connectDirectly(decide);
+        });
     routes.later(RECHECK, decide);
   }
 
-  private boolean isConnectedDirectly() {
+  private static Runnable once(Runnable task) {
+    AtomicBoolean ran = new AtomicBoolean();
+    return () -> {
+      if (!ran.getAndSet(true)) {
+        task.run();
+      }
+    };
+  }
+
+  private boolean isConnected() {
     Connection known = current;
-    return known != null && known.direct() && known.is(ConnectivityState.READY);
+    return known != null && known.is(ConnectivityState.READY);
+  }
+
+  private boolean isConnectedDirectly() {
+    return isDirect() && isConnected();
   }
 
   /**
-   * Switches to a connection, unless a direct one works. Calls on the previous one run to their
-   * end.
+   * Switches to a connection, unless one that is as good works. Calls on the previous one run to
+   * their end.
    */
   private void use(Connection next) {
-    if (isConnectedDirectly() || !next.isUsable()) {
+    if ((next.direct() ? isConnectedDirectly() : isConnected()) || !next.isUsable()) {
       next.channel().shutdownNow();
       failUnlessPending();
       return;

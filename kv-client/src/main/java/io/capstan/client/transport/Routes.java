@@ -57,7 +57,11 @@ final class Routes {
 
   void setRelayed(String address, boolean isRelayed) {
     if (isRelayed) {
+      boolean first = !isRelaying();
       relayed.add(address);
+      if (first) {
+        serial.execute(() -> byAddress.values().forEach(Route::relayingStarted));
+      }
     } else {
       relayed.remove(address);
     }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
+import io.capstan.runtime.Timers;
 import io.capstan.v1.AdminGrpc;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.AlterKeyspaceResponse;
@@ -58,6 +59,7 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
   private volatile List<ReadStaleness> staleness = List.of();
   private volatile boolean describesNothing;
   private volatile Duration describedAfter = Duration.ZERO;
+  volatile Duration statusDelay = Duration.ZERO;
 
   FakeAdmin(String id, FakeCluster cluster) {
     this.id = id;
@@ -168,7 +170,11 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
       status.getSpaceBuilder().addKeyspaces(size);
       status.setCompaction(compaction(size).setBytesAfter(size.getLiveBytes()));
     }
-    answer(status::build, response);
+    if (statusDelay.isZero()) {
+      answer(status::build, response);
+    } else {
+      Timers.pooled().schedule(statusDelay, () -> answer(status::build, response));
+    }
   }
 
   @Override

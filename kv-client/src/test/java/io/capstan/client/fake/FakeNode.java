@@ -167,6 +167,10 @@ public final class FakeNode {
     admin.describeAfter(delay);
   }
 
+  public void reportsStatusAfter(Duration delay) {
+    admin.statusDelay = delay;
+  }
+
   /** Overrides the epoch in cluster views, but not in response frames. */
   public void describedEpochIs(long newEpoch) {
     describedEpoch = newEpoch;

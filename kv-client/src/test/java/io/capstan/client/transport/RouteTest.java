@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.client.fake.FakeTicker;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
@@ -17,21 +18,30 @@ import io.capstan.v1.GetClusterRequest;
 import io.capstan.v1.GetClusterResponse;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.GetTimeRequest;
+import io.capstan.v1.GetTimeResponse;
+import io.capstan.v1.KeyValueGrpc;
 import io.capstan.v1.ListUsersRequest;
+import io.capstan.v1.RequestFrame;
+import io.capstan.v1.ResponseFrame;
 import io.capstan.v1.TunnelFrame;
 import io.capstan.v1.TunnelGrpc;
 import io.grpc.BindableService;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientCall;
 import io.grpc.Context;
 import io.grpc.InsecureChannelCredentials;
+import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,6 +49,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -47,23 +58,90 @@ class RouteTest {
   private final NettyChannels channels = new NettyChannels(1, InsecureChannelCredentials.create());
   private final List<Server> servers = new ArrayList<>();
   private final CountDownLatch twoTunnels = new CountDownLatch(2);
-  private final Routes routes;
+  private final CountDownLatch oneTunnel = new CountDownLatch(1);
+  private final List<ServerSocket> silentPorts = new ArrayList<>();
+  private final String seed;
+  private Routes routes;
 
   RouteTest() throws IOException {
-    List<String> seeds = List.of(serve(new RefusingSeed()));
-    routes =
-        new Routes(
-            new Connector(seeds, channels, Tunnels.of(channels).orElseThrow()),
-            new Nodes.Fallback(
-                seeds, false, notice -> {}, () -> {}, Ticker.system(), Timers.pooled()),
-            address -> {});
+    seed = serve(new RefusingSeed());
+    routes = routes(List.of(seed), Timers.pooled());
+  }
+
+  private Routes routes(List<String> seeds, Timers timers) {
+    return new Routes(
+        new Connector(seeds, channels, Tunnels.of(channels).orElseThrow()),
+        new Nodes.Fallback(seeds, false, notice -> {}, () -> {}, Ticker.system(), timers),
+        address -> {});
   }
 
   @AfterEach
-  void close() {
+  void close() throws IOException {
     routes.close();
     channels.close();
     servers.forEach(Server::shutdownNow);
+    for (ServerSocket port : silentPorts) {
+      port.close();
+    }
+  }
+
+  @Test
+  void theHeadStartEndsWhenAnotherRouteFallsBack() throws Exception {
+    routes = routes(List.of(seed), (delay, task) -> () -> {});
+    Route route = routes.to(serve(new SilentNode()));
+    Futures.ignoreFailure(AdminCalls.cluster(route, Duration.ofMinutes(1)));
+    routes.serial.execute(() -> routes.setRelayed(seed, true));
+    assertTrue(oneTunnel.await(20, TimeUnit.SECONDS));
+  }
+
+  @Test
+  void aTunnelIsTriedWhileADirectChannelReconnectsInSilence() throws Exception {
+    String member = silentPort();
+    routes = routes(List.of(seed, member), Timers.pooled());
+    routes.to(member).useSeedChannel();
+    Futures.ignoreFailure(AdminCalls.cluster(routes.to(member), Duration.ofMinutes(1)));
+    assertTrue(oneTunnel.await(14, TimeUnit.SECONDS));
+  }
+
+  @Test
+  void silentSeedsDoNotHoldUpOneThatResponds() throws Exception {
+    List<String> seeds = new ArrayList<>();
+    while (seeds.size() < 10) {
+      seeds.add(silentPort());
+    }
+    seeds.add(seed);
+    routes = routes(seeds, (delay, task) -> Timers.pooled().schedule(delay.dividedBy(20), task));
+    Futures.ignoreFailure(AdminCalls.cluster(routes.to(silentPort()), Duration.ofMinutes(1)));
+    assertTrue(oneTunnel.await(20, TimeUnit.SECONDS));
+  }
+
+  @Test
+  void aFailedIdleCheckEndsTheCallThatWaitsForIt() throws Exception {
+    FakeTicker ticker = new FakeTicker();
+    Channel channel = channels.open(serve(new UnformedNode(), new SilentPipeline()));
+    var call =
+        new IdleCheck(ticker)
+            .interceptCall(KeyValueGrpc.getPipelineMethod(), CallOptions.DEFAULT, channel);
+    ticker.advance(Duration.ofSeconds(1));
+    CompletableFuture<Status> end = new CompletableFuture<>();
+    call.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onReady() {
+            if (call.isReady()) {
+              end.completeExceptionally(new AssertionError("ready without a check"));
+            }
+          }
+
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            end.complete(status);
+          }
+        },
+        new Metadata());
+    Status status = end.get(20, TimeUnit.SECONDS);
+    call.halfClose();
+    assertEquals(Failure.OUTCOME_UNKNOWN, GrpcErrors.fromStatus(status.asException()).failure());
   }
 
   @Test
@@ -102,10 +180,16 @@ class RouteTest {
     assertEquals("joining", status.get().getNotReadyBecause());
   }
 
-  private String serve(BindableService service) throws IOException {
+  private String silentPort() throws IOException {
+    ServerSocket port = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
+    silentPorts.add(port);
+    return "127.0.0.1:" + port.getLocalPort();
+  }
+
+  private String serve(BindableService... services) throws IOException {
     Server server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
-            .addService(service)
+            .addServices(Stream.of(services).map(BindableService::bindService).toList())
             .build();
     servers.add(server.start());
     return "127.0.0.1:" + server.getPort();
@@ -119,6 +203,7 @@ class RouteTest {
   private final class RefusingSeed extends TunnelGrpc.TunnelImplBase {
     @Override
     public StreamObserver<TunnelFrame> connect(StreamObserver<TunnelFrame> responses) {
+      oneTunnel.countDown();
       twoTunnels.countDown();
       refuse(responses, "no connection within 2 s");
       return new UnaryAnswer<>();
@@ -130,7 +215,19 @@ class RouteTest {
     public void getCluster(GetClusterRequest request, StreamObserver<GetClusterResponse> view) {}
   }
 
+  private static final class SilentPipeline extends KeyValueGrpc.KeyValueImplBase {
+    @Override
+    public StreamObserver<RequestFrame> pipeline(StreamObserver<ResponseFrame> responses) {
+      return new UnaryAnswer<>();
+    }
+  }
+
   private static final class UnformedNode extends AdminGrpc.AdminImplBase {
+    @Override
+    public void getTime(GetTimeRequest request, StreamObserver<GetTimeResponse> time) {
+      refuse(time, "try again");
+    }
+
     @Override
     public void getCluster(GetClusterRequest request, StreamObserver<GetClusterResponse> view) {
       refuse(view, "this node has not formed or joined a cluster yet; try again");

@@ -4,9 +4,7 @@ import io.capstan.client.Admin;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Futures;
-import io.capstan.runtime.Timers;
 import io.capstan.v1.GetNodeStatusResponse;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -14,12 +12,11 @@ import org.jspecify.annotations.Nullable;
 
 /** The state, release and commit of one node, as {@code kv admin node list} shows them. */
 record NodeReport(String state, String release, String commit) {
-  private static final Duration TIMEOUT = Duration.ofSeconds(2);
   private static final String UNKNOWN = "unknown";
 
-  /** Asks the node. The result never fails. */
+  /** Asks the node, within the client's deadline. The result never fails. */
   static CompletableFuture<NodeReport> fetch(Admin admin, String id) {
-    return of(withTimeout(admin.nodeStatus(id)), () -> withTimeout(admin.keyspaceSpace(id)));
+    return of(admin.nodeStatus(id).toCompletableFuture(), () -> admin.keyspaceSpace(id));
   }
 
   static CompletableFuture<NodeReport> of(
@@ -59,9 +56,5 @@ record NodeReport(String state, String release, String commit) {
         Futures.unwrap(spaceFailure) instanceof CapstanException e
             && e.failure() == Failure.VERSION_UNSUPPORTED;
     return unsupported ? "2" : "2-or-3";
-  }
-
-  private static <T> CompletableFuture<T> withTimeout(CompletionStage<T> call) {
-    return Timers.system().failAfter(TIMEOUT, call.toCompletableFuture());
   }
 }
