@@ -4,7 +4,6 @@ import io.capstan.client.shell.interactive.Words.Word;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /** A tokenizer that splits one input into {@link Words}. Single-use; not thread-safe. */
 final class WordScanner {
@@ -12,8 +11,6 @@ final class WordScanner {
 
   /** The word separators. Other whitespace, such as an ideographic space, is part of a word. */
   private static final String BLANKS = " \t\r\n";
-
-  private static final Set<String> VALUE_COMMANDS = Set.of("put", "cas", "getset", "set", "map");
 
   private final String input;
   private final List<Word> words = new ArrayList<>();
@@ -46,13 +43,10 @@ final class WordScanner {
   /** Consumes a JSON object or array as typed. Returns false if the word is something else. */
   private boolean takeJson() {
     JsonSpan json = JsonSpan.at(input, at).orElse(null);
-    if (json == null) {
+    if (json == null || !isValue()) {
       return false;
     }
     String typed = input.substring(at, json.end()).replace("\\\n", "");
-    if (!json.hasField() && !(json.complete() && typed.contains("\"")) && !mayBeValue()) {
-      return false;
-    }
     if (!json.complete()) {
       if (!json.hasField() && !typed.strip().contains("\n")) {
         mayOpenJson |= typed.matches("(?s).*[\\[{,]\\s*");
@@ -70,9 +64,15 @@ final class WordScanner {
     return start < 0 || (input.startsWith("--", start) && input.indexOf('=', start) == at - 1);
   }
 
-  private boolean mayBeValue() {
-    List<String> before = Shell.withoutKv(words.stream().map(Word::text).toList());
-    return before.size() >= 2 && VALUE_COMMANDS.contains(before.get(0));
+  private boolean isValue() {
+    List<String> before = new ArrayList<>(words.stream().map(Word::text).toList());
+    if (start >= 0) {
+      if (before.contains("--")) {
+        return false;
+      }
+      before.add(input.substring(start, at - 1)); // the name in --name=
+    }
+    return ValuePositions.follows(before);
   }
 
   private void takePart(char c) {

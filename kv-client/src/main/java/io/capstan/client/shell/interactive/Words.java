@@ -11,7 +11,7 @@ import java.util.Optional;
  * literal. {@code """…"""} quotes lines literally, dropping the newline just after the opening
  * delimiter and the one just before the closing delimiter. Outside quotes, a backslash escapes the
  * next character, or continues the line if a newline follows. A line that starts with {@code #} is
- * a comment. A JSON object or array is one word, and is kept as typed.
+ * a comment. A value that is a JSON object or array is one word, and is kept as typed.
  *
  * @param missing the delimiter that incomplete input still needs, or empty if it is complete
  * @param mayOpenJson whether the input is complete, but its end may also be the first line of JSON

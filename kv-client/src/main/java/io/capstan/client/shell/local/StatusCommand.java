@@ -151,7 +151,7 @@ public final class StatusCommand implements Callable<Integer> {
             "NODE",
             "ADDRESS",
             "PID",
-            "LEADS SHARD",
+            "LEADS",
             "APPLIED (SHARD:INDEX)",
             "LOG",
             "DISK FREE",
@@ -172,6 +172,9 @@ public final class StatusCommand implements Callable<Integer> {
     printShards(ShardUsages.of(statuses));
     CertificateStatus.expiries(statuses, Clocks.system().instant())
         .forEach(terminal.out()::println);
+    if (terminal.interactive().out()) {
+      terminal.say("LEADS lists the IDs of the shards that a node leads.");
+    }
     lines.forEach(this::printFailures);
   }
 

@@ -36,6 +36,38 @@ final class WordsTest {
   }
 
   @Test
+  void keysLoseTheirQuotesAndValuesKeepThem() {
+    for (String line :
+        List.of(
+            "get KEY",
+            "scan KEY",
+            "del --prefix KEY",
+            "del --prefix=KEY",
+            "put KEY VALUE",
+            "kv put -k orders --receipt KEY --ttl 1m VALUE",
+            "put -korders --ttl=1m KEY VALUE",
+            "put -- KEY VALUE",
+            "put -- --ttl VALUE",
+            "put -5 VALUE",
+            "put k --file KEY",
+            "explain put KEY VALUE",
+            "getset KEY VALUE",
+            "cas --equals VALUE KEY VALUE",
+            "cas --equals=VALUE KEY VALUE",
+            "set add KEY VALUE",
+            "map put KEY KEY VALUE",
+            "map get KEY KEY")) {
+      for (String json : List.of("[\"a\"]", "{\"a\":\"b\"}")) {
+        String typed = line.replace("VALUE", json);
+        assertWords(
+            typed.replace("KEY", json),
+            typed.replace("KEY", json.replace("\"", "")).split(" ", -1));
+      }
+    }
+    assertWords("put -k orders [1, 2]", "put", "-k", "orders", "[1,", "2]");
+  }
+
+  @Test
   void otherWordsWithBracketsFollowTheQuotingRules() {
     assertWords("put {\"a b\"}/1 {\\\"a\\\":1}", "put", "{a b}/1", "{\"a\":1}");
     assertWords("put {\"a b\":7}/1 {\"a b\"}", "put", "{a b:7}/1", "{a b}");

@@ -52,6 +52,17 @@ class LocalCommandsTest {
   }
 
   @Test
+  void statusKeepsTheHeadingsThatScriptsSplit() {
+    makeClusterOn(
+        new LocalNode(
+            "n1", LocalNode.HOST, UnusedPorts.one(), UnusedPorts.one(), UnusedPorts.one()));
+    assertEquals(5, kv("status", "--timeout", "200ms"));
+    assertEquals(
+        "NODE ADDRESS PID LEADS APPLIED (SHARD:INDEX) LOG DISK FREE STATE",
+        terminal.out().lines().findFirst().orElseThrow().replaceAll(" +", " "));
+  }
+
+  @Test
   void statusReportsTheConfiguredClusterId() {
     ClusterDirectory cluster =
         makeClusterOn(
