@@ -2,6 +2,7 @@ package io.capstan;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.capstan.server.testing.Await;
 import io.capstan.server.testing.TestNode;
 import io.capstan.server.testing.ThreeNodes;
 import java.io.IOException;
@@ -26,10 +27,14 @@ class SeedsOnlyTest {
   @Test
   void everyKindOfRequestSharesOneConnection(@TempDir Path directory) throws IOException {
     try (TestNode node = Fixtures.startNode(directory);
-        Proxy seed = new Proxy(node.address);
-        Capstan client = through(seed).build()) {
-      useEverything(client);
-      assertEquals(1, seed.connections());
+        Proxy seed = new Proxy(node.address)) {
+      try (Capstan client = through(seed).build()) {
+        useEverything(client);
+        assertEquals(1, seed.connections());
+        awaitMetric(node, "capstan_tunnel_open_connections 1");
+      }
+      awaitMetric(node, "capstan_tunnel_open_connections 0");
+      awaitMetric(node, "capstan_tunnel_refused_connections_total 0");
     }
   }
 
@@ -59,6 +64,10 @@ class SeedsOnlyTest {
       first.mute();
       assertEquals(2, client.keyspace("strong").increment("n", 1));
     }
+  }
+
+  private static void awaitMetric(TestNode node, String sample) {
+    Await.until(sample, () -> node.page("/metrics").body().contains(sample));
   }
 
   private static void useEverything(Capstan client) {

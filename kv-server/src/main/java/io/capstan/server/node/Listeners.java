@@ -8,6 +8,7 @@ import io.capstan.server.frontend.grpc.AdminService;
 import io.capstan.server.frontend.grpc.BackupService;
 import io.capstan.server.frontend.grpc.KeyValueService;
 import io.capstan.server.frontend.grpc.PeerService;
+import io.capstan.server.frontend.grpc.TunnelQuota;
 import io.capstan.server.frontend.grpc.TunnelService;
 import io.capstan.server.node.config.HostPort;
 import io.capstan.server.observability.metrics.Metric;
@@ -147,7 +148,10 @@ final class Listeners {
   }
 
   private TunnelService tunnels() {
-    TunnelService service = new TunnelService(this::tunnelDestination, parts.access);
+    TunnelQuota quota = new TunnelQuota();
+    parts.metrics.watch(Metric.TUNNELS_OPEN, quota::open);
+    parts.metrics.count(Metric.TUNNELS_REFUSED, quota::refusals);
+    TunnelService service = new TunnelService(this::tunnelDestination, parts.access, quota);
     tunnels = service;
     return service;
   }

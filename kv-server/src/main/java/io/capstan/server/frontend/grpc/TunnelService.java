@@ -28,11 +28,9 @@ import java.util.function.Function;
  * permission, because the member authenticates the client itself. Thread-safe.
  */
 public final class TunnelService extends TunnelGrpc.TunnelImplBase implements AutoCloseable {
-  /** Bounds the sockets and buffers. A client needs one tunnel per member. */
-  static final int TUNNELS_MAX = 1024;
-
   private final Function<String, Optional<String>> destinations;
   private final Access access;
+  private final TunnelQuota quota;
   private final EventLoopGroup eventLoop =
       new MultiThreadIoEventLoopGroup(
           1, Threads.unblocked("capstan-tunnel"), NioIoHandler.newFactory());
@@ -47,9 +45,11 @@ public final class TunnelService extends TunnelGrpc.TunnelImplBase implements Au
    * @param destinations returns the {@code host:port} to connect to for a member's advertised
    *     address, and empty for any other
    */
-  public TunnelService(Function<String, Optional<String>> destinations, Access access) {
+  public TunnelService(
+      Function<String, Optional<String>> destinations, Access access, TunnelQuota quota) {
     this.destinations = destinations;
     this.access = access;
+    this.quota = quota;
   }
 
   @Override
@@ -60,23 +60,18 @@ public final class TunnelService extends TunnelGrpc.TunnelImplBase implements Au
             this, caller, eventLoop.next(), (ServerCallStreamObserver<TunnelFrame>) responses);
     try {
       access.check(caller, Need.KNOWN);
-      admit(tunnel);
+      admit(tunnel, caller);
     } catch (CapstanException refusal) {
       responses.onError(GrpcErrors.toStatus(refusal.error()));
     }
     return tunnel;
   }
 
-  private synchronized void admit(TunnelStream tunnel) {
+  private synchronized void admit(TunnelStream tunnel, Caller caller) {
     if (closed) {
       throw shuttingDown();
     }
-    if (open.size() >= TUNNELS_MAX) {
-      throw CapstanException.of(
-          Failure.OVERLOADED,
-          "this node already relays %d connections; add seeds, or make the advertised addresses reachable"
-              .formatted(TUNNELS_MAX));
-    }
+    quota.acquire(caller);
     open.add(tunnel);
     tunnel.start();
   }
@@ -100,8 +95,9 @@ public final class TunnelService extends TunnelGrpc.TunnelImplBase implements Au
     }
   }
 
-  synchronized void ended(TunnelStream tunnel) {
+  synchronized void ended(TunnelStream tunnel, Caller caller) {
     open.remove(tunnel);
+    quota.release(caller);
   }
 
   private static CapstanException shuttingDown() {

@@ -192,7 +192,7 @@ final class TunnelStream implements StreamObserver<TunnelFrame> {
       return;
     }
     running = false;
-    service.ended(this);
+    service.ended(this, caller);
     if (socket != null) {
       var unused = socket.close();
     }

@@ -265,6 +265,16 @@ public enum Metric {
       Kind.GAUGE,
       Labels.NONE,
       "watchers on all Watch streams of the etcd API"),
+  TUNNELS_OPEN(
+      "capstan_tunnel_open_connections",
+      Kind.GAUGE,
+      Labels.NONE,
+      "connections that the node relays for clients"),
+  TUNNELS_REFUSED(
+      "capstan_tunnel_refused_connections_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "tunnels refused because the node or the user had too many"),
   FRAMES_DROPPED(
       "capstan_request_dropped_frames_total",
       Kind.COUNTER,

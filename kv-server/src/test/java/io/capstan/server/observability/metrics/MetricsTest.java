@@ -256,6 +256,7 @@ class MetricsTest {
     metrics.count(Metric.EVENTUAL_STAMP_CONFLICTS, () -> 1);
     metrics.count(Metric.CLOCK_SKEW_REFUSED, () -> 1);
     metrics.count(Metric.LEASE_EXPIRATIONS, () -> 1);
+    metrics.count(Metric.TUNNELS_REFUSED, () -> 1);
     metrics.count(Metric.FRAMES_DROPPED, () -> 1);
     metrics.etcd().completed("Range", "OK");
     metrics.etcd().recordDuration("Range", 1_000);
