@@ -33,8 +33,8 @@ class DemoIT {
   private final HttpClient http = HttpClient.newHttpClient();
 
   @Test
-  void theDemoPrintsTheExpectedResultOfEveryStep() throws Exception {
-    Path runs = lab.directory("runs");
+  void printsTheResultOfEachStep() throws Exception {
+    Path runs = lab.directory("runs"); // contains the test's name, and must fit on a line
     Run run = demo("--out", runs.toString());
     assertEquals(0, run.code(), run::toString);
     Lab.measured("kv demo: %,d ms", run.millis());
