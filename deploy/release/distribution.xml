@@ -18,6 +18,7 @@
         <include>deploy/monitoring/check</include>
         <include>examples/node/*</include>
         <include>examples/python/*</include>
+        <include>examples/shop/run</include>
       </includes>
       <fileMode>0755</fileMode>
       <directoryMode>0755</directoryMode>
