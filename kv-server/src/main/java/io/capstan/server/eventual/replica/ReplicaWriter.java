@@ -185,6 +185,24 @@ public final class ReplicaWriter implements AutoCloseable {
   }
 
   /**
+   * Runs a task while no row of the slice is written or removed, and no dropped keyspace is
+   * deleted. The task may write to the store. It delays client writes, so it must be short, and
+   * must not wait for this writer. The stage fails if the task throws or the disk has failed.
+   */
+  public CompletionStage<Void> exclusively(int slice, Runnable task) {
+    return CompletableFuture.runAsync(
+            () -> {
+              Throwable cause = failure;
+              if (cause != null) {
+                throw refusal(cause);
+              }
+              task.run();
+            },
+            turns)
+        .whenCompleteAsync((done, failed) -> {}, replies);
+  }
+
+  /**
    * Syncs all rows written before this call. Rows written afterward, including those still queued,
    * are checked against the current {@link ClosedStamps}.
    */
