@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.protocol.Feature;
 import io.capstan.server.eventual.replica.ClosedStamps;
 import io.capstan.server.eventual.replica.Completeness;
+import io.capstan.server.storage.IoBudget;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.files.DiskGuard;
 import java.util.Optional;
@@ -25,7 +26,8 @@ record EventualStorage(
     ClosedStamps closed,
     Supplier<Optional<CapstanException>> gcRefusal,
     Supplier<Optional<String>> full,
-    LongSupplier spareBytes) {
+    LongSupplier spareBytes,
+    IoBudget ioBudget) {
   static EventualStorage of(NodeStorage storage) {
     DiskGuard disk = storage.disk();
     return new EventualStorage(
@@ -34,13 +36,20 @@ record EventualStorage(
         storage.closed(),
         () -> storage.downgradeGuard().refusal(Feature.TOMBSTONE_GC),
         () -> disk.admitsWrite() ? Optional.empty() : Optional.of(disk.refusal()),
-        disk::spareBytes);
+        disk::spareBytes,
+        storage.ioBudget());
   }
 
   /** Returns storage that is never full and is never downgraded. */
   static EventualStorage unlimited(RowStore rows, Completeness completeness, ClosedStamps closed) {
     return new EventualStorage(
-        rows, completeness, closed, Optional::empty, Optional::empty, () -> Long.MAX_VALUE);
+        rows,
+        completeness,
+        closed,
+        Optional::empty,
+        Optional::empty,
+        () -> Long.MAX_VALUE,
+        IoBudget.UNLIMITED);
   }
 
   boolean hasLostRows() {

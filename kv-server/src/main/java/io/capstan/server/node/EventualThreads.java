@@ -5,6 +5,7 @@ import io.capstan.server.cluster.placement.ArrivingSlices;
 import io.capstan.server.eventual.antientropy.Rebuild;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.replica.ReplicaWriter;
+import io.capstan.server.node.scheduling.ThreadCounts;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
@@ -38,11 +39,12 @@ record EventualThreads(
     implements AutoCloseable {
 
   static EventualThreads start() {
+    ThreadCounts counts = ThreadCounts.ofThisMachine();
     return new EventualThreads(
         ReplicaWriter.thread(),
         ReplicaWriter.readers(),
         NodeThreads.fixed("capstan-compare", 1),
-        Threads.fixed("capstan-reader", 2),
+        Threads.fixed("capstan-reader", counts.readers()),
         Threads.fixed("capstan-sums", 1),
         Threads.fixed("capstan-rebuild", Rebuild.THREADS),
         NodeThreads.fixed("capstan-slices", 1),

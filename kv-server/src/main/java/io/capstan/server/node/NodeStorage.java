@@ -7,6 +7,7 @@ import io.capstan.server.eventual.slice.EventualRows;
 import io.capstan.server.node.config.ServerConfig;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
+import io.capstan.server.storage.IoBudget;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.SpaceReclaimer;
 import io.capstan.server.storage.cache.BoundedRowCache;
@@ -45,7 +46,8 @@ record NodeStorage(
     Completeness completeness,
     ClosedStamps closed,
     DiskGuard disk,
-    DowngradeGuard downgradeGuard) {
+    DowngradeGuard downgradeGuard,
+    IoBudget ioBudget) {
   /**
    * Opens the directory and the stores. On failure, closes the parts already opened.
    *
@@ -117,7 +119,15 @@ record NodeStorage(
               seams.ticker(),
               scheduler);
       return new NodeStorage(
-          directory, strong, eventual, rowCache, completeness, closed, disk, downgradeGuard);
+          directory,
+          strong,
+          eventual,
+          rowCache,
+          completeness,
+          closed,
+          disk,
+          downgradeGuard,
+          IoBudget.of(config.storage().backgroundBytesPerSecond(), seams.ticker()));
     } catch (IOException | RuntimeException e) {
       strong.close();
       throw e;

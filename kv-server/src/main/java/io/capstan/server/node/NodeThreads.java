@@ -3,6 +3,7 @@ package io.capstan.server.node;
 import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
+import io.capstan.server.node.scheduling.ThreadCounts;
 import io.capstan.server.node.scheduling.WorkerLagProbe;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -47,8 +48,8 @@ record NodeThreads(
     implements AutoCloseable {
 
   static NodeThreads start(Ticker ticker) {
-    ExecutorService workers =
-        fixed("capstan-worker", Math.max(2, Runtime.getRuntime().availableProcessors()));
+    ThreadCounts counts = ThreadCounts.ofThisMachine();
+    ExecutorService workers = fixed("capstan-worker", counts.workers());
     return new NodeThreads(
         Threads.scheduler("capstan-timer"),
         fixed("capstan-membership", 1),

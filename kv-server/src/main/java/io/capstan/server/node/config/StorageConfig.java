@@ -10,9 +10,14 @@ import java.util.List;
  * @param rowCacheBytes the size of the row cache, or 0 to disable it
  * @param diskReservePercent the percentage of free disk space below which writes are rejected; the
  *     reserve is larger if memtables and requests in flight need more
+ * @param backgroundBytesPerSecond the disk bandwidth that background work shares
  */
 public record StorageConfig(
-    long memtableBytes, long blockCacheBytes, long rowCacheBytes, int diskReservePercent) {
+    long memtableBytes,
+    long blockCacheBytes,
+    long rowCacheBytes,
+    int diskReservePercent,
+    long backgroundBytesPerSecond) {
   static final Setting<Long> MEMTABLE =
       Setting.of(
           "storage-memtable",
@@ -50,14 +55,27 @@ public record StorageConfig(
               + " disk if that is less",
           "compaction and the Raft logs need free space to recover from a full disk");
 
+  static final Setting<Long> BACKGROUND_RATE =
+      Setting.of(
+          "storage-background-rate",
+          ValueTypes.bytes("64KiB", "1TiB"),
+          "128MiB",
+          "maximum bytes per second that scrubs, digests, index builds, snapshots, rebuilds and"
+              + " moves together read or write on this node. Compaction does not count",
+          "a quarter of a SATA SSD, or a gigabit link; raise it for NVMe disks");
+
   static final Section SECTION =
-      new Section("Storage", List.of(MEMTABLE, BLOCK_CACHE, ROW_CACHE, DISK_RESERVE), List.of());
+      new Section(
+          "Storage",
+          List.of(MEMTABLE, BLOCK_CACHE, ROW_CACHE, DISK_RESERVE, BACKGROUND_RATE),
+          List.of());
 
   static StorageConfig of(Values values) {
     return new StorageConfig(
         values.get(MEMTABLE),
         values.get(BLOCK_CACHE),
         values.get(ROW_CACHE),
-        values.get(DISK_RESERVE));
+        values.get(DISK_RESERVE),
+        values.get(BACKGROUND_RATE));
   }
 }

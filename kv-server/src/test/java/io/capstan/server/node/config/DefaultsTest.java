@@ -64,7 +64,8 @@ class DefaultsTest {
 
   @Test
   void storageDefaults() {
-    assertEquals(new StorageConfig(64L * MIB, 128L * MIB, 128L * MIB, 5), config.storage());
+    assertEquals(
+        new StorageConfig(64L * MIB, 128L * MIB, 128L * MIB, 5, 128L * MIB), config.storage());
   }
 
   @Test
