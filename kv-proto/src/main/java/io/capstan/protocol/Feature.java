@@ -97,6 +97,7 @@ public enum Feature {
       10,
       "a write that keeps the expiry",
       "Writes that [keep the expiry](../guide/expiry.md) are refused. `Keyspace.update` sends the remaining TTL instead, so each update can delay the expiry by its own latency, and detaches the row's lease."),
+  EVENTUAL_HASH_TAGS(10, "an EVENTUAL keyspace with hash tags"),
   REPEATED_EXPIRY(
       10,
       "expiring a row again",

@@ -113,6 +113,12 @@ public record PartKey(ByteString key, Kind kind, ByteString name, long id) {
     return Optional.empty();
   }
 
+  /** Returns the bytes before the first terminator, or all bytes if there is none. */
+  static ByteString escapedOwner(ByteString row) {
+    int keyEnd = end(row, 0);
+    return keyEnd < 0 ? row : row.substring(0, keyEnd);
+  }
+
   /** Returns the offset of the terminator of the escaped text at {@code from}, or -1. */
   private static int end(ByteString row, int from) {
     int at = from;

@@ -60,7 +60,7 @@ public final class ShardLayout {
     return keyspace.getPinned() || keyspace.hasHistory();
   }
 
-  /** Returns the slice of a key in a keyspace with or without hash tags. */
+  /** Returns the slice of a key in a STRONG keyspace with or without hash tags. */
   public static int sliceOf(boolean hashTags, byte[] key) {
     return Token.sliceOf(hashTags ? HashTag.of(key) : key);
   }
@@ -70,7 +70,7 @@ public final class ShardLayout {
     if (!KeyRanges.isOne(keys) && !(keyspace.getHashTags() && HashTag.isSharedBy(keys))) {
       return SliceRanges.ALL;
     }
-    int slice = sliceOf(keyspace.getHashTags(), keys.getStart().toByteArray());
+    int slice = KeySlices.of(keyspace, keys.getStart());
     return SliceRanges.between(slice, slice + 1);
   }
 

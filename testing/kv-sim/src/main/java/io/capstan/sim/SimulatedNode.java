@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
-import io.capstan.ring.Token;
+import io.capstan.ring.KeySlices;
 import io.capstan.runtime.Futures;
 import io.capstan.server.cluster.metadata.SliceHolders;
 import io.capstan.server.coordinator.request.OperationRequest;
@@ -256,7 +256,7 @@ final class SimulatedNode {
     if (key == null) {
       return false;
     }
-    int slice = Token.sliceOf(key.toByteArray());
+    int slice = KeySlices.of(request.getKeyspaceIncarnation(), key);
     return request.getEpoch() < metadata.getSlices(slice).getChangedEpoch();
   }
 

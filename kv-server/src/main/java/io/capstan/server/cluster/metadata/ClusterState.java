@@ -8,6 +8,7 @@ import io.capstan.log.v1.LogFloor;
 import io.capstan.log.v1.Purge;
 import io.capstan.log.v1.UserRecord;
 import io.capstan.protocol.Feature;
+import io.capstan.ring.KeyspaceIncarnations;
 import io.capstan.ring.ShardLayout;
 import io.capstan.server.core.quorum.PurgeHorizon;
 import io.capstan.session.ClusterIncarnation;
@@ -367,6 +368,12 @@ public final class ClusterState {
     }
   }
 
+  /** Returns true if this state reflects the creation of a keyspace, even a dropped one. */
+  public boolean wasCreated(int incarnation) {
+    int serial = KeyspaceIncarnations.serial(incarnation);
+    return Integer.compareUnsigned(serial, metadata.getNextIncarnation()) < 0;
+  }
+
   /**
    * Returns the EVENTUAL keyspace with the given incarnation.
    *
@@ -374,7 +381,7 @@ public final class ClusterState {
    *     incarnation yet
    */
   public Keyspace eventual(int incarnation) {
-    if (Integer.compareUnsigned(incarnation, metadata.getNextIncarnation()) >= 0) {
+    if (!wasCreated(incarnation)) {
       throw CapstanException.of(
           Failure.EPOCH_STALE,
           "this node does not know keyspace incarnation %d yet".formatted(incarnation));
@@ -416,7 +423,7 @@ public final class ClusterState {
   }
 
   public boolean isDropped(int incarnation) {
-    return Integer.compareUnsigned(incarnation, metadata.getNextIncarnation()) < 0
+    return wasCreated(incarnation)
         && metadata.getKeyspacesList().stream()
             .noneMatch(keyspace -> keyspace.getIncarnation() == incarnation);
   }
@@ -430,7 +437,7 @@ public final class ClusterState {
    */
   public Keyspace keyspace(String name, int incarnation) {
     Keyspace present = keyspaces.get(name);
-    if (Integer.compareUnsigned(incarnation, metadata.getNextIncarnation()) >= 0) {
+    if (!wasCreated(incarnation)) {
       throw CapstanException.of(
           Failure.EPOCH_STALE, "this node does not know keyspace '" + name + "' yet; try again");
     }

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.ring.Token;
+import io.capstan.ring.KeySlices;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.SliceHolders;
 import io.capstan.server.coordinator.request.OperationRequest;
@@ -60,7 +60,7 @@ public record EventualContext(
   }
 
   public ReplicaKey key(ByteString key) {
-    return new ReplicaKey(incarnation(), Token.sliceOf(key.toByteArray()), key);
+    return ReplicaKey.of(incarnation(), key);
   }
 
   /** Returns a slice's read replicas, nearest first. Throws NOT_A_REPLICA on a non-holder. */
@@ -141,7 +141,9 @@ public record EventualContext(
 
   /** Returns a session token fragment that records a key as seen at the given stamp. */
   public SessionToken seen(ByteString key, Stamp stamp) {
-    return state.newSession().withStamp(incarnation(), Token.of(key.toByteArray()), stamp);
+    return state
+        .newSession()
+        .withStamp(incarnation(), KeySlices.sessionHash(incarnation(), key), stamp);
   }
 
   /**

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
-import io.capstan.ring.Token;
+import io.capstan.ring.KeySlices;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.coordinator.request.RequestSpans;
 import io.capstan.server.core.Row;
@@ -302,7 +302,8 @@ public final class EventualReads {
       EventualContext context, Level level, SessionToken session, ReplicaKey key) {
     return level == Level.LEVEL_SESSION
         ? new SessionFloor(
-                session.exact(context.incarnation(), Token.of(key.key().toByteArray())),
+                session.exact(
+                    context.incarnation(), KeySlices.sessionHash(context.incarnation(), key.key())),
                 session.evictedIn(context.incarnation()))
             .since(context.gcHorizonMillis(key.slice()))
         : SessionFloor.NONE;

@@ -6,7 +6,7 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.CounterState;
 import io.capstan.log.v1.CrdtState;
 import io.capstan.ring.CrdtKey;
-import io.capstan.ring.Token;
+import io.capstan.ring.KeySlices;
 import io.capstan.runtime.Stamper;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.crdt.Counters;
@@ -77,8 +77,7 @@ public final class CrdtFolder {
 
   /** Folds a CRDT up to its slice's GC horizon. The stage fails if any replica does. */
   public CompletionStage<Void> fold(int incarnation, CrdtKey crdt, long horizonMillis) {
-    ReplicaKey key =
-        new ReplicaKey(incarnation, Token.sliceOf(crdt.key().toByteArray()), crdt.row());
+    ReplicaKey key = new ReplicaKey(incarnation, KeySlices.of(incarnation, crdt), crdt.row());
     List<Replica> all = replicas.apply(key.slice());
     return all.isEmpty()
         ? CompletableFuture.completedFuture(null)

@@ -3,8 +3,8 @@ package io.capstan.server.eventual.crdt;
 import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
 import io.capstan.ring.CrdtKey;
+import io.capstan.ring.KeySlices;
 import io.capstan.ring.PartKey;
-import io.capstan.ring.Token;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.crdt.Part;
 import io.capstan.server.core.crdt.PartView;
@@ -63,7 +63,8 @@ public final class PartPages {
     ByteString next = request.order() == ScanOrder.REVERSE ? page.next() : null;
     ByteString lowest = Collections.max(List.of(request.prefix(), request.start()), ORDER);
     return CrdtKey.containing(next == null ? lowest : next)
-        .filter(crdt -> request.slices().contains(Token.sliceOf(crdt.key().toByteArray())))
+        .filter(
+            crdt -> request.slices().contains(KeySlices.of(request.keyspaceIncarnation(), crdt)))
         .filter(crdt -> !covers(request, page, crdt.row()));
   }
 

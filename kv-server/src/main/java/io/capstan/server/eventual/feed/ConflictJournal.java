@@ -2,7 +2,7 @@ package io.capstan.server.eventual.feed;
 
 import com.google.protobuf.ByteString;
 import io.capstan.log.v1.LostWrite;
-import io.capstan.ring.Token;
+import io.capstan.ring.KeySlices;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.core.quorum.Loser;
@@ -209,7 +209,7 @@ public final class ConflictJournal {
     RowStore.Batch batch = new RowStore.Batch();
     for (Kept journal : journals.values()) {
       journal.writes.keySet().stream()
-          .filter(write -> Token.sliceOf(write.key().toByteArray()) == slice)
+          .filter(write -> KeySlices.of(write.keyspaceIncarnation(), write.key()) == slice)
           .toList()
           .forEach(write -> evict(batch, journal, write));
     }

@@ -1,7 +1,7 @@
 package io.capstan.server.eventual.hints;
 
 import com.google.protobuf.ByteString;
-import io.capstan.ring.Token;
+import io.capstan.ring.KeySlices;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.eventual.quorum.ReplicaKey;
@@ -43,7 +43,7 @@ record HintedVersion(VersionKey write, @Nullable Stamp seen) {
 
   /** Reconstructs the hint, including the version that its writer had seen. */
   HintStore.Hint hint(byte[] diskKey, Row row) {
-    int slice = Token.sliceOf(write.key().toByteArray());
+    int slice = KeySlices.of(write.keyspaceIncarnation(), write.key());
     return new HintStore.Hint(
         diskKey,
         new ReplicaKey(write.keyspaceIncarnation(), slice, write.key()),

@@ -15,7 +15,7 @@ import io.capstan.peer.v1.StampsClosed;
 import io.capstan.peer.v1.StoredRows;
 import io.capstan.peer.v1.TreeParts;
 import io.capstan.peer.v1.TreeSums;
-import io.capstan.ring.Token;
+import io.capstan.ring.KeySlices;
 import io.capstan.server.core.quorum.PurgeHorizon;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.merkle.MerkleRequest;
@@ -198,7 +198,7 @@ public final class ReplicaRequests {
 
   private ReplicaKey key(ReplicaRequest request, ByteString key) {
     Limits.checkKey(key.size());
-    int slice = Token.sliceOf(key.toByteArray());
+    int slice = KeySlices.of(request.getKeyspaceIncarnation(), key);
     fence.check(request.getKeyspaceIncarnation(), slice, request.getEpoch());
     return new ReplicaKey(request.getKeyspaceIncarnation(), slice, key);
   }

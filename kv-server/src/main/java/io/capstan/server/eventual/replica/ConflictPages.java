@@ -5,7 +5,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.LostWrite;
-import io.capstan.ring.Token;
+import io.capstan.ring.KeySlices;
 import io.capstan.server.core.Row;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.storage.CorruptRowException;
@@ -93,7 +93,7 @@ public final class ConflictPages {
             .setKey(write.key())
             .setLost(toConflictingWrite(row, valueBytesMax))
             .setLostTo(lost.getLostTo());
-    int slice = Token.sliceOf(write.key().toByteArray());
+    int slice = KeySlices.of(write.keyspaceIncarnation(), write.key());
     rows.get(new ReplicaKey(write.keyspaceIncarnation(), slice, write.key()))
         .ifPresent(present -> conflict.setPresent(toConflictingWrite(present, valueBytesMax)));
     return conflict.build();

@@ -2,7 +2,6 @@ package io.capstan.server.eventual.replica;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.ring.Token;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
@@ -229,13 +228,7 @@ public final class LocalReplica implements Replica {
 
   private static Stream<byte[]> keys(PageRequest request, RowPage page) {
     return page.rows().stream()
-        .map(
-            entry ->
-                new ReplicaKey(
-                        request.keyspaceIncarnation(),
-                        Token.sliceOf(entry.key().toByteArray()),
-                        entry.key())
-                    .toBytes());
+        .map(entry -> ReplicaKey.of(request.keyspaceIncarnation(), entry.key()).toBytes());
   }
 
   @Override
