@@ -15,7 +15,8 @@ import java.util.Arrays;
  * range.
  *
  * @param keyspaceIncarnation an unsigned number; 0 for all kinds except {@link Kind#ROW}, {@link
- *     Kind#EXPIRY}, {@link Kind#HISTORY}, {@link Kind#IDEMPOTENCY} and {@link Kind#VERSION}
+ *     Kind#EXPIRY}, {@link Kind#HISTORY}, {@link Kind#IDEMPOTENCY}, {@link Kind#VERSION} and the
+ *     indexes
  * @param shard from 0 to {@value #SHARD_MAX}
  * @param rest the kind-specific suffix
  */
@@ -58,6 +59,21 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
     IDEMPOTENCY(9),
     /** An unfinished transaction. The suffix is defined by {@code TransactionRecords}. */
     TRANSACTION(10),
+    /** A record of which EVENTUAL slices are indexed, defined by {@code IndexCoverage}. */
+    INDEX_COVERAGE(11),
+    /** Unfinished work on the indexes of a slice, defined by {@code IndexJob}. */
+    INDEX_JOB(12),
+    /**
+     * An EVENTUAL row that awaits GC. The suffix is a section (1 byte), a time (8) and the user
+     * key.
+     */
+    DUE_INDEX(13),
+    /** An EVENTUAL row by Merkle leaf. The suffix is its part (3 bytes) and the user key. */
+    LEAF_INDEX(14),
+    /**
+     * An EVENTUAL row in key order. The shard is 0, the suffix the user key, the value the slice.
+     */
+    KEY_INDEX(15),
     /**
      * One of several versions of an EVENTUAL row. The suffix is a {@link VersionKey}; with nothing
      * appended, it identifies a write that lost a conflict.
@@ -79,6 +95,11 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
       throw new IllegalArgumentException("unknown key kind " + number);
     }
 
+    /** Returns the first byte of the keys of this kind. */
+    public byte number() {
+      return number;
+    }
+
     public boolean isKindOf(byte[] key) {
       return key.length > 0 && key[0] == number;
     }
@@ -93,6 +114,7 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
           || this == EXPIRY
           || this == HISTORY
           || this == IDEMPOTENCY
+          || (number >= INDEX_COVERAGE.number && number <= KEY_INDEX.number)
           || this == VERSION;
     }
   }

@@ -1,6 +1,7 @@
 package io.capstan.server.eventual.replica;
 
 import io.capstan.server.eventual.feed.ConflictJournal;
+import io.capstan.server.eventual.index.RowIndexes;
 import io.capstan.server.eventual.merkle.MerkleTrees;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.StoreCorruptException;
@@ -20,6 +21,7 @@ final class BulkDeletes {
   private final RowStore store;
   private final IntPredicate isDropped;
   private final MerkleTrees trees;
+  private final RowIndexes indexes;
   private final ConflictJournal conflicts;
   private final WriterQueue queue;
   private final Executor replies;
@@ -28,12 +30,14 @@ final class BulkDeletes {
       RowStore store,
       IntPredicate isDropped,
       MerkleTrees trees,
+      RowIndexes indexes,
       ConflictJournal conflicts,
       WriterQueue queue,
       Executor replies) {
     this.store = store;
     this.isDropped = isDropped;
     this.trees = trees;
+    this.indexes = indexes;
     this.conflicts = conflicts;
     this.queue = queue;
     this.replies = replies;
@@ -52,7 +56,7 @@ final class BulkDeletes {
     try {
       trees.remove(
           slice -> isDropped.test(slice.keyspaceIncarnation()),
-          () -> DroppedKeyspaces.remove(store, isDropped));
+          () -> DroppedKeyspaces.remove(store, indexes, isDropped));
       conflicts.removeDropped(isDropped);
     } catch (StoreCorruptException e) {
       LOG.warn("Some rows of dropped keyspaces cannot be deleted because the store is corrupt", e);
@@ -65,7 +69,7 @@ final class BulkDeletes {
       CompletableFuture<Void> removed = each.removed();
       try {
         conflicts.removeSlice(slice);
-        trees.remove(tree -> tree.slice() == slice, () -> SliceRows.remove(store, slice));
+        trees.remove(tree -> tree.slice() == slice, () -> SliceRows.remove(store, indexes, slice));
       } catch (RuntimeException e) {
         replies.execute(() -> removed.completeExceptionally(e));
         throw e;

@@ -1,6 +1,7 @@
 package io.capstan.server.eventual.replica;
 
 import com.google.protobuf.ByteString;
+import io.capstan.server.eventual.index.RowIndexes;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowKey.Kind;
 import io.capstan.server.storage.RowStore;
@@ -13,7 +14,7 @@ final class DroppedKeyspaces {
   private DroppedKeyspaces() {}
 
   /** Deletes the rows of every dropped keyspace incarnation found in the store. */
-  static void remove(RowStore store, IntPredicate isDropped) {
+  static void remove(RowStore store, RowIndexes indexes, IntPredicate isDropped) {
     RowStore.Batch batch = new RowStore.Batch();
     try (RowStore.View view = store.snapshot()) {
       byte[] to = new RowKey(Kind.SESSION, 0, 0, ByteString.EMPTY).toBytes();
@@ -23,6 +24,7 @@ final class DroppedKeyspaces {
         byte[] next = incarnation == -1 ? to : start(incarnation + 1);
         if (isDropped.test(incarnation)) {
           batch.deleteRange(start(incarnation), next);
+          indexes.keyspaceRemoved(batch, incarnation);
         }
         first = view.scan(next, to, PageLimit.FIRST);
       }

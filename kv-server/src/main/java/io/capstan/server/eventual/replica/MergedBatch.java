@@ -10,6 +10,7 @@ import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.core.quorum.LastWriteWins.Merged;
 import io.capstan.server.eventual.feed.ConflictJournal;
 import io.capstan.server.eventual.feed.MergeFeeds;
+import io.capstan.server.eventual.index.RowIndexes;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.merkle.MerkleTrees;
 import io.capstan.server.eventual.quorum.Stored;
@@ -53,6 +54,7 @@ final class MergedBatch {
   private final IntPredicate isDropped;
   private final ClosedStamps closed;
   private final HintTotals hints;
+  private final RowIndexes indexes;
   private final List<MerkleTrees.Change> rows = new ArrayList<>();
   private final Set<KeyspaceSlice> unreadable = new HashSet<>();
   private final ConflictJournal conflicts;
@@ -106,11 +108,13 @@ final class MergedBatch {
       IntPredicate isDropped,
       ClosedStamps closed,
       HintTotals hints,
+      RowIndexes indexes,
       ConflictJournal conflicts) {
     this.store = store;
     this.isDropped = isDropped;
     this.closed = closed;
     this.hints = hints;
+    this.indexes = indexes;
     this.conflicts = conflicts;
   }
 
@@ -127,12 +131,13 @@ final class MergedBatch {
       IntPredicate isDropped,
       ClosedStamps closed,
       HintTotals hints,
+      RowIndexes indexes,
       ConflictJournal conflicts,
       MerkleTrees trees,
       MergeFeeds feeds,
       List<Task> tasks,
       List<@Nullable Stored> done) {
-    MergedBatch batch = new MergedBatch(store, isDropped, closed, hints, conflicts);
+    MergedBatch batch = new MergedBatch(store, isDropped, closed, hints, indexes, conflicts);
     boolean written = false;
     try {
       for (int i = 0; i < tasks.size(); i++) {
@@ -345,6 +350,7 @@ final class MergedBatch {
     if (key.kind() == Kind.HINT) {
       hints.changed(key, EncodedRow.rowOf(before), row);
     } else {
+      indexes.changed(changes, key, EncodedRow.rowOf(before), row);
       rows.add(new MerkleTrees.Change(key, before, after));
     }
   }

@@ -7,6 +7,7 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.eventual.feed.ConflictJournal;
 import io.capstan.server.eventual.feed.MergeFeeds;
+import io.capstan.server.eventual.index.RowIndexes;
 import io.capstan.server.eventual.merkle.MerkleTrees;
 import io.capstan.server.eventual.quorum.Stored;
 import io.capstan.server.eventual.replica.MergedBatch.Source;
@@ -60,6 +61,7 @@ public final class ReplicaWriter implements AutoCloseable {
   private final Executor replies;
   private final ClosedStamps closedStamps;
   private final HintTotals hints;
+  private final RowIndexes indexes;
   private final MerkleTrees trees;
   private final UnsyncedRows unsynced;
   private final ReadAhead readAhead;
@@ -110,6 +112,7 @@ public final class ReplicaWriter implements AutoCloseable {
     this.closedStamps = closedStamps;
     this.replies = replies;
     this.hints = HintTotals.of(store);
+    this.indexes = new RowIndexes(store);
     this.trees = new MerkleTrees(store, ticker);
     this.unsynced = new UnsyncedRows(replies);
     this.readAhead = new ReadAhead(store, ticker, readers);
@@ -117,7 +120,7 @@ public final class ReplicaWriter implements AutoCloseable {
     this.feeds = new MergeFeeds(ticker, replies);
     this.turns = turns;
     this.queue = new WriterQueue(turns, this::turn, queuedBytesMax);
-    this.deletes = new BulkDeletes(store, isDropped, trees, conflicts, queue, replies);
+    this.deletes = new BulkDeletes(store, isDropped, trees, indexes, conflicts, queue, replies);
     this.deadline = new WriterDeadline(ticker, turns, queue::wake);
   }
 
@@ -225,6 +228,7 @@ public final class ReplicaWriter implements AutoCloseable {
             store.salvage(
                 copy -> {
                   HintTotals.invalidate(copy);
+                  RowIndexes.invalidate(copy);
                   recordLoss.run();
                 });
           } finally {
@@ -244,6 +248,10 @@ public final class ReplicaWriter implements AutoCloseable {
 
   public MerkleTrees trees() {
     return trees;
+  }
+
+  public RowIndexes indexes() {
+    return indexes;
   }
 
   public HintTotals hints() {
@@ -369,7 +377,16 @@ public final class ReplicaWriter implements AutoCloseable {
         disk.begin();
         hasBacklog =
             !MergedBatch.write(
-                store, isDropped, closedStamps, hints, conflicts, trees, feeds, batch, results);
+                store,
+                isDropped,
+                closedStamps,
+                hints,
+                indexes,
+                conflicts,
+                trees,
+                feeds,
+                batch,
+                results);
         written = true;
       } while (hasBacklog && ticker.nanos() - endNanos < 0);
       stampConflicts.note(results);

@@ -3,6 +3,8 @@ package io.capstan.server.eventual.replica;
 import com.google.protobuf.ByteString;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.server.eventual.index.RowIndexes;
+import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.merkle.SliceSum;
 import io.capstan.server.eventual.quorum.PageRequest;
 import io.capstan.server.eventual.quorum.ReplicaKey;
@@ -160,12 +162,13 @@ public final class SliceRows {
   }
 
   /** Deletes all rows of a slice. Called only by {@link ReplicaWriter}. */
-  static void remove(RowStore store, int slice) {
+  static void remove(RowStore store, RowIndexes indexes, int slice) {
     RowStore.Batch batch = new RowStore.Batch();
     try (RowStore.View view = store.snapshot()) {
       for (int keyspace : StoredKeyspaces.of(view, RowKey.Kind.ROW)) {
         RowKey prefix = new ShardKeys(slice).row(keyspace, ByteString.EMPTY);
         batch.deleteRange(prefix.toBytes(), prefix.toPrefixEndBytes());
+        indexes.sliceRemoved(batch, new KeyspaceSlice(keyspace, slice));
       }
     }
     store.write(batch);

@@ -10,6 +10,7 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.eventual.feed.ConflictJournal;
 import io.capstan.server.eventual.feed.MergeFeeds;
+import io.capstan.server.eventual.index.RowIndexes;
 import io.capstan.server.eventual.merkle.MerkleTrees;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.Stored;
@@ -80,6 +81,7 @@ class ConflictJournalTest {
             keyspace -> false,
             ClosedStamps.none(),
             HintTotals.of(store),
+            new RowIndexes(store),
             journal,
             new MerkleTrees(store, Ticker.system()),
             new MergeFeeds(() -> 0, Runnable::run),

@@ -12,6 +12,7 @@ import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.eventual.feed.ConflictJournal;
 import io.capstan.server.eventual.feed.MergeFeeds;
+import io.capstan.server.eventual.index.RowIndexes;
 import io.capstan.server.eventual.merkle.MerkleTrees;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.Stored;
@@ -83,6 +84,7 @@ class ConflictsOfReplicasTest {
               keyspace -> false,
               ClosedStamps.none(),
               HintTotals.of(store),
+              new RowIndexes(store),
               journal,
               new MerkleTrees(store, Ticker.system()),
               new MergeFeeds(() -> 0, Runnable::run),

@@ -17,6 +17,7 @@ import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MetadataTransition;
 import io.capstan.server.core.Row;
 import io.capstan.server.eventual.hints.HintStore;
+import io.capstan.server.eventual.index.RowIndexes;
 import io.capstan.server.eventual.quorum.FakeReplica;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.remote.ReplicaCodec;
@@ -101,7 +102,7 @@ class DroppedKeyspacesTest {
         replica.with(key(incarnation, "k" + i), row());
       }
     }
-    DroppedKeyspaces.remove(replica.store, dropped::contains);
+    DroppedKeyspaces.remove(replica.store, new RowIndexes(replica.store), dropped::contains);
     for (int incarnation : new int[] {1, 2, 3, 4, -2, -1}) {
       for (int i = 0; i < 20; i++) {
         boolean held = replica.held(key(incarnation, "k" + i)).isPresent();
@@ -115,7 +116,7 @@ class DroppedKeyspacesTest {
     HintStore hints = new HintStore(replica.store, replica.writer(), 10, 1 << 20, () -> true);
     hints.keep("n2", key(EVENTUAL, "k"), row());
     Await.until("the hint is stored", () -> hints.total() == 1);
-    DroppedKeyspaces.remove(replica.store, incarnation -> true);
+    DroppedKeyspaces.remove(replica.store, new RowIndexes(replica.store), incarnation -> true);
     assertEquals(1, hints.firstPage("n2", 10).size());
   }
 
@@ -128,7 +129,8 @@ class DroppedKeyspacesTest {
     assertEquals(9, late.getId());
     assertEquals(Failure.KEYSPACE_GONE, Failure.of(late.getError().getCode()));
     assertEquals(Optional.empty(), replica.held(key(EVENTUAL, "late")));
-    DroppedKeyspaces.remove(replica.store, new ClusterState(metadata)::isDropped);
+    DroppedKeyspaces.remove(
+        replica.store, new RowIndexes(replica.store), new ClusterState(metadata)::isDropped);
     assertEquals(Optional.empty(), replica.held(key(EVENTUAL, "early")));
   }
 }

@@ -1,0 +1,224 @@
+package io.capstan.server.eventual.index;
+
+import com.google.protobuf.ByteString;
+import io.capstan.ring.Token;
+import io.capstan.server.core.Row;
+import io.capstan.server.eventual.merkle.KeyspaceSlice;
+import io.capstan.server.storage.RowKey;
+import io.capstan.server.storage.RowKey.Kind;
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.RowStore.Batch;
+import io.capstan.server.storage.RowStore.KeyRange;
+import io.capstan.server.storage.RowStore.View;
+import io.capstan.server.storage.StoreCorruptException;
+import io.capstan.server.storage.StoreException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The write side of the indexes of a node's EVENTUAL rows.
+ *
+ * <p>The invariant is that in every snapshot, each row of a slice that {@link IndexCoverage}
+ * includes has all its entries. Entries hold no row data and readers look up the row, so a surplus
+ * entry is harmless, and overwriting a permanent value changes no entry.
+ *
+ * <p>Thread-safe. The monitor orders changes of the coverage; row writes do not take it.
+ */
+public final class RowIndexes {
+  /** The kinds of keys that belong to the indexes, in key order. */
+  public static final List<Kind> KINDS =
+      List.of(Kind.INDEX_COVERAGE, Kind.INDEX_JOB, Kind.DUE_INDEX, Kind.LEAF_INDEX, Kind.KEY_INDEX);
+
+  static final KeyRange ALL = IndexKeys.all(Kind.INDEX_COVERAGE, Kind.KEY_INDEX);
+
+  private final RowStore store;
+  private volatile boolean maintained;
+  private volatile IntPredicate isTagged = keyspace -> false;
+  // The number of running changes that bypass the indexes. Guarded by this.
+  private int bypasses;
+
+  public RowIndexes(RowStore store) {
+    this.store = store;
+    this.maintained = mayBeEnabled(store);
+  }
+
+  private static boolean mayBeEnabled(RowStore store) {
+    try (View view = store.snapshot()) {
+      return IndexCoverage.isEnabled(view);
+    } catch (StoreException unreadable) {
+      return true;
+    }
+  }
+
+  /** Omits the key index for keyspaces with hash tags. The test is false for unknown keyspaces. */
+  public void omitKeyIndexFor(IntPredicate tagged) {
+    isTagged = tagged;
+  }
+
+  boolean hasKeyIndex(int keyspace) {
+    return !isTagged.test(keyspace);
+  }
+
+  /** Makes later row changes update the indexes. */
+  void maintain() {
+    maintained = true;
+  }
+
+  /** Adds the index changes for a row change to its batch. An absent or unreadable row is null. */
+  public void changed(Batch batch, RowKey key, @Nullable Row before, @Nullable Row after) {
+    if (!maintained) {
+      return;
+    }
+    if (after == null) {
+      removeKey(batch, key);
+    } else if (before == null) {
+      addKey(batch, key);
+    }
+    move(batch, key, Due.COLLECTABLE, before, after);
+    move(batch, key, Due.EXPIRING, before, after);
+  }
+
+  void addKey(Batch batch, RowKey key) {
+    batch.put(IndexKeys.leaf(key), IndexKeys.NO_VALUE);
+    if (hasKeyIndex(key.keyspaceIncarnation())) {
+      batch.put(IndexKeys.ordered(key), IndexKeys.orderedValue(key));
+    }
+  }
+
+  void removeKey(Batch batch, RowKey key) {
+    batch.delete(IndexKeys.leaf(key));
+    if (hasKeyIndex(key.keyspaceIncarnation())) {
+      batch.delete(IndexKeys.ordered(key));
+    }
+  }
+
+  private static void move(
+      Batch batch, RowKey key, Due due, @Nullable Row before, @Nullable Row after) {
+    long from = due.millis(before);
+    long to = due.millis(after);
+    if (from != to && from != Due.NEVER) {
+      batch.delete(IndexKeys.due(key, due, from));
+    }
+    if (from != to && to != Due.NEVER) {
+      batch.put(IndexKeys.due(key, due, to), IndexKeys.NO_VALUE);
+    }
+  }
+
+  /**
+   * Adds the index changes to a batch that deletes all rows of a slice. The slice's entries in the
+   * key index form no range, so a background job finds them through the leaf index.
+   */
+  public void sliceRemoved(Batch batch, KeyspaceSlice slice) {
+    if (!maintained) {
+      return;
+    }
+    delete(batch, IndexKeys.prefix(Kind.DUE_INDEX, slice));
+    if (hasKeyIndex(slice.keyspaceIncarnation())) {
+      IndexJob.cleanup(slice).restart(batch);
+    } else {
+      delete(batch, IndexKeys.prefix(Kind.LEAF_INDEX, slice));
+    }
+  }
+
+  private static void delete(Batch batch, RowKey prefix) {
+    batch.deleteRange(prefix.toBytes(), prefix.toPrefixEndBytes());
+  }
+
+  /** Adds the index changes to a batch that deletes all rows of a keyspace. */
+  public void keyspaceRemoved(Batch batch, int keyspace) {
+    for (Kind kind : maintained ? KINDS : List.<Kind>of()) {
+      batch.deleteRange(
+          new RowKey(kind, keyspace, 0, ByteString.EMPTY).toBytes(),
+          new RowKey(kind, keyspace, RowKey.SHARD_MAX, ByteString.EMPTY).toPrefixEndBytes());
+    }
+  }
+
+  /**
+   * Runs a task that adds rows without index entries, such as the ingestion of files. The slices
+   * are first durably marked as unindexed, and are indexed in the background afterward.
+   */
+  public void ingesting(Collection<KeyspaceSlice> slices, Runnable task) {
+    bypass(
+        () ->
+            slices.forEach(
+                each -> exclude(each.keyspaceIncarnation(), each.slice(), each.slice() + 1)),
+        task);
+  }
+
+  /**
+   * Runs a task that discards ranges of the store, such as those of corrupt blocks. Index entries
+   * in them are rebuilt in the background afterward.
+   */
+  public void discarding(Collection<KeyRange> ranges, Runnable task) {
+    bypass(() -> ranges.stream().filter(RowIndexes::overlapsIndexes).forEach(this::exclude), task);
+  }
+
+  /** Makes a store that may lack any of its entries rebuild all indexes. Does not sync. */
+  public static void invalidate(RowStore store) {
+    store.write(IndexCoverage.disable(new Batch()));
+  }
+
+  private static boolean overlapsIndexes(KeyRange range) {
+    return Arrays.compareUnsigned(range.from(), ALL.to()) < 0
+        && Arrays.compareUnsigned(range.to(), ALL.from()) > 0;
+  }
+
+  private void exclude(KeyRange range) {
+    ByteBuffer from = ByteBuffer.wrap(Arrays.copyOf(range.from(), RowKey.PREFIX_BYTES));
+    ByteBuffer to = ByteBuffer.wrap(Arrays.copyOf(range.to(), RowKey.PREFIX_BYTES));
+    boolean isOneIndex = from.get() == to.get() && Kind.INDEX_JOB.sortsBefore(range.from());
+    int keyspace = from.getInt();
+    if (!isOneIndex || keyspace != to.getInt()) {
+      invalidate(store);
+    } else if (Kind.KEY_INDEX.isKindOf(range.from())) {
+      exclude(keyspace, 0, Token.SLICES);
+    } else {
+      int end = Math.min(Token.SLICES, Short.toUnsignedInt(to.getShort()) + 1);
+      exclude(keyspace, Short.toUnsignedInt(from.getShort()), end);
+    }
+  }
+
+  private void exclude(int keyspace, int fromSlice, int toSlice) {
+    Batch batch = new Batch();
+    try (View view = store.snapshot()) {
+      IndexCoverage.exclude(view, batch, keyspace, fromSlice, toSlice);
+    } catch (StoreCorruptException unreadable) {
+      IndexCoverage.disable(batch);
+    }
+    store.write(batch);
+  }
+
+  private void bypass(Runnable exclusion, Runnable task) {
+    try {
+      if (beginBypass(exclusion)) {
+        store.flush();
+      }
+      task.run();
+    } finally {
+      endBypass();
+    }
+  }
+
+  private synchronized boolean beginBypass(Runnable exclusion) {
+    bypasses++;
+    if (!maintained) {
+      return false;
+    }
+    exclusion.run();
+    return true;
+  }
+
+  private synchronized void endBypass() {
+    bypasses--;
+  }
+
+  /** Runs a step of a job and returns its result, or returns false during a bypass. */
+  synchronized boolean unlessBypassed(BooleanSupplier step) {
+    return bypasses == 0 && step.getAsBoolean();
+  }
+}
