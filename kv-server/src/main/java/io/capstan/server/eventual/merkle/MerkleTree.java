@@ -2,8 +2,13 @@ package io.capstan.server.eventual.merkle;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.server.storage.EncodedRow;
+import io.capstan.server.storage.RowKey;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
  * The Merkle tree of one slice of a keyspace (Merkle, <em>A Digital Signature Based on a
@@ -11,23 +16,59 @@ import java.util.List;
  * and an inner node is the sum of its leaves, so updates take constant time and their order does
  * not matter.
  *
- * <p>Only the leaves are stored. The tree has its maximum depth during the initial scan, after
- * which {@link #fit} shrinks it to suit the row count. Thread-safe.
+ * <p>Only the leaves are stored. The tree has its maximum depth while it is built, and is then
+ * folded to suit the row count and the heap budget. A restored tree starts with zeros as leaves,
+ * which collect changes until the saved leaves are added to them.
+ *
+ * <p>Thread-safe. The monitor is never held during I/O, and {@link #leaf} does not acquire it.
  */
 public final class MerkleTree {
   /** The maximum depth of the tree. */
   public static final int BITS_MAX = 14;
 
-  private static final int BITS_MIN = 4;
+  static final int BITS_MIN = 4;
+  static final int LEAF_BYTES = 2 * Long.BYTES;
   private static final int ROWS_PER_LEAF = 2;
+  private static final AtomicLongArray ZEROS = new AtomicLongArray(0);
 
-  // Guarded by this. Two words per leaf, allocated lazily because many slices are empty.
-  private int bits = BITS_MAX;
-  private long[] leaves = {};
+  // Modified under this. Two words per leaf, allocated lazily because many slices are empty.
+  private volatile AtomicLongArray leaves = ZEROS;
+  private volatile int bits = BITS_MAX;
+  private volatile boolean hasLeaves = true;
+
+  // Guarded by this.
   private SliceSum total = SliceSum.EMPTY;
+  private long fittedRows;
   private long deleted;
   private long removableFromMillis = Long.MAX_VALUE;
   private long expiresFromMillis = Long.MAX_VALUE;
+
+  /** The state of a tree apart from its leaves. */
+  record Summary(
+      int bits, SliceSum total, long deleted, long removableFromMillis, long expiresFromMillis) {}
+
+  /** Creates an empty tree. */
+  public MerkleTree() {}
+
+  /** Restores a tree, whose leaves follow through {@link #addSavedLeaves}. */
+  MerkleTree(Summary saved) {
+    bits = saved.bits();
+    total = saved.total();
+    fittedRows = total.rows();
+    deleted = saved.deleted();
+    removableFromMillis = saved.removableFromMillis();
+    expiresFromMillis = saved.expiresFromMillis();
+    hasLeaves = total.rows() == 0;
+  }
+
+  /**
+   * Adds a row to a tree that is being built for {@link MerkleTrees#adopt}.
+   *
+   * @param sha256 a scratch digest that must not be used concurrently
+   */
+  public void add(byte[] diskKey, EncodedRow row, MessageDigest sha256) {
+    add(HashedRow.of(diskKey, HashedRow.partOf(RowKey.parse(diskKey)), row, sha256));
+  }
 
   synchronized void add(HashedRow row) {
     change(row, 1);
@@ -41,37 +82,121 @@ public final class MerkleTree {
   private void change(HashedRow row, int sign) {
     allocate();
     int leaf = row.part() >>> (BITS_MAX - bits);
-    leaves[2 * leaf] += sign * row.sum().high();
-    leaves[2 * leaf + 1] += sign * row.sum().low();
+    addTo(leaves, leaf, sign * row.sum().high(), sign * row.sum().low());
     total = sign > 0 ? total.plus(row.sum()) : total.minus(row.sum());
     deleted += row.isDeleted() ? sign : 0;
   }
 
+  private static void addTo(AtomicLongArray words, int leaf, long high, long low) {
+    words.setRelease(2 * leaf, words.getPlain(2 * leaf) + high);
+    words.setRelease(2 * leaf + 1, words.getPlain(2 * leaf + 1) + low);
+  }
+
   private void allocate() {
-    if (leaves.length == 0) {
-      leaves = new long[2 << bits];
+    if (leaves.length() == 0) {
+      leaves = new AtomicLongArray(2 << bits);
     }
   }
 
-  /** Shrinks the tree to a depth that suits the row count. */
+  int bits() {
+    return bits;
+  }
+
+  /** Returns the depth that suits the row count. */
+  synchronized int idealBits() {
+    int ideal = BITS_MIN;
+    while (ideal < BITS_MAX && total.rows() > (long) ROWS_PER_LEAF << ideal) {
+      ideal++;
+    }
+    return ideal;
+  }
+
+  /** Folds a newly built tree to the depth that suits its row count. */
   synchronized void fit() {
-    int wanted = BITS_MIN;
-    while (wanted < bits && total.rows() > (long) ROWS_PER_LEAF << wanted) {
-      wanted++;
-    }
-    long[] folded = new long[2 << wanted];
-    for (int leaf = 0; leaf < leaves.length / 2; leaf++) {
-      int into = leaf >>> (bits - wanted);
-      folded[2 * into] += leaves[2 * leaf];
-      folded[2 * into + 1] += leaves[2 * leaf + 1];
-    }
-    leaves = folded;
-    bits = wanted;
+    fittedRows = total.rows();
+    foldTo(idealBits());
   }
 
-  /** Returns true if the row count far exceeds what the tree was sized for. */
-  synchronized boolean isOutgrown() {
-    return bits < BITS_MAX && total.rows() > (long) ROWS_PER_LEAF << (bits + 2);
+  /** Reduces the depth to at most {@code bitsMax}. */
+  synchronized void foldTo(int bitsMax) {
+    if (bitsMax < bits && leaves.length() > 0) {
+      AtomicLongArray words = leaves;
+      AtomicLongArray folded = new AtomicLongArray(2 << bitsMax);
+      for (int leaf = 0; leaf < 1 << bits; leaf++) {
+        long high = words.getPlain(2 * leaf);
+        long low = words.getPlain(2 * leaf + 1);
+        if ((high | low) != 0) {
+          addTo(folded, leaf >>> (bits - bitsMax), high, low);
+        }
+      }
+      leaves = folded;
+    }
+    bits = Math.min(bits, bitsMax);
+  }
+
+  /**
+   * Returns true if a deeper tree is worth a scan. The row count must have doubled since the last
+   * scan, so all such scans together read at most twice the slice.
+   */
+  synchronized boolean isOutgrown(int bitsMax) {
+    return bits < bitsMax
+        && total.rows() > (long) ROWS_PER_LEAF << (bits + 2)
+        && total.rows() >= 2 * fittedRows;
+  }
+
+  /** Returns false while the leaves of a restored tree are still on disk. */
+  public boolean hasLeaves() {
+    return hasLeaves;
+  }
+
+  /** Completes a restored tree with the output of {@link #writeLeaves}. Idempotent. */
+  synchronized void addSavedLeaves(ByteBuffer saved) {
+    if (!hasLeaves) {
+      allocate();
+      int foldedBits = Integer.numberOfTrailingZeros(saved.remaining() / LEAF_BYTES) - bits;
+      for (int leaf = 0; saved.hasRemaining(); leaf++) {
+        addTo(leaves, leaf >>> foldedBits, saved.getLong(), saved.getLong());
+      }
+      hasLeaves = true;
+    }
+  }
+
+  synchronized void writeLeaves(ByteBuffer target) {
+    for (int word = 0; word < leaves.length(); word++) {
+      target.putLong(leaves.getPlain(word));
+    }
+  }
+
+  synchronized Summary summary() {
+    return new Summary(bits, total, deleted, removableFromMillis, expiresFromMillis);
+  }
+
+  /**
+   * Returns the deepest node above a part whose depth is at most {@code bitsMax}. Each word of the
+   * digest covers every row that is not being changed; other rows may be old, new or left out.
+   */
+  Leaf leaf(int part, int bitsMax) {
+    AtomicLongArray words = leaves;
+    if (words.length() == 0) {
+      return new Leaf(Math.min(bits, bitsMax), 0, 0);
+    }
+    int depth = Math.min(depthOf(words), bitsMax);
+    return node(words, depth, part >>> (BITS_MAX - depth));
+  }
+
+  private static int depthOf(AtomicLongArray words) {
+    return Integer.numberOfTrailingZeros(words.length()) - 1;
+  }
+
+  private static Leaf node(AtomicLongArray words, int depth, int number) {
+    int below = depthOf(words) - depth;
+    long high = 0;
+    long low = 0;
+    for (int leaf = number << below; leaf < (number + 1) << below; leaf++) {
+      high += words.get(2 * leaf);
+      low += words.get(2 * leaf + 1);
+    }
+    return new Leaf(depth, high, low);
   }
 
   /** Returns the root digest. */
@@ -106,7 +231,7 @@ public final class MerkleTree {
     expiresFromMillis = Math.min(expiresFromMillis, expiresMillis);
   }
 
-  /** Returns the salted digests of the requested parts. */
+  /** Returns the salted digests of the requested parts. Requires {@link #hasLeaves}. */
   public synchronized MerkleResponse answer(MerkleRequest request) {
     int wanted = request.parts().bits() + request.below();
     if (request.below() < 0 || wanted > bits) {
@@ -123,23 +248,16 @@ public final class MerkleTree {
               for (int child = part << request.below();
                   child < (part + 1) << request.below();
                   child++) {
-                long sum = sum(child, bits - wanted, request.salt());
+                long sum = salted(node(leaves, wanted, child), request.salt());
                 sums.add(request.isProof() ? sum : sum >>> 48);
               }
             });
     return new MerkleResponse(bits, sums);
   }
 
-  /** Returns the salted digest of a part that is {@code above} levels above the leaves. */
-  private long sum(int part, int above, long salt) {
-    long high = 0;
-    long low = 0;
-    for (int leaf = part << above; leaf < (part + 1) << above; leaf++) {
-      high += leaves[2 * leaf];
-      low += leaves[2 * leaf + 1];
-    }
+  private static long salted(Leaf node, long salt) {
     // Multiply-shift hashing (Dietzfelbinger et al., 1997).
     long odd = salt | 1;
-    return high * odd + low * (Long.rotateLeft(salt, 32) | 1);
+    return node.high() * odd + node.low() * (Long.rotateLeft(salt, 32) | 1);
   }
 }

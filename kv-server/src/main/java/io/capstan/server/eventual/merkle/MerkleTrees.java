@@ -1,131 +1,187 @@
 package io.capstan.server.eventual.merkle;
 
 import com.google.protobuf.ByteString;
+import io.capstan.ring.Token;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.storage.CorruptRowException;
 import io.capstan.server.storage.EncodedRow;
+import io.capstan.server.storage.IoBudget;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.RowStore.Entry;
 import io.capstan.server.storage.RowStore.PageLimit;
 import io.capstan.server.storage.ShardKeys;
+import io.capstan.server.storage.StoreException;
 import io.capstan.util.Sha256;
+import java.io.IOException;
 import java.security.MessageDigest;
-import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The in-memory Merkle trees of this node's slices (repair.md Q9). A tree is built by scanning its
- * slice on first use, and {@code ReplicaWriter} then keeps it up to date. Each slice is rescanned
- * once a day, which serves as a scrub for silent corruption. Thread-safe. The lock is held while a
- * batch is written, so a tree under construction receives exactly the batches that follow its
- * snapshot.
+ * The Merkle trees of this node's slices (repair.md Q9). A tree is built by scanning its slice, or
+ * restored from a {@link TreeFile}. Every change of a row must go through this class.
+ *
+ * <p>Thread-safe. A slice's lock is held while its rows change, so a tree under construction
+ * receives exactly the batches that follow its snapshot. Readers of a tree never acquire that lock.
  */
 public final class MerkleTrees {
   private static final Logger LOG = LoggerFactory.getLogger(MerkleTrees.class);
   private static final PageLimit STEP = new PageLimit(256, 256 << 10);
-  private static final long RESCAN_NANOS = Duration.ofDays(1).toNanos();
+  private static final long BUDGET_BYTES =
+      Math.min(256L << 20, Runtime.getRuntime().maxMemory() / 16);
 
   private final RowStore store;
   private final Ticker ticker;
-  private final ReentrantLock lock = new ReentrantLock();
-  // Allows one slice scan at a time.
+  private final TreeTable table;
+  private final SliceLocks locks = new SliceLocks();
+  private final WriteMarks marks = new WriteMarks();
+  // Allows one unthrottled scan at a time.
   private final ReentrantLock scanLock = new ReentrantLock();
   // The storage keys of unreadable rows.
   private final Set<ByteString> corruptKeys =
       new ConcurrentSkipListSet<>(ByteString.unsignedLexicographicalComparator());
-
-  // Modified under lock.
-  private final Map<KeyspaceSlice, Kept> trees = new ConcurrentHashMap<>();
-  // Guarded by lock.
-  private @Nullable Growing growing;
-
-  private record Kept(MerkleTree tree, long readNanos) {}
-
-  /** A tree that is being built from a snapshot. */
-  private record Growing(KeyspaceSlice slice, MerkleTree tree) {}
+  private final AtomicBoolean isScanWanted = new AtomicBoolean();
+  private volatile Executor loader = Runnable::run;
 
   /** A row change in a batch. Either side is null if the row is absent. */
   public record Change(RowKey key, @Nullable EncodedRow before, @Nullable EncodedRow after) {}
 
   public MerkleTrees(RowStore store, Ticker ticker) {
-    this.store = store;
-    this.ticker = ticker;
+    this(store, ticker, BUDGET_BYTES);
   }
 
-  /** Writes a batch and updates the trees atomically. */
+  MerkleTrees(RowStore store, Ticker ticker, long budgetBytes) {
+    this.store = store;
+    this.ticker = ticker;
+    this.table = new TreeTable(budgetBytes);
+  }
+
+  /** Writes a batch and updates the trees. Batches of different slices run concurrently. */
   public void write(RowStore.Batch batch, List<Change> changes) {
-    lock.lock();
+    BitSet slices = new BitSet(Token.SLICES);
+    int[] parts = new int[changes.size()];
+    for (int i = 0; i < parts.length; i++) {
+      slices.set(changes.get(i).key().shard());
+      parts[i] = HashedRow.partOf(changes.get(i).key());
+    }
+    locks.holding(slices, () -> write(batch, changes, parts, slices));
+  }
+
+  private void write(RowStore.Batch batch, List<Change> changes, int[] parts, BitSet slices) {
+    boolean applied = false;
+    Arrays.stream(parts).forEach(marks::begin);
     try {
       store.write(batch);
       MessageDigest sha256 = Sha256.begin();
-      for (Change change : changes) {
-        RowKey key = change.key();
-        KeyspaceSlice slice = new KeyspaceSlice(key.keyspaceIncarnation(), key.shard());
-        Kept kept = trees.get(slice);
-        if (kept != null) {
-          apply(change, kept.tree(), sha256);
-        }
-        if (growing != null && growing.slice().equals(slice)) {
-          apply(change, growing.tree(), sha256);
-        }
+      for (int i = 0; i < parts.length; i++) {
+        apply(changes.get(i), parts[i], sha256);
       }
+      applied = true;
     } finally {
-      lock.unlock();
+      if (!applied) { // a failed write may have taken effect
+        forget(slice -> slices.get(slice.slice()));
+      }
+      Arrays.stream(parts).forEach(marks::end);
     }
   }
 
-  private static void apply(Change change, MerkleTree tree, MessageDigest sha256) {
+  private void apply(Change change, int part, MessageDigest sha256) {
+    KeyspaceSlice slice =
+        new KeyspaceSlice(change.key().keyspaceIncarnation(), change.key().shard());
+    LiveTree live = table.get(slice);
+    apply(change, part, live, sha256);
+    apply(change, part, table.building(slice), sha256);
+    if (change.before() == null && table.needsScan(live)) {
+      wantScan();
+    }
+  }
+
+  private static void apply(
+      Change change, int part, @Nullable LiveTree live, MessageDigest sha256) {
+    if (live == null) {
+      return;
+    }
     byte[] diskKey = change.key().toBytes();
-    int part = HashedRow.partOf(change.key());
     if (change.before() != null) {
-      tree.remove(HashedRow.of(diskKey, part, change.before(), sha256));
+      live.tree.remove(HashedRow.of(diskKey, part, change.before(), sha256));
     }
     if (change.after() != null) {
-      tree.add(HashedRow.of(diskKey, part, change.after(), sha256));
+      live.tree.add(HashedRow.of(diskKey, part, change.after(), sha256));
     }
   }
 
-  /** Runs the removal of whole slices and discards their trees. */
+  /** Discards the trees of some slices, and runs a bulk change of their rows, such as a removal. */
   public void remove(Predicate<KeyspaceSlice> slices, Runnable removal) {
-    lock.lock();
-    try {
-      removal.run();
-    } finally {
-      forget(slices); // the lock is reentrant
-      lock.unlock();
-    }
+    locks.holdingAll(
+        () -> {
+          forget(slices);
+          try {
+            removal.run();
+          } finally {
+            forget(slices); // a keyspace may have been dropped in the meantime
+          }
+        });
+  }
+
+  /**
+   * Runs an ingestion after which a slice has exactly the rows that were added to {@code tree}. If
+   * the ingestion throws, the slice is left without a tree.
+   */
+  public void adopt(KeyspaceSlice slice, MerkleTree tree, Runnable ingestion) {
+    LiveTree built = new LiveTree(tree, ticker.nanos(), null);
+    var unused =
+        locks.holding(
+            slice.slice(),
+            () -> {
+              forget(slice::equals);
+              table.begin(slice, built);
+              try {
+                ingestion.run();
+                return table.finish(slice, built);
+              } finally {
+                table.cancel(slice, built);
+              }
+            });
   }
 
   /** Discards trees that may no longer match the disk. They are rebuilt on next use. */
   public void forget(Predicate<KeyspaceSlice> slices) {
-    lock.lock();
-    try {
-      trees.keySet().removeIf(slices);
-      if (growing != null && slices.test(growing.slice())) {
-        growing = null;
-      }
-    } finally {
-      lock.unlock();
-    }
+    table.discard(slices);
   }
 
-  /** Returns the trees that have been built so far. Does not wait for a write in progress. */
+  /** Returns the existing trees, whose leaves may be on disk. Never blocks. */
   public Map<KeyspaceSlice, MerkleTree> present() {
     Map<KeyspaceSlice, MerkleTree> present = new HashMap<>();
-    trees.forEach((slice, kept) -> present.put(slice, kept.tree()));
+    table.all().forEach((slice, live) -> present.put(slice, live.tree));
     return present;
+  }
+
+  /** Returns a slice's tree if it exists. Its leaves may be on disk. Never blocks. */
+  public Optional<MerkleTree> find(KeyspaceSlice slice) {
+    return Optional.ofNullable(table.get(slice)).map(live -> live.tree);
+  }
+
+  /** Returns the heap that the leaves occupy once all are loaded. */
+  public long bytes() {
+    return table.bytes();
   }
 
   /** Returns a lower bound on when a row becomes removable, for each scanned slice that has one. */
@@ -142,102 +198,172 @@ public final class MerkleTrees {
     return slices;
   }
 
-  /** Returns the tree of a slice, scanning the slice if necessary. */
+  /**
+   * Reads a key's leaf at a depth of at most {@code bitsMax}. Returns null if the leaves are not in
+   * memory, and has them loaded or built in the background. Never blocks.
+   */
+  public @Nullable LeafRead leaf(KeyspaceSlice slice, ByteString key, int bitsMax) {
+    LiveTree live = table.get(slice);
+    if (live == null) {
+      wantScan();
+    } else if (live.tree.hasLeaves()) {
+      return new LeafRead(
+          live, marks, Token.partOf(key.toByteArray(), MerkleTree.BITS_MAX), bitsMax);
+    } else if (live.requestLoad()) {
+      try {
+        loader.execute(() -> load(slice, live));
+      } catch (RejectedExecutionException stopping) {
+        // The caller reads the row instead.
+      }
+    }
+    return null;
+  }
+
+  /**
+   * Returns the tree of a slice with its leaves. A missing tree is built at full speed, because the
+   * caller has a timeout; that cancels a throttled build.
+   */
   public MerkleTree of(KeyspaceSlice slice) {
+    while (true) {
+      LiveTree live = table.get(slice);
+      if (live == null) {
+        buildIfMissing(slice);
+      } else if (load(slice, live)) {
+        return live.tree;
+      }
+    }
+  }
+
+  private boolean load(KeyspaceSlice slice, LiveTree live) {
+    try {
+      live.load();
+      return true;
+    } catch (IOException e) {
+      LOG.warn("Cannot load the saved Merkle tree of {}; will rebuild it: {}", slice, e.toString());
+      forget(slice::equals);
+      return false;
+    }
+  }
+
+  private void buildIfMissing(KeyspaceSlice slice) {
     scanLock.lock();
     try {
-      MerkleTree tree = fresh(slice);
-      while (tree == null) {
-        tree = read(slice);
-      }
-      return tree;
+      scanIf(() -> table.get(slice) == null, slice, bytes -> {});
+    } catch (InterruptedException e) {
+      throw new AssertionError("an unthrottled scan does not wait", e);
     } finally {
       scanLock.unlock();
     }
   }
 
-  private @Nullable MerkleTree fresh(KeyspaceSlice slice) {
-    lock.lock();
+  /**
+   * Rebuilds a slice's tree within an I/O budget, while the old tree stays in use. If the slice is
+   * unreadable, the old tree is discarded, so that requests for its digest report the corruption.
+   */
+  void scrub(KeyspaceSlice slice, IoBudget budget) throws InterruptedException {
     try {
-      Kept kept = trees.get(slice);
-      if (kept == null
-          || kept.tree().isOutgrown()
-          || ticker.nanos() - kept.readNanos() >= RESCAN_NANOS) {
-        return null;
-      }
-      return kept.tree();
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  /** Builds a tree by scanning its slice. Returns null if it was discarded during the scan. */
-  private @Nullable MerkleTree read(KeyspaceSlice slice) {
-    Growing started = new Growing(slice, new MerkleTree());
-    RowStore.View view;
-    lock.lock();
-    try {
-      view = store.uncachedSnapshot();
-      growing = started;
-    } finally {
-      lock.unlock();
-    }
-    try (view) {
-      read(slice, view, started.tree());
-    } catch (RuntimeException e) {
-      abort(started);
+      scanIf(() -> table.building(slice) == null, slice, budget);
+    } catch (CorruptRowException | StoreException e) {
+      forget(slice::equals);
       throw e;
     }
-    started.tree().fit();
-    return publish(started);
   }
 
-  private void read(KeyspaceSlice slice, RowStore.View view, MerkleTree tree) {
+  private void scanIf(BooleanSupplier isNeeded, KeyspaceSlice slice, IoBudget budget)
+      throws InterruptedException {
+    LiveTree built = new LiveTree(new MerkleTree(), ticker.nanos(), null);
+    Supplier<Optional<RowStore.View>> begin =
+        () -> {
+          if (!isNeeded.getAsBoolean()) {
+            return Optional.empty();
+          }
+          table.begin(slice, built);
+          return Optional.of(store.uncachedSnapshot());
+        };
+    try (RowStore.View view = locks.holding(slice.slice(), begin).orElse(null)) {
+      if (view != null) {
+        addRows(slice, view, built, budget);
+        var unused = locks.holding(slice.slice(), () -> publish(slice, built));
+      }
+    } finally {
+      table.cancel(slice, built);
+    }
+  }
+
+  private void addRows(KeyspaceSlice slice, RowStore.View view, LiveTree built, IoBudget budget)
+      throws InterruptedException {
     MessageDigest sha256 = Sha256.begin();
     RowKey rows = new ShardKeys(slice.slice()).row(slice.keyspaceIncarnation(), ByteString.EMPTY);
-    List<CorruptRowException> unreadable = new ArrayList<>();
+    CorruptRowException corruption = null;
+    long unpaidBytes = 0;
     for (Entry entry : view.entries(rows, STEP)) {
       try {
-        EncodedRow row = EncodedRow.decode(entry.key(), entry.value());
-        int part = HashedRow.partOf(RowKey.parse(entry.key()));
-        tree.add(HashedRow.of(entry.key(), part, row, sha256));
+        built.tree.add(entry.key(), EncodedRow.decode(entry.key(), entry.value()), sha256);
       } catch (CorruptRowException e) {
         corruptKeys.add(ByteString.copyFrom(entry.key()));
-        unreadable.add(e);
+        corruption = e;
+      }
+      unpaidBytes += entry.bytes();
+      if (unpaidBytes >= STEP.bytes()) {
+        budget.acquire(unpaidBytes);
+        unpaidBytes = 0;
+      }
+      if (built.isDiscarded) {
+        return;
       }
     }
-    if (!unreadable.isEmpty()) {
-      throw unreadable.get(0);
+    if (corruption != null) {
+      throw corruption;
+    }
+    if (unpaidBytes > 0) {
+      budget.acquire(unpaidBytes);
     }
   }
 
-  private void abort(Growing started) {
-    lock.lock();
-    try {
-      growing = started.equals(growing) ? null : growing;
-    } finally {
-      lock.unlock();
+  private boolean publish(KeyspaceSlice slice, LiveTree built) {
+    LiveTree before = table.get(slice);
+    boolean published = table.finish(slice, built);
+    if (published && before != null && !before.tree.total().equals(built.tree.total())) {
+      LOG.error(
+          "The rows on disk for {} differ from those written; anti-entropy will compare them with"
+              + " the other replicas",
+          slice);
+    }
+    return published;
+  }
+
+  private void wantScan() {
+    if (!isScanWanted.get()) {
+      isScanWanted.set(true);
     }
   }
 
-  private @Nullable MerkleTree publish(Growing grown) {
-    lock.lock();
-    try {
-      if (!grown.equals(growing)) {
-        return null;
-      }
-      growing = null;
-      Kept before = trees.put(grown.slice(), new Kept(grown.tree(), ticker.nanos()));
-      if (before != null && !before.tree().total().equals(grown.tree().total())) {
-        LOG.error(
-            "The rows on disk for {} differ from those written; anti-entropy will compare them with"
-                + " the other replicas",
-            grown.slice());
-      }
-      return grown.tree();
-    } finally {
-      lock.unlock();
-    }
+  /** Returns true if a missing or outgrown tree was noticed since the last call. */
+  boolean takeScanWanted() {
+    return isScanWanted.getAndSet(false);
+  }
+
+  TreeTable table() {
+    return table;
+  }
+
+  /**
+   * Restores the trees that were saved for the store's state. Must precede any change of a row.
+   *
+   * @param loader reads the leaves when they are first needed
+   */
+  public void restore(TreeFile file, Executor loader) {
+    this.loader = loader;
+    table.restore(file.read());
+  }
+
+  /** Saves the trees. The store must have been closed without an error. */
+  public void save(TreeFile file) {
+    locks.holdingAll(
+        () -> {
+          table.all().forEach(this::load);
+          file.write(Map.copyOf(table.all()));
+        });
   }
 
   /** Returns the storage keys of the corrupt rows found since the last call. */

@@ -2,6 +2,7 @@ package io.capstan.server.storage.files;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -20,6 +21,14 @@ public interface FileOps {
 
   /** Returns a file's entire content, or empty if the file does not exist. */
   Optional<byte[]> read(Path file) throws IOException;
+
+  /** Returns a part of a file. Throws if the file does not exist or is too short. */
+  default byte[] read(Path file, int offset, int length) throws IOException {
+    return read(file)
+        .filter(content -> content.length - offset >= length)
+        .map(content -> Arrays.copyOfRange(content, offset, offset + length))
+        .orElseThrow(() -> new IOException(file + " is missing or too short"));
+  }
 
   /**
    * Atomically creates or replaces a file. On return, the new content is durable. After a failure

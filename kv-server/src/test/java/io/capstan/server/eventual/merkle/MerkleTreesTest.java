@@ -13,6 +13,7 @@ import io.capstan.server.eventual.replica.ReplicaWriter;
 import io.capstan.server.eventual.replica.SliceRows;
 import io.capstan.server.eventual.replica.TestWriters;
 import io.capstan.server.storage.CorruptRowException;
+import io.capstan.server.storage.IoBudget;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.testing.Await;
@@ -23,7 +24,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -82,15 +82,14 @@ class MerkleTreesTest {
   }
 
   @Test
-  void theDailyRescanOfASliceFindsACorruptRow() {
-    AtomicLong nanos = new AtomicLong();
-    MerkleTrees trees = new MerkleTrees(store, nanos::get);
+  void aScrubFindsACorruptRow() {
+    MerkleTrees trees = new MerkleTrees(store, Ticker.system());
     write(1, 1);
     SliceSum whole = trees.of(SLICE).total();
     store.write(new RowStore.Batch().put(key(0).toBytes(), new byte[20]));
-    nanos.addAndGet(Duration.ofDays(1).toNanos() - 1);
     assertEquals(whole, trees.of(SLICE).total());
-    nanos.incrementAndGet();
+    assertThrows(CorruptRowException.class, () -> trees.scrub(SLICE, IoBudget.UNLIMITED));
+
     assertThrows(CorruptRowException.class, () -> trees.of(SLICE));
     assertEquals(List.of(ByteString.copyFrom(key(0).toBytes())), trees.takeCorrupt());
   }
