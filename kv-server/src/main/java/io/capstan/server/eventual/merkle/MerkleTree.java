@@ -43,6 +43,10 @@ public final class MerkleTree {
   private long removableFromMillis = Long.MAX_VALUE;
   private long expiresFromMillis = Long.MAX_VALUE;
 
+  // The bounds of the rows reported since the last sweep began. Guarded by this.
+  private long sweptRemovableMillis = Long.MAX_VALUE;
+  private long sweptExpiresMillis = Long.MAX_VALUE;
+
   /** The state of a tree apart from its leaves. */
   record Summary(
       int bits, SliceSum total, long deleted, long removableFromMillis, long expiresFromMillis) {}
@@ -73,6 +77,22 @@ public final class MerkleTree {
   synchronized void add(HashedRow row) {
     change(row, 1);
     lowerBounds(row.removableFromMillis(), row.expiresMillis());
+  }
+
+  /** Adds the rows of a tree that has its leaves and no longer changes. */
+  synchronized void addAll(MerkleTree other) {
+    Summary more = other.summary();
+    if (more.total().rows() > 0) {
+      foldTo(more.bits());
+      allocate();
+      for (int leaf = 0; leaf < 1 << bits; leaf++) {
+        Leaf sum = node(other.leaves, bits, leaf);
+        addTo(leaves, leaf, sum.high(), sum.low());
+      }
+      total = total.plus(more.total());
+      deleted += more.deleted();
+      lowerBounds(more.removableFromMillis(), more.expiresFromMillis());
+    }
   }
 
   synchronized void remove(HashedRow row) {
@@ -113,7 +133,7 @@ public final class MerkleTree {
 
   /** Folds a newly built tree to the depth that suits its row count. */
   synchronized void fit() {
-    fittedRows = total.rows();
+    fittedRows = bits == BITS_MAX ? total.rows() : 0; // a merged tree may be too shallow already
     foldTo(idealBits());
   }
 
@@ -140,7 +160,7 @@ public final class MerkleTree {
    */
   synchronized boolean isOutgrown(int bitsMax) {
     return bits < bitsMax
-        && total.rows() > (long) ROWS_PER_LEAF << (bits + 2)
+        && total.rows() > (long) ROWS_PER_LEAF << (bits + 1)
         && total.rows() >= 2 * fittedRows;
   }
 
@@ -225,10 +245,24 @@ public final class MerkleTree {
     expiresFromMillis = Long.MAX_VALUE;
   }
 
+  /** Starts recomputing the bounds. The old ones stay in effect until {@link #endSweep}. */
+  public synchronized void beginSweep() {
+    sweptRemovableMillis = Long.MAX_VALUE;
+    sweptExpiresMillis = Long.MAX_VALUE;
+  }
+
+  /** Sets the bounds to those of the rows written or reported since {@link #beginSweep}. */
+  public synchronized void endSweep() {
+    removableFromMillis = sweptRemovableMillis;
+    expiresFromMillis = sweptExpiresMillis;
+  }
+
   /** Lowers the bounds for a row that becomes removable and expires at the given times. */
   public synchronized void lowerBounds(long removableMillis, long expiresMillis) {
     removableFromMillis = Math.min(removableFromMillis, removableMillis);
     expiresFromMillis = Math.min(expiresFromMillis, expiresMillis);
+    sweptRemovableMillis = Math.min(sweptRemovableMillis, removableMillis);
+    sweptExpiresMillis = Math.min(sweptExpiresMillis, expiresMillis);
   }
 
   /** Returns the salted digests of the requested parts. Requires {@link #hasLeaves}. */

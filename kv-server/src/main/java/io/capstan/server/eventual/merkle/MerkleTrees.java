@@ -1,5 +1,7 @@
 package io.capstan.server.eventual.merkle;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.ByteString;
 import io.capstan.ring.Token;
 import io.capstan.runtime.Ticker;
@@ -109,7 +111,7 @@ public final class MerkleTrees {
     LiveTree live = table.get(slice);
     apply(change, part, live, sha256);
     apply(change, part, table.building(slice), sha256);
-    if (change.before() == null && table.needsScan(live)) {
+    if (live == null || (change.before() == null && table.needsScan(live))) {
       wantScan();
     }
   }
@@ -159,6 +161,28 @@ public final class MerkleTrees {
               } finally {
                 table.cancel(slice, built);
               }
+            });
+  }
+
+  /**
+   * Runs an ingestion that adds the rows of {@code added} to a slice, which has none of their keys.
+   * A slice without a tree remains without one.
+   */
+  public void append(KeyspaceSlice slice, MerkleTree added, Runnable ingestion) {
+    var unused =
+        locks.holding(
+            slice.slice(),
+            () -> {
+              LiveTree before = table.get(slice);
+              boolean hasTree = before != null && load(slice, before);
+              forget(slice::equals);
+              if (hasTree) {
+                added.addAll(requireNonNull(before).tree);
+                adopt(slice, added, ingestion);
+              } else {
+                ingestion.run();
+              }
+              return hasTree;
             });
   }
 
