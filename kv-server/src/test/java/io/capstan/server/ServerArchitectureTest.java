@@ -52,6 +52,7 @@ class ServerArchitectureTest extends ModuleRules {
         .should(
             ArchCondition.from(
                 in(
+                    "bulk",
                     "cluster",
                     "coordinator",
                     "core",

@@ -116,6 +116,7 @@ final class Listeners {
                 parts.strong.snapshots().answer(request).toBuilder()
                     .setBusy(parts.threads.workerLag().isHigh())
                     .build(),
+            parts.bulk::answer,
             () -> MetadataApplier.replica(parts.storage.strong().get()),
             parts.strong.check()::answer,
             request -> StaleDiskCheck.answer(request, parts.strong.raft(), parts.view.get()),

@@ -37,6 +37,7 @@ record Management(HealthChecks health, NodeStatus status, NodeAdministration adm
             health,
             replicas(parts),
             usage,
+            parts.bulk.operations(),
             parts.resharding.policy()::status,
             upgrade,
             parts.readiness,

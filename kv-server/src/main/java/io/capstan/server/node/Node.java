@@ -106,6 +106,10 @@ public final class Node implements AutoCloseable {
             parts.connections::refresh)
         .forEach(parts.threads.membership()::execute);
     parts.threads.purging().execute(parts.strong.purges()::run);
+    parts
+        .threads
+        .purging()
+        .execute(() -> parts.bulk.exports().expire(!parts.storage.disk().writesAllowed()));
     parts.threads.workers().execute(parts.transactions.resolver()::sweep);
   }
 
@@ -204,6 +208,7 @@ public final class Node implements AutoCloseable {
     parts.strong.local().close();
     for (AutoCloseable part :
         List.<AutoCloseable>of(
+            parts.bulk,
             parts.backups.checkpoints(),
             parts.eventual,
             parts.strong.raft(),

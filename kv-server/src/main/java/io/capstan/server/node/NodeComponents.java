@@ -48,6 +48,7 @@ final class NodeComponents {
   final MembershipView view;
 
   final ReplicaRuntime runtime;
+  final BulkPath bulk;
   final StrongShards strong;
   final Transactions transactions;
   final Resharding resharding;
@@ -84,6 +85,7 @@ final class NodeComponents {
     cluster = Membership.of(config, seams, storage, channels, metrics, threads, fatal);
     self = cluster.self();
     view = cluster.view();
+    bulk = BulkPath.open(seams, storage, cluster, threads);
     PeerClocks clocks = cluster.startClocks(seams, threads);
     runtime =
         new ReplicaRuntime(

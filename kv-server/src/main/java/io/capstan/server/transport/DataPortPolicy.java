@@ -3,6 +3,7 @@ package io.capstan.server.transport;
 import com.google.protobuf.Message;
 import io.capstan.peer.v1.CopyMetadataResponse;
 import io.capstan.peer.v1.PeerGrpc;
+import io.capstan.peer.v1.TransferResponse;
 import io.capstan.server.transport.budget.PortPolicy;
 import io.capstan.v1.BatchGetResponse;
 import io.capstan.v1.CompareAndSetResponse;
@@ -41,6 +42,7 @@ final class DataPortPolicy implements PortPolicy {
           ListUsersResponse.class,
           ListConflictsResponse.class,
           ReadMergesResponse.class,
+          TransferResponse.class,
           CopyMetadataResponse.class);
 
   @Override

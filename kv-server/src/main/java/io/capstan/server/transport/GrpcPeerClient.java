@@ -23,6 +23,8 @@ import io.capstan.peer.v1.ProposeResponse;
 import io.capstan.peer.v1.ShareCheckpointRequest;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
+import io.capstan.peer.v1.TransferRequest;
+import io.capstan.peer.v1.TransferResponse;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
@@ -64,6 +66,7 @@ public final class GrpcPeerClient implements PeerClient {
   private final Timers timers;
   private final Runnable helloFailed;
   private final PeerLinks<PeerConnection> members;
+  private final PeerLinks<PeerConnection> transfers;
   private volatile boolean closed;
 
   /**
@@ -89,6 +92,12 @@ public final class GrpcPeerClient implements PeerClient {
     this.timers = timers;
     this.helloFailed = helloFailed;
     this.members = new PeerLinks<>(addresses, this::connect);
+    this.transfers =
+        new PeerLinks<>(
+            addresses,
+            address ->
+                new PeerConnection(
+                    address, channels.open(address), greeting, ticker, false, helloFailed));
   }
 
   @Override
@@ -132,6 +141,22 @@ public final class GrpcPeerClient implements PeerClient {
   @Override
   public CompletionStage<CopyShardResponse> copyShard(String nodeId, CopyShardRequest request) {
     return member(nodeId, PeerGrpc.getCopyShardMethod(), request, timeouts.peerCall());
+  }
+
+  @Override
+  public CompletionStage<TransferResponse> transfer(String nodeId, TransferRequest request) {
+    // The source may be waiting for its disk or its I/O budget, so only silence ends the call
+    // early.
+    CompletableFuture<TransferResponse> result = new CompletableFuture<>();
+    forward(
+        member(transfers, nodeId, PeerGrpc.getTransferMethod(), request, CHECKPOINT_TIMEOUT),
+        result);
+    // The probe's timer must not keep the chunk in memory.
+    CompletableFuture<Void> ended = result.thenAccept(response -> {});
+    failWhenSilent(nodeId, ended);
+    CompletableFuture<TransferResponse> answered = new CompletableFuture<>();
+    forward(ended.thenCompose(unused -> result), answered);
+    return answered;
   }
 
   @Override
@@ -220,14 +245,24 @@ public final class GrpcPeerClient implements PeerClient {
   public void close() {
     closed = true;
     members.close();
+    transfers.close();
   }
 
   private <Q, R> CompletionStage<R> member(
       String nodeId, MethodDescriptor<Q, R> method, Q request, Duration timeout) {
+    return member(members, nodeId, method, request, timeout);
+  }
+
+  private <Q, R> CompletionStage<R> member(
+      PeerLinks<PeerConnection> links,
+      String nodeId,
+      MethodDescriptor<Q, R> method,
+      Q request,
+      Duration timeout) {
     if (closed) {
       return CompletableFuture.failedStage(stopping());
     }
-    PeerConnection connection = members.getOrCreate(nodeId);
+    PeerConnection connection = links.getOrCreate(nodeId);
     if (connection == null) {
       return CompletableFuture.failedStage(
           CapstanException.of(Failure.UNAVAILABLE, "node " + nodeId + " is not a known member"));

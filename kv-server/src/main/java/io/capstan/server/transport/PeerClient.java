@@ -18,6 +18,8 @@ import io.capstan.peer.v1.ProposeResponse;
 import io.capstan.peer.v1.ShareCheckpointRequest;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
+import io.capstan.peer.v1.TransferRequest;
+import io.capstan.peer.v1.TransferResponse;
 import io.capstan.v1.BeginCheckpointResponse;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
@@ -55,6 +57,9 @@ public interface PeerClient extends AutoCloseable {
 
   /** Fetches a chunk of a member's snapshot of a STRONG shard (raft-log.md R14). */
   CompletionStage<CopyShardResponse> copyShard(String nodeId, CopyShardRequest request);
+
+  /** Sends a member one step of a bulk transfer, on a connection that carries no other calls. */
+  CompletionStage<TransferResponse> transfer(String nodeId, TransferRequest request);
 
   /** Fetches a snapshot of a member's metadata replica (raft-log.md R14). */
   CompletionStage<CopyMetadataResponse> copyMetadata(String nodeId, CopyMetadataRequest request);

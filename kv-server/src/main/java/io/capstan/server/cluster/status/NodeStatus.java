@@ -6,6 +6,7 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.upgrade.Upgrade;
 import io.capstan.server.frontend.grpc.AdminService;
+import io.capstan.server.observability.progress.LongOperations;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Node;
@@ -23,6 +24,7 @@ public final class NodeStatus implements AdminService.LocalNode {
   private final HealthChecks health;
   private final ReplicaReport replicas;
   private final UsageReport usage;
+  private final LongOperations operations;
   private final Supplier<String> shardPolicy;
   private final Upgrade upgrade;
   private final Readiness readiness;
@@ -35,6 +37,7 @@ public final class NodeStatus implements AdminService.LocalNode {
       HealthChecks health,
       ReplicaReport replicas,
       UsageReport usage,
+      LongOperations operations,
       Supplier<String> shardPolicy,
       Upgrade upgrade,
       Readiness readiness,
@@ -44,6 +47,7 @@ public final class NodeStatus implements AdminService.LocalNode {
     this.health = health;
     this.replicas = replicas;
     this.usage = usage;
+    this.operations = operations;
     this.shardPolicy = shardPolicy;
     this.upgrade = upgrade;
     this.readiness = readiness;
@@ -77,6 +81,7 @@ public final class NodeStatus implements AdminService.LocalNode {
             .setCommit(BuildInfo.current().commit())
             .setUptimeMillis((ticker.nanos() - startedNanos) / NANOS_PER_MILLI)
             .addAllRecoveries(view.get().metadata().getRecoveriesList())
+            .addAllOperations(operations.list())
             .setShardPolicyStatus(shardPolicy.get())
             .setUpgradeFinished(upgrade.isFinished())
             .setLatestFormat(Feature.LATEST_FORMAT);

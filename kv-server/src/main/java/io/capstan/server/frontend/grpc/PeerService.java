@@ -32,6 +32,8 @@ import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.peer.v1.ShareCheckpointRequest;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
+import io.capstan.peer.v1.TransferRequest;
+import io.capstan.peer.v1.TransferResponse;
 import io.capstan.protocol.Feature;
 import io.capstan.server.cluster.metadata.Greeter;
 import io.capstan.server.cluster.metadata.MembershipView;
@@ -67,6 +69,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
   private final Function<FreshnessRequest, CompletionStage<FreshnessResponse>> freshness;
   private final Function<ReplicaRequest, CompletionStage<ReplicaAnswer>> replicas;
   private final Function<CopyShardRequest, CopyShardResponse> snapshots;
+  private final Function<TransferRequest, CompletionStage<TransferResponse>> transfers;
   private final Supplier<ByteString> metadataReplica;
   private final Function<HashOfShardRequest, HashOfShardResponse> digests;
   private final Function<KnownEntriesRequest, KnownEntriesResponse> knownEntries;
@@ -84,6 +87,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
    * @param freshness handles freshness probes; must not block
    * @param replicas handles replica requests from other coordinators; never fails
    * @param snapshots handles shard snapshot requests; may block
+   * @param transfers handles the steps of bulk transfers; must not block
    * @param metadataReplica supplies a snapshot of the local metadata replica; may block
    * @param digests handles requests for a shard's digest; must not block
    * @param knownEntries handles requests from a starting node that checks whether its disk is stale
@@ -97,6 +101,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
       Function<FreshnessRequest, CompletionStage<FreshnessResponse>> freshness,
       Function<ReplicaRequest, CompletionStage<ReplicaAnswer>> replicas,
       Function<CopyShardRequest, CopyShardResponse> snapshots,
+      Function<TransferRequest, CompletionStage<TransferResponse>> transfers,
       Supplier<ByteString> metadataReplica,
       Function<HashOfShardRequest, HashOfShardResponse> digests,
       Function<KnownEntriesRequest, KnownEntriesResponse> knownEntries,
@@ -110,6 +115,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     this.freshness = freshness;
     this.replicas = replicas;
     this.snapshots = snapshots;
+    this.transfers = transfers;
     this.metadataReplica = metadataReplica;
     this.digests = digests;
     this.knownEntries = knownEntries;
@@ -164,6 +170,16 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
                   return CompletableFuture.completedFuture(snapshots.apply(request));
                 },
                 answer));
+  }
+
+  @Override
+  public void transfer(TransferRequest request, StreamObserver<TransferResponse> answer) {
+    Responses.send(
+        () -> {
+          checkCluster(request.getClusterId());
+          return transfers.apply(request);
+        },
+        answer);
   }
 
   @Override

@@ -3,7 +3,6 @@ package io.capstan.server.storage.rocksdb;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.StoreException;
-import io.capstan.server.storage.StoreFullException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,9 +11,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.EnvOptions;
-import org.rocksdb.RocksDBException;
-import org.rocksdb.SstFileWriter;
 
 /**
  * A writer of SST files that {@link RowStore#replace} later ingests into a store. Not thread-safe.
@@ -24,15 +20,9 @@ public final class StagedRows implements AutoCloseable {
   private static final long FILE_BYTES = 64 << 20;
 
   private final Path directory;
-  private final EnvOptions environment = new EnvOptions();
-  private final RocksSettings settings = new RocksSettings(RocksOptions.CHECKPOINT, false);
-  private @Nullable SstFileWriter file;
+  private @Nullable SstFile file;
   private int files;
   private long fileBytes;
-
-  static {
-    RocksLibrary.load();
-  }
 
   /** Creates a writer for an existing, empty directory. Files are created lazily. */
   public StagedRows(Path directory) {
@@ -46,40 +36,32 @@ public final class StagedRows implements AutoCloseable {
    * that copies the shard takes this record as proof that the shard is complete.
    */
   public void add(byte[] key, byte[] value) {
-    try {
-      boolean isAppliedRecord = RowKey.Kind.APPLIED.isKindOf(key);
-      if (isAppliedRecord) {
-        finish();
-      }
-      SstFileWriter writer = file == null ? open(isAppliedRecord ? "last-" : "") : file;
-      writer.put(key, value);
-      fileBytes += key.length + value.length;
-      if (fileBytes >= FILE_BYTES) {
-        finish();
-      }
-    } catch (RocksDBException e) {
-      throw failure(e);
+    boolean isAppliedRecord = RowKey.Kind.APPLIED.isKindOf(key);
+    if (isAppliedRecord) {
+      finish();
     }
-  }
-
-  private SstFileWriter open(String namePrefix) throws RocksDBException {
-    SstFileWriter opened = new SstFileWriter(environment, settings.options());
-    file = opened;
-    fileBytes = 0;
-    files++;
-    opened.open(directory.resolve("%s%06d%s".formatted(namePrefix, files, SUFFIX)).toString());
-    return opened;
+    if (file == null) {
+      files++;
+      file =
+          new SstFile(
+              directory.resolve(
+                  "%s%06d%s".formatted(isAppliedRecord ? "last-" : "", files, SUFFIX)));
+      fileBytes = 0;
+    }
+    file.add(key, value);
+    fileBytes += key.length + value.length;
+    if (fileBytes >= FILE_BYTES) {
+      finish();
+    }
   }
 
   /** Finishes the current file and syncs it to disk. */
   public void finish() {
-    try (SstFileWriter last = file) {
+    try (SstFile last = file) {
       file = null;
       if (last != null) {
         last.finish();
       }
-    } catch (RocksDBException e) {
-      throw failure(e);
     }
   }
 
@@ -89,8 +71,6 @@ public final class StagedRows implements AutoCloseable {
     if (file != null) {
       file.close();
     }
-    settings.close();
-    environment.close();
   }
 
   /** Deletes a staging directory if it exists. */
@@ -124,11 +104,5 @@ public final class StagedRows implements AutoCloseable {
     try (Stream<Path> all = Files.list(directory)) {
       return all.filter(file -> file.toString().endsWith(SUFFIX)).sorted().toList();
     }
-  }
-
-  private StoreException failure(RocksDBException cause) {
-    return OpenRocks.isNoSpace(cause)
-        ? new StoreFullException(directory, cause)
-        : new StoreException("Cannot write staged rows to " + directory, cause);
   }
 }

@@ -41,7 +41,8 @@ public final class StagedSnapshots {
   public void removeIncomplete() throws IOException {
     files.createDirectories(directory);
     for (String name : files.list(directory)) {
-      if (files.read(directory.resolve(name).resolve(COMPLETE)).isEmpty()) {
+      if (name.startsWith("shard-")
+          && files.read(directory.resolve(name).resolve(COMPLETE)).isEmpty()) {
         StagedRows.delete(directory.resolve(name));
       }
     }

@@ -20,6 +20,8 @@ import io.capstan.peer.v1.ProposeResponse;
 import io.capstan.peer.v1.ShareCheckpointRequest;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
+import io.capstan.peer.v1.TransferRequest;
+import io.capstan.peer.v1.TransferResponse;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.BeginCheckpointResponse;
 import io.capstan.v1.GetNodeStatusRequest;
@@ -122,6 +124,11 @@ public final class FakePeers implements PeerClient {
   @Override
   public CompletionStage<CopyShardResponse> copyShard(String nodeId, CopyShardRequest request) {
     throw new AssertionError("unexpected call of copyShard");
+  }
+
+  @Override
+  public CompletionStage<TransferResponse> transfer(String nodeId, TransferRequest request) {
+    throw new AssertionError("unexpected call of transfer");
   }
 
   @Override

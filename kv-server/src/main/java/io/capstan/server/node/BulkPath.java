@@ -1,0 +1,60 @@
+package io.capstan.server.node;
+
+import io.capstan.peer.v1.TransferRequest;
+import io.capstan.peer.v1.TransferResponse;
+import io.capstan.server.bulk.Exports;
+import io.capstan.server.bulk.Imports;
+import io.capstan.server.bulk.Pace;
+import io.capstan.server.node.scheduling.ThreadCounts;
+import io.capstan.server.observability.progress.LongOperations;
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutorService;
+
+/**
+ * The wiring of bulk transfers and of progress reports.
+ *
+ * @param serving runs other nodes' requests for exports
+ */
+record BulkPath(
+    Exports exports, Imports imports, LongOperations operations, ExecutorService serving)
+    implements AutoCloseable {
+  /** More threads than a small machine has CPUs, because each also waits for the disk. */
+  private static final int THREADS_MIN = 4;
+
+  static BulkPath open(Seams seams, NodeStorage storage, Membership cluster, NodeThreads threads)
+      throws IOException {
+    int parallelism = Math.max(THREADS_MIN, ThreadCounts.ofThisMachine().background());
+    Pace pace = Pace.of(storage.ioBudget(), threads.workerLag()::isHigh);
+    return new BulkPath(
+        new Exports(
+            cluster.id(),
+            seams.files(),
+            storage.directory().copies(),
+            pace,
+            seams.ticker(),
+            seams.random()),
+        new Imports(
+            cluster.id(),
+            cluster.greeting().clusterId(),
+            cluster.peers()::transfer,
+            pace,
+            storage.disk()::hasPlenty,
+            parallelism,
+            seams.ticker()),
+        new LongOperations(seams.ticker()),
+        NodeThreads.fixed("capstan-export", parallelism));
+  }
+
+  CompletionStage<TransferResponse> answer(TransferRequest request) {
+    return CompletableFuture.supplyAsync(() -> exports.answer(request), serving);
+  }
+
+  @Override
+  public void close() {
+    imports.close();
+    serving.shutdownNow();
+    exports.close();
+  }
+}
