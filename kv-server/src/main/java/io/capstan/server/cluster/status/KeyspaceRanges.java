@@ -1,6 +1,7 @@
 package io.capstan.server.cluster.status;
 
 import com.google.protobuf.ByteString;
+import io.capstan.server.eventual.index.RowIndexes;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowKey.Kind;
 import io.capstan.server.storage.RowStore.KeyRange;
@@ -14,7 +15,9 @@ final class KeyspaceRanges {
 
   /** Returns the ranges of the keyspace's rows and of all records that accompany them. */
   static List<KeyRange> of(int incarnation) {
-    return Stream.of(Kind.ROW, Kind.EXPIRY, Kind.HISTORY, Kind.IDEMPOTENCY, Kind.VERSION)
+    return Stream.concat(
+            Stream.of(Kind.ROW, Kind.EXPIRY, Kind.HISTORY, Kind.IDEMPOTENCY, Kind.VERSION),
+            RowIndexes.KINDS.stream())
         .map(
             kind ->
                 new KeyRange(

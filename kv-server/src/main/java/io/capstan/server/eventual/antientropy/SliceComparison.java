@@ -147,24 +147,26 @@ public final class SliceComparison {
       return 0;
     }
     // Only routine repair runs again, and can afford to miss a difference now and then.
-    boolean needsProof = purpose != Purpose.REPAIR;
+    if (purpose == Purpose.REPAIR) {
+      SliceParts parts =
+          new DifferingParts(local, remote, timeout, false)
+              .find(keyspaceIncarnation, slice, sums.salt());
+      if (parts.equals(SliceParts.ALL)) {
+        return walk(keyspaceIncarnation, slice, parts);
+      }
+      int repaired = parts.isEmpty() ? 0 : exchange(keyspaceIncarnation, slice, parts);
+      if (repaired > 0 || !sums.equals(sums(keyspaceIncarnation, slice))) {
+        return repaired;
+      }
+      // Short hashes have collided, or one replica has purged rows that the other is about to.
+    }
     SliceParts parts =
-        new DifferingParts(local, remote, timeout, needsProof)
+        new DifferingParts(local, remote, timeout, true)
             .find(keyspaceIncarnation, slice, sums.salt());
     if (parts.isEmpty() && sums.equals(sums(keyspaceIncarnation, slice))) {
-      parts = SliceParts.ALL; // the roots are unchanged, so the short digests collided
+      parts = SliceParts.ALL; // the roots are unchanged, so the digests collided
     }
-    if (parts.isEmpty()) {
-      return 0;
-    }
-    if (needsProof || parts.equals(SliceParts.ALL)) {
-      return walk(keyspaceIncarnation, slice, parts); // an exchange trusts 32-bit hashes
-    }
-    int repaired = exchange(keyspaceIncarnation, slice, parts);
-    // Two different rows may have the same short hash, so fall back to a full scan.
-    return repaired > 0 || !sums.equals(sums(keyspaceIncarnation, slice))
-        ? repaired
-        : walk(keyspaceIncarnation, slice, SliceParts.ALL);
+    return parts.isEmpty() ? 0 : walk(keyspaceIncarnation, slice, parts);
   }
 
   private Sums sums(int keyspaceIncarnation, int slice)

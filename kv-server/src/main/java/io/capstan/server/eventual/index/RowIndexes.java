@@ -1,6 +1,7 @@
 package io.capstan.server.eventual.index;
 
 import com.google.protobuf.ByteString;
+import io.capstan.ring.KeyspaceIncarnations;
 import io.capstan.ring.Token;
 import io.capstan.server.core.Row;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
@@ -10,18 +11,16 @@ import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.RowStore.Batch;
 import io.capstan.server.storage.RowStore.KeyRange;
 import io.capstan.server.storage.RowStore.View;
-import io.capstan.server.storage.StoreCorruptException;
 import io.capstan.server.storage.StoreException;
+import io.capstan.server.storage.StoreUnreadableException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
-import java.util.function.BooleanSupplier;
-import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The write side of the indexes of a node's EVENTUAL rows.
+ * The indexes of a node's EVENTUAL rows.
  *
  * <p>The invariant is that in every snapshot, each row of a slice that {@link IndexCoverage}
  * includes has all its entries. Entries hold no row data and readers look up the row, so a surplus
@@ -38,7 +37,6 @@ public final class RowIndexes {
 
   private final RowStore store;
   private volatile boolean maintained;
-  private volatile IntPredicate isTagged = keyspace -> false;
   // The number of running changes that bypass the indexes. Guarded by this.
   private int bypasses;
 
@@ -55,13 +53,18 @@ public final class RowIndexes {
     }
   }
 
-  /** Omits the key index for keyspaces with hash tags. The test is false for unknown keyspaces. */
-  public void omitKeyIndexFor(IntPredicate tagged) {
-    isTagged = tagged;
+  RowStore store() {
+    return store;
   }
 
-  boolean hasKeyIndex(int keyspace) {
-    return !isTagged.test(keyspace);
+  /** Returns false for a keyspace with hash tags, whose short scans read a single slice. */
+  static boolean hasKeyIndex(int keyspace) {
+    return !KeyspaceIncarnations.hasEventualTags(keyspace);
+  }
+
+  /** Returns a cursor over the rows that a section of the due index lists for [from, to). */
+  public DueRows due(KeyspaceSlice slice, Due due, long fromMillis, long toMillis) {
+    return new DueRows(store, slice, due, fromMillis, toMillis);
   }
 
   /** Makes later row changes update the indexes. */
@@ -83,14 +86,14 @@ public final class RowIndexes {
     move(batch, key, Due.EXPIRING, before, after);
   }
 
-  void addKey(Batch batch, RowKey key) {
+  static void addKey(Batch batch, RowKey key) {
     batch.put(IndexKeys.leaf(key), IndexKeys.NO_VALUE);
     if (hasKeyIndex(key.keyspaceIncarnation())) {
       batch.put(IndexKeys.ordered(key), IndexKeys.orderedValue(key));
     }
   }
 
-  void removeKey(Batch batch, RowKey key) {
+  static void removeKey(Batch batch, RowKey key) {
     batch.delete(IndexKeys.leaf(key));
     if (hasKeyIndex(key.keyspaceIncarnation())) {
       batch.delete(IndexKeys.ordered(key));
@@ -187,7 +190,7 @@ public final class RowIndexes {
     Batch batch = new Batch();
     try (View view = store.snapshot()) {
       IndexCoverage.exclude(view, batch, keyspace, fromSlice, toSlice);
-    } catch (StoreCorruptException unreadable) {
+    } catch (StoreUnreadableException unreadable) {
       IndexCoverage.disable(batch);
     }
     store.write(batch);
@@ -217,8 +220,10 @@ public final class RowIndexes {
     bypasses--;
   }
 
-  /** Runs a step of a job and returns its result, or returns false during a bypass. */
-  synchronized boolean unlessBypassed(BooleanSupplier step) {
-    return bypasses == 0 && step.getAsBoolean();
+  /** Runs a step of a job, or skips it while a task bypasses the indexes. */
+  synchronized void unlessBypassed(Runnable step) {
+    if (bypasses == 0) {
+      step.run();
+    }
   }
 }

@@ -239,12 +239,6 @@ public final class MerkleTree {
     return expiresFromMillis;
   }
 
-  /** Resets the removal and expiry bounds, before a full scan recomputes them. */
-  public synchronized void resetBounds() {
-    removableFromMillis = Long.MAX_VALUE;
-    expiresFromMillis = Long.MAX_VALUE;
-  }
-
   /** Starts recomputing the bounds. The old ones stay in effect until {@link #endSweep}. */
   public synchronized void beginSweep() {
     sweptRemovableMillis = Long.MAX_VALUE;

@@ -1,19 +1,15 @@
 package io.capstan.server.eventual.purge;
 
-import com.google.protobuf.ByteString;
-import io.capstan.limits.Limits;
 import io.capstan.ring.CrdtKey;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.crdt.CrdtRows;
 import io.capstan.server.core.crdt.Entries;
 import io.capstan.server.core.quorum.ExpiryMark;
-import io.capstan.server.core.quorum.GcTimes;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.eventual.crdt.CrdtFolder;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.merkle.MerkleTree;
-import io.capstan.server.eventual.quorum.PageRequest;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.quorum.ReplicaKey;
@@ -23,7 +19,6 @@ import io.capstan.server.eventual.quorum.Stored;
 import io.capstan.server.eventual.replica.ClosedStamps;
 import io.capstan.server.eventual.replica.LocalReplica;
 import io.capstan.server.eventual.replica.ReplicaWriter;
-import io.capstan.server.storage.ScanOrder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -48,18 +43,14 @@ public final class Purge {
   /** A run starts no further slice after this much work. */
   private static final long RUN_NANOS = Duration.ofSeconds(2).toNanos();
 
-  /** The ratio of rest time to work time. GC scans whole slices, so it is throttled. */
+  /**
+   * The ratio of rest time to the time spent scanning whole slices. Work that is proportional to
+   * the writes must keep up with them, so its time is divided by this ratio.
+   */
   private static final int REST = 9;
 
   /** A run waits for its changes once this many are in flight. */
   private static final int CHANGES_AT_ONCE = 1_000;
-
-  /**
-   * Scanning a slice counts as only 1/{@link #REST} of its time if at least one in this many rows
-   * has expired. Such work is proportional to the writes, and must keep up with them on a busy
-   * node.
-   */
-  private static final int ROWS_PER_EXPIRED_MAX = 8;
 
   private static final long REST_NANOS_MAX = Duration.ofMinutes(1).toNanos();
 
@@ -143,21 +134,23 @@ public final class Purge {
     Map<KeyspaceSlice, MerkleTree> trees = writer.trees().present();
     // Changes of many slices share a sync. Waiting for each slice's would use up the run's time.
     List<CompletionStage<?>> changes = new ArrayList<>();
+    List<MerkleTree> swept = new ArrayList<>();
     long workNanos = 0;
     for (int i = 0; i < held.size() && workNanos < RUN_NANOS; i++) {
       long sliceStartNanos = ticker.nanos();
-      boolean hadManyExpired = false;
+      boolean wasProportional = false;
       next = (next + 1) % held.size();
       KeyspaceSlice slice = held.get(next);
       try {
-        hadManyExpired = collect(slice, trees.get(slice), expired, changes);
+        wasProportional = collect(slice, trees.get(slice), expired, changes, swept);
       } catch (ReplicaLostException | RuntimeException e) {
         LOG.debug("Cannot remove the tombstones of {} now; will retry", slice, e);
       }
-      workNanos += (ticker.nanos() - sliceStartNanos) / (hadManyExpired ? REST : 1);
+      workNanos += (ticker.nanos() - sliceStartNanos) / (wasProportional ? REST : 1);
     }
     try {
       awaitAll(changes);
+      swept.forEach(MerkleTree::endSweep); // A change that failed has kept its row by now.
     } catch (ReplicaLostException e) {
       LOG.debug("Tombstone GC is still waiting for the disk", e);
     }
@@ -173,88 +166,78 @@ public final class Purge {
     return Math.min(REST * workNanos, Math.max(REST_NANOS_MAX, workNanos));
   }
 
-  /** Reclaims the rows of a slice that are due. Returns true if many of its values had expired. */
+  /**
+   * Reclaims the rows of a slice that are due.
+   *
+   * @param changes the run's changes that may still be in flight, to which this method adds
+   * @param swept receives the tree if its bounds were recomputed
+   * @return whether the work was proportional to the rows that were due
+   */
   private boolean collect(
       KeyspaceSlice slice,
       @Nullable MerkleTree tree,
       long expiredMillis,
-      List<CompletionStage<?>> changes)
+      List<CompletionStage<?>> changes,
+      List<MerkleTree> swept)
       throws ReplicaLostException, InterruptedException {
     if (tree == null) {
       var unused = timeout.answer(repairing.sum(slice.keyspaceIncarnation(), slice.slice()));
       return false;
     }
-    long removableFrom = tree.removableFromMillis();
-    long expiresFrom = tree.expiresFromMillis();
     long purgedMillis = closed.removableMillis(slice.keyspaceIncarnation(), slice.slice());
-    if (removableFrom >= purgedMillis && expiresFrom >= expiredMillis) {
+    SliceSweep sweep = new SliceSweep(slice, tree, purgedMillis, expiredMillis);
+    if (!sweep.isDue()) {
       return false;
     }
-    try {
-      return sweep(slice, tree, purgedMillis, expiredMillis, changes);
-    } catch (ReplicaLostException | RuntimeException e) {
-      tree.lowerBounds(removableFrom, expiresFrom);
-      throw e;
-    }
-  }
-
-  /**
-   * Scans a slice, reclaims the rows that are due, and recomputes the tree's bounds from the rest.
-   *
-   * @param changes the run's changes that may still be in flight, to which this method adds
-   * @return whether many of the slice's values had expired
-   */
-  private boolean sweep(
-      KeyspaceSlice slice,
-      MerkleTree tree,
-      long purgedMillis,
-      long expiredMillis,
-      List<CompletionStage<?>> changes)
-      throws ReplicaLostException, InterruptedException {
-    tree.resetBounds();
-    ByteString from = ByteString.EMPTY;
-    long rows = 0;
-    long expiredRows = 0;
+    tree.beginSweep();
     Set<CrdtKey> foldable = new LinkedHashSet<>();
-    while (from != null) {
-      RowPage page = timeout.answer(local.page(page(slice, from)));
-      for (RowPage.Entry entry : page.rows()) {
-        ReplicaKey key = new ReplicaKey(slice.keyspaceIncarnation(), slice.slice(), entry.key());
-        Row row = entry.row();
-        long expires = GcTimes.expiresMillis(row);
-        rows++;
-        expiredRows += expires < expiredMillis ? 1 : 0;
-        if (LastWriteWins.removableFromMillis(row) < purgedMillis) {
-          changes.add(
-              retriedLater(
-                  local.remove(key, row.version()).thenAccept(this::countRemoval), row, tree));
-        } else if (expires < expiredMillis) {
-          changes.add(retriedLater(expire(key, row, expiredMillis), row, tree));
-        } else {
-          tree.lowerBounds(GcTimes.collectableFromMillis(row), expires);
-        }
-        if (CrdtRows.foldableFromMillis(row) < purgedMillis) {
-          CrdtKey.containing(key.key()).ifPresent(foldable::add);
-        }
-      }
-      if (changes.size() >= CHANGES_AT_ONCE || !foldable.isEmpty()) {
-        awaitAll(changes);
-      }
-      from = page.next();
-    }
+    SliceSweep.Pages pages = rows -> reclaim(sweep, rows, changes, foldable);
+    boolean wasProportional =
+        sweep.followIndex(writer.indexes(), pages) || sweep.scan(local, timeout, pages);
     if (folder.folds(slice.slice())) {
       fold(slice, foldable, purgedMillis);
     }
-    return expiredRows > 0 && rows <= ROWS_PER_EXPIRED_MAX * expiredRows;
+    swept.add(tree);
+    return wasProportional;
   }
 
-  /** Keeps a row within its tree's bounds if the change fails, so that a later run finds it. */
+  private void reclaim(
+      SliceSweep sweep,
+      List<RowPage.Entry> rows,
+      List<CompletionStage<?>> changes,
+      Set<CrdtKey> foldable)
+      throws ReplicaLostException, InterruptedException {
+    KeyspaceSlice slice = sweep.slice();
+    for (RowPage.Entry entry : rows) {
+      ReplicaKey key = new ReplicaKey(slice.keyspaceIncarnation(), slice.slice(), entry.key());
+      Row row = entry.row();
+      if (LastWriteWins.removableFromMillis(row) < sweep.purgedMillis()) {
+        changes.add(
+            retriedLater(
+                local.remove(key, row.version()).thenAccept(this::countRemoval), row, sweep));
+      } else if (sweep.hasExpired(row)) {
+        changes.add(retriedLater(expire(key, row, sweep.expiredMillis()), row, sweep));
+        if (row.isCrdt()) {
+          sweep.keep(row); // The replica may ignore the update, which leaves the row as it is.
+        }
+      } else {
+        sweep.keep(row);
+      }
+      if (CrdtRows.foldableFromMillis(row) < sweep.purgedMillis()) {
+        CrdtKey.containing(key.key()).ifPresent(foldable::add);
+      }
+    }
+    if (changes.size() >= CHANGES_AT_ONCE || !foldable.isEmpty()) {
+      awaitAll(changes);
+    }
+  }
+
   private static CompletionStage<?> retriedLater(
-      CompletionStage<?> change, Row row, MerkleTree tree) {
+      CompletionStage<?> change, Row row, SliceSweep sweep) {
     return change.exceptionally(
         failure -> {
           LOG.debug("Cannot reclaim a row now; will retry", failure);
-          tree.lowerBounds(GcTimes.collectableFromMillis(row), GcTimes.expiresMillis(row));
+          sweep.keep(row);
           return null;
         });
   }
@@ -303,18 +286,5 @@ public final class Purge {
 
   private void countRemoval(Stored result) {
     removed.addAndGet(result.superseded() ? 0 : 1);
-  }
-
-  private static PageRequest page(KeyspaceSlice slice, ByteString from) {
-    return new PageRequest(
-        slice.keyspaceIncarnation(),
-        List.of(slice.slice()),
-        ByteString.EMPTY,
-        from,
-        ByteString.EMPTY,
-        ScanOrder.FORWARD,
-        Limits.SCAN_ROWS_MAX,
-        Limits.SCAN_BYTES_MAX,
-        true);
   }
 }

@@ -3,6 +3,7 @@ package io.capstan.server.eventual.replica;
 import com.google.protobuf.ByteString;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.server.eventual.index.PageKeys;
 import io.capstan.server.eventual.index.RowIndexes;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.merkle.SliceSum;
@@ -21,7 +22,6 @@ import io.capstan.server.strong.apply.StoredKeyspaces;
 import io.capstan.util.Sha256;
 import java.security.MessageDigest;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -63,6 +63,18 @@ public final class SliceRows {
 
   /** Returns a page from one snapshot, merged in scan order across the requested slices. */
   RowPage page(PageRequest request) {
+    if (PageKeys.applyTo(request)) {
+      try (RowStore.View view = store.snapshot()) {
+        Optional<List<RowKey>> keys = PageKeys.find(view, request);
+        if (keys.isPresent()) {
+          return lookUp(view, keys.get(), request);
+        }
+      }
+    }
+    return scan(request);
+  }
+
+  private RowPage scan(PageRequest request) {
     // Versions-only pages come from anti-entropy, which scans all rows, so bypass the cache.
     try (RowStore.View view =
         request.versionsOnly() ? store.uncachedSnapshot() : store.snapshot()) {
@@ -81,44 +93,35 @@ public final class SliceRows {
     }
   }
 
-  /** Returns the storage key range that the request covers in one slice. */
   private static KeyRange range(PageRequest request, int slice) {
-    ShardKeys keys = new ShardKeys(slice);
-    int incarnation = request.keyspaceIncarnation();
-    byte[] from = keys.row(incarnation, first(request)).toBytes();
-    byte[] prefixEnd = keys.row(incarnation, request.prefix()).toPrefixEndBytes();
-    byte[] end = keys.row(incarnation, request.end()).toBytes();
-    boolean toPrefixEnd = request.end().isEmpty() || Arrays.compareUnsigned(end, prefixEnd) > 0;
-    return new KeyRange(from, toPrefixEnd ? prefixEnd : end);
+    return PageKeys.range(request, RowKey.Kind.ROW, slice);
   }
 
-  private static ByteString first(PageRequest request) {
-    boolean startsAfterPrefix =
-        ByteString.unsignedLexicographicalComparator().compare(request.start(), request.prefix())
-            > 0;
-    return startsAfterPrefix ? request.start() : request.prefix();
+  /** Returns the page of the keys that an index has found, which may end with the next page's. */
+  private static RowPage lookUp(RowStore.View view, List<RowKey> keys, PageRequest request) {
+    PageRows page = new PageRows(request);
+    for (int i = 0; i < keys.size(); i++) {
+      if (i == request.rows() || page.isFull()) {
+        return page.endingAt(keys.get(i).rest());
+      }
+      byte[] diskKey = keys.get(i).toBytes();
+      byte[] value = view.get(diskKey);
+      if (value != null) {
+        page.add(keys.get(i).rest(), RowCodec.decode(diskKey, value));
+      }
+    }
+    return page.endingAt(null);
   }
 
   private static RowPage merge(PriorityQueue<Cursor> cursors, PageRequest request) {
-    List<RowPage.Entry> rows = new ArrayList<>();
-    long bytes = 0;
-    long readBytes = 0;
+    PageRows page = new PageRows(request);
     int skipped = 0;
     for (Cursor first = cursors.poll(); first != null; first = cursors.poll()) {
-      if (rows.size() == request.rows()
-          || bytes >= request.bytes()
-          || readBytes >= READ_BYTES_MAX
-          || skipped == SKIPPED_MAX) {
-        return new RowPage(rows, first.key());
+      if (page.isFull() || skipped == SKIPPED_MAX) {
+        return page.endingAt(first.key());
       }
       if (request.parts().include(first.key())) {
-        Row stored = first.row();
-        readBytes += stored.payload().size();
-        RowPage.Entry row =
-            new RowPage.Entry(
-                first.key(), request.versionsOnly() ? withoutPayload(stored) : stored);
-        rows.add(row);
-        bytes += row.bytes();
+        page.add(first.key(), first.row());
       } else {
         skipped++;
       }
@@ -126,7 +129,7 @@ public final class SliceRows {
         cursors.add(first);
       }
     }
-    return new RowPage(rows, null);
+    return page.endingAt(null);
   }
 
   /**
@@ -180,6 +183,36 @@ public final class SliceRows {
 
   private static Row withoutPayload(Row row) {
     return new Row(row.flags(), row.expiryMillis(), row.version(), ByteString.EMPTY);
+  }
+
+  /** The rows of a page that is being filled. */
+  private static final class PageRows {
+    private final PageRequest request;
+    private final List<RowPage.Entry> rows = new ArrayList<>();
+    private long bytes;
+    private long readBytes;
+
+    PageRows(PageRequest request) {
+      this.request = request;
+    }
+
+    boolean isFull() {
+      return rows.size() == request.rows()
+          || bytes >= request.bytes()
+          || readBytes >= READ_BYTES_MAX;
+    }
+
+    void add(ByteString key, Row stored) {
+      RowPage.Entry row =
+          new RowPage.Entry(key, request.versionsOnly() ? withoutPayload(stored) : stored);
+      rows.add(row);
+      bytes += row.bytes();
+      readBytes += stored.payload().size();
+    }
+
+    RowPage endingAt(@Nullable ByteString next) {
+      return new RowPage(rows, next);
+    }
   }
 
   /** A cursor over the rows of one slice. */

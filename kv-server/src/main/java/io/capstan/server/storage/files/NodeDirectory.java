@@ -25,7 +25,8 @@ import java.util.function.Supplier;
  *   logs/      diagnostic log files
  * </pre>
  *
- * <p>Thread safety: immutable except for {@link #close}, which is called once.
+ * <p>Thread safety: immutable except for the {@link #format} and for {@link #close}, which is
+ * called once.
  */
 public final class NodeDirectory implements AutoCloseable {
   private static final String IDENTITY = "IDENTITY";
@@ -43,12 +44,14 @@ public final class NodeDirectory implements AutoCloseable {
   private final Path root;
   private final FileOps.Lock lock;
   private final Identity identity;
+  private volatile int format;
 
   private NodeDirectory(FileOps files, Path root, FileOps.Lock lock, Identity identity) {
     this.files = files;
     this.root = root;
     this.lock = lock;
     this.identity = identity;
+    this.format = identity.format();
   }
 
   /**
@@ -121,6 +124,12 @@ public final class NodeDirectory implements AutoCloseable {
   public void replaceIdentity(Identity next) throws IOException {
     DowngradeGuard.close(files, this);
     files.writeAtomically(root.resolve(IDENTITY), next.toBytes());
+    format = next.format();
+  }
+
+  /** Returns the format with which the directory is durably marked. */
+  public int format() {
+    return format;
   }
 
   /** Marks the directory so that releases without the given format refuse to open it. */
