@@ -149,7 +149,8 @@ public record ServerJvm(
    * only for nodes with a larger heap than the default, which run for longer.
    */
   public List<String> sizing() {
-    List<String> small = List.of("-Xmx" + heapMebibytes + "m", "-XX:+UseSerialGC");
+    List<String> small =
+        List.of("-Xmx" + heapMebibytes + "m", "-XX:+UseSerialGC", "-Dcapstan.sharedMachine=true");
     return heapMebibytes > HEAP_MEBIBYTES
         ? small
         : Stream.concat(small.stream(), Stream.of("-XX:TieredStopAtLevel=1")).toList();

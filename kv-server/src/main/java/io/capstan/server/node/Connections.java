@@ -6,6 +6,7 @@ import io.capstan.server.frontend.etcd.PortTls;
 import io.capstan.server.frontend.etcd.SharedPort;
 import io.capstan.server.node.config.SecurityConfig;
 import io.capstan.server.node.config.ServerConfig;
+import io.capstan.server.node.scheduling.ThreadCounts;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.server.security.Access;
@@ -108,10 +109,11 @@ final class Connections {
   }
 
   ChannelFactory channels() {
+    int loops = ThreadCounts.ofThisMachine().peerLoops();
     if (tls.isEmpty()) {
-      return new PlaintextChannels(1);
+      return new PlaintextChannels(loops);
     }
-    return new NettyChannels(1, tls.get().outbound(config));
+    return new NettyChannels(loops, tls.get().outbound(config));
   }
 
   ServerFactory servers(int threads, Access access, ServerStreamTracer.Factory tracer) {
@@ -136,6 +138,7 @@ final class Connections {
 
   SharedPort etcdPort() {
     return new SharedPort(
+        ThreadCounts.ofThisMachine().gatewayLoops(),
         tls.map(own -> new PortTls(own.identity(), own.hosts())),
         new InboundHandshakes(tls.map(Tls::open), Ticker.system()),
         memory);

@@ -18,10 +18,12 @@ import io.capstan.server.observability.metrics.ClientMeters;
 import io.capstan.server.security.Authenticator;
 import io.capstan.server.transport.RunningServer;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -105,8 +107,13 @@ record EtcdListener(
    * task. Responses must not be queued like this, because the memory budget would see them late.
    */
   private static EtcdProvider.Operations batched(Gateway gateway, SharedPort port) {
-    InboundQueue queue = new InboundQueue(Flushes.afterEach(port::execute));
-    Executor batches = task -> queue.add(1, task);
+    Map<Executor, InboundQueue> queues = new ConcurrentHashMap<>();
+    Executor batches =
+        task ->
+            queues
+                .computeIfAbsent(
+                    port.currentLoop(), loop -> new InboundQueue(Flushes.afterEach(loop)))
+                .add(1, task);
     return (caller, header, operation, timeout) ->
         CompletableFuture.completedFuture(operation)
             .thenComposeAsync(next -> gateway.execute(caller, header, next, timeout), batches);
@@ -139,7 +146,7 @@ record EtcdListener(
         calls,
         clients,
         port.memory(),
-        port::execute,
+        port::currentLoop,
         () ->
             new NodeHealth(
                 parts.liveness.notLive(),

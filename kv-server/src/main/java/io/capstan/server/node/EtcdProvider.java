@@ -78,7 +78,7 @@ public interface EtcdProvider {
    * The port on which the services run.
    *
    * @param tracker must intercept every service
-   * @param eventLoop the thread of all connections
+   * @param eventLoop supplies the event loop of the connection that is being served
    * @param health returns without blocking
    */
   record Port(
@@ -87,7 +87,7 @@ public interface EtcdProvider {
       ServerInterceptor tracker,
       ClientMeters clients,
       GrpcMemory memory,
-      Executor eventLoop,
+      Supplier<Executor> eventLoop,
       Supplier<NodeHealth> health) {}
 
   Services open(Settings settings, Backend backend, Port port);

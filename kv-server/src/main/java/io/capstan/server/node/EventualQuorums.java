@@ -22,8 +22,8 @@ record EventualQuorums(QuorumOperations operations, HintStore hints, HintDeliver
         new HintStore(
             replicas.storage.rows(),
             replicas.writer,
-            eventual.hintRowsMax(),
-            eventual.hintBytesMax(),
+            StorageSizes.hintRows(eventual, replicas.storage.diskBytes()),
+            StorageSizes.hintBytes(eventual, replicas.storage.diskBytes()),
             () -> replicas.storage.full().get().isEmpty());
     QuorumOperations quorum =
         new QuorumOperations(

@@ -19,6 +19,7 @@ import java.util.function.Supplier;
  * @param gcRefusal supplies an error while tombstone GC would prevent a downgrade to release 1
  * @param full supplies the reason why the disk cannot take more rows, or empty if it can
  * @param spareBytes supplies the free disk space beyond the reserve
+ * @param diskBytes the capacity of the disk, or 0 if unknown
  */
 record EventualStorage(
     RowStore rows,
@@ -27,6 +28,7 @@ record EventualStorage(
     Supplier<Optional<CapstanException>> gcRefusal,
     Supplier<Optional<String>> full,
     LongSupplier spareBytes,
+    long diskBytes,
     IoBudget ioBudget) {
   static EventualStorage of(NodeStorage storage) {
     DiskGuard disk = storage.disk();
@@ -37,6 +39,7 @@ record EventualStorage(
         () -> storage.downgradeGuard().refusal(Feature.TOMBSTONE_GC),
         () -> disk.admitsWrite() ? Optional.empty() : Optional.of(disk.refusal()),
         disk::spareBytes,
+        disk.totalBytes(),
         storage.ioBudget());
   }
 
@@ -49,6 +52,7 @@ record EventualStorage(
         Optional::empty,
         Optional::empty,
         () -> Long.MAX_VALUE,
+        0,
         IoBudget.UNLIMITED);
   }
 

@@ -11,6 +11,7 @@ import io.capstan.server.frontend.grpc.PeerService;
 import io.capstan.server.frontend.grpc.TunnelQuota;
 import io.capstan.server.frontend.grpc.TunnelService;
 import io.capstan.server.node.config.HostPort;
+import io.capstan.server.node.scheduling.ThreadCounts;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.security.UserAccounts;
 import io.capstan.server.strong.request.FreshnessHandler;
@@ -34,7 +35,6 @@ import org.slf4j.LoggerFactory;
  */
 final class Listeners {
   private static final Logger LOG = LoggerFactory.getLogger(Listeners.class);
-  private static final int EVENT_LOOPS = 2;
 
   private final NodeComponents parts;
   private final RequestPath requests;
@@ -70,7 +70,10 @@ final class Listeners {
     RunningServer listening =
         parts
             .connections
-            .servers(EVENT_LOOPS, parts.access, KeyValueService.outcomes(requests.clients()))
+            .servers(
+                ThreadCounts.ofThisMachine().serverLoops(),
+                parts.access,
+                KeyValueService.outcomes(requests.clients()))
             .start(address, services(recovering));
     server = listening;
     return listening;

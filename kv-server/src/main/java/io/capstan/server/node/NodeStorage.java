@@ -14,20 +14,21 @@ import io.capstan.server.storage.cache.BoundedRowCache;
 import io.capstan.server.storage.cache.CachedRowStore;
 import io.capstan.server.storage.cache.RowCache;
 import io.capstan.server.storage.files.DiskGuard;
-import io.capstan.server.storage.files.DiskReserve;
 import io.capstan.server.storage.files.DowngradeGuard;
-import io.capstan.server.storage.files.FileOps;
 import io.capstan.server.storage.files.Identity;
 import io.capstan.server.storage.files.NodeDirectory;
 import io.capstan.server.storage.rocksdb.RocksLibrary;
 import io.capstan.server.storage.rocksdb.RocksOptions;
 import io.capstan.server.storage.rocksdb.RocksRowStore;
+import io.capstan.server.storage.rocksdb.SharedRocks;
 import io.capstan.server.strong.shard.StrongRows;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BiFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A node's on-disk state: its data directory and row stores.
@@ -47,7 +48,11 @@ record NodeStorage(
     ClosedStamps closed,
     DiskGuard disk,
     DowngradeGuard downgradeGuard,
-    IoBudget ioBudget) {
+    IoBudget ioBudget,
+    StorageSizes sizes,
+    SharedRocks rocks) {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeStorage.class);
+
   /**
    * Opens the directory and the stores. On failure, closes the parts already opened.
    *
@@ -81,15 +86,13 @@ record NodeStorage(
   private static NodeStorage open(
       ServerConfig config, Seams seams, ScheduledExecutorService scheduler, NodeDirectory directory)
       throws IOException {
-    long diskBytes = diskBytes(seams.files(), directory.root());
-    RocksOptions strongMemory = Tuning.strongRows(config.storage(), diskBytes);
-    RocksOptions eventualMemory = Tuning.eventualRows(config.storage(), diskBytes);
-    DiskReserve reserve = Tuning.diskReserve(config, strongMemory, eventualMemory);
-    long compactionBytes = Tuning.compactionBytes(reserve, diskBytes);
-    RocksOptions strongOptions = strongMemory.compactingWithin(compactionBytes);
-    RocksOptions eventualOptions = eventualMemory.compactingWithin(compactionBytes);
+    StorageSizes sizes = new StorageSizes(config, Machine.measure(config, seams.files()));
+    LOG.info("{}", sizes.describe());
+    SharedRocks rocks = sizes.newSharedRocks();
+    RocksOptions strongOptions = sizes.options(rocks, /* writeAheadLog= */ false);
+    RocksOptions eventualOptions = sizes.options(rocks, /* writeAheadLog= */ true);
     DowngradeGuard downgradeGuard = DowngradeGuard.of(seams.files(), directory);
-    long cacheBytes = Tuning.rowCacheBytes(config.storage(), Runtime.getRuntime().maxMemory());
+    long cacheBytes = Tuning.rowCacheBytes(config.storage(), sizes.machine().heapBytes());
     BoundedRowCache rowCache = new BoundedRowCache(cacheBytes);
     RowCache cache = seams.substitutes().rowCache(rowCache);
     BiFunction<Path, RocksOptions, RowStore> opener =
@@ -114,7 +117,7 @@ record NodeStorage(
           new DiskGuard(
               seams.files(),
               directory.root(),
-              reserve,
+              sizes.diskReserve(),
               config.timeouts().diskCheckInterval(),
               seams.ticker(),
               scheduler);
@@ -127,7 +130,9 @@ record NodeStorage(
           closed,
           disk,
           downgradeGuard,
-          IoBudget.of(config.storage().backgroundBytesPerSecond(), seams.ticker()));
+          IoBudget.of(config.storage().backgroundBytesPerSecond(), seams.ticker()),
+          sizes,
+          rocks);
     } catch (IOException | RuntimeException e) {
       strong.close();
       throw e;
@@ -142,6 +147,7 @@ record NodeStorage(
   }
 
   void watch(Metrics metrics) {
+    watchRocks(metrics);
     metrics.count(Metric.ROW_CACHE_LOOKUPS, rowCache::lookups);
     metrics.count(Metric.ROW_CACHE_MISSES, rowCache::misses);
     metrics.watch(Metric.ROW_CACHE_BYTES, rowCache::bytes);
@@ -150,12 +156,16 @@ record NodeStorage(
     metrics.watch(Metric.DISK_REFUSING, () -> disk.writesAllowed() ? 0 : 1);
   }
 
-  /** Returns the capacity of the file system, or 0 if it does not report one. */
-  private static long diskBytes(FileOps files, Path root) {
-    try {
-      return files.totalBytes(root);
-    } catch (IOException e) {
-      return 0;
-    }
+  private void watchRocks(Metrics metrics) {
+    rocks.onSync(metrics::storeSynced);
+    metrics.countNanos(Metric.STORAGE_STALL_TIME, rocks::stallNanos);
+    metrics.watch(Metric.STORAGE_STALLED, () -> rocks.isStalled() ? 1 : 0);
+    metrics.watch(Metric.STORAGE_LEVEL_ZERO, rocks::levelZeroFiles);
+    metrics.watch(Metric.STORAGE_COMPACTION_DEBT, rocks::compactionDebtBytes);
+    metrics.count(Metric.STORAGE_COMPACTED, rocks::compactedBytes);
+    metrics.count(Metric.BLOCK_CACHE_LOOKUPS, rocks::cacheLookups);
+    metrics.count(Metric.BLOCK_CACHE_MISSES, rocks::cacheMisses);
+    metrics.watch(Metric.STORAGE_MEMORY_USED, rocks::memoryBytes);
+    metrics.watch(Metric.STORAGE_MEMORY_MAX, sizes::memoryBytes);
   }
 }

@@ -91,7 +91,8 @@ record StrongShards(
             storage.downgradeGuard()::isOpen,
             threads.hashing());
     RaftSettings settings =
-        Tuning.raft(config).withPauseMax(seams.substitutes().pauseMax(RaftSettings.ANY_PAUSE));
+        Tuning.raft(config, storage.sizes().raftLog())
+            .withPauseMax(seams.substitutes().pauseMax(RaftSettings.ANY_PAUSE));
     RaftHost raft =
         new RaftHost(
             SessionToken.fingerprint(cluster),
@@ -149,7 +150,7 @@ record StrongShards(
             restore,
             snapshots,
             storage.downgradeGuard(),
-            storage.disk()::writesAllowed),
+            storage.disk()),
         new ReplicaCheck(
             id,
             cluster,

@@ -5,8 +5,6 @@ import io.capstan.server.node.config.ListenConfig;
 import io.capstan.server.node.config.RaftConfig;
 import io.capstan.server.node.config.ServerConfig;
 import io.capstan.server.node.config.StorageConfig;
-import io.capstan.server.storage.files.DiskReserve;
-import io.capstan.server.storage.rocksdb.RocksOptions;
 import io.capstan.server.strong.log.RaftSettings;
 import io.capstan.server.strong.log.ReadMode;
 import io.capstan.server.strong.log.ShardSettings;
@@ -20,9 +18,6 @@ final class Tuning {
   /** The retry delay suggested to a client when a queue is full. */
   private static final int RETRY_AFTER_MILLIS = 50;
 
-  private static final int MEMTABLE_DISK_PART = 32;
-  private static final long MEMTABLE_BYTES_MIN = 1 << 20;
-
   private static final int ROW_CACHE_HEAP_PART = 8;
 
   private Tuning() {}
@@ -32,47 +27,9 @@ final class Tuning {
     return Math.min(config.rowCacheBytes(), heapBytes / ROW_CACHE_HEAP_PART);
   }
 
-  static RocksOptions strongRows(StorageConfig config, long diskBytes) {
-    return rows(RocksOptions.STRONG, config, diskBytes);
-  }
-
-  static RocksOptions eventualRows(StorageConfig config, long diskBytes) {
-    return rows(RocksOptions.EVENTUAL, config, diskBytes);
-  }
-
-  /** Caps the memtable to fit on the disk several times over. {@code diskBytes} is 0 if unknown. */
-  private static RocksOptions rows(RocksOptions defaults, StorageConfig config, long diskBytes) {
-    long fitting =
-        diskBytes == 0
-            ? config.memtableBytes()
-            : Math.max(diskBytes / MEMTABLE_DISK_PART, MEMTABLE_BYTES_MIN);
-    return new RocksOptions(
-        Math.min(config.memtableBytes(), fitting),
-        defaults.memtables(),
-        config.blockCacheBytes(),
-        defaults.writeAheadLog());
-  }
-
-  /**
-   * Returns the disk space that client writes must leave free. It covers the memtables, which are
-   * eventually flushed, and requests accepted before the disk was found to be full.
-   */
-  static DiskReserve diskReserve(ServerConfig config, RocksOptions... stores) {
-    long memtables =
-        Stream.of(stores).mapToLong(store -> store.memtables() * store.memtableBytes()).sum();
-    return new DiskReserve(
-        config.storage().diskReservePercent(), memtables + config.limits().inFlightBytes());
-  }
-
-  /** Returns the temporary disk space for one compaction. {@code diskBytes} is 0 if unknown. */
-  static long compactionBytes(DiskReserve reserve, long diskBytes) {
-    return diskBytes == 0 ? Long.MAX_VALUE : reserve.of(diskBytes) / 2;
-  }
-
-  static RaftSettings raft(ServerConfig server) {
+  static RaftSettings raft(ServerConfig server, RaftSettings.Log log) {
     RaftConfig config = server.raft();
-    RaftSettings defaults = RaftSettings.defaults();
-    return defaults
+    return RaftSettings.defaults()
         .withListenHost(server.listen().host())
         .withWaitersMax(server.limits().shardWaiters())
         .withSpareDelay(config.spareFollowerDelay())
@@ -82,7 +39,7 @@ final class Tuning {
                 config.electionTimeoutMax(),
                 config.firstElectionTimeoutMin(),
                 config.firstElectionTimeoutMax()))
-        .withLog(defaults.log().withBytes(config.logFlushBytes(), config.logBytesMax()))
+        .withLog(log)
         .withShard(shard(server));
   }
 

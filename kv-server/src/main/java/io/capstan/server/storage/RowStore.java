@@ -22,6 +22,14 @@ public interface RowStore extends AutoCloseable {
   /** Returns the key's value, or null if the key is absent. */
   byte @Nullable [] get(byte[] key);
 
+  /**
+   * Returns the key's value as of the last memtable flush, or null if that is absent or unknown.
+   * The batch that wrote the value and all earlier ones are durable.
+   */
+  default byte @Nullable [] getFlushed(byte[] key) {
+    return null;
+  }
+
   void write(Batch batch);
 
   /**
@@ -225,6 +233,12 @@ public interface RowStore extends AutoCloseable {
       return this;
     }
 
+    /** Deletes a key whose value's size is known, which saves the store a lookup. */
+    public Batch delete(byte[] key, int valueBytes) {
+      changes.add(new Change.Delete(key, valueBytes));
+      return this;
+    }
+
     /** Deletes the keys from {@code from} (inclusive) to {@code to} (exclusive). */
     public Batch deleteRange(byte[] from, byte[] to) {
       changes.add(new Change.DeleteRange(from, to));
@@ -285,7 +299,12 @@ public interface RowStore extends AutoCloseable {
   sealed interface Change {
     record Put(byte[] key, byte[] value) implements Change {}
 
-    record Delete(byte[] key) implements Change {}
+    /** A deletion. {@code valueBytes} is the size of the deleted value, or negative if unknown. */
+    record Delete(byte[] key, int valueBytes) implements Change {
+      public Delete(byte[] key) {
+        this(key, -1);
+      }
+    }
 
     record DeleteRange(byte[] from, byte[] to) implements Change {}
   }

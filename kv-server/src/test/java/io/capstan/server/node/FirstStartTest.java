@@ -6,6 +6,7 @@ import io.capstan.server.node.config.ServerConfig;
 import io.capstan.server.strong.log.LogApplier;
 import io.capstan.server.strong.log.LogDisk;
 import io.capstan.server.strong.log.LogPosition;
+import io.capstan.server.strong.log.RaftSettings;
 import io.capstan.server.strong.log.ReplicaEvents;
 import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.raft.RaftGroup;
@@ -130,7 +131,7 @@ class FirstStartTest {
         SessionToken.fingerprint(TestNode.CLUSTER),
         RaftPeers.voter(self),
         raft(i),
-        Tuning.raft(config(i)),
+        Tuning.raft(config(i), RaftSettings.Log.defaults()),
         lineage -> new NoCommands(),
         RaftTransport.plaintext(),
         new ReplicaRuntime(

@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 
 /** The handler of HTTP requests to the etcd port. It calls the gRPC services in this process. */
 public final class JsonGateway implements HttpServer.Handler {
@@ -43,7 +44,7 @@ public final class JsonGateway implements HttpServer.Handler {
   private final EtcdOutcomes outcomes;
   private final Probes probes;
   private final GrpcMemory memory;
-  private final Executor eventLoop;
+  private final Supplier<Executor> eventLoop;
 
   /**
    * Creates a gateway to services that are not behind {@code callers}, which it consults itself.
@@ -54,7 +55,7 @@ public final class JsonGateway implements HttpServer.Handler {
       EtcdOutcomes outcomes,
       Probes probes,
       GrpcMemory memory,
-      Executor eventLoop) {
+      Supplier<Executor> eventLoop) {
     for (ServerServiceDefinition service : services) {
       service
           .getMethods()
@@ -109,7 +110,7 @@ public final class JsonGateway implements HttpServer.Handler {
         request ->
             request.body().size() > limit
                 ? completedFuture(JsonResponses.error(EtcdError.REQUEST_TOO_LARGE.status()))
-                : new JsonCall<>(method, caller, memory.openStream(), eventLoop)
+                : new JsonCall<>(method, caller, memory.openStream(), eventLoop.get())
                     .start(metadata(request), request.body()));
   }
 

@@ -24,4 +24,9 @@ public record NodeEvents(Metrics metrics, Readiness readiness) implements Replic
   public void readsNotConfirmed(int reads) {
     metrics.readRoundFailed(reads);
   }
+
+  @Override
+  public void logSynced(long nanos) {
+    metrics.raftLogSynced(nanos);
+  }
 }

@@ -17,6 +17,7 @@ import io.capstan.server.frontend.rest.RestApi;
 import io.capstan.server.node.config.HostPort;
 import io.capstan.server.node.config.Listener;
 import io.capstan.server.node.config.ServerConfig;
+import io.capstan.server.node.scheduling.ThreadCounts;
 import io.capstan.server.observability.metrics.ClientRequest;
 import io.capstan.util.JsonWriter;
 import java.io.IOException;
@@ -86,7 +87,13 @@ public final class AdminHttp implements AutoCloseable {
   private AdminHttp(int requests, HttpLimits limits, Optional<ServerTls> tls, AdminPages pages) {
     this.pages = pages;
     this.pageThreads = new FairExecutor("capstan-admin", requests);
-    this.server = new HttpServer("capstan-admin", tls, limits, new Router());
+    this.server =
+        new HttpServer(
+            "capstan-admin",
+            ThreadCounts.ofThisMachine().gatewayLoops(),
+            tls,
+            limits,
+            new Router());
   }
 
   /** Returns the limits of the admin port. */

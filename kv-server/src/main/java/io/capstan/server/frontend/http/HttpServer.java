@@ -20,8 +20,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * An HTTP/1.1 server on one Netty event loop. No thread ever waits for a client: the handler sees
- * only complete requests, and responses are written asynchronously. Thread-safe.
+ * An HTTP/1.1 server on Netty event loops. No thread ever waits for a client: the handler sees only
+ * complete requests, and responses are written asynchronously. Thread-safe.
  */
 public final class HttpServer implements AutoCloseable {
   /** The application behind a server. */
@@ -61,7 +61,7 @@ public final class HttpServer implements AutoCloseable {
 
   private final Optional<ServerTls> tls;
   private final HttpService service;
-  private final EventLoopGroup eventLoop;
+  private final EventLoopGroup eventLoops;
   private final ChannelGroup channels;
   private final FairExecutor handshakes;
 
@@ -69,14 +69,15 @@ public final class HttpServer implements AutoCloseable {
    * Creates a server, whose threads' names start with {@code name}. It serves plain HTTP if {@code
    * tls} is empty.
    */
-  public HttpServer(String name, Optional<ServerTls> tls, HttpLimits limits, Handler handler) {
+  public HttpServer(
+      String name, int loops, Optional<ServerTls> tls, HttpLimits limits, Handler handler) {
     this.tls = tls;
     this.service = new HttpService(limits, handler);
-    this.eventLoop =
+    this.eventLoops =
         new MultiThreadIoEventLoopGroup(
-            1, Threads.unblocked(name + "-io"), NioIoHandler.newFactory());
-    this.channels = new DefaultChannelGroup(eventLoop.next(), /* stayClosed= */ true);
-    this.handshakes = new FairExecutor(name + "-tls", 1);
+            loops, Threads.unblocked(name + "-io"), NioIoHandler.newFactory());
+    this.channels = new DefaultChannelGroup(eventLoops.next(), /* stayClosed= */ true);
+    this.handshakes = new FairExecutor(name + "-tls", loops);
   }
 
   /** Starts accepting connections, and returns the bound port. */
@@ -86,7 +87,7 @@ public final class HttpServer implements AutoCloseable {
     }
     ChannelFuture bound =
         new ServerBootstrap()
-            .group(eventLoop)
+            .group(eventLoops)
             .channel(NioServerSocketChannel.class)
             .childHandler(new Initializer())
             .bind(address)
@@ -108,7 +109,7 @@ public final class HttpServer implements AutoCloseable {
   public void close() {
     // Shutting down a busy event loop can leave its channels open.
     channels.close().awaitUninterruptibly(STOP_SECONDS, TimeUnit.SECONDS);
-    eventLoop
+    eventLoops
         .shutdownGracefully(0, STOP_SECONDS, TimeUnit.SECONDS)
         .awaitUninterruptibly(STOP_SECONDS, TimeUnit.SECONDS);
     handshakes.close();

@@ -2,6 +2,7 @@ package io.capstan.server.node.config;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Settings for EVENTUAL keyspaces on this node.
@@ -21,8 +22,8 @@ import java.util.List;
  */
 public record EventualConfig(
     Duration clockSkewMax,
-    long hintRowsMax,
-    long hintBytesMax,
+    Optional<Integer> hintRowsMax,
+    Optional<Long> hintBytesMax,
     Duration hedgeAfter,
     Duration compareInterval,
     long repairBytesPerSecond,
@@ -41,23 +42,24 @@ public record EventualConfig(
               + " from those of most nodes refuses all writes",
           "far above the skew that NTP leaves, and far below what a person would notice");
 
-  static final Setting<Integer> HINT_ROWS_MAX =
+  static final Setting<Optional<Integer>> HINT_ROWS_MAX =
       Setting.of(
           "eventual-hint-rows-max",
-          ValueTypes.integer(0, 1_000_000_000),
-          "1000000",
+          ValueTypes.orAuto(ValueTypes.integer(0, 1_000_000_000)),
+          "auto",
           "maximum number of hints per unreachable node. A hint is a row kept for a replica that"
               + " could not store it; rows beyond the limit are left to anti-entropy",
-          "covers about 100 s at 10,000 writes per second");
+          "one for every 128 bytes of eventual-hint-bytes-max, and at least a million");
 
-  static final Setting<Long> HINT_BYTES_MAX =
+  static final Setting<Optional<Long>> HINT_BYTES_MAX =
       Setting.of(
           "eventual-hint-bytes-max",
-          ValueTypes.bytes("1MiB", "1TiB"),
-          "1GiB",
+          ValueTypes.orAuto(ValueTypes.bytes("1MiB", "1TiB")),
+          "auto",
           "maximum size of the hints per unreachable node, counting keys and values; rows beyond"
               + " the limit are left to anti-entropy",
-          "a million rows of 1 KiB; large rows must not fill the disks of the other nodes");
+          "a twentieth of the disk, from 1GiB to 16GiB; hints must not fill the disks of"
+              + " the other nodes");
 
   static final Setting<Duration> HEDGE_AFTER =
       Setting.of(

@@ -100,9 +100,17 @@ public record ListenConfig(
         insecure);
   }
 
+  /** Returns true if the node has a loopback address, so that its peers share its machine. */
+  public boolean isLocal() {
+    return isLoopback(host) || isLoopback(advertisedHost);
+  }
+
+  private static boolean isLoopback(String host) {
+    return IPV4_LOOPBACK.matcher(host).matches() || OTHER_LOOPBACKS.contains(host);
+  }
+
   private static void requireInsecureOptIn(String host, boolean insecure, boolean tls) {
-    boolean loopback = IPV4_LOOPBACK.matcher(host).matches() || OTHER_LOOPBACKS.contains(host);
-    if (!loopback && !insecure) {
+    if (!isLoopback(host) && !insecure) {
       String problem =
           tls
               ? "callers are not authenticated. Set " + SecurityConfig.USERS.flag() + "=true"

@@ -58,7 +58,7 @@ public final class LoadedConfig {
   /** Formats a value, or returns its written form if that leaves no room for interpretation. */
   private static String canonical(Object value, String written) {
     if (value instanceof Optional<?> optional) {
-      return optional.map(present -> canonical(present, written)).orElse("");
+      return optional.map(present -> canonical(present, written)).orElse(written.strip());
     }
     if (value instanceof Path path) {
       return path.toAbsolutePath().toString();

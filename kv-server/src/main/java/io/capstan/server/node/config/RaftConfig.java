@@ -2,6 +2,7 @@ package io.capstan.server.node.config;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Settings for the Raft groups of STRONG shards. They should be the same on all nodes of a cluster.
@@ -28,8 +29,8 @@ public record RaftConfig(
     int batchBytes,
     Duration spareFollowerDelay,
     ReadMode readMode,
-    long logFlushBytes,
-    long logBytesMax,
+    Optional<Long> logFlushBytes,
+    Optional<Long> logBytesMax,
     Duration checkInterval) {
 
   /** The method by which a STRONG read confirms that no newer write has been acknowledged. */
@@ -106,22 +107,24 @@ public record RaftConfig(
               + " (term-check), or each read goes through the Raft log (barrier)",
           "a round of messages is cheaper than a log entry");
 
-  static final Setting<Long> LOG_FLUSH_BYTES =
+  static final Setting<Optional<Long>> LOG_FLUSH_BYTES =
       Setting.of(
           "raft-log-flush-bytes",
-          ValueTypes.bytes("16KiB", "1GiB"),
-          "16MiB",
-          "volume of log entries after which rows are flushed to disk, so that the log can be"
-              + " truncated",
-          "a restarting node replays up to this much");
+          ValueTypes.orAuto(ValueTypes.bytes("16KiB", "1GiB")),
+          "auto",
+          "volume of unflushed log entries at which rows are flushed to disk, so that the"
+              + " log can be truncated",
+          "twice storage-memtable and at least 16MiB, so that a full memtable usually"
+              + " causes the flush; a node replays up to this much after a crash");
 
-  static final Setting<Long> LOG_BYTES_MAX =
+  static final Setting<Optional<Long>> LOG_BYTES_MAX =
       Setting.of(
           "raft-log-bytes-max",
-          ValueTypes.bytes("16KiB", "64GiB"),
-          "256MiB",
+          ValueTypes.orAuto(ValueTypes.bytes("16KiB", "64GiB")),
+          "auto",
           "maximum size of a Raft group's log that is retained for lagging replicas",
-          "a replica that misses more gets a snapshot instead; at most 200,000 entries are kept");
+          "all groups share a tenth of the disk, from 256MiB to 16GiB; a replica that"
+              + " misses more gets a snapshot instead");
 
   static final Setting<Duration> CHECK_INTERVAL =
       Setting.of(

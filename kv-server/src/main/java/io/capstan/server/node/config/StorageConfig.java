@@ -1,41 +1,45 @@
 package io.capstan.server.node.config;
 
 import java.util.List;
+import java.util.Optional;
 
 /**
- * Memory and disk limits of the row stores.
+ * Memory and disk limits of the row stores. Empty sizes are derived from the machine.
  *
  * @param memtableBytes the size of a memtable
- * @param blockCacheBytes the size of the block cache
+ * @param blockCacheBytes the size of each store's block cache
  * @param rowCacheBytes the size of the row cache, or 0 to disable it
  * @param diskReservePercent the percentage of free disk space below which writes are rejected; the
  *     reserve is larger if memtables and requests in flight need more
  * @param backgroundBytesPerSecond the disk bandwidth that background work shares
  */
 public record StorageConfig(
-    long memtableBytes,
-    long blockCacheBytes,
+    Optional<Long> memtableBytes,
+    Optional<Long> blockCacheBytes,
     long rowCacheBytes,
     int diskReservePercent,
     long backgroundBytesPerSecond) {
-  static final Setting<Long> MEMTABLE =
+  static final Setting<Optional<Long>> MEMTABLE =
       Setting.of(
           "storage-memtable",
-          ValueTypes.bytes("1MiB", "4GiB"),
-          "64MiB",
+          ValueTypes.orAuto(ValueTypes.bytes("1MiB", "4GiB")),
+          "auto",
           "size of a memtable, which holds rows in memory until they are written to a file; at"
               + " most 1/32 of the disk. A node has one store for STRONG and one for EVENTUAL"
               + " keyspaces, and each fills one memtable while it writes out another",
-          "large enough for few, large files; small enough to replay after a crash");
+          "64MiB with 3 GiB of memory, and up to 128MiB: large enough for few, large files,"
+              + " and small enough to replay after a crash");
 
-  static final Setting<Long> BLOCK_CACHE =
+  static final Setting<Optional<Long>> BLOCK_CACHE =
       Setting.of(
           "storage-block-cache",
-          ValueTypes.bytes("1MiB", "1TiB"),
-          "128MiB",
-          "memory for cached blocks of row files, with their indexes and filters; each of the two"
-              + " stores has its own cache",
-          "fits a small machine; on a larger one, give both caches together a third of the memory");
+          ValueTypes.orAuto(ValueTypes.bytes("1MiB", "1TiB")),
+          "auto",
+          "memory for cached blocks of row files, with their indexes and filters. A size"
+              + " gives each of the two stores its own cache of that size; with auto, they share"
+              + " one",
+          "the cache and the memtables get a third of the memory that the JVM leaves, but"
+              + " at most 512MiB on a node with a loopback address, which may share its machine");
 
   static final Setting<Long> ROW_CACHE =
       Setting.of(

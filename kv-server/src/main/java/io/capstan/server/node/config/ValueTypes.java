@@ -58,6 +58,17 @@ final class ValueTypes {
         text -> inRange(Quantities.duration(text), least, most));
   }
 
+  /** Adds the value {@code auto}, which parses as empty and leaves the choice to the node. */
+  static <T> ValueType<Optional<T>> orAuto(ValueType<T> type) {
+    return new ValueType<>(
+        type.name(),
+        type.allowed() + ", or auto",
+        text ->
+            text.equalsIgnoreCase("auto")
+                ? Optional.empty()
+                : Optional.of(type.parser().apply(text)));
+  }
+
   static ValueType<Boolean> bool() {
     return new ValueType<>("boolean", "true or false", ValueTypes::parseBoolean);
   }

@@ -32,6 +32,31 @@ public record ThreadCounts(int cpus) {
     return within(1, cpus / 4, 4);
   }
 
+  /** Returns the number of concurrent RocksDB compactions. */
+  public int compactions() {
+    return within(1, cpus / 2, 8);
+  }
+
+  /** Returns the event loops of the data port, which serves clients and other nodes. */
+  public int serverLoops() {
+    return within(2, cpus / 2, 16);
+  }
+
+  /** Returns the event loops for calls to other nodes. */
+  public int peerLoops() {
+    return within(1, cpus / 4, 4);
+  }
+
+  /** Returns the event loops of the admin port, and also those of the etcd port. */
+  public int gatewayLoops() {
+    return within(1, cpus / 2, 8);
+  }
+
+  /** Returns 2 if inbound Raft connections have an event loop of their own, and otherwise 1. */
+  public int raftLoops() {
+    return within(1, cpus / 2, 2);
+  }
+
   private static int within(int min, int wanted, int max) {
     return Math.max(min, Math.min(wanted, max));
   }

@@ -433,6 +433,61 @@ public enum Metric {
       Labels.NONE,
       "approximate heap usage of the row cache; see storage-row-cache"),
 
+  BLOCK_CACHE_LOOKUPS(
+      "capstan_block_cache_lookups_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "lookups of data, index and filter blocks in RocksDB's block cache"),
+  BLOCK_CACHE_MISSES(
+      "capstan_block_cache_misses_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "lookups in the block cache that had to read the page cache or the disk"),
+  STORAGE_MEMORY_USED(
+      "capstan_storage_memory_used_bytes",
+      Kind.GAUGE,
+      Labels.NONE,
+      "memory of RocksDB's block cache and memtables, outside the heap"),
+  STORAGE_MEMORY_MAX(
+      "capstan_storage_memory_max_bytes",
+      Kind.GAUGE,
+      Labels.NONE,
+      "memory that RocksDB's block cache and memtables may use"),
+  STORAGE_STALL_TIME(
+      "capstan_storage_write_stall_seconds_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "time that writes waited for flushes or compactions, counted when each wait ends"),
+  STORAGE_STALLED(
+      "capstan_storage_write_stalled_boolean",
+      Kind.GAUGE,
+      Labels.NONE,
+      "1 while RocksDB delays or stops writes, else 0"),
+  STORAGE_LEVEL_ZERO(
+      "capstan_storage_level_zero_files",
+      Kind.GAUGE,
+      Labels.NONE,
+      "level-0 files of the store that has more; writes slow down at 20 and stop at 36"),
+  STORAGE_COMPACTION_DEBT(
+      "capstan_storage_compaction_debt_bytes",
+      Kind.GAUGE,
+      Labels.NONE,
+      "estimated bytes that compaction has to rewrite; writes slow down at 64 GiB in one store"),
+  STORAGE_COMPACTED(
+      "capstan_storage_compaction_written_bytes_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "bytes that compactions have written"),
+  STORAGE_SYNC(
+      "capstan_storage_sync_duration_seconds",
+      Kind.TIMER,
+      Labels.NONE,
+      "time to sync the write-ahead log of EVENTUAL rows or of the metadata"),
+  RAFT_SYNC(
+      "capstan_raft_sync_duration_seconds",
+      Kind.TIMER,
+      Labels.NONE,
+      "time to write and sync a batch of Raft log entries"),
   DISK_FREE("capstan_disk_free_bytes", Kind.GAUGE, Labels.NONE, "free space on the node's disk"),
   DISK_TOTAL("capstan_disk_size_bytes", Kind.GAUGE, Labels.NONE, "size of the node's disk"),
   DISK_RECLAIMABLE(

@@ -11,6 +11,7 @@ import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.Timer;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.util.HashMap;
@@ -20,6 +21,7 @@ import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -43,6 +45,8 @@ public final class Metrics implements AutoCloseable {
   private final Counter readRoundsFailed = counter(Metric.READ_ROUNDS_FAILED);
   private final DistributionSummary readRoundReads = summary(Metric.READ_ROUND_READS);
   private final Counter peerHelloFailures = counter(Metric.PEER_HELLO_FAILURES);
+  private final Timer raftSyncs = timer(Metric.RAFT_SYNC);
+  private final Timer storeSyncs = timer(Metric.STORAGE_SYNC);
   private final HistoryMeters history = new HistoryMeters(this::counter);
   private final EtcdMeters etcd = new EtcdMeters(registry);
 
@@ -102,6 +106,14 @@ public final class Metrics implements AutoCloseable {
     readRoundsFailed.increment();
   }
 
+  public void raftLogSynced(long nanos) {
+    raftSyncs.record(nanos, TimeUnit.NANOSECONDS);
+  }
+
+  public void storeSynced(long nanos) {
+    storeSyncs.record(nanos, TimeUnit.NANOSECONDS);
+  }
+
   public void peerHelloFailed() {
     peerHelloFailures.increment();
   }
@@ -144,11 +156,20 @@ public final class Metrics implements AutoCloseable {
 
   /** Registers a counter once, at startup. Its source must be monotonic, cheap and thread-safe. */
   public void count(Metric counter, LongSupplier value) {
+    register(counter, value::getAsLong);
+  }
+
+  /** Like {@link #count}, for a counter of seconds whose source counts nanoseconds. */
+  public void countNanos(Metric counter, LongSupplier nanos) {
+    register(counter, () -> nanos.getAsLong() / 1e9);
+  }
+
+  private void register(Metric counter, DoubleSupplier value) {
     if (counter.kind() != Kind.COUNTER || registry.find(counter.fullName()).meter() != null) {
       throw new IllegalArgumentException(counter + " is not a counter, or is already registered");
     }
     counted.add(value);
-    FunctionCounter.builder(counter.fullName(), value, LongSupplier::getAsLong)
+    FunctionCounter.builder(counter.fullName(), value, DoubleSupplier::getAsDouble)
         .description(counter.doc())
         .register(registry);
   }
@@ -191,6 +212,13 @@ public final class Metrics implements AutoCloseable {
 
   private Counter counter(Metric metric) {
     return Counter.builder(metric.fullName()).description(metric.doc()).register(registry);
+  }
+
+  private Timer timer(Metric metric) {
+    return Timer.builder(metric.fullName())
+        .description(metric.doc())
+        .serviceLevelObjectives(RequestMeters.BUCKETS)
+        .register(registry);
   }
 
   private DistributionSummary summary(Metric metric) {

@@ -175,6 +175,11 @@ public final class CachedRowStore implements RowStore {
   }
 
   @Override
+  public byte @Nullable [] getFlushed(byte[] key) {
+    return store.getFlushed(key);
+  }
+
+  @Override
   public void flush() {
     store.flush();
   }

@@ -1,11 +1,15 @@
 package io.capstan.server.storage.rocksdb;
 
+import io.capstan.runtime.Ticker;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.Range;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SizeApproximationFlag;
@@ -60,6 +64,7 @@ final class OpenRocks implements AutoCloseable {
       if (mark == null) {
         open.checkDurablePuts(directory);
       }
+      settings.shared().observe(db);
       return open;
     } catch (RocksDBException | IOException | RuntimeException e) {
       settings.close();
@@ -150,6 +155,16 @@ final class OpenRocks implements AutoCloseable {
     return db;
   }
 
+  /** Reads a key from the table files of a database whose writes bypass the log. */
+  Optional<byte[]> getFlushed(byte[] key) throws RocksDBException {
+    if (mark != null) {
+      return Optional.empty(); // RocksDB would count unsynced writes as persisted.
+    }
+    try (ReadOptions files = new ReadOptions().setReadTier(ReadTier.PERSISTED_TIER)) {
+      return Optional.ofNullable(db.get(files, key));
+    }
+  }
+
   WriteOptions writeOptions() {
     return writeOptions;
   }
@@ -183,7 +198,9 @@ final class OpenRocks implements AutoCloseable {
 
   private void syncLog() throws RocksDBException, IOException {
     long last = db.getLatestSequenceNumber();
+    long startNanos = Ticker.system().nanos();
     db.flushWal(true);
+    settings.shared().synced(Ticker.system().nanos() - startNanos);
     if (mark != null) {
       mark.set(last);
     }
@@ -221,6 +238,7 @@ final class OpenRocks implements AutoCloseable {
   /** Closes the database without syncing. */
   @Override
   public void close() throws IOException {
+    settings.shared().observe(null);
     writeOptions.close();
     db.close();
     settings.close();

@@ -8,21 +8,24 @@ import io.capstan.server.storage.StoreCorruptException;
  *
  * @param memtableBytes the size at which a memtable is flushed
  * @param memtables the number of memtables at which writes stall
- * @param blockCacheBytes the block cache capacity
+ * @param shared provides the block cache and collects statistics
  * @param writeAheadLog if true, {@link RowStore#flush} syncs a write-ahead log, which is fast;
  *     otherwise it flushes the memtables. False if another log can replay the batches
  * @param salvage whether to open a store whose log has lost batches, instead of throwing {@link
  *     StoreCorruptException}
  * @param compactionBytes the approximate limit on the input of one compaction, and thus on the
  *     temporary disk space that it needs
+ * @param compactions the maximum number of concurrent compactions. All stores of a process share
+ *     their threads
  */
 public record RocksOptions(
     long memtableBytes,
     int memtables,
-    long blockCacheBytes,
+    SharedRocks shared,
     boolean writeAheadLog,
     boolean salvage,
-    long compactionBytes) {
+    long compactionBytes,
+    int compactions) {
   /** RocksDB's default for {@code max_compaction_bytes}. */
   private static final long COMPACTION_BYTES_MAX = 1600L << 20;
 
@@ -46,32 +49,42 @@ public record RocksOptions(
       throw new IllegalArgumentException(
           "memtables is " + memtables + ": below 2 every flush stops the writers");
     }
-    if (blockCacheBytes < 0) {
-      throw new IllegalArgumentException("blockCacheBytes is " + blockCacheBytes + ", below 0");
-    }
   }
 
-  /** Creates options with salvage disabled. */
+  /** Creates options with a private block cache, one compaction at a time, and no salvage. */
   public RocksOptions(
       long memtableBytes, int memtables, long blockCacheBytes, boolean writeAheadLog) {
-    this(memtableBytes, memtables, blockCacheBytes, writeAheadLog, false, COMPACTION_BYTES_MAX);
+    this(
+        memtableBytes,
+        memtables,
+        new SharedRocks(blockCacheBytes, false),
+        writeAheadLog,
+        false,
+        COMPACTION_BYTES_MAX,
+        1);
   }
 
-  /** Returns a copy whose compactions need about the given temporary disk space at most. */
+  public long blockCacheBytes() {
+    return shared.cacheBytes();
+  }
+
+  /**
+   * Returns a copy whose compactions together need about the given temporary disk space at most.
+   */
   public RocksOptions compactingWithin(long bytes) {
-    long limit = Math.max(MEMTABLE_BYTES_MIN, Math.min(bytes, COMPACTION_BYTES_MAX));
+    long limit = Math.max(MEMTABLE_BYTES_MIN, Math.min(bytes / compactions, COMPACTION_BYTES_MAX));
     return new RocksOptions(
-        memtableBytes, memtables, blockCacheBytes, writeAheadLog, salvage, limit);
+        memtableBytes, memtables, shared, writeAheadLog, salvage, limit, compactions);
   }
 
   public RocksOptions salvaging() {
     return new RocksOptions(
-        memtableBytes, memtables, blockCacheBytes, writeAheadLog, true, compactionBytes);
+        memtableBytes, memtables, shared, writeAheadLog, true, compactionBytes, compactions);
   }
 
   /** Returns a copy with salvage disabled. */
   RocksOptions whole() {
     return new RocksOptions(
-        memtableBytes, memtables, blockCacheBytes, writeAheadLog, false, compactionBytes);
+        memtableBytes, memtables, shared, writeAheadLog, false, compactionBytes, compactions);
   }
 }

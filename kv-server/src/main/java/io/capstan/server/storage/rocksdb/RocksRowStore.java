@@ -147,6 +147,11 @@ public final class RocksRowStore implements RowStore {
   }
 
   @Override
+  public byte @Nullable [] getFlushed(byte[] key) {
+    return whileOpen(open -> open.getFlushed(key)).orElse(null);
+  }
+
+  @Override
   public void flush() {
     runWhileOpen(OpenRocks::makeDurable);
   }

@@ -3,13 +3,12 @@ package io.capstan.server.storage.rocksdb;
 import java.util.Properties;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
-import org.rocksdb.Cache;
 import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
 import org.rocksdb.IndexType;
-import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
+import org.rocksdb.SstPartitionerFixedPrefixFactory;
 import org.rocksdb.WALRecoveryMode;
 
 /** RocksDB's native options and the objects they reference, which must outlive the database. */
@@ -19,20 +18,21 @@ final class RocksSettings implements AutoCloseable {
   // Limits for RocksDB's info log in the database directory.
   private static final long LOG_FILE_BYTES_MAX = 4 << 20;
   private static final long LOG_FILES_MAX = 4;
-  // The share of the cache reserved for indexes and filters. This is RocksDB's native default; the
-  // Java binding defaults to 0.
-  private static final double CACHE_SHARE_OF_INDEXES = 0.5;
+  // Writes files back gradually, so that their final sync does not delay the syncs of the logs.
+  private static final long BYTES_PER_SYNC = 1 << 20;
   // RocksDB's defaults.
-  private static final long BASE_LEVEL_BYTES_MAX = 256 << 20;
+  private static final long BASE_LEVEL_BYTES = 256 << 20;
+  private static final int LEVEL_ZERO_FILES = 4;
   private static final long FILE_BYTES_MAX = 64 << 20;
   private static final int FILES_PER_COMPACTION_MIN = 8;
 
-  private final Cache blockCache;
+  private final SharedRocks.Lease shared;
   private final BloomFilter bloomFilter = new BloomFilter(BLOOM_BITS_PER_KEY);
   private final Options options;
 
   RocksSettings(RocksOptions config, boolean autoCompaction) {
-    blockCache = new LRUCache(config.blockCacheBytes(), -1, false, CACHE_SHARE_OF_INDEXES);
+    shared = config.shared().lease();
+    long baseLevelBytes = Math.max(BASE_LEVEL_BYTES, LEVEL_ZERO_FILES * config.memtableBytes());
     options =
         optionsFor(config)
             .setCreateIfMissing(true)
@@ -45,9 +45,14 @@ final class RocksSettings implements AutoCloseable {
             .setMemtableWholeKeyFiltering(true)
             // Disabling compaction also disables write stalls based on file counts.
             .setDisableAutoCompactions(!autoCompaction)
+            // RocksDB gives a quarter of the jobs, and at least one, to flushes.
+            .setMaxBackgroundJobs(config.compactions() + Math.max(1, config.compactions() / 3))
+            .setMaxSubcompactions(Math.max(1, config.compactions() / 2))
+            .setBytesPerSync(BYTES_PER_SYNC)
+            .setStatistics(shared.statistics)
             // On a small disk, files and levels shrink so that a compaction fits in the reserve.
             .setMaxCompactionBytes(config.compactionBytes())
-            .setMaxBytesForLevelBase(Math.min(BASE_LEVEL_BYTES_MAX, config.compactionBytes()))
+            .setMaxBytesForLevelBase(Math.min(baseLevelBytes, config.compactionBytes()))
             .setTargetFileSizeBase(
                 Math.min(FILE_BYTES_MAX, config.compactionBytes() / FILES_PER_COMPACTION_MIN))
             // Otherwise even an almost empty write-ahead log occupies the size of a memtable.
@@ -56,6 +61,20 @@ final class RocksSettings implements AutoCloseable {
             .setKeepLogFileNum(LOG_FILES_MAX)
             .setCompressionType(CompressionType.LZ4_COMPRESSION)
             .setTableFormatConfig(tables());
+    if (config.writeAheadLog()) {
+      separateKinds();
+    }
+  }
+
+  /** Ends files between kinds of keys, so that ingested slices find a gap in the last level. */
+  private void separateKinds() {
+    try (var byKind = new SstPartitionerFixedPrefixFactory(1)) {
+      options.setSstPartitionerFactory(byKind); // copies a shared pointer
+    }
+  }
+
+  SharedRocks.Lease shared() {
+    return shared;
   }
 
   /**
@@ -64,7 +83,7 @@ final class RocksSettings implements AutoCloseable {
    */
   private BlockBasedTableConfig tables() {
     return new BlockBasedTableConfig()
-        .setBlockCache(blockCache)
+        .setBlockCache(shared.cache)
         .setFilterPolicy(bloomFilter)
         .setIndexType(IndexType.kTwoLevelIndexSearch)
         .setPartitionFilters(true)
@@ -104,6 +123,6 @@ final class RocksSettings implements AutoCloseable {
   public void close() {
     options.close();
     bloomFilter.close();
-    blockCache.close();
+    shared.close();
   }
 }

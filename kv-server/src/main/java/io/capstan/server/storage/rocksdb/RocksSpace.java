@@ -54,7 +54,12 @@ final class RocksSpace implements DiskSpace {
   /** Reports the garbage that a change will create. Must be called before it is written. */
   static void measure(Change change, OpenRocks open, Consumer<GarbageEstimate> garbage) {
     if (change instanceof Change.Delete delete) {
-      garbage.accept(GarbageLedger.ofRow(delete.key(), storedBytes(open, delete.key())));
+      byte[] key = delete.key();
+      long bytes =
+          delete.valueBytes() < 0
+              ? storedBytes(open, key)
+              : (long) key.length + delete.valueBytes();
+      garbage.accept(GarbageLedger.ofRow(key, bytes));
     } else if (change instanceof Change.DeleteRange range) {
       Span span = span(new KeyRange(range.from(), range.to()));
       if (GarbageEstimate.KEY_ORDER.compare(span.from(), span.to()) < 0) {

@@ -42,11 +42,16 @@ final class PendingRows implements MutableRows {
   private final boolean repeatsExpiry;
   // Never contains Effect.None.
   private final Map<RowKey, Effect> effects = new LinkedHashMap<>();
-  // The stored expiry of each row read so far; 0 if the row is absent or never expires.
-  private final Map<RowKey, Long> storedExpiries = new HashMap<>();
+  // The rows read so far.
+  private final Map<RowKey, StoredRow> storedRows = new HashMap<>();
   private final List<RowKey> droppedPrefixes = new ArrayList<>();
   // Histories and idempotency keys, by key prefix.
   private final Map<RowKey, PendingRecords> records = new HashMap<>();
+
+  /** The expiry of a stored row, or 0 if it has none, and its encoded size. */
+  private record StoredRow(long expiryMillis, int bytes) {
+    static final StoredRow ABSENT = new StoredRow(0, 0);
+  }
 
   PendingRows(RowStore store, ShardKeys keys, ExpiryIndex index, boolean repeatsExpiry) {
     this.store = store;
@@ -68,8 +73,12 @@ final class PendingRows implements MutableRows {
   private @Nullable Row read(RowKey rowKey) {
     byte[] diskKey = rowKey.toBytes();
     byte[] value = store.get(diskKey);
-    Row row = value == null ? null : RowCodec.decode(diskKey, value);
-    storedExpiries.put(rowKey, row == null ? 0 : row.expiryMillis());
+    if (value == null) {
+      storedRows.put(rowKey, StoredRow.ABSENT);
+      return null;
+    }
+    Row row = RowCodec.decode(diskKey, value);
+    storedRows.put(rowKey, new StoredRow(row.expiryMillis(), value.length));
     return row;
   }
 
@@ -140,7 +149,7 @@ final class PendingRows implements MutableRows {
         RowKey rowKey = RowKey.parse(entry.key());
         if (filter.test(rowKey.rest())) {
           Row row = RowCodec.decode(entry.key(), entry.value());
-          storedExpiries.put(rowKey, row.expiryMillis());
+          storedRows.put(rowKey, new StoredRow(row.expiryMillis(), entry.value().length));
           effects.putIfAbsent(rowKey, new Effect.Store(row));
         }
         rows++;
@@ -230,7 +239,8 @@ final class PendingRows implements MutableRows {
       batch.put(diskKey, RowCodec.encode(diskKey, stored.row()));
     } else if (effect instanceof Effect.Remove) {
       moveIndexEntry(rowKey, 0, batch);
-      batch.delete(diskKey);
+      StoredRow old = storedRows.get(rowKey);
+      batch.delete(diskKey, old == null ? -1 : old.bytes());
     } else {
       throw new AssertionError(effect);
     }
@@ -256,9 +266,9 @@ final class PendingRows implements MutableRows {
   }
 
   private long storedExpiry(RowKey rowKey) {
-    Long cached = storedExpiries.get(rowKey);
+    StoredRow cached = storedRows.get(rowKey);
     if (cached != null) {
-      return cached;
+      return cached.expiryMillis();
     }
     Row row = read(rowKey);
     return row == null ? 0 : row.expiryMillis();

@@ -18,6 +18,8 @@ import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.RowStore.Entry;
 import io.capstan.server.storage.RowStore.PageLimit;
 import io.capstan.server.storage.ShardKeys;
+import io.capstan.server.storage.StoreClosedException;
+import io.capstan.server.storage.StoreException;
 import io.capstan.server.strong.log.LogApplier;
 import io.capstan.server.strong.log.LogPosition;
 import java.nio.ByteBuffer;
@@ -203,6 +205,17 @@ public final class ShardApplier implements LogApplier {
   /** Returns the position of the last entry whose effects are visible to reads. */
   public LogPosition position() {
     return position;
+  }
+
+  @Override
+  public LogPosition flushed() {
+    try {
+      return AppliedRecords.read(store::getFlushed, keys)
+          .map(AppliedRecords::position)
+          .orElse(LogPosition.NOTHING);
+    } catch (StoreException | StoreClosedException e) {
+      return LogPosition.NOTHING; // A forced flush advances the position, or reports the failure.
+    }
   }
 
   @Override

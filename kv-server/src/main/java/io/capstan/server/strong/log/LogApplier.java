@@ -38,6 +38,14 @@ public interface LogApplier {
   LogPosition recorded();
 
   /**
+   * Returns a {@link #recorded} position that the store has flushed, or {@link LogPosition#NOTHING}
+   * if none is known. May be called from any thread, and may read the disk.
+   */
+  default LogPosition flushed() {
+    return LogPosition.NOTHING;
+  }
+
+  /**
    * Returns true if a caller may be waiting for the next entry's effects, so that the leader should
    * report commits promptly. May be called from any thread, and must not block.
    */

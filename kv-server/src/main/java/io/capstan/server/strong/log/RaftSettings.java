@@ -136,7 +136,8 @@ public record RaftSettings(
       int cachedBytesMax,
       LogSize replayed,
       LogSize kept,
-      long heapBytes) {
+      long heapBytes,
+      LogBudget budget) {
     private static final int HEAP_PART = 4;
     private static final int INDEX_BYTES_PER_ENTRY = 260;
 
@@ -155,7 +156,8 @@ public record RaftSettings(
           cachedBytesMax,
           replayed,
           kept,
-          Runtime.getRuntime().maxMemory() / HEAP_PART);
+          Runtime.getRuntime().maxMemory() / HEAP_PART,
+          LogBudget.NONE);
     }
 
     /** Returns the defaults, with which an entry can hold the largest batch (a 4 MiB frame). */
@@ -166,7 +168,7 @@ public record RaftSettings(
           2,
           16 * MIB,
           new LogSize(16 * MIB, 50_000),
-          new LogSize(256 * MIB, 200_000));
+          new LogSize(256 * MIB, Long.MAX_VALUE));
     }
 
     /** Returns the heap for the cached entries of one of a node's groups. */
@@ -174,10 +176,21 @@ public record RaftSettings(
       return heapBytes / 2 / Math.max(1, groups);
     }
 
-    /** Returns {@code kept}, reduced to what one of a node's groups can index on the heap. */
-    public LogSize keptPerGroup(int groups) {
-      return new LogSize(
-          kept.bytes(), Math.min(kept.entries(), cacheBytes(groups) / INDEX_BYTES_PER_ENTRY));
+    /** Returns the number of retained entries, over all groups, that the heap can index. */
+    public long indexedEntriesMax() {
+      return heapBytes / 2 / INDEX_BYTES_PER_ENTRY;
+    }
+
+    public Log withBudget(LogBudget other) {
+      return new Log(
+          entryBytesMax,
+          preallocatedBytes,
+          cachedSegmentsMax,
+          cachedBytesMax,
+          replayed,
+          kept,
+          heapBytes,
+          other);
     }
 
     /** Returns the largest size at which a segment is rolled. Only whole segments are purged. */
@@ -194,7 +207,19 @@ public record RaftSettings(
           cachedBytesMax,
           new LogSize(replayedMax, replayed.entries()),
           new LogSize(keptMax, kept.entries()),
-          heapBytes);
+          heapBytes,
+          budget);
     }
+  }
+
+  /**
+   * The disk space that a node's groups share for the entries of lagging replicas.
+   *
+   * @param bytesAtStart the part that survives a restart, at which Ratis reads every segment
+   * @param worthwhileBytes the size up to which a log is retained even if a snapshot is smaller
+   */
+  public record LogBudget(long bytes, long bytesAtStart, long worthwhileBytes) {
+    /** Leaves only the limit per group. */
+    public static final LogBudget NONE = new LogBudget(Long.MAX_VALUE, Long.MAX_VALUE, 0);
   }
 }

@@ -14,4 +14,7 @@ public interface ReplicaEvents {
 
   /** Called when no majority confirms leadership for a round of reads in time. */
   default void readsNotConfirmed(int reads) {}
+
+  /** Called with the duration of each sync of a Raft log. */
+  default void logSynced(long nanos) {}
 }

@@ -55,7 +55,8 @@ public final class LogCache {
 
   /**
    * Evicts the segments whose files are final. Entries applied since the last call stay, because
-   * the event loop may still have to send them to a spare follower.
+   * the event loop may still have to send them to a spare follower. A follower also evicts the
+   * segments that it has not begun to apply.
    */
   private void evict() {
     long onDisk = Math.min(number(worker, "getSafeCacheEvictIndex"), group.durableIndex() - 1);
@@ -68,7 +69,9 @@ public final class LogCache {
       if (number(segment, "getTotalCacheSize") > 0) {
         long start = number(segment, "getStartIndex");
         long end = number(segment, "getEndIndex");
-        if (end <= last && Arrays.stream(wanted).noneMatch(next -> start <= next && next <= end)) {
+        boolean isBacklog = wanted.length == 0 && start > previouslyApplied + 1 && end <= onDisk;
+        if ((end <= last || isBacklog)
+            && Arrays.stream(wanted).noneMatch(next -> start <= next && next <= end)) {
           RatisInternals.call(segment, "evictCache", List.of());
         }
       }

@@ -294,7 +294,7 @@ public final class RaftGroup implements EntryLog {
    * @param held see {@link LogPurge#of}
    */
   public void purgeLog(LogSize kept, long held) throws IOException {
-    LogPurge.of(division, directory.log(lineage), machine.rows().position(), held, kept);
+    LogPurge.of(division, directory.log(lineage), machine.rows().durable(), held, kept);
   }
 
   /** Returns true if the replica has closed, after a failure or because its host closed. */

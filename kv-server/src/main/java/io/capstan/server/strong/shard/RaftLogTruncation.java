@@ -3,6 +3,7 @@ package io.capstan.server.strong.shard;
 import io.capstan.protocol.Feature;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.StoreException;
+import io.capstan.server.storage.files.DiskGuard;
 import io.capstan.server.storage.files.DowngradeGuard;
 import io.capstan.server.strong.apply.LogHolds;
 import io.capstan.server.strong.apply.ShardSnapshots;
@@ -10,7 +11,6 @@ import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.host.PurgeLimits;
 import io.capstan.server.strong.raft.host.RaftHost;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,14 +30,14 @@ public final class RaftLogTruncation implements PurgeLimits, LogHolds.Progress {
   private final ShardRestore restore;
   private final ShardSnapshots snapshots;
   private final DowngradeGuard downgradeGuard;
-  private final BooleanSupplier diskHasRoom;
+  private final DiskGuard disk;
   private long runs;
 
   /**
    * Creates the task.
    *
    * @param downgradeGuard prevents truncation while a downgrade is still possible
-   * @param diskHasRoom whether there is enough disk space to retain logs for snapshot receivers
+   * @param disk limits the log that is retained for other nodes
    */
   public RaftLogTruncation(
       RaftHost host,
@@ -47,7 +47,7 @@ public final class RaftLogTruncation implements PurgeLimits, LogHolds.Progress {
       ShardRestore restore,
       ShardSnapshots snapshots,
       DowngradeGuard downgradeGuard,
-      BooleanSupplier diskHasRoom) {
+      DiskGuard disk) {
     this.host = host;
     this.rows = rows;
     this.flush = flush;
@@ -55,7 +55,7 @@ public final class RaftLogTruncation implements PurgeLimits, LogHolds.Progress {
     this.restore = restore;
     this.snapshots = snapshots;
     this.downgradeGuard = downgradeGuard;
-    this.diskHasRoom = diskHasRoom;
+    this.disk = disk;
   }
 
   /** Expires idle snapshots and truncates the logs. Called once a second. */
@@ -86,6 +86,11 @@ public final class RaftLogTruncation implements PurgeLimits, LogHolds.Progress {
   }
 
   @Override
+  public long spareBytes() {
+    return disk.totalBytes() == 0 ? Long.MAX_VALUE : disk.spareBytes();
+  }
+
+  @Override
   public long held(long lineage) {
     if (!downgradeGuard.allows(Feature.LOG_COMPACTION)) {
       return -1;
@@ -97,7 +102,7 @@ public final class RaftLogTruncation implements PurgeLimits, LogHolds.Progress {
   }
 
   private long heldForSnapshots(int shard) {
-    return diskHasRoom.getAsBoolean() ? snapshots.holds().lowest(shard) : Long.MAX_VALUE;
+    return disk.writesAllowed() ? snapshots.holds().lowest(shard) : Long.MAX_VALUE;
   }
 
   @Override

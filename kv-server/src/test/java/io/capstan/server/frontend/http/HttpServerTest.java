@@ -144,7 +144,7 @@ class HttpServerTest {
 
   private void start(Duration request, Duration response, Duration idle) throws IOException {
     HttpLimits limits = new HttpLimits(3, 4, LARGE, request, response, idle);
-    HttpServer server = new HttpServer("test", Optional.empty(), limits, this::handle);
+    HttpServer server = new HttpServer("test", 1, Optional.empty(), limits, this::handle);
     servers.add(server);
     port = server.listen(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
   }

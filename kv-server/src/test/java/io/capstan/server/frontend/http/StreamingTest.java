@@ -49,6 +49,7 @@ class StreamingTest implements HttpServer.Handler, BodyStream {
     server =
         new HttpServer(
             "test",
+            1,
             Optional.empty(),
             new HttpLimits(4, BUDGET, BUDGET, NEVER, response, NEVER),
             this);

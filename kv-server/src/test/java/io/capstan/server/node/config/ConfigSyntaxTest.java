@@ -103,7 +103,7 @@ class ConfigSyntaxTest {
   @Test
   void unitsAreThoseOfTheKvCommand() throws IOException {
     ServerConfig config = load("storage-block-cache=1GB\nreplace-after=10m");
-    assertEquals(1L << 30, config.storage().blockCacheBytes());
+    assertEquals(1L << 30, config.storage().blockCacheBytes().orElseThrow());
     assertEquals(Duration.ofMinutes(10), config.cluster().replaceAfter());
   }
 

@@ -56,8 +56,8 @@ class DefaultsTest {
             512 << 10,
             Duration.ofMillis(50),
             ReadMode.TERM_CHECK,
-            16L * MIB,
-            256L * MIB,
+            Optional.empty(),
+            Optional.empty(),
             Duration.ofDays(1)),
         config.raft());
   }
@@ -65,7 +65,8 @@ class DefaultsTest {
   @Test
   void storageDefaults() {
     assertEquals(
-        new StorageConfig(64L * MIB, 128L * MIB, 128L * MIB, 5, 128L * MIB), config.storage());
+        new StorageConfig(Optional.empty(), Optional.empty(), 128L * MIB, 5, 128L * MIB),
+        config.storage());
   }
 
   @Test

@@ -195,7 +195,7 @@ class ServerConfigTest {
   @Test
   void sizesAndDurationsAreParsedWithTheirUnits() {
     ServerConfig config = load("--storage-memtable=16MiB", "--timeout-drain=1min");
-    assertEquals(16L << 20, config.storage().memtableBytes());
+    assertEquals(16L << 20, config.storage().memtableBytes().orElseThrow());
     assertEquals(Duration.ofMinutes(1), config.timeouts().drain());
   }
 

@@ -242,6 +242,10 @@ class MetricsTest {
     metrics.count(Metric.MIGRATION_ATTEMPTS, () -> 1);
     metrics.count(Metric.REQUEST_COALESCED, () -> 1);
     metrics.count(Metric.ROW_CACHE_LOOKUPS, () -> 1);
+    metrics.count(Metric.BLOCK_CACHE_LOOKUPS, () -> 1);
+    metrics.count(Metric.BLOCK_CACHE_MISSES, () -> 1);
+    metrics.count(Metric.STORAGE_STALL_TIME, () -> 1);
+    metrics.count(Metric.STORAGE_COMPACTED, () -> 1);
     metrics.count(Metric.ROW_CACHE_MISSES, () -> 1);
     metrics.count(Metric.EVENTUAL_HINTS_DROPPED, () -> 1);
     metrics.count(Metric.EVENTUAL_CONFLICTS, () -> 1);

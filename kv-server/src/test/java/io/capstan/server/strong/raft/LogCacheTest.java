@@ -8,6 +8,7 @@ import io.capstan.server.testing.Await;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,12 +26,8 @@ class LogCacheTest {
         log.cachedBytesMax(),
         log.replayed(),
         log.kept(),
-        BUDGET);
-  }
-
-  @Test
-  void retainedEntriesAreDividedAmongTheGroups() {
-    assertEquals(BUDGET / 2 / 260 / 64, limits().keptPerGroup(64).entries());
+        BUDGET,
+        log.budget());
   }
 
   @Test
@@ -57,5 +54,42 @@ class LogCacheTest {
       Await.until(
           "the voter catches up", () -> cluster.entries("n3").equals(leader.disk.entries()));
     }
+  }
+
+  @Test
+  @Tag("slow")
+  void aBacklogAndAReplayDoNotStayOnTheHeap(@TempDir Path directory) {
+    try (RaftCluster cluster = new RaftCluster(directory).withStableLeader()) {
+      for (String id : List.of("n1", "n2", "n3")) {
+        cluster.node(id).settings = cluster.node(id).settings.withLog(limits());
+      }
+      RaftCluster.Node leader = cluster.startAll().awaitLeader();
+      RaftCluster.Node follower = cluster.awaitFollower();
+      follower.disk.hold();
+      try {
+        IntStream.range(0, 60).forEach(i -> cluster.submit("x".repeat(200_000)));
+        Await.until(
+            "the log arrives",
+            () -> follower.group().lastEntry().equals(leader.group().lastEntry()));
+        Object contexts = RatisInternals.get(follower.group().division(), "transactionManager");
+        assertEquals(0, ((Map<?, ?>) RatisInternals.get(contexts, "contexts")).size());
+        awaitSmallCache(follower);
+      } finally {
+        follower.disk.release();
+      }
+
+      cluster.stop(follower.spec.nodeId());
+      follower.disk.loseAllAfter(1);
+      cluster.start(follower.spec.nodeId());
+      Await.until(
+          "the log is replayed", () -> follower.disk.entries().equals(leader.disk.entries()));
+      awaitSmallCache(follower);
+    }
+  }
+
+  private static void awaitSmallCache(RaftCluster.Node node) {
+    LogCache cache = new LogCache(node.group());
+    Await.until(
+        "two segments at most are cached", () -> cache.bytes() <= 2L * limits().segmentBytesMax());
   }
 }

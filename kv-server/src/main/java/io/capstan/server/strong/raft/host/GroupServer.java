@@ -10,6 +10,7 @@ import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.raft.AppliedIndex;
 import io.capstan.server.strong.raft.CampaignPolicy;
 import io.capstan.server.strong.raft.DivisionThreads;
+import io.capstan.server.strong.raft.LogTuning;
 import io.capstan.server.strong.raft.LogWriterExecutor;
 import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.RatisStateMachine;
@@ -162,10 +163,7 @@ final class GroupServer {
     machine.restore(log);
     if (!serving
         && !appliers.keepsLogs()) { // only at startup: later, the restored rows may be unflushed
-      LogPurge.beforeStart(
-          log,
-          machine.rows().position(),
-          retention.kept(Long.MAX_VALUE, directory.lineages().size()));
+      LogPurge.beforeStart(log, machine.rows().position(), retention.keptAtStart());
     }
     machines.put(groupId(lineage), machine);
     return machine;
@@ -347,6 +345,8 @@ final class GroupServer {
     LogWriterExecutor.install(division.getRaftLog());
     RatisStateMachine machine = (RatisStateMachine) division.getStateMachine();
     long lineage = id.getUuid().getLeastSignificantBits();
+    LogTuning.allowEviction(division, LogPurge.lastClosedIndex(directory.log(lineage)));
+    LogTuning.timeSyncs(division, runtime.events()::logSynced);
     RatisRpc peers = (RatisRpc) from.getServerRpc();
     Readers readers =
         new Readers(runtime.ticker(), machine::isWatched, () -> peers.announceReaders(division));

@@ -11,6 +11,11 @@ public interface PurgeLimits {
    */
   long rowBytes();
 
+  /** Returns the free disk space beyond the reserve, which may be negative. */
+  default long spareBytes() {
+    return Long.MAX_VALUE;
+  }
+
   /**
    * Returns the lowest index of a group that is held for a snapshot transfer, {@link
    * Long#MAX_VALUE} if there is none, or a negative value if the log must not be purged at all.

@@ -62,7 +62,7 @@ public final class RaftHost implements AutoCloseable {
       ReplicaRuntime runtime) {
     this.directory = new RaftDirectory(storage, clusterFingerprint);
     this.appliers = appliers;
-    this.retention = new LogRetention(settings.log());
+    this.retention = new LogRetention(settings.log(), directory);
     this.server =
         new GroupServer(self, directory, settings, appliers, transport, retention, runtime);
     this.reopener = new GroupReopener(server, runtime.ticker());
@@ -181,8 +181,8 @@ public final class RaftHost implements AutoCloseable {
   }
 
   /**
-   * Flushes the rows once the unflushed log exceeds the replay limit, and then purges log entries
-   * that are no longer needed. Called periodically.
+   * Purges log entries that are flushed and no longer needed. Forces a flush once the unflushed log
+   * exceeds the replay limit. Called periodically.
    */
   public synchronized void purgeLogs(PurgeLimits limits) {
     if (server.isServing()) {

@@ -2,6 +2,7 @@ package io.capstan.server.strong.raft.host;
 
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Timers;
+import io.capstan.server.node.scheduling.ThreadCounts;
 import io.capstan.server.strong.raft.ElectionGuard;
 import io.capstan.server.strong.raft.Handover;
 import io.capstan.server.strong.raft.RaftGroup;
@@ -12,6 +13,7 @@ import io.capstan.server.strong.raft.inbound.PeerRequests;
 import io.capstan.server.strong.raft.transport.Endpoint;
 import io.capstan.server.strong.raft.transport.Priority;
 import io.capstan.server.strong.raft.transport.RaftLinks;
+import io.capstan.server.strong.raft.transport.RaftLoop;
 import io.capstan.server.strong.raft.transport.RaftMethod;
 import io.capstan.server.strong.raft.transport.RaftReply;
 import io.capstan.server.strong.raft.transport.RaftTransport;
@@ -63,6 +65,7 @@ final class RatisRpc implements RaftServerRpc, ServerFactory {
   private final RaftTransport transport;
   private final Endpoint address;
   private final RaftLinks links;
+  private final RaftLoop inbound;
   private final PeerRequests requests;
   private final Duration spareDelay;
   private volatile @Nullable Server listener;
@@ -89,6 +92,7 @@ final class RatisRpc implements RaftServerRpc, ServerFactory {
     this.transport = transport;
     this.address = address;
     this.links = links;
+    this.inbound = ThreadCounts.ofThisMachine().raftLoops() > 1 ? new RaftLoop() : links.loop();
     this.requests = requests;
     this.spareDelay = spareDelay;
   }
@@ -138,7 +142,7 @@ final class RatisRpc implements RaftServerRpc, ServerFactory {
 
   @Override
   public void start() throws IOException {
-    listener = transport.listen(address, requests, links.loop());
+    listener = transport.listen(address, requests, inbound);
   }
 
   @Override
@@ -264,6 +268,7 @@ final class RatisRpc implements RaftServerRpc, ServerFactory {
       listening.shutdownNow();
     }
     links.close();
+    inbound.close();
     links.loop().close();
   }
 }

@@ -50,8 +50,8 @@ public final class LogPurge {
   }
 
   /**
-   * Deletes flushed segments beyond the size limit before the log is opened, because Ratis holds
-   * every entry's metadata in memory.
+   * Deletes flushed segments beyond the size limit before the log is opened, because Ratis reads
+   * all segments and holds every entry's metadata in memory.
    */
   public static void beforeStart(Path log, LogPosition durable, LogSize kept) throws IOException {
     List<Segment> segments = Segment.in(log);
@@ -69,6 +69,16 @@ public final class LogPurge {
       }
       Files.delete(segment.path());
     }
+  }
+
+  /** Returns the size of a log's closed segments. */
+  public static LogSize size(Path log) throws IOException {
+    return Segment.closedIn(log).stream().map(Segment::size).reduce(LogSize.NONE, LogSize::plus);
+  }
+
+  /** Returns the last index of a log's closed segments, or -1 if it has none. */
+  public static long lastClosedIndex(Path log) throws IOException {
+    return Segment.closedIn(log).stream().mapToLong(Segment::end).max().orElse(-1);
   }
 
   /** Returns the last index of the newest closed segment that does not fit in the limit, or -1. */

@@ -16,9 +16,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The threads that a node's Raft groups share. One event loop owns all Raft connections and log
- * appenders, so these need no locks, and a reply or a timer wakes no other thread. Work that can
- * block goes to a pool that grows on demand. Thread-safe.
+ * The threads that a node's Raft groups share. One event loop owns all outbound connections and log
+ * appenders, so these need no locks, and a reply or a timer wakes no other thread. On larger
+ * machines, a second instance owns the inbound connections. Work that can block goes to a pool that
+ * grows on demand. Thread-safe.
  *
  * <p>Tasks that are submitted after {@link #close} are discarded.
  */
