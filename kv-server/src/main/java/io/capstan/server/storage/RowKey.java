@@ -74,6 +74,8 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
      * An EVENTUAL row in key order. The shard is 0, the suffix the user key, the value the slice.
      */
     KEY_INDEX(15),
+    /** An EVENTUAL write that awaits its slice. The suffix is defined by {@code DeferredWrites}. */
+    DEFERRED(20),
     /**
      * One of several versions of an EVENTUAL row. The suffix is a {@link VersionKey}; with nothing
      * appended, it identifies a write that lost a conflict.
@@ -115,6 +117,7 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
           || this == HISTORY
           || this == IDEMPOTENCY
           || (number >= INDEX_COVERAGE.number && number <= KEY_INDEX.number)
+          || this == DEFERRED
           || this == VERSION;
     }
   }

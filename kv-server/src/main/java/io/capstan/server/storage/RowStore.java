@@ -2,9 +2,11 @@ package io.capstan.server.storage;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -88,14 +90,25 @@ public interface RowStore extends AutoCloseable {
     return Optional.empty();
   }
 
+  /** Returns the extent of the {@link #damage}, for which it reads the corrupt files. */
+  default Damage assessDamage() {
+    return Damage.anywhere(this);
+  }
+
+  /** Starts collecting entries for ingestion. The caller must close the result. */
+  default Staging stage() {
+    return Staging.inBatch(this);
+  }
+
   /**
-   * Replaces the store's files with a copy of all readable entries. Invalidates all views. Other
-   * calls fail until {@link #reopen}, which must follow even if this method fails. Supported only
-   * by file-backed stores.
+   * Replaces the store with a copy that lacks the keys of corrupt blocks. Invalidates all views.
+   * Other calls fail until {@link #reopen}, which must follow even if this method fails. Supported
+   * only by file-backed stores.
    *
-   * @param beforeReplacing receives the finished copy; if it throws, the store is left unchanged
+   * @param beforeReplacing receives the finished copy, and the ranges in which it may lack entries;
+   *     if it throws, the store is left unchanged
    */
-  default void salvage(Consumer<RowStore> beforeReplacing) {
+  default void salvage(BiConsumer<RowStore, List<KeyRange>> beforeReplacing) {
     throw new UnsupportedOperationException("a store without files");
   }
 
@@ -170,7 +183,26 @@ public interface RowStore extends AutoCloseable {
 
   /** The half-open range of keys [from, to). */
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  record KeyRange(byte[] from, byte[] to) {}
+  record KeyRange(byte[] from, byte[] to) {
+    /** The range of all keys, which start with a small kind byte. */
+    public static final KeyRange ALL = new KeyRange(new byte[0], new byte[] {(byte) 0xFF});
+
+    public static KeyRange of(RowKey prefix) {
+      return new KeyRange(prefix.toBytes(), prefix.toPrefixEndBytes());
+    }
+
+    public static KeyRange of(RowKey.Kind kind) {
+      return new KeyRange(new byte[] {kind.number()}, new byte[] {(byte) (kind.number() + 1)});
+    }
+
+    public boolean overlapsAny(List<KeyRange> others) {
+      return others.stream()
+          .anyMatch(
+              other ->
+                  Arrays.compareUnsigned(from, other.to) < 0
+                      && Arrays.compareUnsigned(other.from, to) < 0);
+    }
+  }
 
   /**
    * A page of entries that stops at the first large value.

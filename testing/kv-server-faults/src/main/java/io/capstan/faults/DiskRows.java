@@ -2,6 +2,7 @@ package io.capstan.faults;
 
 import io.capstan.server.storage.DiskSpace;
 import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.Staging;
 import io.capstan.server.storage.StoreException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -37,6 +38,12 @@ record DiskRows(RowStore own, FaultyDisk disk) implements RowStore {
       throw failure(e);
     }
     own.flush();
+  }
+
+  @Override
+  public Staging stage() {
+    write(new Batch()); // fails or stalls with the disk
+    return own.stage();
   }
 
   @Override

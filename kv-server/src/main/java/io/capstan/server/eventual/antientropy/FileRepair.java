@@ -203,8 +203,8 @@ public final class FileRepair implements AutoCloseable {
    * Returns why the repair must wait, or empty if the copy fits and the other replicas are intact.
    */
   private Optional<String> obstacle() throws InterruptedException {
-    if (spareBytes.getAsLong() < store.fileBytes()) {
-      return Optional.of("the disk has no room for a copy of the rows in addition to its reserve");
+    if (spareBytes.getAsLong() < store.assessDamage().salvageBytes()) {
+      return Optional.of("the disk has no room for the repaired files in addition to its reserve");
     }
     Optional<List<Held>> slices = held.get();
     if (slices.isEmpty()) {

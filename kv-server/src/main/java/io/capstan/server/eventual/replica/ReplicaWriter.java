@@ -226,9 +226,9 @@ public final class ReplicaWriter implements AutoCloseable {
           refuseUntilReopened(new StoreException("a corrupt file is being repaired", null));
           try {
             store.salvage(
-                copy -> {
+                (copy, lost) -> {
                   HintTotals.invalidate(copy);
-                  RowIndexes.invalidate(copy);
+                  new RowIndexes(copy).discarding(lost, () -> {});
                   recordLoss.run();
                 });
           } finally {

@@ -3,6 +3,7 @@ package io.capstan.server.storage.cache;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
@@ -68,6 +69,11 @@ public final class BoundedRowCache implements RowCache {
   public void update(byte[] key, byte @Nullable [] value) {
     // Not computeIfPresent, which would overlook a load that is in progress.
     entries.asMap().compute(new Key(key), (same, old) -> old == null ? null : orAbsent(value));
+  }
+
+  @Override
+  public void removeAll(List<byte[]> keys) {
+    keys.forEach(key -> entries.asMap().compute(new Key(key), (same, old) -> null));
   }
 
   private static int heapBytes(byte[] value) {

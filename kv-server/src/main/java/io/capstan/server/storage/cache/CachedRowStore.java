@@ -1,10 +1,12 @@
 package io.capstan.server.storage.cache;
 
 import io.capstan.log.v1.Batch;
+import io.capstan.server.storage.Damage;
 import io.capstan.server.storage.DiskSpace;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowKey.Kind;
 import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.Staging;
 import io.capstan.v1.Change;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -12,7 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -149,7 +151,7 @@ public final class CachedRowStore implements RowStore {
   }
 
   @Override
-  public void salvage(Consumer<RowStore> beforeReplacing) {
+  public void salvage(BiConsumer<RowStore, List<KeyRange>> beforeReplacing) {
     changeInBulk(() -> store.salvage(beforeReplacing));
   }
 
@@ -207,6 +209,16 @@ public final class CachedRowStore implements RowStore {
   @Override
   public Optional<String> damage() {
     return store.damage();
+  }
+
+  @Override
+  public Damage assessDamage() {
+    return store.assessDamage();
+  }
+
+  @Override
+  public Staging stage() {
+    return new CachedStaging(store.stage(), cache, bulkChanges);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.capstan.server.storage.cache;
 
+import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,11 @@ public interface RowCache {
 
   /** Replaces the value of a key if the key is cached. A null value records that it is absent. */
   void update(byte[] key, byte @Nullable [] value);
+
+  /** Discards at least the given keys, including those that are being loaded. */
+  default void removeAll(List<byte[]> keys) {
+    clear();
+  }
 
   /** Discards all entries, including those that are being loaded. */
   void clear();

@@ -15,6 +15,8 @@ final class CorruptFiles {
   // Errors that name no file share the empty key.
   private final Map<String, String> errors = new ConcurrentHashMap<>();
 
+  private volatile boolean mayRewrite = true;
+
   void add(String error) {
     Matcher name = FILE_NAME.matcher(error);
     errors.put(name.find() ? name.group() : "", error);
@@ -33,7 +35,20 @@ final class CorruptFiles {
     errors.keySet().retainAll(files.stream().map(LiveFileMetaData::fileName).toList());
   }
 
+  /** Returns the files that errors name, or none if rewriting them is known not to work. */
+  List<CorruptTable> rewritable(List<LiveFileMetaData> files) {
+    return files.stream()
+        .filter(file -> mayRewrite && errors.containsKey(file.fileName()))
+        .map(CorruptTable::new)
+        .toList();
+  }
+
+  void ruleOutRewrite() {
+    mayRewrite = false;
+  }
+
   void clear() {
+    mayRewrite = true;
     errors.clear();
   }
 }

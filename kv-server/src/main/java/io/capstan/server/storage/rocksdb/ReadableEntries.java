@@ -25,10 +25,13 @@ final class ReadableEntries {
   private static final BigInteger LAST = number(END);
 
   private final RowStore.View view;
-  private byte[] from = {};
+  private final byte[] to;
+  private byte[] from;
   private PageLimit limit = PAGE;
 
-  ReadableEntries(RowStore.View view) {
+  ReadableEntries(RowStore.View view, RowStore.KeyRange range) {
+    this.from = range.from();
+    this.to = range.to();
     this.view = view;
   }
 
@@ -36,7 +39,7 @@ final class ReadableEntries {
   List<Entry> next() {
     while (true) {
       try {
-        List<Entry> page = view.scan(from, END, limit);
+        List<Entry> page = scan(from, limit);
         if (!page.isEmpty()) {
           byte[] last = page.get(page.size() - 1).key();
           from = Arrays.copyOf(last, last.length + 1);
@@ -81,11 +84,15 @@ final class ReadableEntries {
       return true;
     }
     try {
-      var unused = view.scan(key(position), END, PageLimit.FIRST);
+      var unused = scan(key(position), PageLimit.FIRST);
       return true;
     } catch (StoreCorruptException corruption) {
       return false;
     }
+  }
+
+  private List<Entry> scan(byte[] start, PageLimit page) {
+    return Arrays.compareUnsigned(start, to) < 0 ? view.scan(start, to, page) : List.of();
   }
 
   private static BigInteger number(byte[] key) {

@@ -1,9 +1,11 @@
 package io.capstan.server.storage.rocksdb;
 
 import com.google.protobuf.ByteString;
+import io.capstan.server.storage.Damage;
 import io.capstan.server.storage.DiskSpace;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.Staging;
 import io.capstan.server.storage.StoreClosedException;
 import io.capstan.server.storage.StoreCorruptException;
 import io.capstan.server.storage.StoreException;
@@ -21,6 +23,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Checkpoint;
@@ -73,6 +76,7 @@ public final class RocksRowStore implements RowStore {
    * @throws StoreException if the store cannot be opened for another reason
    */
   public static RocksRowStore open(Path directory, RocksOptions options) {
+    RocksStaging.deleteAll(directory);
     return new RocksRowStore(directory, options, openFiles(directory, options, true));
   }
 
@@ -250,34 +254,39 @@ public final class RocksRowStore implements RowStore {
     return corruptFiles.anyError();
   }
 
-  /** Copies readable entries to a new store, as RocksDB cannot drop or compact a corrupt file. */
   @Override
-  public void salvage(Consumer<RowStore> beforeReplacing) {
+  public Damage assessDamage() {
+    return new Salvage(this, corruptFiles).assess();
+  }
+
+  @Override
+  public void salvage(BiConsumer<RowStore, List<KeyRange>> beforeReplacing) {
     SalvageFiles files = new SalvageFiles(directory);
     try {
       exclusively(this::free);
-      try (RocksRowStore source =
-              new RocksRowStore(directory, options, openFiles(directory, options.whole(), false));
-          RocksRowStore copy = open(files.copy(), options.whole());
-          View view = source.uncachedSnapshot()) {
-        copy(new ReadableEntries(view), copy);
-        beforeReplacing.accept(copy);
+      try (RocksRowStore source = openForSalvage(directory, false)) {
+        Salvage salvage = new Salvage(source, corruptFiles);
+        List<KeyRange> gaps = salvage.createFiles(files.copy());
+        try (RocksRowStore copy = openForSalvage(files.copy(), salvage.copiesAll())) {
+          salvage.refill(copy, gaps, this::requireNotClosed);
+          beforeReplacing.accept(copy, gaps);
+        }
       }
       exclusively(files::replace);
       hasUnreadableFile = false;
       corruptFiles.clear();
-    } catch (IOException e) {
+    } catch (RocksDBException | IOException e) {
       throw failure(directory, e);
     }
   }
 
-  private void copy(ReadableEntries entries, RowStore copy) {
-    for (List<Entry> page = entries.next(); !page.isEmpty(); page = entries.next()) {
-      requireNotClosed();
-      Batch batch = new Batch();
-      page.forEach(entry -> batch.put(entry.key(), entry.value()));
-      copy.write(batch);
-    }
+  private RocksRowStore openForSalvage(Path path, boolean autoCompaction) {
+    return new RocksRowStore(path, options, openFiles(path, options.whole(), autoCompaction));
+  }
+
+  @Override
+  public Staging stage() {
+    return whileOpen(open -> new RocksStaging(this, directory));
   }
 
   private void exclusively(FileStep step) throws IOException {

@@ -34,12 +34,13 @@ record SalvageFiles(Path store) {
   /** Completes an interrupted replacement and deletes any leftover salvage files. */
   void finish() throws IOException {
     if (Files.exists(replaced()) && Files.exists(copy()) && !Files.exists(store)) {
-      Files.deleteIfExists(SyncMark.file(store)); // the copy's sequence numbers restart at 0
+      Files.deleteIfExists(SyncMark.file(store)); // the copy's sequence numbers may be lower
       Files.move(copy(), store, ATOMIC_MOVE);
       syncNames();
     }
     StagedRows.delete(replaced());
     StagedRows.delete(copy());
+    StagedRows.delete(Path.of(copy() + ".tmp")); // an unfinished checkpoint
     Files.deleteIfExists(SyncMark.file(copy()));
   }
 

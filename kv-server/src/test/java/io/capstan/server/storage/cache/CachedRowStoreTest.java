@@ -21,7 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -85,7 +85,7 @@ class CachedRowStoreTest {
       case 0 -> cached.write(drop(1 + random.nextInt(2)).put(randomKey(random), NEW));
       case 1 -> cached.reopen();
       case 2 -> cached.replace(List.of(), Path.of("snapshot"));
-      case 3 -> cached.salvage(copy -> {});
+      case 3 -> cached.salvage((copy, lost) -> {});
       case 4 -> {
         disk.afterWrite.set(
             () -> {
@@ -223,7 +223,7 @@ class CachedRowStoreTest {
     }
 
     @Override
-    public void salvage(Consumer<RowStore> beforeReplacing) {
+    public void salvage(BiConsumer<RowStore, List<KeyRange>> beforeReplacing) {
       rows.write(drop(2));
     }
 

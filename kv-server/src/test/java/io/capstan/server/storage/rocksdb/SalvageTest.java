@@ -6,8 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.server.storage.Damage;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.RowStore.Batch;
+import io.capstan.server.storage.RowStore.KeyRange;
 import io.capstan.server.storage.RowStore.PageLimit;
 import io.capstan.server.storage.StoreCorruptException;
 import java.io.IOException;
@@ -44,17 +46,22 @@ class SalvageTest {
           batch.put("key %05d".formatted(i).getBytes(UTF_8), (value + " " + i).getBytes(UTF_8));
         }
         store.write(batch);
+        if (value.equals("old")) {
+          compact(store); // RocksDB would otherwise rewrite the file in the background
+        }
       }
     }
     RocksRowStore.open(directory, OPTIONS).close(); // flushes the WAL to an SST file
   }
 
   private void corruptNewValues(long offset) throws IOException {
-    List<Path> tables =
-        CrashedRocks.files(directory).stream()
-            .filter(file -> file.toString().endsWith(".sst"))
-            .toList();
-    CrashedRocks.flipAt(tables.get(1), offset);
+    CrashedRocks.flipAt(tables().get(1), offset);
+  }
+
+  private List<Path> tables() throws IOException {
+    return CrashedRocks.files(directory).stream()
+        .filter(file -> file.toString().endsWith(".sst"))
+        .toList();
   }
 
   private static Map<String, String> all(RowStore store) {
@@ -82,7 +89,7 @@ class SalvageTest {
       assertThrows(StoreCorruptException.class, () -> all(store));
       assertTrue(store.damage().isPresent());
 
-      store.salvage(copy -> {});
+      store.salvage((copy, lost) -> {});
       store.reopen();
       left = all(store);
       assertEquals(Optional.empty(), store.damage());
@@ -96,14 +103,87 @@ class SalvageTest {
   }
 
   @Test
+  void intactFilesAreNotCopied() throws IOException {
+    Path intact = tables().get(0);
+    Path link = Files.createLink(temporary.resolve("link"), intact);
+    corruptNewValues(10_000);
+    try (RocksRowStore store = RocksRowStore.open(directory, OPTIONS)) {
+      assertThrows(StoreCorruptException.class, () -> all(store));
+      Damage damage = store.assessDamage();
+      assertEquals(3 * Files.size(tables().get(1)), damage.salvageBytes());
+      assertFalse(new KeyRange(key(5_000), key(ROWS)).overlapsAny(damage.ranges()));
+
+      store.salvage((copy, lost) -> assertTrue(lost.get(0).overlapsAny(damage.ranges())));
+
+      assertTrue(Files.isSameFile(link, intact));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void deletedEntriesStayDeletedAndTheStoreCompactsAgain(boolean inLastLevel) throws IOException {
+    Map<String, String> expected;
+    try (RocksRowStore store = RocksRowStore.open(directory, OPTIONS)) {
+      compact(store);
+      Batch deletes = new Batch().deleteRange(key(9_000), key(9_500));
+      for (int i = 0; i < ROWS; i += 2) {
+        deletes.delete(key(i));
+      }
+      store.write(deletes);
+      expected = all(store);
+    }
+    RocksRowStore.open(directory, OPTIONS).close();
+    CrashedRocks.flipAt(tables().get(inLastLevel ? 0 : 1), 5_000);
+    CrashedRocks.flipAt(tables().get(inLastLevel ? 0 : 1), 15_000);
+
+    try (RocksRowStore store = RocksRowStore.open(directory, OPTIONS)) {
+      assertThrows(StoreCorruptException.class, () -> all(store));
+      store.salvage((copy, lost) -> assertFalse(lost.contains(KeyRange.ALL)));
+      store.reopen();
+      compact(store);
+
+      Map<String, String> left = all(store);
+      assertTrue(expected.entrySet().containsAll(left.entrySet()));
+      assertTrue(left.size() >= expected.size() - 2 * LOST_MAX, left.size() + " are left");
+    }
+  }
+
+  @Test
+  void aFileThatCannotBeRewrittenNeedsACopyOfTheStore() throws IOException {
+    corruptNewValues(20);
+    try (RocksRowStore store = RocksRowStore.open(directory, OPTIONS)) {
+      assertThrows(StoreCorruptException.class, () -> all(store));
+      long footer = Files.size(tables().get(1)) - 1;
+      corruptNewValues(footer);
+      assertEquals(Damage.anywhere(store), store.assessDamage());
+      corruptNewValues(footer); // restores it
+
+      store.salvage((copy, lost) -> assertEquals(List.of(KeyRange.ALL), lost));
+      store.reopen();
+
+      assertTrue(all(store).size() >= ROWS - LOST_MAX);
+      assertTrue(all(store).values().stream().allMatch(value -> value.startsWith("new")));
+    }
+  }
+
+  private static void compact(RowStore store) {
+    assertTrue(store.space().compact(List.of(KeyRange.ALL), () -> Long.MAX_VALUE, bytes -> {}));
+  }
+
+  private static byte[] key(int number) {
+    return "key %05d".formatted(number).getBytes(UTF_8);
+  }
+
+  @Test
   void theStoreIsUnchangedIfTheLossCannotBeRecorded() throws IOException {
     corruptNewValues(20);
     try (RocksRowStore store = RocksRowStore.open(directory, OPTIONS)) {
+      assertThrows(StoreCorruptException.class, () -> all(store));
       assertThrows(
           IllegalStateException.class,
           () ->
               store.salvage(
-                  copy -> {
+                  (copy, lost) -> {
                     throw new IllegalStateException("no room for the note");
                   }));
       store.reopen();

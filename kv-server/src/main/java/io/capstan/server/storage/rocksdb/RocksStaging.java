@@ -1,0 +1,64 @@
+package io.capstan.server.storage.rocksdb;
+
+import io.capstan.server.storage.Staging;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.rocksdb.IngestExternalFileOptions;
+
+/** A {@link Staging} in SST files, which wait in a subdirectory of the store. */
+final class RocksStaging implements Staging {
+  private static final String DIRECTORY = "staging";
+
+  /** Less than half of the 20 files in level 0 at which RocksDB slows writes. */
+  private static final int LEVEL_ZERO_FILES_MAX = 8;
+
+  private final RocksRowStore store;
+  private final Path directory;
+  private final StagedRows files;
+
+  RocksStaging(RocksRowStore store, Path storeDirectory) throws IOException {
+    this.store = store;
+    this.directory =
+        Files.createTempDirectory(Files.createDirectories(storeDirectory.resolve(DIRECTORY)), "");
+    this.files = new StagedRows(directory);
+  }
+
+  /** Deletes the files that an earlier process left behind. */
+  static void deleteAll(Path storeDirectory) {
+    StagedRows.delete(storeDirectory.resolve(DIRECTORY));
+  }
+
+  @Override
+  public void add(byte[] key, byte[] value) {
+    files.add(key, value);
+  }
+
+  @Override
+  public void finish() {
+    files.finish();
+  }
+
+  @Override
+  public boolean shouldWait() {
+    String count = store.whileOpen(open -> open.db().getProperty("rocksdb.num-files-at-level0"));
+    return store.isCompactable() && Integer.parseInt(count) >= LEVEL_ZERO_FILES_MAX;
+  }
+
+  @Override
+  public void ingest() {
+    store.runWhileOpen(
+        open -> {
+          open.makeDurable(); // The files bypass the log, and must not overtake its writes.
+          try (IngestExternalFileOptions options = new IngestExternalFileOptions()) {
+            open.db().ingestExternalFile(StagedRows.links(directory), options.setMoveFiles(true));
+          }
+        });
+  }
+
+  @Override
+  public void close() {
+    files.close();
+    StagedRows.delete(directory);
+  }
+}
