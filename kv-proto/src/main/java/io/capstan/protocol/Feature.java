@@ -106,6 +106,10 @@ public enum Feature {
       10,
       "copying a transaction's idempotency key",
       "A transaction's idempotency key is forgotten when the keyspace of its first step is dropped or replaced, even if it wrote to other keyspaces."),
+  ROW_INDEXES(
+      10,
+      "indexing EVENTUAL rows",
+      "EVENTUAL rows have no [indexes](../internals/storage.md#indexes-of-eventual-rows), so tombstone GC and repair read whole slices, and short scans are slower. Each node builds them in the background afterward."),
   SHARED_CHECKPOINTS(
       10,
       "sharing checkpoints while a node is down",

@@ -49,6 +49,7 @@ final class EventualShards implements AutoCloseable {
   private final EventualStatus status;
   private final ReplicaRequests requests;
   private final TombstoneGcTask purges;
+  private final EventualIndexing indexing;
 
   /**
    * Wires the components and starts connecting to the other members.
@@ -119,6 +120,7 @@ final class EventualShards implements AutoCloseable {
             tracing,
             gc.participant());
     purges = gc.start(decisions, requests);
+    indexing = new EventualIndexing(replicas, runtime.timers());
     view.listen(this::follow);
   }
 
@@ -206,6 +208,7 @@ final class EventualShards implements AutoCloseable {
     metrics.count(Metric.CLOCK_SKEW_REFUSED, skew::refused);
     metrics.watch(Metric.EVENTUAL_REACHABLE, status::reachable);
     purges.watch(metrics);
+    indexing.watch(metrics);
     checks.setListener(metrics.staleness()::compared);
   }
 
@@ -213,6 +216,7 @@ final class EventualShards implements AutoCloseable {
   public void close() {
     clocks.close();
     purges.close();
+    indexing.close();
     quorums.delivery().close();
     repair.close();
     replicas.fileRepair.close();

@@ -4,10 +4,13 @@ import io.capstan.error.CapstanException;
 import io.capstan.protocol.Feature;
 import io.capstan.server.eventual.replica.ClosedStamps;
 import io.capstan.server.eventual.replica.Completeness;
+import io.capstan.server.observability.progress.LongOperations;
 import io.capstan.server.storage.IoBudget;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.files.DiskGuard;
+import io.capstan.server.storage.files.Identity;
 import java.util.Optional;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -19,6 +22,8 @@ import java.util.function.Supplier;
  * @param gcRefusal supplies an error while tombstone GC would prevent a downgrade to release 1
  * @param full supplies the reason why the disk cannot take more rows, or empty if it can
  * @param spareBytes supplies the free disk space beyond the reserve
+ * @param diskFormat supplies the format with which the data directory is marked
+ * @param operations lists the progress of long work on the store
  * @param diskBytes the capacity of the disk, or 0 if unknown
  */
 record EventualStorage(
@@ -28,9 +33,11 @@ record EventualStorage(
     Supplier<Optional<CapstanException>> gcRefusal,
     Supplier<Optional<String>> full,
     LongSupplier spareBytes,
+    IntSupplier diskFormat,
+    LongOperations operations,
     long diskBytes,
     IoBudget ioBudget) {
-  static EventualStorage of(NodeStorage storage) {
+  static EventualStorage of(NodeStorage storage, LongOperations operations) {
     DiskGuard disk = storage.disk();
     return new EventualStorage(
         storage.eventual(),
@@ -39,6 +46,8 @@ record EventualStorage(
         () -> storage.downgradeGuard().refusal(Feature.TOMBSTONE_GC),
         () -> disk.admitsWrite() ? Optional.empty() : Optional.of(disk.refusal()),
         disk::spareBytes,
+        storage.directory()::format,
+        operations,
         disk.totalBytes(),
         storage.ioBudget());
   }
@@ -52,6 +61,8 @@ record EventualStorage(
         Optional::empty,
         Optional::empty,
         () -> Long.MAX_VALUE,
+        () -> Identity.FORMAT_MAX,
+        new LongOperations(() -> 0),
         0,
         IoBudget.UNLIMITED);
   }

@@ -107,7 +107,7 @@ final class NodeComponents {
     eventual =
         new EventualShards(
             config,
-            EventualStorage.of(storage),
+            EventualStorage.of(storage, bulk.operations()),
             decisions,
             view,
             links,

@@ -4,6 +4,7 @@ import io.capstan.ring.PartKey;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.ExpiryMark;
 import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.server.eventual.index.IndexCheck;
 import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
@@ -108,6 +109,7 @@ final class DiskWatch {
 
   /** Reports the rows lost when the disk's content changes from {@code before} to {@code after}. */
   void loses(RowStore before, RowStore after) {
+    IndexCheck.mismatch(after).ifPresent(why -> judge.violated(node + ", after a crash: " + why));
     for (int key = 0; key < keys.size(); key++) {
       Stamp latest = stamp(before, keys.get(key));
       Stamp left = stamp(after, keys.get(key));

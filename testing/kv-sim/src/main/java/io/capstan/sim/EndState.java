@@ -3,6 +3,7 @@ package io.capstan.sim;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.server.eventual.index.IndexCheck;
 import io.capstan.server.storage.RowCodec;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -29,6 +30,7 @@ final class EndState {
   /** Returns true if all replicas are identical and on their planned nodes. */
   boolean isSettled() {
     return nodes.stream().allMatch(node -> node.isReady() && node.hints().isEmpty())
+        && nodes.stream().allMatch(this::hasExpectedIndexes)
         && !areMoving()
         && keys().allMatch(key -> leftBehind(key).isEmpty())
         && keys().allMatch(key -> rows(key).values().stream().distinct().count() == 1)
@@ -45,7 +47,10 @@ final class EndState {
         judge.violated(node.id() + " is not ready after all faults were healed");
       } else if (!node.hints().isEmpty()) {
         judge.violated(node.id() + " still has undelivered hints: " + node.hints());
+      } else if (!hasExpectedIndexes(node)) {
+        judge.violated(node.id() + " has unfinished indexes, or built them before the upgrade");
       }
+      IndexCheck.mismatch(node.disk()).ifPresent(why -> judge.violated(node.id() + ": " + why));
     }
     if (areMoving()) {
       judge.violated(
@@ -61,6 +66,10 @@ final class EndState {
               }
               judge.atEnd(key, rows(key));
             });
+  }
+
+  private boolean hasExpectedIndexes(SimulatedNode node) {
+    return IndexCheck.isComplete(node.disk()) == plan.isUpgraded();
   }
 
   private IntStream keys() {

@@ -37,7 +37,7 @@ public final class PageKeys {
   private static final int LEAF_ENTRIES_MAX = 1 << 16;
 
   /** With fewer slices than this, a seek in each is cheaper than the key index. */
-  private static final int SLICES_MIN = 16;
+  private static final int SLICES_MIN = 32;
 
   // The row lookups, and the index entries, that cost about as much as a seek in one slice.
   private static final int LOOKUPS_PER_SEEK = 2;

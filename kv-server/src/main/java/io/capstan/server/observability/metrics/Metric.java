@@ -363,6 +363,16 @@ public enum Metric {
           + " first reached it; normally up to eventual-compare-interval"),
   EVENTUAL_DELETED_ROWS(
       "capstan_eventual_deleted_rows", Kind.GAUGE, Labels.NONE, "tombstones on this node"),
+  EVENTUAL_UNINDEXED_SLICES(
+      "capstan_eventual_unindexed_slices",
+      Kind.GAUGE,
+      Labels.NONE,
+      "slices whose indexes this node has yet to build, summed over the keyspaces"),
+  EVENTUAL_INDEX_BUILDS(
+      "capstan_eventual_index_builds_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "slices whose indexes this node has built from their rows"),
   EVENTUAL_PURGED_ROWS(
       "capstan_eventual_purged_rows_total",
       Kind.COUNTER,
