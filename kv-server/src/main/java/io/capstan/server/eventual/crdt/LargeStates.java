@@ -1,7 +1,11 @@
 package io.capstan.server.eventual.crdt;
 
+import io.capstan.ring.CrdtKey;
 import io.capstan.server.core.Row;
+import io.capstan.server.eventual.merkle.Leaf;
+import io.capstan.server.eventual.quorum.Confirmation;
 import io.capstan.server.eventual.quorum.ForwardingReplica;
+import io.capstan.server.eventual.quorum.KeyRows;
 import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.ReplicaWrite;
@@ -12,6 +16,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /** A decorator that moves responses with large CRDT states, which are slow to merge, to workers. */
 public final class LargeStates extends ForwardingReplica {
@@ -45,11 +50,36 @@ public final class LargeStates extends ForwardingReplica {
   public CompletionStage<Optional<Row>> read(ReplicaKey key) {
     return remote
         .read(key)
+        .thenCompose(row -> isLarge(row) ? onWorker(row) : CompletableFuture.completedFuture(row));
+  }
+
+  @Override
+  public CompletionStage<Confirmation<Optional<Row>>> confirm(ReplicaKey key, Leaf leaf) {
+    return remote
+        .confirm(key, leaf)
         .thenCompose(
-            row ->
-                row.filter(found -> found.isCrdt() && found.payload().size() > LARGE_BYTES)
-                        .isPresent()
-                    ? CompletableFuture.supplyAsync(() -> row, workers)
-                    : CompletableFuture.completedFuture(row));
+            response ->
+                isLarge(response.others()) || isConfirmedCrdt(key, response)
+                    ? onWorker(response)
+                    : CompletableFuture.completedFuture(response));
+  }
+
+  @Override
+  public CompletionStage<Confirmation<KeyRows>> confirmAll(
+      List<ReplicaKey> keys, List<@Nullable Leaf> leaves) {
+    return remote.confirmAll(keys, leaves);
+  }
+
+  /** Returns true if the coordinator's own state, of unknown size, will be decoded next. */
+  private static boolean isConfirmedCrdt(ReplicaKey key, Confirmation<?> response) {
+    return !response.confirmed().isEmpty() && CrdtKey.containing(key.key()).isPresent();
+  }
+
+  private static boolean isLarge(Optional<Row> row) {
+    return row.filter(found -> found.isCrdt() && found.payload().size() > LARGE_BYTES).isPresent();
+  }
+
+  private <T> CompletionStage<T> onWorker(T response) {
+    return CompletableFuture.supplyAsync(() -> response, workers);
   }
 }

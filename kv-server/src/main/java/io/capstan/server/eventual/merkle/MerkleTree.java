@@ -28,7 +28,7 @@ public final class MerkleTree {
 
   static final int BITS_MIN = 4;
   static final int LEAF_BYTES = 2 * Long.BYTES;
-  private static final int ROWS_PER_LEAF = 2;
+  private static final int ROWS_PER_LEAF = 1;
   private static final AtomicLongArray ZEROS = new AtomicLongArray(0);
 
   // Modified under this. Two words per leaf, allocated lazily because many slices are empty.

@@ -356,7 +356,8 @@ public final class MerkleTrees {
     return published;
   }
 
-  private void wantScan() {
+  /** Makes the {@link Scrubber} look for missing trees soon. */
+  public void wantScan() {
     if (!isScanWanted.get()) {
       isScanWanted.set(true);
     }

@@ -1,16 +1,19 @@
 package io.capstan.server.eventual.quorum;
 
 import io.capstan.server.core.Row;
+import io.capstan.server.eventual.merkle.LeafRead;
 import io.capstan.server.eventual.merkle.MerkleRequest;
 import io.capstan.server.eventual.merkle.MerkleResponse;
 import io.capstan.server.eventual.merkle.SliceSum;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A base class for decorators that forwards calls to another replica. {@link #storeAll} is not
- * forwarded, so that a decorator's {@link #store} sees every row. Thread-safe.
+ * forwarded, so that a decorator's {@link #store} sees every row. Neither are {@link #confirm} and
+ * {@link #confirmAll}, which use its {@link #leaf} and its reads. Thread-safe.
  */
 public abstract class ForwardingReplica implements Replica {
   private final Replica delegate;
@@ -47,6 +50,11 @@ public abstract class ForwardingReplica implements Replica {
   @Override
   public CompletionStage<KeyRows> readAll(List<ReplicaKey> keys) {
     return delegate.readAll(keys);
+  }
+
+  @Override
+  public @Nullable LeafRead leaf(ReplicaKey key, int bitsMax) {
+    return delegate.leaf(key, bitsMax);
   }
 
   @Override

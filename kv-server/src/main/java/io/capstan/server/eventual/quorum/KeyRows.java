@@ -30,6 +30,15 @@ public final class KeyRows {
     rows.add(null);
   }
 
+  /** Appends the row at a position of another list, or skips the key if that list did. */
+  void addFrom(KeyRows other, int position) {
+    if (other.has(position)) {
+      add(other.row(position));
+    } else {
+      skip();
+    }
+  }
+
   /** Returns the position from which all keys are skipped. */
   public int size() {
     return rows.size();
@@ -47,6 +56,9 @@ public final class KeyRows {
 
   /** Returns the rows on which this and the other replica agree. The other keys are skipped. */
   KeyRows agreeing(KeyRows other) {
+    if (other.equals(this)) {
+      return this;
+    }
     KeyRows agreed = new KeyRows();
     for (int i = 0; i < size(); i++) {
       if (has(i) && other.has(i) && Objects.equals(row(i), other.row(i))) {

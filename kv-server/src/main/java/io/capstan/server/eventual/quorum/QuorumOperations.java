@@ -8,6 +8,7 @@ import io.capstan.server.core.quorum.PageQuorum;
 import io.capstan.server.core.quorum.QuorumRead;
 import io.capstan.server.core.quorum.QuorumWrite;
 import io.capstan.server.core.quorum.SessionFloor;
+import io.capstan.server.eventual.merkle.Leaf;
 import io.capstan.server.observability.tracing.Span;
 import java.time.Duration;
 import java.util.Collection;
@@ -38,6 +39,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
   private final HedgeDelay hedgeDelay;
   private final IntPredicate hasRegisters;
   private final InFlightRuns runs;
+  private final Confirmations confirmations;
   private final LongPredicate memory;
 
   /**
@@ -63,6 +65,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
     this.times = new ReplicaTimes(ticker);
     this.hedgeDelay = new HedgeDelay(hedgeAfter, ticker.nanos());
     this.runs = new InFlightRuns(ticker, timers);
+    this.confirmations = new Confirmations(ticker);
     this.memory = bytes -> true;
   }
 
@@ -84,6 +87,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
     this.hedgeDelay = all.hedgeDelay;
     this.hasRegisters = all.hasRegisters;
     this.runs = all.runs;
+    this.confirmations = all.confirmations;
   }
 
   @Override
@@ -116,6 +120,12 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
               @Override
               public CompletionStage<Optional<Row>> read(ReplicaKey key) {
                 return readUnsynced(key);
+              }
+
+              @Override
+              public CompletionStage<Confirmation<Optional<Row>>> confirm(
+                  ReplicaKey key, Leaf leaf) {
+                return replica.confirm(key, leaf);
               }
             });
   }
@@ -179,19 +189,22 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
   @Override
   public CompletionStage<AgreedRows> readAgreed(
       List<ReplicaKey> keys, List<String> nodes, int needed, long deadlineNanos) {
-    Function<Replica, CompletionStage<KeyRows>> request = replica -> replica.readAll(keys);
     String nearest = nodes.get(0);
     // The nearest replica is the coordinator's own, which responds at once and needs no hedging.
     CompletionStage<AgreedRows> agreed =
         needed == 1
-            ? ask(nearest, request).thenApply(rows -> new AgreedRows(rows, Set.of(nearest)))
-            : readInBulk(
-                    request,
-                    KeyRows::footprint,
-                    List.of(new PageQuorum.Need(nodes, needed)),
-                    deadlineNanos)
-                .thenApply(AgreedRows::of);
+            ? ask(nearest, replica -> replica.readAll(keys))
+                .thenApply(rows -> new AgreedRows(rows, Set.of(nearest)))
+            : readConfirmed(keys, new PageQuorum.Need(nodes, needed), deadlineNanos);
     return agreed.exceptionally(noQuorum -> AgreedRows.none());
+  }
+
+  private CompletionStage<AgreedRows> readConfirmed(
+      List<ReplicaKey> keys, PageQuorum.Need need, long deadlineNanos) {
+    ConfirmedRead read = new ConfirmedRead(confirmations, keys);
+    return readInBulk(read::readAll, KeyRows::footprint, List.of(need), deadlineNanos)
+        .whenComplete((rows, failure) -> read.release())
+        .thenApply(AgreedRows::of);
   }
 
   private <T> CompletionStage<Map<String, T>> readInBulk(
@@ -230,6 +243,10 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
   /** Records a node's response time, given the {@link #now} at which the request was sent. */
   void answered(String node, long askedNanos) {
     times.note(node, askedNanos);
+  }
+
+  public Confirmations confirmations() {
+    return confirmations;
   }
 
   public ReplicaTimes times() {

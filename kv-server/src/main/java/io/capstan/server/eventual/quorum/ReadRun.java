@@ -23,6 +23,7 @@ final class ReadRun extends QuorumRun<ReadEffect> {
   private static final int LARGE_ROW_BYTES = 4 << 10;
 
   private final ReplicaKey key;
+  private final @Nullable ConfirmedRead requests;
   private final ReadOutcome<ReadResult> result = new ReadOutcome<>();
   // Guarded by this.
   private final QuorumRead read;
@@ -32,6 +33,8 @@ final class ReadRun extends QuorumRun<ReadEffect> {
     super(owner, deadlineNanos);
     this.key = key;
     this.read = read;
+    this.requests =
+        read.needed() == 1 ? null : new ConfirmedRead(owner.confirmations(), List.of(key));
   }
 
   CompletionStage<ReadResult> result() {
@@ -49,12 +52,15 @@ final class ReadRun extends QuorumRun<ReadEffect> {
 
   @Override
   List<ReadEffect> expired() {
+    if (requests != null) {
+      requests.release();
+    }
     return read.expired();
   }
 
   @Override
   List<ReadEffect> hedge() {
-    return result.isDone() && chargedBytes > LARGE_ROW_BYTES ? read.expired() : read.hedge();
+    return result.isDone() && chargedBytes > LARGE_ROW_BYTES ? expired() : read.hedge();
   }
 
   @Override
@@ -91,7 +97,7 @@ final class ReadRun extends QuorumRun<ReadEffect> {
 
   private void ask(String node) {
     Futures.onCompletion(
-        owner.ask(node, replica -> replica.read(key)),
+        owner.ask(node, replica -> requests == null ? replica.read(key) : requests.read(replica)),
         (row, failure) -> {
           if (failure != null) {
             step(() -> read.lost(node));

@@ -3,6 +3,8 @@ package io.capstan.server.eventual.quorum;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.core.Row;
+import io.capstan.server.eventual.merkle.Leaf;
+import io.capstan.server.eventual.merkle.LeafRead;
 import io.capstan.server.eventual.merkle.MerkleRequest;
 import io.capstan.server.eventual.merkle.MerkleResponse;
 import io.capstan.server.eventual.merkle.SliceSum;
@@ -12,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A coordinator's interface to the slice replicas on one node, local or remote.
@@ -58,6 +61,32 @@ public interface Replica {
    */
   default CompletionStage<KeyRows> readAll(List<ReplicaKey> keys) {
     return CompletableFuture.completedFuture(new KeyRows());
+  }
+
+  /**
+   * Reads a key's Merkle leaf at a depth of at most {@code bitsMax}, without blocking. Returns null
+   * if the replica is remote, has no tree, or would not return the key's row at once.
+   */
+  default @Nullable LeafRead leaf(ReplicaKey key, int bitsMax) {
+    return null;
+  }
+
+  /** Confirms that the replica has the same leaf for a key, or else reads like {@link #read}. */
+  default CompletionStage<Confirmation<Optional<Row>>> confirm(ReplicaKey key, Leaf leaf) {
+    var compared = Confirmation.compare(this, List.of(key), List.of(leaf));
+    return compared.others().isEmpty()
+        ? CompletableFuture.completedFuture(compared.with(Optional.empty()))
+        : read(key).thenApply(compared::with);
+  }
+
+  /**
+   * Confirms the keys for which the replica has the same leaf, and reads the others like {@link
+   * #readAll}.
+   */
+  default CompletionStage<Confirmation<KeyRows>> confirmAll(
+      List<ReplicaKey> keys, List<@Nullable Leaf> leaves) {
+    var compared = Confirmation.compare(this, keys, leaves);
+    return readAll(compared.others()).thenApply(compared::with);
   }
 
   /** Returns a page of rows in scan order, including tombstones and expired rows. */

@@ -1,6 +1,7 @@
 package io.capstan.server.eventual.quorum;
 
 import io.capstan.server.core.Row;
+import io.capstan.server.eventual.merkle.Leaf;
 import io.capstan.server.observability.tracing.Span;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -47,6 +48,11 @@ public final class TracedReplica extends ForwardingReplica {
   @Override
   public CompletionStage<Optional<Row>> read(ReplicaKey key) {
     return traced("read", target -> target.read(key));
+  }
+
+  @Override
+  public CompletionStage<Confirmation<Optional<Row>>> confirm(ReplicaKey key, Leaf leaf) {
+    return traced("read", target -> target.confirm(key, leaf));
   }
 
   @Override

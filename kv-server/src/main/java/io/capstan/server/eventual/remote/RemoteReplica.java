@@ -12,9 +12,11 @@ import io.capstan.peer.v1.TreeParts;
 import io.capstan.peer.v1.TreeSums;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
+import io.capstan.server.eventual.merkle.Leaf;
 import io.capstan.server.eventual.merkle.MerkleRequest;
 import io.capstan.server.eventual.merkle.MerkleResponse;
 import io.capstan.server.eventual.merkle.SliceSum;
+import io.capstan.server.eventual.quorum.Confirmation;
 import io.capstan.server.eventual.quorum.KeyRows;
 import io.capstan.server.eventual.quorum.KnownRows;
 import io.capstan.server.eventual.quorum.PageRequest;
@@ -26,6 +28,7 @@ import io.capstan.server.eventual.quorum.Stored;
 import io.capstan.server.observability.tracing.Span;
 import io.capstan.server.storage.ScanOrder;
 import java.nio.ShortBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -122,15 +125,37 @@ public final class RemoteReplica implements Replica {
 
   @Override
   public CompletionStage<KeyRows> readAll(List<ReplicaKey> keys) {
+    return confirmAll(keys, new ArrayList<>()).thenApply(Confirmation::others);
+  }
+
+  @Override
+  public CompletionStage<Confirmation<Optional<Row>>> confirm(ReplicaKey key, Leaf leaf) {
+    var request =
+        ReplicaRequest.newBuilder()
+            .setRead(key.key())
+            .setLeaves(ConfirmationCodec.encode(List.of(leaf)));
+    return send(key.keyspaceIncarnation(), request)
+        .thenApply(
+            answer -> ConfirmationCodec.decode(answer, ReplicaCodec.decode(answer.getRow())));
+  }
+
+  @Override
+  public CompletionStage<Confirmation<KeyRows>> confirmAll(
+      List<ReplicaKey> keys, List<@Nullable Leaf> leaves) {
     var message = ReadKeys.newBuilder();
     keys.forEach(key -> message.addKeys(key.key()));
-    return send(keys.get(0).keyspaceIncarnation(), ReplicaRequest.newBuilder().setReadKeys(message))
-        .thenApply(answer -> ReplicaCodec.decode(answer.getKeyRows()))
+    var request =
+        ReplicaRequest.newBuilder()
+            .setReadKeys(message)
+            .setLeaves(ConfirmationCodec.encode(leaves));
+    return send(keys.get(0).keyspaceIncarnation(), request)
         .exceptionallyCompose(
             failure ->
                 mayServeSingleKeys(CapstanException.from(failure).failure())
-                    ? CompletableFuture.completedFuture(new KeyRows())
-                    : CompletableFuture.failedFuture(failure));
+                    ? CompletableFuture.completedFuture(ReplicaAnswer.getDefaultInstance())
+                    : CompletableFuture.failedFuture(failure))
+        .thenApply(
+            answer -> ConfirmationCodec.decode(answer, ReplicaCodec.decode(answer.getKeyRows())));
   }
 
   /**

@@ -18,6 +18,7 @@ import io.capstan.peer.v1.TreeSums;
 import io.capstan.ring.KeySlices;
 import io.capstan.server.core.quorum.PurgeHorizon;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
+import io.capstan.server.eventual.merkle.Leaf;
 import io.capstan.server.eventual.merkle.MerkleRequest;
 import io.capstan.server.eventual.merkle.MerkleResponse;
 import io.capstan.server.eventual.merkle.SliceParts;
@@ -95,17 +96,8 @@ public final class ReplicaRequests {
       case MUTATIONS ->
           store(local, request, request.getMutations().getMutationsList())
               .thenApply(stored -> ReplicaAnswer.newBuilder().setStoredRows(stored));
-      case READ ->
-          local
-              .read(key(request, request.getRead()))
-              .thenApply(row -> ReplicaAnswer.newBuilder().setRow(ReplicaCodec.encode(row)));
-      case READ_KEYS -> {
-        List<ReplicaKey> keys = new ArrayList<>(request.getReadKeys().getKeysCount());
-        request.getReadKeys().getKeysList().forEach(key -> keys.add(key(request, key)));
-        yield local
-            .readAll(keys)
-            .thenApply(rows -> ReplicaAnswer.newBuilder().setKeyRows(ReplicaCodec.encode(rows)));
-      }
+      case READ -> read(local, request);
+      case READ_KEYS -> readAll(local, request);
       case PAGE -> page(local, page(request, request.getPage(), ScanOrder.FORWARD));
       case REVERSE_PAGE -> page(local, page(request, request.getReversePage(), ScanOrder.REVERSE));
       case SUM -> {
@@ -141,6 +133,28 @@ public final class ReplicaRequests {
           throw CapstanException.of(
               Failure.OPERATION_UNSUPPORTED, "this node does not support the request");
     };
+  }
+
+  private CompletionStage<ReplicaAnswer.Builder> read(Replica local, ReplicaRequest request) {
+    ReplicaKey key = key(request, request.getRead());
+    Leaf leaf = ConfirmationCodec.leaves(request, 1).get(0);
+    return leaf == null
+        ? local
+            .read(key)
+            .thenApply(row -> ReplicaAnswer.newBuilder().setRow(ReplicaCodec.encode(row)))
+        : local
+            .confirm(key, leaf)
+            .thenApply(
+                done -> ConfirmationCodec.encode(done).setRow(ReplicaCodec.encode(done.others())));
+  }
+
+  private CompletionStage<ReplicaAnswer.Builder> readAll(Replica local, ReplicaRequest request) {
+    List<ReplicaKey> keys = new ArrayList<>(request.getReadKeys().getKeysCount());
+    request.getReadKeys().getKeysList().forEach(key -> keys.add(key(request, key)));
+    return local
+        .confirmAll(keys, ConfirmationCodec.leaves(request, keys.size()))
+        .thenApply(
+            done -> ConfirmationCodec.encode(done).setKeyRows(ReplicaCodec.encode(done.others())));
   }
 
   private CompletionStage<ReplicaAnswer.Builder> close(

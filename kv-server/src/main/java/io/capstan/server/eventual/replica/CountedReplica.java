@@ -3,6 +3,7 @@ package io.capstan.server.eventual.replica;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.core.Row;
+import io.capstan.server.eventual.merkle.LeafRead;
 import io.capstan.server.eventual.merkle.MerkleRequest;
 import io.capstan.server.eventual.merkle.MerkleResponse;
 import io.capstan.server.eventual.merkle.SliceSum;
@@ -21,6 +22,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The view of the local replica used by all coordinators, which keeps it out of quorums while it
@@ -64,6 +66,12 @@ public final class CountedReplica extends ForwardingReplica {
   @Override
   public CompletionStage<KeyRows> readAll(List<ReplicaKey> keys) {
     return readIfComplete(() -> super.readAll(keys));
+  }
+
+  @Override
+  public @Nullable LeafRead leaf(ReplicaKey key, int bitsMax) {
+    LeafRead leaf = completeness.loss().isEmpty() ? super.leaf(key, bitsMax) : null;
+    return completeness.loss().isEmpty() ? leaf : null;
   }
 
   @Override

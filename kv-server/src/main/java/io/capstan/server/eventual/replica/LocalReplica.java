@@ -5,6 +5,7 @@ import io.capstan.error.Failure;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
+import io.capstan.server.eventual.merkle.LeafRead;
 import io.capstan.server.eventual.merkle.MerkleRequest;
 import io.capstan.server.eventual.merkle.MerkleResponse;
 import io.capstan.server.eventual.merkle.MerkleTree;
@@ -27,9 +28,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -165,9 +169,13 @@ public final class LocalReplica implements Replica {
   @Override
   public CompletionStage<Optional<Row>> read(ReplicaKey key) {
     try {
-      Optional<Row> row = translatingFailures(() -> rows.get(key));
+      byte[] diskKey = key.toBytes();
+      Optional<Row> row = translatingFailures(() -> Optional.ofNullable(rows.get(diskKey)));
+      if (!writer.unsynced().contains(diskKey)) {
+        return CompletableFuture.completedFuture(row);
+      }
       long bytes = row.map(found -> found.payload().size()).orElse(0);
-      return writer.unsynced().once(row, bytes, Stream.of(key).map(ReplicaKey::toBytes));
+      return writer.unsynced().once(row, bytes, Stream.of(diskKey));
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -204,6 +212,16 @@ public final class LocalReplica implements Replica {
     return CompletableFuture.completedFuture(found);
   }
 
+  /** Checks for a pending sync after reading the leaf, as {@link #read} does after the row. */
+  @Override
+  public @Nullable LeafRead leaf(ReplicaKey key, int bitsMax) {
+    KeyspaceSlice slice = new KeyspaceSlice(key.keyspaceIncarnation(), key.slice());
+    LeafRead leaf = writer.trees().leaf(slice, key.key(), bitsMax);
+    return leaf == null || writer.unsynced().contains(key.toBytes()) || !isReachable()
+        ? null
+        : leaf;
+  }
+
   /** Skips requests that time out while queued, so that no work is wasted under overload. */
   @Override
   public CompletionStage<RowPage> page(PageRequest request) {
@@ -233,23 +251,27 @@ public final class LocalReplica implements Replica {
 
   @Override
   public CompletionStage<SliceSum> sum(int keyspaceIncarnation, int slice) {
-    return CompletableFuture.supplyAsync(
-            () -> translatingFailures(() -> tree(keyspaceIncarnation, slice).total()), scanners)
-        .thenCompose(writer.unsynced()::onceAll);
+    return fromTree(new KeyspaceSlice(keyspaceIncarnation, slice), tree -> true, MerkleTree::total);
   }
 
   @Override
   public CompletionStage<MerkleResponse> tree(MerkleRequest question) {
-    return CompletableFuture.supplyAsync(
-            () ->
-                translatingFailures(
-                    () -> tree(question.keyspaceIncarnation(), question.slice()).answer(question)),
-            scanners)
-        .thenCompose(writer.unsynced()::onceAll);
+    return fromTree(
+        new KeyspaceSlice(question.keyspaceIncarnation(), question.slice()),
+        MerkleTree::hasLeaves,
+        tree -> tree.answer(question));
   }
 
-  private MerkleTree tree(int keyspaceIncarnation, int slice) {
-    return writer.trees().of(new KeyspaceSlice(keyspaceIncarnation, slice));
+  /**
+   * Queries a tree that is ready on the calling thread, so that no other slice's scan delays it.
+   */
+  private <T> CompletionStage<T> fromTree(
+      KeyspaceSlice slice, Predicate<MerkleTree> isReady, Function<MerkleTree, T> query) {
+    Optional<MerkleTree> ready = writer.trees().find(slice).filter(isReady);
+    Supplier<T> answer = () -> query.apply(ready.orElseGet(() -> writer.trees().of(slice)));
+    return CompletableFuture.supplyAsync(
+            () -> translatingFailures(answer), ready.isPresent() ? Runnable::run : scanners)
+        .thenCompose(writer.unsynced()::onceAll);
   }
 
   /** Runs a read, translating storage failures into errors for the caller. */

@@ -7,6 +7,7 @@ import io.capstan.runtime.Stamper;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.eventual.crdt.CrdtFolder;
+import io.capstan.server.eventual.merkle.LeafRead;
 import io.capstan.server.eventual.merkle.MerkleRequest;
 import io.capstan.server.eventual.merkle.MerkleResponse;
 import io.capstan.server.eventual.merkle.SliceSum;
@@ -190,6 +191,11 @@ public final class FakeReplica implements Replica, AutoCloseable {
   @Override
   public CompletionStage<KeyRows> readAll(List<ReplicaKey> keys) {
     return answer(() -> real.readAll(keys));
+  }
+
+  @Override
+  public @Nullable LeafRead leaf(ReplicaKey key, int bitsMax) {
+    return reachable && failing == null && !mute ? real.leaf(key, bitsMax) : null;
   }
 
   @Override
