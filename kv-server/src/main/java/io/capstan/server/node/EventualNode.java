@@ -18,6 +18,7 @@ import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.remote.ReplicaRequests;
 import io.capstan.server.eventual.replica.ClosedStamps;
 import io.capstan.server.eventual.replica.Completeness;
+import io.capstan.server.eventual.replica.WriterThreads;
 import io.capstan.server.eventual.slice.Decisions;
 import io.capstan.server.eventual.slice.EventualStatus;
 import io.capstan.server.eventual.slice.KnownEpochs;
@@ -62,6 +63,7 @@ public final class EventualNode {
    * @param epochs asks the other nodes for their metadata epochs
    * @param fetch requests the metadata of a newer epoch, which is then delivered through {@link
    *     #onClusterState}
+   * @param writers the number of partitions that write rows
    * @param threads runs all background work of the node
    * @param waiting how a background thread waits for another node
    */
@@ -75,6 +77,7 @@ public final class EventualNode {
       ReplicaPeers peers,
       Function<String, CompletionStage<Long>> clockOf,
       ReplicaRuntime runtime,
+      int writers,
       ScheduledExecutorService threads,
       PeerTimeout.Waiting waiting) {}
 
@@ -99,7 +102,7 @@ public final class EventualNode {
             machine.runtime(),
             Tracing.OFF,
             new EventualThreads(
-                threads,
+                new WriterThreads(threads, machine.writers()),
                 threads,
                 threads,
                 threads,

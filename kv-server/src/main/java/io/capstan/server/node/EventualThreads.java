@@ -4,11 +4,10 @@ import io.capstan.runtime.Threads;
 import io.capstan.server.cluster.placement.ArrivingSlices;
 import io.capstan.server.eventual.antientropy.Rebuild;
 import io.capstan.server.eventual.quorum.PeerTimeout;
-import io.capstan.server.eventual.replica.ReplicaWriter;
+import io.capstan.server.eventual.replica.WriterThreads;
 import io.capstan.server.node.scheduling.ThreadCounts;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.ScheduledExecutorService;
 
 /**
  * The thread pools that maintain a node's EVENTUAL rows. They are separate so that no kind of work
@@ -26,7 +25,7 @@ import java.util.concurrent.ScheduledExecutorService;
  * @param waiting how these threads wait for other nodes
  */
 record EventualThreads(
-    ScheduledExecutorService writing,
+    WriterThreads writing,
     ExecutorService fetching,
     ExecutorService comparing,
     ExecutorService reading,
@@ -41,8 +40,8 @@ record EventualThreads(
   static EventualThreads start() {
     ThreadCounts counts = ThreadCounts.ofThisMachine();
     return new EventualThreads(
-        ReplicaWriter.thread(),
-        ReplicaWriter.readers(),
+        WriterThreads.start(counts.writers()),
+        Threads.fixed("capstan-fetch", counts.fetchers()),
         NodeThreads.fixed("capstan-compare", 1),
         Threads.fixed("capstan-reader", counts.readers()),
         Threads.fixed("capstan-sums", 1),

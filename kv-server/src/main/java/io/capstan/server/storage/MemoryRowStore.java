@@ -18,6 +18,8 @@ public final class MemoryRowStore implements RowStore {
   // True if the map is shared with a view or with the flushed state.
   private boolean shared = true;
   private boolean closed;
+  private long flushesBegun;
+  private long latestFlushEnded;
 
   public MemoryRowStore() {
     this(new TreeMap<>(Arrays::compareUnsigned));
@@ -58,9 +60,23 @@ public final class MemoryRowStore implements RowStore {
 
   @Override
   public synchronized void flush() {
+    prepareFlush().run();
+  }
+
+  /** Returns an action that makes the writes so far durable, but no later ones. */
+  public synchronized Runnable prepareFlush() {
     requireOpen();
     shared = true;
-    flushed = rows;
+    NavigableMap<byte[], byte[]> covered = rows;
+    long number = ++flushesBegun;
+    return () -> endFlush(number, covered);
+  }
+
+  private synchronized void endFlush(long number, NavigableMap<byte[], byte[]> covered) {
+    if (number > latestFlushEnded) {
+      latestFlushEnded = number;
+      flushed = covered;
+    }
   }
 
   @Override

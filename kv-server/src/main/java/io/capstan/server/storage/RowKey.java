@@ -144,6 +144,11 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
     return new RowKey(kind, incarnation, shard, ByteString.copyFrom(bytes));
   }
 
+  /** Returns the shard of a key produced by {@link #toBytes}, without parsing the rest. */
+  public static int shardOf(byte[] key) {
+    return Short.toUnsignedInt(ByteBuffer.wrap(key).getShort(PREFIX_BYTES - Short.BYTES));
+  }
+
   public byte[] toBytes() {
     byte[] key = new byte[PREFIX_BYTES + rest.size()];
     ByteBuffer.wrap(key).put(kind.number).putInt(keyspaceIncarnation).putShort((short) shard);

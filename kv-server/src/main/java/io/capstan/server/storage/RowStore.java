@@ -6,6 +6,8 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +55,15 @@ public interface RowStore extends AutoCloseable {
 
   /** Makes all writes so far durable. */
   void flush();
+
+  /**
+   * Starts a {@link #flush}, which covers the writes that preceded this call. Real stores block
+   * until it ends; a simulated store, which has no thread to block, completes the stage later.
+   */
+  default CompletionStage<Void> beginFlush() {
+    flush();
+    return CompletableFuture.completedFuture(null);
+  }
 
   /**
    * Returns the approximate on-disk size of the entries, including unflushed ones, or {@link

@@ -26,6 +26,7 @@ import io.capstan.server.eventual.replica.ClosedStamps;
 import io.capstan.server.eventual.replica.LocalReplica;
 import io.capstan.server.eventual.replica.ReplicaWriter;
 import io.capstan.server.eventual.replica.SliceRows;
+import io.capstan.server.eventual.replica.WriterThreads;
 import io.capstan.server.node.Substitutes;
 import io.capstan.server.node.scheduling.DiskStalls;
 import io.capstan.server.storage.MemoryRowStore;
@@ -78,7 +79,7 @@ final class ThreeReplicas implements AutoCloseable {
     private final MemoryRowStore store = new MemoryRowStore();
     private final ReplicaWriter writer =
         new ReplicaWriter(
-            ReplicaWriter.thread(),
+            WriterThreads.start(2),
             store,
             Ticker.system(),
             gone -> false,

@@ -48,6 +48,8 @@ record Plan(
   private static final int TTL_MILLIS_MIN = 100;
   private static final int TTL_MILLIS_MAX = 5_000;
   private static final int SYNC_MILLIS = 1_000;
+  private static final int SYNC_TIME_MILLIS_MAX = 80;
+  private static final int WRITERS_MAX = 4;
 
   Plan {
     steps = List.copyOf(steps);
@@ -83,6 +85,11 @@ record Plan(
     if (random.nextInt(EXCURSIONS_EVERY) == 0) {
       addExcursion(random, clients, steps);
     }
+    if (random.nextBoolean()) {
+      for (int i = 0; i < nodes; i++) {
+        steps.add(new Step.SlowDisk(0, node(i), random.nextInt(1, SYNC_TIME_MILLIS_MAX)));
+      }
+    }
     steps.sort(Comparator.comparingLong(Step::atMillis));
     long last = steps.get(steps.size() - 1).atMillis();
     return new Plan(seed, nodes, clients, keys, syncMillis, steps, last);
@@ -104,6 +111,11 @@ record Plan(
    */
   private static boolean moves(long seed) {
     return seed % MOVES_EVERY == 0 || seed % (2 * PURGES_EVERY) == 0;
+  }
+
+  /** Returns the number of partitions that write the rows of each node. */
+  int writers() {
+    return 1 + Math.floorMod(seed / PURGES_EVERY, WRITERS_MAX);
   }
 
   /** Returns the factor by which the time between steps is stretched. */

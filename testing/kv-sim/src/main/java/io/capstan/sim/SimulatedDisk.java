@@ -1,6 +1,8 @@
 package io.capstan.sim;
 
+import com.google.protobuf.ByteString;
 import io.capstan.server.storage.MemoryRowStore;
+import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.StoreException;
 import io.capstan.server.storage.files.FileOps;
@@ -11,7 +13,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,15 +32,15 @@ final class SimulatedDisk implements RowStore, FileOps {
   private MemoryRowStore rows = new MemoryRowStore();
   private boolean fails;
   private Duration syncTime = Duration.ZERO;
-  private Consumer<Duration> whileSyncing = time -> {};
+  private BiConsumer<Duration, Runnable> timer = (time, task) -> task.run();
 
   SimulatedDisk(DiskWatch watch) {
     this.watch = watch;
   }
 
-  /** Sets the callback that lets other events run for the duration of a sync. */
-  void whileSyncing(Consumer<Duration> waiting) {
-    whileSyncing = waiting;
+  /** Sets the timer that ends syncs. It must drop its tasks when the process is killed. */
+  void endSyncsWith(BiConsumer<Duration, Runnable> processTimer) {
+    timer = processTimer;
   }
 
   /** Sets the duration of subsequent syncs. */
@@ -101,10 +105,34 @@ final class SimulatedDisk implements RowStore, FileOps {
   @Override
   public void flush() {
     requireHealthy();
-    if (!syncTime.isZero()) {
-      whileSyncing.accept(syncTime);
-    }
     rows.flush();
+  }
+
+  /** Starts a sync that takes time. It does not cover the writes that are made meanwhile. */
+  @Override
+  public CompletionStage<Void> beginFlush() {
+    if (syncTime.isZero()) {
+      return RowStore.super.beginFlush();
+    }
+    requireHealthy();
+    Runnable persist = rows.prepareFlush();
+    return CompletableFuture.runAsync(
+        () -> {
+          requireHealthy();
+          persist.run();
+        },
+        end -> timer.accept(syncTime, end));
+  }
+
+  /** Returns true if a row has the given version, and would not have it after a crash. */
+  boolean isUnsynced(byte[] key, ByteString version) {
+    return has(rows, key, version) && !has(rows.afterCrash(), key, version);
+  }
+
+  private static boolean has(RowStore store, byte[] key, ByteString version) {
+    byte[] value = store.get(key);
+    return value != null
+        && ByteString.copyFrom(RowCodec.decode(key, value).version().toBytes()).equals(version);
   }
 
   @Override

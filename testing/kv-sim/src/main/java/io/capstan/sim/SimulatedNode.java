@@ -4,12 +4,14 @@ import com.google.protobuf.ByteString;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
+import io.capstan.peer.v1.ReplicaRow;
 import io.capstan.ring.KeySlices;
 import io.capstan.runtime.Futures;
 import io.capstan.server.cluster.metadata.SliceHolders;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
+import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.replica.ClosedStamps;
 import io.capstan.server.eventual.replica.Completeness;
 import io.capstan.server.node.EventualNode;
@@ -29,6 +31,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -114,7 +117,7 @@ final class SimulatedNode {
   void start(boolean isWiped) {
     SimulatedProcess started = new SimulatedProcess(cluster.events(), random.split(), this::failed);
     process = started;
-    disk.whileSyncing(started::sleep);
+    disk.endSyncsWith(started::after);
     try {
       Completeness completeness = Completeness.of(disk, SimulatedDisk.DIRECTORY);
       if (isWiped) {
@@ -135,6 +138,7 @@ final class SimulatedNode {
                   new SimulatedPeers(id, started, cluster),
                   node -> ask(started, node, SimulatedNode::clockMillis),
                   runtime(started),
+                  cluster.plan().writers(),
                   started,
                   started),
               metadata,
@@ -239,9 +243,42 @@ final class SimulatedNode {
                               .judge()
                               .violated(id + " served a request with a stale placement epoch");
                         }
+                        requireDurable(request, done);
                         on.run(() -> answer.accept(done));
                       }));
         });
+  }
+
+  /** Checks that the rows which a response acknowledges or returns would survive a crash. */
+  private void requireDurable(ReplicaRequest request, ReplicaAnswer answer) {
+    if (cluster.plan().syncMillis() > 0 || answer.hasError()) {
+      return;
+    }
+    BiConsumer<ByteString, ReplicaRow> check =
+        (key, row) -> {
+          if (disk.isUnsynced(
+              ReplicaKey.of(request.getKeyspaceIncarnation(), key).toBytes(), row.getVersion())) {
+            cluster
+                .judge()
+                .violated(
+                    id + " responded to " + request.getKindCase() + " before the row was synced");
+          }
+        };
+    switch (request.getKindCase()) {
+      case MUTATION -> check.accept(request.getMutation().getKey(), request.getMutation().getRow());
+      case MUTATIONS ->
+          request
+              .getMutations()
+              .getMutationsList()
+              .forEach(each -> check.accept(each.getKey(), each.getRow()));
+      case READ -> check.accept(request.getRead(), answer.getRow());
+      case READ_KEYS -> {
+        for (int i = 0; i < answer.getKeyRows().getRowsCount(); i++) {
+          check.accept(request.getReadKeys().getKeys(i), answer.getKeyRows().getRows(i));
+        }
+      }
+      default -> {}
+    }
   }
 
   /** Returns true if the request targets a slice whose placement changed after its epoch. */

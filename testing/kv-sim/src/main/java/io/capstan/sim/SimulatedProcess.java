@@ -171,15 +171,9 @@ final class SimulatedProcess extends AbstractExecutorService
     return future.get();
   }
 
-  /** Runs other events for the given time, like a thread that blocks on disk I/O. */
-  void sleep(Duration time) {
-    long end = events.nowNanos() + time.toNanos();
-    while (alive && events.runNext(end)) {
-      // Each iteration runs one event.
-    }
-    if (!alive) {
-      throw new Killed();
-    }
+  /** Runs a task after the given time, like the completion of disk I/O. */
+  void after(Duration time, Runnable task) {
+    events.after(time.toNanos(), () -> run(task));
   }
 
   @Override

@@ -3,6 +3,8 @@ package io.capstan.sim;
 import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /** The rows of a node, with a planted bug. */
@@ -46,6 +48,11 @@ abstract class AlteredRows implements RowStore {
   }
 
   @Override
+  public CompletionStage<Void> beginFlush() {
+    return own.beginFlush();
+  }
+
+  @Override
   public void reopen() {
     own.reopen();
   }
@@ -78,13 +85,37 @@ abstract class AlteredRows implements RowStore {
       return StackWalker.getInstance()
           .walk(
               frames ->
-                  frames.limit(3).anyMatch(frame -> frame.getClassName().endsWith(".MergedBatch")));
+                  frames
+                      .limit(3)
+                      .anyMatch(frame -> frame.getClassName().endsWith(".ReadAhead$Lookups")));
     }
 
     @Override
     public void write(Batch batch) {
       beforeLastBatch = snapshot();
       super.write(batch);
+    }
+  }
+
+  /** Skips a sync if nothing was written since the previous one ended, rather than began. */
+  static final class CoveredByRunningSync extends AlteredRows {
+    private boolean isDirty;
+
+    CoveredByRunningSync(RowStore own) {
+      super(own);
+    }
+
+    @Override
+    public void write(Batch batch) {
+      super.write(batch);
+      isDirty = true;
+    }
+
+    @Override
+    public CompletionStage<Void> beginFlush() {
+      return isDirty
+          ? super.beginFlush().thenRun(() -> isDirty = false)
+          : CompletableFuture.completedFuture(null);
     }
   }
 

@@ -137,6 +137,20 @@ enum PlantedBug {
     }
   },
 
+  /** A sync also acknowledges the batches that were written after it began. */
+  WRITTEN_DURING_SYNC {
+    @Override
+    Substitutes plant() {
+      return new Substitutes() {
+        @Override
+        public BiFunction<Path, RocksOptions, RowStore> eventualRows(
+            BiFunction<Path, RocksOptions, RowStore> own) {
+          return own.andThen(AlteredRows.CoveredByRunningSync::new);
+        }
+      };
+    }
+  },
+
   /** A node removes tombstones without proof that all replicas have them. */
   PURGE_WITHOUT_PROOF {
     @Override

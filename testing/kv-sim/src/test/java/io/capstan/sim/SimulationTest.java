@@ -113,6 +113,11 @@ class SimulationTest {
     assertFound(fault, () -> broken);
   }
 
+  @Test
+  void acknowledgingABatchThatWasWrittenDuringASyncIsDetected() {
+    assertFound(PlantedBug.WRITTEN_DURING_SYNC.name(), PlantedBug.WRITTEN_DURING_SYNC::plant);
+  }
+
   @ParameterizedTest
   @EnumSource
   @Tag("slow")

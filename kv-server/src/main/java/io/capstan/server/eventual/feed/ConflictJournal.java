@@ -19,6 +19,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -37,8 +38,8 @@ import org.slf4j.LoggerFactory;
  * are remembered, because such a version may arrive after that write, or arrive again. Once one is
  * forgotten, the journal may record a false conflict, but it never misses a real one.
  *
- * <p>Thread safety: modified only by {@code ReplicaWriter}'s thread. Any thread may read the
- * counters and check whether a keyspace has a journal.
+ * <p>Thread safety: calls of {@link #record} may overlap each other, but no other modification. Any
+ * thread may read the counters and check whether a keyspace has a journal.
  */
 public final class ConflictJournal {
   private static final Logger LOG = LoggerFactory.getLogger(ConflictJournal.class);
@@ -120,6 +121,20 @@ public final class ConflictJournal {
   /** Returns true if the keyspace has a journal. */
   public boolean isOn(int keyspaceIncarnation) {
     return writesMax.applyAsInt(keyspaceIncarnation) > 0;
+  }
+
+  /** The merge of an arriving row with the stored one, which is null if there is none. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  public record Merge(byte[] diskKey, @Nullable Row present, Row arriving) {}
+
+  /**
+   * Adds the journal changes of several merges to a batch, and runs its write. Batches take turns,
+   * because one could otherwise evict an entry before another has written it.
+   */
+  public synchronized void record(List<Merge> merges, RowStore.Batch batch, Runnable write) {
+    merges.forEach(merge -> merged(batch, merge.diskKey(), merge.present(), merge.arriving()));
+    trim(batch);
+    write.run();
   }
 
   /** Adds the journal changes that result from merging two rows to the batch. */

@@ -80,6 +80,11 @@ public final class MergeFeeds {
         : page;
   }
 
+  /** Makes the watchers of a keyspace see a gap, after rows were added without being published. */
+  public void reportGap(int keyspace) {
+    feeds.remove(keyspace);
+  }
+
   /** Publishes a batch's rows. Purged rows are skipped, because they were deleted long before. */
   public void merged(List<MerkleTrees.Change> rows) {
     if (feeds.isEmpty()) {

@@ -21,7 +21,8 @@ import org.slf4j.LoggerFactory;
  * The row and byte counts of the hints for each node. They are persisted in the same batch as the
  * hints, so that no scan is needed to obtain them.
  *
- * <p>Thread safety: modified only by {@link ReplicaWriter}'s thread; readable from any thread.
+ * <p>Thread safety: modified only by the {@link WriterPartition} that writes hints; readable from
+ * any thread.
  */
 public final class HintTotals {
   private static final Logger LOG = LoggerFactory.getLogger(HintTotals.class);
@@ -29,8 +30,6 @@ public final class HintTotals {
   private static final long STEP_BYTES = 1 << 20;
 
   private final Map<String, Total> totals = new ConcurrentHashMap<>();
-  // The changes in the current batch. Confined to the writer's thread.
-  private final Map<String, Total> changes = new HashMap<>();
 
   /** A hint count, and the size of the keys and payloads without storage overhead. */
   public record Total(long rows, long bytes) {
@@ -89,32 +88,38 @@ public final class HintTotals {
     return Map.copyOf(totals);
   }
 
-  /** Records that one hint replaces another. Either is null if absent. */
-  void changed(RowKey hint, @Nullable Row before, @Nullable Row after) {
-    Total change = size(hint, after).minus(size(hint, before));
-    changes.merge(node(hint), change, Total::plus);
+  Changes newChanges() {
+    return new Changes();
   }
 
-  /** Records that all hints for a node are deleted, including those added in this batch. */
-  void removed(RowKey prefix) {
-    String node = node(prefix);
-    changes.put(node, Total.NONE.minus(of(node)));
-  }
+  /** The effect of one batch on the totals. */
+  final class Changes {
+    private final Map<String, Total> changes = new HashMap<>();
 
-  /** Adds the updated totals to the batch. */
-  void addTo(RowStore.Batch batch) {
-    changes.forEach((node, change) -> put(batch, node, of(node).plus(change)));
-    if (!changes.isEmpty()) {
-      put(batch, "", Total.NONE);
+    /** Records that one hint replaces another. Either is null if absent. */
+    void changed(RowKey hint, @Nullable Row before, @Nullable Row after) {
+      Total change = size(hint, after).minus(size(hint, before));
+      changes.merge(node(hint), change, Total::plus);
     }
-  }
 
-  /** Commits the pending changes if the batch was written, and otherwise discards them. */
-  void settle(boolean written) {
-    if (written) {
+    /** Records that all hints for a node are deleted, including those added in this batch. */
+    void removed(RowKey prefix) {
+      String node = node(prefix);
+      changes.put(node, Total.NONE.minus(of(node)));
+    }
+
+    /** Adds the updated totals to the batch. */
+    void addTo(RowStore.Batch batch) {
+      changes.forEach((node, change) -> put(batch, node, of(node).plus(change)));
+      if (!changes.isEmpty()) {
+        put(batch, "", Total.NONE);
+      }
+    }
+
+    /** Updates the totals, once the batch is written. */
+    void commit() {
       changes.forEach((node, change) -> totals.merge(node, change, Total::plus));
     }
-    changes.clear();
   }
 
   private void count(RowStore store) {

@@ -9,8 +9,6 @@ import io.capstan.server.core.quorum.Footprints;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.core.quorum.LastWriteWins.Merged;
 import io.capstan.server.eventual.feed.ConflictJournal;
-import io.capstan.server.eventual.feed.MergeFeeds;
-import io.capstan.server.eventual.index.RowIndexes;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.merkle.MerkleTrees;
 import io.capstan.server.eventual.quorum.Stored;
@@ -33,31 +31,31 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One write batch of {@link ReplicaWriter}. Each row is merged with the stored row, or with the
- * result of an earlier task in the batch. Confined to the writer's thread.
+ * One write batch of a {@link WriterPartition}. Each row is merged with the stored row, or with the
+ * result of an earlier task in the batch. Not thread-safe.
  */
 final class MergedBatch {
   /** A placeholder result for a task whose stage has already failed. */
   private static final Stored FAILED = new Stored(LastWriteWins.Fate.SUPERSEDED, false);
 
   /** The size of old and new rows at which a batch leaves further keys to the next batch. */
-  private static final long HELD_BYTES_MAX = 4 << 20;
+  static final long HELD_BYTES_MAX = 4 << 20;
 
   /** The bytes that a keyspace may add to a full batch, so small writes overtake a backlog. */
   private static final long EXTRA_BYTES_MAX = 256 << 10;
 
-  private final RowStore store;
-  private final IntPredicate isDropped;
-  private final ClosedStamps closed;
-  private final HintTotals hints;
-  private final RowIndexes indexes;
+  private final ReplicaState state;
+  private final ReadAhead.Fetched fetched;
+  private final List<Task> tasks = new ArrayList<>();
+  private final List<Stored> results = new ArrayList<>();
+  private final List<Task> postponed = new ArrayList<>();
   private final List<MerkleTrees.Change> rows = new ArrayList<>();
   private final Set<KeyspaceSlice> unreadable = new HashSet<>();
-  private final ConflictJournal conflicts;
+  private final List<ConflictJournal.Merge> journaled = new ArrayList<>();
+  private final HintTotals.Changes hints;
   private final RowStore.Batch changes = new RowStore.Batch();
   private final Map<ByteBuffer, Optional<EncodedRow>> changed = new HashMap<>();
   private long heldBytes;
@@ -89,7 +87,11 @@ final class MergedBatch {
 
     /** Returns the heap that the task and its waiting caller occupy. */
     long bytes() {
-      return Footprints.REQUEST_BYTES + 2L * key.length + (row == null ? 0 : row.payload().size());
+      return Footprints.REQUEST_BYTES + 2L * key.length + payloadBytes();
+    }
+
+    int payloadBytes() {
+      return row == null ? 0 : row.payload().size();
     }
   }
 
@@ -103,61 +105,65 @@ final class MergedBatch {
     ALL_REPLICAS
   }
 
-  private MergedBatch(
-      RowStore store,
-      IntPredicate isDropped,
-      ClosedStamps closed,
-      HintTotals hints,
-      RowIndexes indexes,
-      ConflictJournal conflicts) {
-    this.store = store;
-    this.isDropped = isDropped;
-    this.closed = closed;
-    this.hints = hints;
-    this.indexes = indexes;
-    this.conflicts = conflicts;
+  private MergedBatch(ReplicaState state, ReadAhead.Fetched fetched) {
+    this.state = state;
+    this.fetched = fetched;
+    this.hints = state.hints().newChanges();
   }
 
   /**
-   * Writes a batch without syncing it. A task that is rejected has its stage failed here, without
+   * Merges as many tasks as fit. A task that is rejected has its stage failed here, without
    * affecting the other tasks.
-   *
-   * @param done receives the result of each task, by position. Tasks that already have a result are
-   *     skipped
-   * @return false if tasks remain for another batch
    */
-  static boolean write(
-      RowStore store,
-      IntPredicate isDropped,
-      ClosedStamps closed,
-      HintTotals hints,
-      RowIndexes indexes,
-      ConflictJournal conflicts,
-      MerkleTrees trees,
-      MergeFeeds feeds,
-      List<Task> tasks,
-      List<@Nullable Stored> done) {
-    MergedBatch batch = new MergedBatch(store, isDropped, closed, hints, indexes, conflicts);
-    boolean written = false;
-    try {
-      for (int i = 0; i < tasks.size(); i++) {
-        if (done.get(i) == null) {
-          done.set(i, batch.addIfRoom(tasks.get(i)));
-        }
+  static MergedBatch of(ReplicaState state, List<Task> queued, ReadAhead.Fetched fetched) {
+    MergedBatch batch = new MergedBatch(state, fetched);
+    for (int i = 0; i < queued.size(); i++) {
+      Task task = queued.get(i);
+      Stored result = i < fetched.tasks() ? batch.add(task) : batch.addIfRoom(task);
+      if (result == null) {
+        batch.postponed.add(task);
+      } else {
+        batch.tasks.add(task);
+        batch.results.add(result);
       }
-      batch.applyUpdates();
-      hints.addTo(batch.changes);
-      conflicts.trim(batch.changes);
-      if (!batch.changes.changes().isEmpty()) {
-        trees.write(batch.changes, batch.rows);
-        trees.forget(batch.unreadable::contains); // the unreadable row's hash cannot be subtracted
-        feeds.merged(batch.rows);
-      }
-      written = true;
-    } finally {
-      hints.settle(written);
     }
-    return !done.contains(null);
+    batch.applyUpdates();
+    return batch;
+  }
+
+  List<Task> tasks() {
+    return tasks;
+  }
+
+  /** Returns the result of each of the {@link #tasks}, by position. */
+  List<Stored> results() {
+    return results;
+  }
+
+  /** Returns the tasks that are left to the next batch. */
+  List<Task> postponed() {
+    return postponed;
+  }
+
+  /** Writes the batch without syncing it. */
+  void write() {
+    hints.addTo(changes);
+    if (journaled.isEmpty()) {
+      writeChanges();
+    } else {
+      state.conflicts().record(journaled, changes, this::writeChanges);
+    }
+    hints.commit();
+    if (!unreadable.isEmpty()) {
+      state.trees().forget(unreadable::contains); // the unreadable row's hash cannot be subtracted
+    }
+    state.feeds().merged(rows);
+  }
+
+  private void writeChanges() {
+    if (!changes.changes().isEmpty()) {
+      state.trees().write(changes, rows);
+    }
   }
 
   /** Returns null if the task does not fit. No later task of its key then does. */
@@ -188,7 +194,7 @@ final class MergedBatch {
 
   /** Rejects a row of a dropped keyspace. The drop may have happened while the task was queued. */
   private void fence(RowKey key) {
-    if (key.kind() == Kind.ROW && isDropped.test(key.keyspaceIncarnation())) {
+    if (key.kind() != Kind.HINT && state.isDropped().test(key.keyspaceIncarnation())) {
       throw CapstanException.of(
           Failure.KEYSPACE_GONE,
           "keyspace incarnation %d was dropped"
@@ -197,12 +203,18 @@ final class MergedBatch {
   }
 
   private @Nullable EncodedRow before(Task task) {
-    Optional<EncodedRow> present = changed.get(ByteBuffer.wrap(task.key()));
+    ByteBuffer wrapped = ByteBuffer.wrap(task.key());
+    Optional<EncodedRow> present = changed.get(wrapped);
     if (present != null) {
       return present.orElse(null);
     }
     try {
-      byte[] value = store.get(task.key());
+      byte[] value =
+          fetched
+              .values()
+              .computeIfAbsent(
+                  wrapped, unused -> Optional.ofNullable(state.store().get(task.key())))
+              .orElse(null);
       heldBytes += value == null ? 0 : value.length;
       return value == null ? null : EncodedRow.decode(task.key(), value);
     } catch (CorruptRowException | StoreUnreadableException e) {
@@ -247,7 +259,9 @@ final class MergedBatch {
     if (isChanged && isAlreadyPurged(task, key, row, before)) {
       return new Stored(LastWriteWins.Fate.SUPERSEDED, false);
     }
-    conflicts.merged(changes, task.key(), before, row);
+    if (key.kind() == Kind.ROW && state.conflicts().isOn(key.keyspaceIncarnation())) {
+      journaled.add(new ConflictJournal.Merge(task.key(), before, row));
+    }
     if (isChanged) {
       set(task, key, stored, merged.row());
     }
@@ -281,7 +295,7 @@ final class MergedBatch {
   private boolean isClosed(RowKey key, Row row) {
     return key.kind() == Kind.ROW
         && LastWriteWins.stamp(row).time().millis()
-            < closed.closedMillis(key.keyspaceIncarnation(), key.shard());
+            < state.closed().closedMillis(key.keyspaceIncarnation(), key.shard());
   }
 
   /** Replaces or removes a row, unless it has changed since the caller read it. */
@@ -306,7 +320,7 @@ final class MergedBatch {
         || (before != null && LastWriteWins.isDeletionOf(row, before))) {
       return false;
     }
-    long purged = closed.purgedMillis(key.keyspaceIncarnation(), key.shard());
+    long purged = state.closed().purgedMillis(key.keyspaceIncarnation(), key.shard());
     if (written >= purged) {
       throw CapstanException.of(
           Failure.UNAVAILABLE,
@@ -340,7 +354,7 @@ final class MergedBatch {
     EncodedRow after = row == null ? null : EncodedRow.encode(task.key(), row);
     changed.put(ByteBuffer.wrap(task.key()), Optional.ofNullable(after));
     if (after == null) {
-      changes.delete(task.key());
+      changes.delete(task.key(), requireNonNull(before).value().length);
     } else {
       changes.put(task.key(), after.value());
     }
@@ -349,8 +363,8 @@ final class MergedBatch {
     }
     if (key.kind() == Kind.HINT) {
       hints.changed(key, EncodedRow.rowOf(before), row);
-    } else {
-      indexes.changed(changes, key, EncodedRow.rowOf(before), row);
+    } else if (key.kind() == Kind.ROW) {
+      state.indexes().changed(changes, key, EncodedRow.rowOf(before), row);
       rows.add(new MerkleTrees.Change(key, before, after));
     }
   }

@@ -4,34 +4,48 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.eventual.replica.MergedBatch.Task;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.StoreException;
+import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A parallel prefetcher for the uncached rows that a batch is about to replace. A disk serves many
- * concurrent reads almost as fast as one, and the writer's sequential reads then hit the cache.
- * Confined to the writer's thread.
+ * The lookup of the rows that a batch is about to replace, each of them once. The writing thread
+ * reads them itself while they come from memory. If they come from the disk, which serves many
+ * concurrent reads almost as fast as one, other threads take a share. Thread-safe.
  */
 final class ReadAhead {
-  /** The number of prefetch threads. */
+  /** The most threads that assist one batch. */
   static final int THREADS = 8;
 
-  private static final int PROBES = 2;
-  private static final int ROWS_MIN = 8;
-
-  /** The most that one thread prefetches, because more would leave the cache before its use. */
-  private static final long BYTES_MAX = 2 << 20;
-
   /**
-   * The latency above which a read counts as a cache miss. A hit takes a few microseconds, or a few
-   * dozen on a busy machine.
+   * The latency above which a read counts as slow. The page cache responds several times faster.
    */
-  private static final long COLD_NANOS = 60_000;
+  private static final long SLOW_NANOS = 60_000;
+
+  /** On a busy machine a few reads are slow because of preemption, and more threads add to it. */
+  private static final int SLOW_READS_MIN = 4;
+
+  private static final int READS_PER_SLOW_READ_MAX = 8;
 
   private final RowStore store;
   private final Ticker ticker;
   private final Executor readers;
+
+  /**
+   * The stored rows of the first tasks of a turn.
+   *
+   * @param tasks the number of tasks that were covered before the batch was full
+   * @param values the value of each key, or empty if it has no row. Unreadable keys are omitted
+   */
+  record Fetched(int tasks, Map<ByteBuffer, Optional<byte[]>> values) {}
 
   ReadAhead(RowStore store, Ticker ticker, Executor readers) {
     this.store = store;
@@ -39,43 +53,103 @@ final class ReadAhead {
     this.readers = readers;
   }
 
-  /** Times the first few reads, and prefetches the remaining rows if they were slow. */
-  void begin(List<Task> batch) {
-    if (batch.size() < ROWS_MIN) {
-      return;
+  /** Reads the rows of as many tasks as fill a batch. No other thread may write those rows. */
+  Fetched fetch(List<Task> tasks) {
+    Lookups lookups = new Lookups(tasks);
+    if (readUntilSlow(lookups)) {
+      readInParallel(lookups);
     }
+    return new Fetched(tasks.size() - lookups.remaining(), lookups.values);
+  }
+
+  /** Returns true if reads are slow, or false if none is left. */
+  private boolean readUntilSlow(Lookups lookups) {
+    int slow = 0;
     long startNanos = ticker.nanos();
-    for (int i = 0; i < PROBES; i++) {
-      read(batch.get(i));
+    for (int reads = 1; lookups.readNext(); reads++) {
+      long endNanos = ticker.nanos();
+      slow += endNanos - startNanos > SLOW_NANOS ? 1 : 0;
+      if (slow >= SLOW_READS_MIN && slow * READS_PER_SLOW_READ_MAX >= reads) {
+        return true;
+      }
+      startNanos = endNanos;
     }
-    if (ticker.nanos() - startNanos < PROBES * COLD_NANOS) {
-      return;
-    }
+    return false;
+  }
+
+  /** Waits only for readers that have started, so a busy or stopped pool delays nothing. */
+  private void readInParallel(Lookups lookups) {
+    int threads = Math.min(THREADS, lookups.remaining() / 2);
+    Semaphore idle = new Semaphore(threads);
     try {
-      for (int thread = 0; thread < THREADS; thread++) {
-        int first = PROBES + thread;
-        readers.execute(() -> readFrom(first, batch));
+      for (int i = 0; i < threads; i++) {
+        readers.execute(() -> assist(lookups, idle));
       }
     } catch (RejectedExecutionException stopping) {
-      // The readers shut down before the writer, which then reads the rows itself.
+      // The readers shut down before the writer.
+    }
+    lookups.readRest();
+    idle.acquireUninterruptibly(threads);
+  }
+
+  private static void assist(Lookups lookups, Semaphore idle) {
+    if (idle.tryAcquire()) {
+      try {
+        lookups.readRest();
+      } finally {
+        idle.release();
+      }
     }
   }
 
-  private void readFrom(int first, List<Task> batch) {
-    long bytes = 0;
-    for (int i = first; i < batch.size() && bytes < BYTES_MAX; i += THREADS) {
-      bytes += read(batch.get(i));
-    }
-  }
+  /** A cursor over the tasks, which the reading threads share. */
+  private final class Lookups {
+    private final List<Task> tasks;
+    private final Set<ByteBuffer> claimed;
+    private final Map<ByteBuffer, Optional<byte[]>> values;
+    private final AtomicInteger next = new AtomicInteger();
+    private final AtomicLong bytes = new AtomicLong();
 
-  /** Reads a row and returns its size. */
-  private int read(Task task) {
-    try {
-      byte[] value = store.get(task.key());
-      return value == null ? 0 : value.length;
-    } catch (StoreException | IllegalStateException e) {
-      // The writer's own read reports the failure, unless the store is closed.
-      return 0;
+    Lookups(List<Task> tasks) {
+      this.tasks = tasks;
+      this.claimed = ConcurrentHashMap.newKeySet(tasks.size());
+      this.values = new ConcurrentHashMap<>(tasks.size());
+    }
+
+    int remaining() {
+      return Math.max(0, tasks.size() - next.get());
+    }
+
+    void readRest() {
+      while (readNext()) {
+        // Each iteration reads one row.
+      }
+    }
+
+    boolean readNext() {
+      int position =
+          bytes.get() < MergedBatch.HELD_BYTES_MAX ? next.getAndIncrement() : tasks.size();
+      if (position >= tasks.size()) {
+        return false;
+      }
+      Task task = tasks.get(position);
+      bytes.addAndGet(task.payloadBytes() + read(task.key()));
+      return true;
+    }
+
+    /** Reads a row unless an earlier task has the same key, and returns the bytes read. */
+    private long read(byte[] key) {
+      ByteBuffer wrapped = ByteBuffer.wrap(key);
+      if (!claimed.add(wrapped)) {
+        return 0;
+      }
+      try {
+        byte[] value = store.get(key);
+        values.put(wrapped, Optional.ofNullable(value));
+        return value == null ? 0 : value.length;
+      } catch (StoreException | IllegalStateException e) {
+        return 0; // the merge repeats the read, and reports the failure
+      }
     }
   }
 }

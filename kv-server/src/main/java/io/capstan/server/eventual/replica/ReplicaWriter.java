@@ -1,8 +1,6 @@
 package io.capstan.server.eventual.replica;
 
 import io.capstan.error.CapstanException;
-import io.capstan.error.Failure;
-import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.eventual.feed.ConflictJournal;
@@ -13,77 +11,40 @@ import io.capstan.server.eventual.quorum.Stored;
 import io.capstan.server.eventual.replica.MergedBatch.Source;
 import io.capstan.server.eventual.replica.MergedBatch.Task;
 import io.capstan.server.node.scheduling.DiskStalls;
+import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
-import io.capstan.server.storage.StoreCorruptException;
 import io.capstan.server.storage.StoreException;
 import io.capstan.version.Version;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
 import java.util.function.IntUnaryOperator;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * The single writer of this node's rows in EVENTUAL keyspaces. Each turn drains the queue, merges
- * each row with the stored one, writes batches of bounded size and syncs once (group commit). Turns
- * run one at a time, which makes read-merge-write atomic and prevents writes to a dropped keyspace
- * after its rows are deleted.
- *
- * <p>After a failed write or sync, all writes are rejected until the disk recovers. The writer
- * tries to reopen the store once a second, so that later writes build on the state that is actually
- * on disk. Thread-safe; callers never block.
+ * The writer of this node's rows and hints in EVENTUAL keyspaces. Slices are divided among {@link
+ * WriterPartition}s, which write concurrently and share one {@link GroupCommit}. The tasks of one
+ * key take effect in the order of their submission. After a disk failure, all writes are rejected
+ * until {@link WriterHealth} has reopened the store. Thread-safe; callers never block.
  */
 public final class ReplicaWriter implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(ReplicaWriter.class);
   private static final long CLOSE_TIMEOUT_MILLIS = 2000;
-  private static final long RETRY_NANOS = 1_000_000_000;
+  private static final int GOLDEN_RATIO = 0x9E3779B9;
 
-  /** A turn starts no batch after this time, or after half the last sync's duration if longer. */
-  private static final long TURN_NANOS = 20_000_000;
-
-  private final RowStore store;
-  private final Ticker ticker;
-  private final DiskStalls stalls;
-  private final DiskStalls.Writer disk;
-  private final IntPredicate isDropped;
-  private final Executor replies;
-  private final ClosedStamps closedStamps;
-  private final HintTotals hints;
-  private final RowIndexes indexes;
-  private final MerkleTrees trees;
-  private final UnsyncedRows unsynced;
-  private final ReadAhead readAhead;
-  private final ConflictJournal conflicts;
-  private final MergeFeeds feeds;
-  private final ScheduledExecutorService turns;
-  private final WriterQueue queue;
+  private final ReplicaState state;
+  private final WriterRuntime runtime;
+  private final GroupCommit commit;
   private final BulkDeletes deletes;
-  // The time of the next sync or, after a failure, of the next recovery attempt.
-  private final WriterDeadline deadline;
-  private final StampConflicts stampConflicts = new StampConflicts();
-
-  private volatile @Nullable Throwable failure;
-
-  // Confined to the writer's thread.
-  private long syncNanos;
-  private boolean hasBacklog;
+  private final List<WriterPartition> partitions = new ArrayList<>();
 
   /**
    * Creates a writer.
    *
-   * @param turns a single-threaded executor that may be blocked and is shut down with the writer
    * @param isDropped tests whether a keyspace incarnation is dropped; once true, it must stay true
    * @param closedStamps the watermarks below which rows are rejected
    * @param conflictsMax maps a keyspace incarnation to its journal's capacity: 0 if it has no
@@ -94,7 +55,7 @@ public final class ReplicaWriter implements AutoCloseable {
    * @param queuedBytesMax the maximum heap of unfinished tasks, beyond which writes are rejected
    */
   public ReplicaWriter(
-      ScheduledExecutorService turns,
+      WriterThreads threads,
       RowStore store,
       Ticker ticker,
       IntPredicate isDropped,
@@ -104,37 +65,20 @@ public final class ReplicaWriter implements AutoCloseable {
       Executor readers,
       DiskStalls stalls,
       long queuedBytesMax) {
-    this.store = store;
-    this.ticker = ticker;
-    this.stalls = stalls;
-    this.disk = stalls.writer();
-    this.isDropped = isDropped;
-    this.closedStamps = closedStamps;
-    this.replies = replies;
-    this.hints = HintTotals.of(store);
-    this.indexes = new RowIndexes(store);
-    this.trees = new MerkleTrees(store, ticker);
-    this.unsynced = new UnsyncedRows(replies);
-    this.readAhead = new ReadAhead(store, ticker, readers);
-    this.conflicts = new ConflictJournal(store, conflictsMax);
-    this.feeds = new MergeFeeds(ticker, replies);
-    this.turns = turns;
-    this.queue = new WriterQueue(turns, this::turn, queuedBytesMax);
-    this.deletes = new BulkDeletes(store, isDropped, trees, indexes, conflicts, queue, replies);
-    this.deadline = new WriterDeadline(ticker, turns, queue::wake);
-  }
-
-  /** Returns a new single-threaded executor for one writer. */
-  public static ScheduledExecutorService thread() {
-    ScheduledThreadPoolExecutor thread =
-        new ScheduledThreadPoolExecutor(1, Threads.daemon("capstan-replica-writer"));
-    thread.setRemoveOnCancelPolicy(true);
-    return thread;
-  }
-
-  /** Returns a new thread pool for one writer's prefetching. */
-  public static ExecutorService readers() {
-    return Threads.fixed("capstan-fetch", ReadAhead.THREADS);
+    ConflictJournal conflicts = new ConflictJournal(store, conflictsMax);
+    state = ReplicaState.load(store, isDropped, closedStamps, conflicts, ticker, replies);
+    WriterLock lock = new WriterLock(threads.pool());
+    WriterHealth health =
+        new WriterHealth(state, lock, threads.pool(), this::failUnsynced, this::removeDropped);
+    runtime =
+        new WriterRuntime(
+            threads.pool(), replies, lock, new WriterBudget(queuedBytesMax), health, stalls);
+    commit = new GroupCommit(state, runtime, ticker, this::isWriting);
+    deletes = new BulkDeletes(state, runtime);
+    ReadAhead readAhead = new ReadAhead(store, ticker, readers);
+    for (int i = 0; i < threads.partitions(); i++) {
+      partitions.add(new WriterPartition(state, runtime, commit, readAhead));
+    }
   }
 
   /**
@@ -179,12 +123,12 @@ public final class ReplicaWriter implements AutoCloseable {
    * this after a keyspace is dropped or altered.
    */
   public void removeDropped() {
-    queue.removeDropped();
+    deletes.removeDropped();
   }
 
   /** Removes the rows of a slice from all keyspaces. */
   public CompletionStage<Void> removeSlice(int slice) {
-    return queue.remove(slice);
+    return deletes.removeSlice(slice);
   }
 
   /**
@@ -193,16 +137,7 @@ public final class ReplicaWriter implements AutoCloseable {
    * must not wait for this writer. The stage fails if the task throws or the disk has failed.
    */
   public CompletionStage<Void> exclusively(int slice, Runnable task) {
-    return CompletableFuture.runAsync(
-            () -> {
-              Throwable cause = failure;
-              if (cause != null) {
-                throw refusal(cause);
-              }
-              task.run();
-            },
-            turns)
-        .whenCompleteAsync((done, failed) -> {}, replies);
+    return partitionOf(slice).exclusively(task);
   }
 
   /**
@@ -210,8 +145,12 @@ public final class ReplicaWriter implements AutoCloseable {
    * are checked against the current {@link ClosedStamps}.
    */
   public CompletionStage<Void> flush() {
-    Throwable cause = failure;
-    return cause == null ? queue.flush() : CompletableFuture.failedFuture(refusal(cause));
+    Throwable cause = runtime.health().failure();
+    if (cause != null) {
+      return CompletableFuture.failedFuture(WriterHealth.refusal(cause));
+    }
+    return CompletableFuture.allOf(
+        partitions.stream().map(each -> each.queue().flush()).toArray(CompletableFuture<?>[]::new));
   }
 
   /**
@@ -221,248 +160,102 @@ public final class ReplicaWriter implements AutoCloseable {
    * @param recordLoss runs before the copy replaces the store
    */
   public CompletionStage<Void> salvage(Runnable recordLoss) {
-    return CompletableFuture.runAsync(
+    RowStore store = state.store();
+    WriterHealth health = runtime.health();
+    return runtime.exclusively(
         () -> {
-          refuseUntilReopened(new StoreException("a corrupt file is being repaired", null));
-          try {
-            store.salvage(
-                (copy, lost) -> {
-                  HintTotals.invalidate(copy);
-                  new RowIndexes(copy).discarding(lost, () -> {});
-                  recordLoss.run();
-                });
-          } finally {
-            queue.wake();
-          }
-        },
-        turns);
+          health.refuseUntilReopened(new StoreException("a corrupt file is being repaired", null));
+          store.salvage(
+              (copy, lost) -> {
+                HintTotals.invalidate(copy);
+                new RowIndexes(copy).discarding(lost, () -> {});
+                recordLoss.run();
+              });
+        });
   }
 
   public DiskStalls stalls() {
-    return stalls;
+    return runtime.stalls();
   }
 
   UnsyncedRows unsynced() {
-    return unsynced;
+    return state.unsynced();
   }
 
   public MerkleTrees trees() {
-    return trees;
+    return state.trees();
   }
 
   public RowIndexes indexes() {
-    return indexes;
+    return state.indexes();
   }
 
   public HintTotals hints() {
-    return hints;
+    return state.hints();
   }
 
   public ConflictJournal conflicts() {
-    return conflicts;
+    return state.conflicts();
   }
 
   public MergeFeeds feeds() {
-    return feeds;
+    return state.feeds();
   }
 
   /** Returns the number of rows that arrived with the same stamp as a different stored row. */
   public long stampConflicts() {
-    return stampConflicts.count();
+    return state.stampConflicts().count();
   }
 
   /** Returns the failure that currently prevents writes, if any. */
   public Optional<Throwable> failure() {
-    return Optional.ofNullable(failure);
+    return Optional.ofNullable(runtime.health().failure());
   }
 
   /** Writes the queued rows and stops. Later writes are rejected. */
   @Override
   public void close() {
-    if (!queue.close()) {
+    partitions.forEach(partition -> partition.queue().close());
+    if (!runtime.lock().close(this::drain)) {
       return;
     }
-    turns.execute(this::end);
-    turns.shutdown();
     try {
-      var unused = turns.awaitTermination(CLOSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+      var unused = runtime.threads().awaitTermination(CLOSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
+  private void drain() {
+    try {
+      partitions.forEach(WriterPartition::drain);
+      commit.close();
+    } finally {
+      runtime.threads().shutdown();
+    }
+  }
+
+  /** Queues a task by its key's slice. That is 0 for all hints, so their totals have one writer. */
   private CompletionStage<Stored> enqueue(Task task) {
-    Throwable cause = failure;
-    CapstanException refusal = cause == null ? queue.offer(task) : refusal(cause);
+    Throwable cause = runtime.health().failure();
+    CapstanException refusal =
+        cause == null
+            ? partitionOf(RowKey.shardOf(task.key())).queue().offer(task)
+            : WriterHealth.refusal(cause);
     return refusal == null ? task.promise() : CompletableFuture.failedFuture(refusal);
   }
 
-  private void turn() {
-    process(queue.take());
-    queue.endTurn(failure == null, deadline::schedule);
+  /** Hashes the number, because a node's slices can all have the same remainder. */
+  private WriterPartition partitionOf(int slice) {
+    long fraction = Integer.toUnsignedLong(slice * GOLDEN_RATIO);
+    return partitions.get((int) ((fraction * partitions.size()) >>> Integer.SIZE));
   }
 
-  /** Drains the queue and syncs, as the final turn. */
-  private void end() {
-    deadline.cancel();
-    try {
-      for (List<Task> batch = queue.take(); !batch.isEmpty(); batch = queue.take()) {
-        process(batch);
-      }
-      if (deadline.isSet() && failure == null) {
-        store.flush();
-      }
-    } catch (RuntimeException e) {
-      LOG.error("The most recent rows may not have been synced to disk before shutdown", e);
-    }
+  private boolean isWriting() {
+    return partitions.stream().anyMatch(partition -> partition.queue().isActive());
   }
 
-  private void process(List<Task> batch) {
-    if (failure != null) {
-      fail(batch, failure);
-      recoverIfDue();
-      return;
-    }
-    List<CompletableFuture<Void>> flushes = queue.takeFlushes();
-    try {
-      disk.begin();
-      deletes.runQueued();
-      if (!hasBacklog) {
-        readAhead.begin(batch);
-      }
-      List<@Nullable Stored> done = write(batch);
-      sync(batch, !flushes.isEmpty());
-      disk.end();
-      unsynced.synced();
-      flushes.forEach(flush -> replies.execute(() -> flush.complete(null)));
-      replies.execute(() -> complete(batch, done));
-      putBackUnwritten(batch, done);
-      // LinkageError: a library was replaced while running
-    } catch (RuntimeException | LinkageError e) {
-      disk.end();
-      LOG.error("Rejecting writes to EVENTUAL keyspaces until the disk recovers", e);
-      refuseUntilReopened(e);
-      fail(batch, e);
-      failFlushes(flushes, e);
-    }
-  }
-
-  private void refuseUntilReopened(Throwable cause) {
-    failure = cause;
-    deadline.setAfter(RETRY_NANOS);
-    trees.forget(slice -> true);
-    failFlushes(queue.takeFlushes(), cause);
-    unsynced.failed(refusal(cause));
-  }
-
-  private void putBackUnwritten(List<Task> batch, List<@Nullable Stored> done) {
-    for (int i = batch.size() - 1; hasBacklog && i >= 0; i--) {
-      if (done.get(i) == null) {
-        queue.putBack(batch.get(i));
-      }
-    }
-  }
-
-  /**
-   * Writes tasks, and returns their results, with null for those that are left to the next turn. If
-   * a failure leaves nothing written, reads are unblocked.
-   */
-  private List<@Nullable Stored> write(List<Task> batch) {
-    long endNanos = ticker.nanos() + Math.max(TURN_NANOS, syncNanos / 2);
-    boolean written = false;
-    unsynced.begin(batch);
-    try {
-      List<@Nullable Stored> results = new ArrayList<>(Collections.nCopies(batch.size(), null));
-      do {
-        disk.begin();
-        hasBacklog =
-            !MergedBatch.write(
-                store,
-                isDropped,
-                closedStamps,
-                hints,
-                indexes,
-                conflicts,
-                trees,
-                feeds,
-                batch,
-                results);
-        written = true;
-      } while (hasBacklog && ticker.nanos() - endNanos < 0);
-      stampConflicts.note(results);
-      return results;
-    } finally {
-      if (!written) {
-        unsynced.synced();
-      }
-    }
-  }
-
-  private void failFlushes(List<CompletableFuture<Void>> flushes, Throwable cause) {
-    flushes.forEach(flush -> replies.execute(() -> flush.completeExceptionally(cause)));
-  }
-
-  private void recoverIfDue() {
-    if (deadline.isInFuture()) {
-      return;
-    }
-    try {
-      store.reopen();
-      trees.forget(slice -> true);
-      hints.readAgain(store);
-      conflicts.readAgain();
-      store.flush();
-      unsynced.synced(); // everything now in the store is synced
-      failure = null;
-      deadline.clear();
-      removeDropped(); // a removal may have been interrupted
-      LOG.info("Accepting writes to EVENTUAL keyspaces again");
-    } catch (StoreCorruptException e) {
-      // Only startup records the loss and triggers a rebuild.
-      failure =
-          new StoreException(
-              "rows were lost: restart this node to rebuild them from the other replicas", e);
-      deadline.setAfter(Long.MAX_VALUE / 2);
-      LOG.error("Writes to EVENTUAL keyspaces are rejected until this node restarts", failure);
-    } catch (RuntimeException e) {
-      LOG.debug("The disk has not recovered yet", e);
-      failure = e;
-      deadline.setAfter(RETRY_NANOS);
-    }
-  }
-
-  /**
-   * Syncs once for the whole batch, if a task requires an immediate sync or a deferred sync is due.
-   */
-  private void sync(List<Task> batch, boolean forced) {
-    long now = ticker.nanos();
-    for (Task task : batch) {
-      deadline.setAtMost(now + task.syncWithin().toNanos());
-    }
-    if (forced || deadline.hasPassed(now)) {
-      disk.begin();
-      store.flush();
-      syncNanos = ticker.nanos() - now;
-      deadline.clear();
-    }
-  }
-
-  private static void complete(List<Task> batch, List<@Nullable Stored> done) {
-    for (int i = 0; i < batch.size(); i++) {
-      Stored result = done.get(i);
-      if (result != null) {
-        batch.get(i).promise().complete(result);
-      }
-    }
-  }
-
-  private static CapstanException refusal(Throwable cause) {
-    return CapstanException.of(
-        Failure.REPLICA_FAILED, "the rows of this node cannot be written: " + cause);
-  }
-
-  private void fail(List<Task> batch, Throwable cause) {
-    CapstanException refusal = refusal(cause);
-    replies.execute(() -> batch.forEach(task -> task.promise().completeExceptionally(refusal)));
+  private void failUnsynced(Throwable cause) {
+    commit.failPending(cause);
   }
 }

@@ -4,7 +4,6 @@ import io.capstan.server.core.quorum.LastWriteWins.Fate;
 import io.capstan.server.eventual.quorum.Stored;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,9 +17,9 @@ final class StampConflicts {
   private final AtomicLong count = new AtomicLong();
 
   /** Counts the conflicts in a written batch, logging whenever the total reaches a power of two. */
-  void note(List<@Nullable Stored> batch) {
+  void note(List<Stored> batch) {
     for (Stored stored : batch) {
-      if (stored != null && stored.fate() == Fate.CONFLICT) {
+      if (stored.fate() == Fate.CONFLICT) {
         long seen = count.incrementAndGet();
         if (Long.bitCount(seen) == 1) {
           LOG.warn(

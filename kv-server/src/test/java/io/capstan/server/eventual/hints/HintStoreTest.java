@@ -12,6 +12,7 @@ import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.replica.ClosedStamps;
 import io.capstan.server.eventual.replica.ReplicaWriter;
 import io.capstan.server.eventual.replica.TestWriters;
+import io.capstan.server.eventual.replica.WriterThreads;
 import io.capstan.server.node.scheduling.DiskStalls;
 import io.capstan.server.storage.FaultyRowStore;
 import io.capstan.server.storage.MemoryRowStore;
@@ -230,7 +231,7 @@ class HintStoreTest {
     writer.close();
     writer =
         new ReplicaWriter(
-            ReplicaWriter.thread(),
+            WriterThreads.start(2),
             store,
             Ticker.system(),
             incarnation -> false,

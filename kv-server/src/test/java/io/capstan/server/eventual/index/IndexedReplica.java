@@ -60,7 +60,7 @@ final class IndexedReplica implements AutoCloseable {
             FileOps.system(), Files.createTempDirectory(directory, "node"), Ticker.system());
     writer =
         TestWriters.on(
-            ReplicaWriter.thread(),
+            TestWriters.thread(),
             store,
             Ticker.system(),
             keyspace -> isDropped,

@@ -71,7 +71,7 @@ class PurgeTest {
   @BeforeEach
   void open() throws IOException {
     closed = ClosedStamps.of(FileOps.system(), directory, Ticker.system());
-    writerThread = ReplicaWriter.thread();
+    writerThread = TestWriters.thread();
     writer =
         TestWriters.on(
             writerThread,

@@ -54,7 +54,7 @@ public final class FakeReplica implements Replica, AutoCloseable {
   private final ClosedStamps closed = closedStamps();
   private final ReplicaWriter writer =
       TestWriters.on(
-          ReplicaWriter.thread(),
+          TestWriters.thread(),
           store,
           Ticker.system(),
           incarnation -> false,

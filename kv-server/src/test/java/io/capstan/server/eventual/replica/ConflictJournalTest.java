@@ -6,14 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.ring.Token;
-import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.eventual.feed.ConflictJournal;
-import io.capstan.server.eventual.feed.MergeFeeds;
-import io.capstan.server.eventual.index.RowIndexes;
-import io.capstan.server.eventual.merkle.MerkleTrees;
 import io.capstan.server.eventual.quorum.ReplicaKey;
-import io.capstan.server.eventual.quorum.Stored;
 import io.capstan.server.eventual.replica.MergedBatch.Source;
 import io.capstan.server.eventual.replica.MergedBatch.Task;
 import io.capstan.server.storage.MemoryRowStore;
@@ -24,7 +19,6 @@ import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -75,18 +69,7 @@ class ConflictJournalTest {
   }
 
   private void inOneBatch(Task... tasks) {
-    var unused =
-        MergedBatch.write(
-            store,
-            keyspace -> false,
-            ClosedStamps.none(),
-            HintTotals.of(store),
-            new RowIndexes(store),
-            journal,
-            new MerkleTrees(store, Ticker.system()),
-            new MergeFeeds(() -> 0, Runnable::run),
-            Arrays.asList(tasks),
-            Arrays.asList(new Stored[tasks.length]));
+    TestWriters.writeBatch(store, journal, List.of(tasks));
   }
 
   /** Writes each row in a separate batch. */

@@ -7,15 +7,10 @@ import com.google.protobuf.ByteString;
 import io.capstan.ring.Token;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Stamper;
-import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.eventual.feed.ConflictJournal;
-import io.capstan.server.eventual.feed.MergeFeeds;
-import io.capstan.server.eventual.index.RowIndexes;
-import io.capstan.server.eventual.merkle.MerkleTrees;
 import io.capstan.server.eventual.quorum.ReplicaKey;
-import io.capstan.server.eventual.quorum.Stored;
 import io.capstan.server.eventual.replica.MergedBatch.Source;
 import io.capstan.server.eventual.replica.MergedBatch.Task;
 import io.capstan.server.storage.MemoryRowStore;
@@ -25,7 +20,6 @@ import io.capstan.version.Stamp;
 import io.capstan.version.Version;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -78,18 +72,7 @@ class ConflictsOfReplicasTest {
     }
 
     void take(List<Sent> writes) {
-      var unused =
-          MergedBatch.write(
-              store,
-              keyspace -> false,
-              ClosedStamps.none(),
-              HintTotals.of(store),
-              new RowIndexes(store),
-              journal,
-              new MerkleTrees(store, Ticker.system()),
-              new MergeFeeds(() -> 0, Runnable::run),
-              writes.stream().map(Sent::task).toList(),
-              Arrays.asList(new Stored[writes.stream().map(Sent::task).toList().size()]));
+      TestWriters.writeBatch(store, journal, writes.stream().map(Sent::task).toList());
     }
 
     void takeMissed(RandomGenerator random) {

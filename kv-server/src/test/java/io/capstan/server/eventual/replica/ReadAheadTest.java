@@ -21,7 +21,8 @@ import org.junit.jupiter.api.Test;
 class ReadAheadTest {
   private final List<String> read = new ArrayList<>();
   private final List<Runnable> others = new ArrayList<>();
-  private long readNanos;
+  private int slowEvery = 1;
+  private byte[] value = {1};
   private long nowNanos;
 
   /** A store in which every read advances the clock. */
@@ -31,8 +32,8 @@ class ReadAheadTest {
     @Override
     public byte @Nullable [] get(byte[] key) {
       read.add(new String(key, UTF_8));
-      nowNanos += readNanos;
-      return rows.get(key);
+      nowNanos += read.size() % slowEvery == 0 ? 5_000_000 : 10_000;
+      return value;
     }
 
     @Override
@@ -56,56 +57,75 @@ class ReadAheadTest {
     }
   }
 
-  private void begin(int rows) {
-    begin(rows, others::add);
+  private ReadAhead.Fetched fetch(int rows) {
+    return fetch(rows, others::add);
   }
 
-  private void begin(int rows, Executor readers) {
+  private ReadAhead.Fetched fetch(int rows, Executor readers) {
     List<Task> batch =
         IntStream.range(0, rows)
             .mapToObj(
                 i ->
                     new Task(
-                        ("k" + i).getBytes(UTF_8),
+                        ("k" + i % 100).getBytes(UTF_8),
                         null,
                         null,
                         Source.WRITE,
                         Duration.ZERO,
                         new CompletableFuture<>()))
             .toList();
-    new ReadAhead(new SlowStore(), () -> nowNanos, readers).begin(batch);
+    return new ReadAhead(new SlowStore(), () -> nowNanos, readers).fetch(batch);
   }
 
   @Test
-  void slowRowsArePrefetchedOnceEachByAllThreads() {
-    readNanos = 100_000;
-    begin(100);
+  void slowRowsAreReadOnceEachWithTheHelpOfAllThreads() {
+    ReadAhead.Fetched fetched =
+        fetch(
+            200,
+            task -> {
+              others.add(task);
+              task.run();
+            });
+
     assertEquals(ReadAhead.THREADS, others.size());
-    others.forEach(Runnable::run);
-    assertEquals(
-        IntStream.range(0, 100).mapToObj(i -> "k" + i).sorted().toList(),
-        read.stream().sorted().toList());
+    assertEquals(IntStream.range(0, 100).mapToObj(i -> "k" + i).toList(), read);
+    assertEquals(100, fetched.values().size());
+    assertEquals(200, fetched.tasks());
   }
 
   @Test
-  void cachedRowsAndSmallBatchesAreNotPrefetched() {
-    readNanos = 2_000;
-    begin(100);
-    assertEquals(List.of("k0", "k1"), read);
-    readNanos = 100_000;
-    begin(7);
-    assertEquals(List.of("k0", "k1"), read);
+  void readersThatStartLateAreNotAwaitedAndReadNothing() {
+    assertEquals(100, fetch(100).values().size());
+    others.forEach(Runnable::run);
+
+    assertEquals(100, read.size());
+  }
+
+  @Test
+  void smallBatchesAndOccasionalPausesWakeNoThread() {
+    fetch(5);
+    slowEvery = 20;
+    fetch(100);
+
     assertEquals(List.of(), others);
   }
 
   @Test
-  void prefetchingIsSkippedAfterTheExecutorShutsDown() {
-    readNanos = 100_000;
-    begin(
+  void readingStopsWhenTheBatchIsFull() {
+    value = new byte[1 << 20];
+
+    assertEquals(4, fetch(100, Runnable::run).tasks());
+    assertEquals(4, read.size());
+  }
+
+  @Test
+  void theWriterReadsAloneAfterTheExecutorShutsDown() {
+    fetch(
         100,
         task -> {
           throw new RejectedExecutionException();
         });
-    assertEquals(List.of("k0", "k1"), read);
+
+    assertEquals(100, read.size());
   }
 }

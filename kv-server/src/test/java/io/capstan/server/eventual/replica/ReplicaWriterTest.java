@@ -50,7 +50,6 @@ class ReplicaWriterTest {
   private final CountDownLatch blocked = new CountDownLatch(1);
   private final CountDownLatch resume = new CountDownLatch(1);
   private final AtomicLong clockReads = new AtomicLong();
-  private volatile long nanosPerClockRead;
   private final MemoryRowStore disk = new MemoryRowStore();
   private final FaultyRowStore store = new FaultyRowStore(disk);
   private final ReplicaWriter writer =
@@ -76,7 +75,8 @@ class ReplicaWriterTest {
   }
 
   private long nanos() {
-    return Ticker.system().nanos() + clockReads.incrementAndGet() * nanosPerClockRead;
+    clockReads.incrementAndGet();
+    return Ticker.system().nanos();
   }
 
   private boolean isDropped(int incarnation) {
@@ -339,7 +339,6 @@ class ReplicaWriterTest {
         replica
             .store(new ReplicaKey(4, 7, ByteString.copyFromUtf8("small")), row(1, "v"))
             .thenApply(stored -> !deletes.get(39).toCompletableFuture().isDone());
-    nanosPerClockRead = LATE.toNanos(); // Every batch uses up its turn.
     int before = store.written().size();
     resume.countDown();
 

@@ -1,8 +1,10 @@
 package io.capstan.server.eventual.replica;
 
 import io.capstan.runtime.Ticker;
+import io.capstan.server.eventual.feed.ConflictJournal;
 import io.capstan.server.node.scheduling.DiskStalls;
 import io.capstan.server.storage.RowStore;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.IntPredicate;
@@ -10,6 +12,19 @@ import java.util.function.IntPredicate;
 /** Creates writers without a conflict journal or prefetching. */
 public final class TestWriters {
   private TestWriters() {}
+
+  /** Returns a single thread, which a test can block to pause the writer. */
+  public static ScheduledExecutorService thread() {
+    return WriterThreads.newPool(1);
+  }
+
+  /** Merges and writes one batch on the calling thread. */
+  static void writeBatch(RowStore store, ConflictJournal journal, List<MergedBatch.Task> tasks) {
+    ReplicaState state =
+        ReplicaState.load(
+            store, keyspace -> false, ClosedStamps.none(), journal, () -> 0, Runnable::run);
+    MergedBatch.of(state, tasks, new ReadAhead(store, () -> 0, Runnable::run).fetch(tasks)).write();
+  }
 
   /** Starts a writer without tombstone GC. */
   public static ReplicaWriter start(
@@ -19,7 +34,7 @@ public final class TestWriters {
       Executor replies,
       long queuedBytesMax) {
     return on(
-        ReplicaWriter.thread(),
+        WriterThreads.start(1).pool(),
         store,
         ticker,
         isDropped,
@@ -38,7 +53,7 @@ public final class TestWriters {
       Executor replies,
       long queuedBytesMax) {
     return new ReplicaWriter(
-        turns,
+        new WriterThreads(turns, 1),
         store,
         ticker,
         isDropped,

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class UnsyncedRowsTest {
-  private final UnsyncedRows rows = new UnsyncedRows(Runnable::run);
+  private final UnsyncedRows rows = new UnsyncedRows();
 
   private static Task write(String key, Duration syncWithin) {
     return new Task(
@@ -26,15 +26,35 @@ class UnsyncedRowsTest {
         .toCompletableFuture();
   }
 
+  private void sync(UnsyncedRows.Batch batch) {
+    rows.end(batch);
+    batch.synced().complete(null);
+  }
+
+  @Test
+  void aRefusedBatchLeavesItsKeysToTheEarlierOne() {
+    var first = rows.begin(List.of(write("a", Duration.ZERO)));
+    rows.abandon(
+        rows.begin(
+            List.of(
+                write("a", Duration.ZERO), write("a", Duration.ZERO), write("b", Duration.ZERO))));
+
+    CompletableFuture<String> waits = read("a");
+    assertFalse(waits.isDone());
+    assertEquals("answer", read("b").getNow("waits"));
+    sync(first);
+    assertEquals("answer", waits.getNow("waits"));
+  }
+
   @Test
   void aResponseWaitsUntilItsRowsAreSynced() {
-    rows.begin(List.of(write("a", Duration.ZERO), write("b", Duration.ofSeconds(1))));
+    var batch = rows.begin(List.of(write("a", Duration.ZERO), write("b", Duration.ofSeconds(1))));
     CompletableFuture<String> waits = read("c", "a");
     assertFalse(waits.isDone());
     assertTrue(read("b", "c").isDone(), "nobody waits for the sync of b");
     assertTrue(rows.contains("a".getBytes(UTF_8)));
     assertFalse(rows.contains("b".getBytes(UTF_8)));
-    rows.synced();
+    sync(batch);
     assertFalse(rows.contains("a".getBytes(UTF_8)));
     assertEquals("answer", waits.join());
     assertTrue(read("a").isDone());
@@ -51,22 +71,22 @@ class UnsyncedRowsTest {
 
   @Test
   void aDigestWaitsForAllUnsyncedRows() {
-    rows.begin(List.of(write("a", Duration.ZERO)));
+    var batch = rows.begin(List.of(write("a", Duration.ZERO)));
     var sum = rows.onceAll("sum").toCompletableFuture();
     assertFalse(sum.isDone());
-    rows.synced();
+    sync(batch);
     assertEquals("sum", sum.join());
   }
 
   @Test
   void afterAFailedSyncARowIsUnreadableUntilASyncSucceeds() {
-    rows.begin(List.of(write("a", Duration.ZERO)));
+    var batch = rows.begin(List.of(write("a", Duration.ZERO)));
     CompletableFuture<String> waited = read("a");
-    rows.failed(new IllegalStateException("as scripted"));
+    batch.synced().completeExceptionally(new IllegalStateException("as scripted"));
     assertTrue(waited.isCompletedExceptionally());
     assertTrue(read("a").isCompletedExceptionally());
     assertTrue(read("b").isDone());
-    rows.synced();
+    rows.clear();
     assertEquals("answer", read("a").join());
   }
 }
