@@ -128,6 +128,15 @@ public final class Admin {
         CreateKeyspaceRequest.newBuilder().setName(name).setMode(mode).setOptions(options).build());
   }
 
+  /**
+   * Creates a keyspace with any combination of properties.
+   *
+   * @return the keyspace, which may lack some if a node of an earlier release handled the request
+   */
+  public CompletionStage<Keyspace> createKeyspace(CreateKeyspaceRequest request) {
+    return create(request).thenApply(made -> request.getPinned() ? requirePinned(made) : made);
+  }
+
   private CompletionStage<Keyspace> create(CreateKeyspaceRequest request) {
     return retries.change(
         (address, limit) -> calls.createKeyspace(address, request, limit), Admin::shows);

@@ -11,7 +11,7 @@ import io.capstan.client.session.HeldToken;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.ring.CrdtKey;
-import io.capstan.ring.Token;
+import io.capstan.ring.KeySlices;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Outcome;
@@ -363,10 +363,10 @@ public final class AsyncKeyspace {
    * Returns a scan of the rows of a range that are in the same slice as {@code key}. EVENTUAL
    * keyspaces only.
    *
-   * @param key any key, which need not exist
+   * @param key any row key, which need not exist
    */
   public Scanner scanBeside(byte[] key, ScanRange range) {
-    return Scanner.of(reads(), range, Target.slices(List.of(Token.sliceOf(key))));
+    return Scanner.beside(reads(), range, ByteString.copyFrom(key));
   }
 
   /** Returns the protocol operations on a CRDT. Requires a keyspace that keeps siblings. */
@@ -437,7 +437,7 @@ public final class AsyncKeyspace {
   }
 
   ShardHistory history(ClusterView view, ByteString key) {
-    int slice = Token.sliceOf(view.hashedPart(name, key));
+    int slice = view.keyspace(name).map(keyspace -> KeySlices.of(keyspace, key)).orElse(0);
     int shard = view.isEventual(name) ? 0 : view.layout().initialShardOf(slice).getId();
     return new ShardHistory(this, incarnation(view), shard);
   }

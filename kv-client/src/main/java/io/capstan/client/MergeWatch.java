@@ -6,7 +6,6 @@ import io.capstan.client.routing.Target;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
-import io.capstan.ring.KeyRanges;
 import io.capstan.v1.Change;
 import io.capstan.v1.FeedPosition;
 import io.capstan.v1.KeyRange;
@@ -55,6 +54,7 @@ final class MergeWatch {
         .setKeyspace(keyspace.name())
         .setKeyspaceIncarnation(incarnation)
         .setKeys(keys)
+        .setKnowsEventualTags(true)
         .build();
   }
 
@@ -92,14 +92,8 @@ final class MergeWatch {
             });
   }
 
-  private static List<Target> targets(AsyncKeyspace keyspace, ClusterView view, KeyRange keys) {
-    return KeyRanges.isOne(keys)
-        ? List.of(view.targetOf(keyspace.name(), keys.getStart()))
-        : view.targetsOf(keyspace.name());
-  }
-
   private static List<String> replicas(AsyncKeyspace keyspace, ClusterView view, KeyRange keys) {
-    return targets(keyspace, view, keys).stream()
+    return view.targetsOf(keyspace.name(), keys).stream()
         .flatMap(target -> view.replicasOf(target).stream())
         .distinct()
         .toList();
@@ -107,7 +101,7 @@ final class MergeWatch {
 
   private static boolean covers(
       Set<String> nodes, AsyncKeyspace keyspace, ClusterView view, KeyRange keys) {
-    return targets(keyspace, view, keys).stream()
+    return view.targetsOf(keyspace.name(), keys).stream()
         .allMatch(target -> view.replicasOf(target).stream().anyMatch(nodes::contains));
   }
 
@@ -184,7 +178,7 @@ final class MergeWatch {
   private void requireCovered(ClusterView view) {
     checkedEpoch = view.epoch();
     checkedFailedNodes = Set.copyOf(failedNodes);
-    for (Target target : targets(keyspace, view, keys)) {
+    for (Target target : view.targetsOf(keyspace.name(), keys)) {
       cursor.requireCovered(view.replicasOf(target), checkedFailedNodes);
     }
   }

@@ -10,6 +10,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -33,6 +34,9 @@ public final class Scanner {
   private List<Cursor> cursors = List.of();
   private boolean started;
 
+  /** The key to whose slice the scan is confined, if any. */
+  private @Nullable ByteString neighbor;
+
   /** Whether the filter has dropped rows, so that small requests would make little progress. */
   private volatile boolean sparse;
 
@@ -47,10 +51,10 @@ public final class Scanner {
     this.order = range.reverse() ? forward.reversed() : forward;
   }
 
-  /** Returns a scan of one target only. */
-  static Scanner of(ShardedReads reads, ScanRange range, Target target) {
+  /** Returns a scan of only the slice of a key. */
+  static Scanner beside(ShardedReads reads, ScanRange range, ByteString key) {
     Scanner scanner = new Scanner(reads, range, null);
-    scanner.begin(List.of(target));
+    scanner.neighbor = key;
     return scanner;
   }
 
@@ -69,7 +73,8 @@ public final class Scanner {
     if (started) {
       return fill();
     }
-    return reads.plan(range).thenCompose(this::start);
+    return (neighbor == null ? reads.plan(range) : reads.planBeside(neighbor))
+        .thenCompose(this::start);
   }
 
   private CompletionStage<ScanPage> start(ShardedReads.Plan current) {
@@ -95,7 +100,7 @@ public final class Scanner {
       if (cursor.needsRows()) {
         fetches.add(
             reads
-                .scan(plan, cursor.target, request(cursor), range.reverse())
+                .scan(Objects.requireNonNull(plan), cursor.target, request(cursor), range.reverse())
                 .thenApply(cursor::take));
       }
     }
@@ -134,12 +139,12 @@ public final class Scanner {
       return nextPage();
     }
     List<Row> rows = new ArrayList<>();
-    while (rows.size() < range.pageRows() && remainingRows() > 0 && allShardsBuffered()) {
-      Optional<Cursor> next = nextRow();
-      if (next.isEmpty()) {
+    while (rows.size() < range.pageRows() && remainingRows() > 0) {
+      Cursor next = nextRow();
+      if (next == null) {
         break;
       }
-      rows.add(Results.row(next.get().rows.remove()));
+      rows.add(Results.row(next.rows.remove()));
       emitted++;
     }
     if (!rows.isEmpty()) {
@@ -161,16 +166,18 @@ public final class Scanner {
     return started && cursors.stream().allMatch(Cursor::isDone);
   }
 
-  /** Returns whether each unfinished shard has a buffered row, so that the next key is known. */
-  private boolean allShardsBuffered() {
-    return cursors.stream().noneMatch(Cursor::needsRows);
-  }
-
-  /** Returns the cursor that holds the next row in scan order. */
-  private Optional<Cursor> nextRow() {
-    return cursors.stream()
-        .filter(cursor -> !cursor.rows.isEmpty())
-        .min(Comparator.comparing(Cursor::key, order));
+  /** Returns the cursor with the next row, or null at the end or if a shard must be read first. */
+  private @Nullable Cursor nextRow() {
+    Cursor first = null;
+    for (Cursor cursor : cursors) {
+      if (cursor.needsRows()) {
+        return null;
+      }
+      if (!cursor.isDone() && (first == null || order.compare(cursor.key(), first.key()) < 0)) {
+        first = cursor;
+      }
+    }
+    return first;
   }
 
   private long remainingRows() {

@@ -10,6 +10,7 @@ import io.capstan.client.session.HeldToken;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
+import io.capstan.ring.KeySlices;
 import io.capstan.v1.GetResult;
 import io.capstan.v1.Level;
 import io.capstan.v1.Mode;
@@ -27,7 +28,6 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** Scatter-gather reads: sends one request per shard and combines the responses. Immutable. */
 final class ShardedReads {
@@ -206,6 +206,17 @@ final class ShardedReads {
     return new Plan(incarnation(view), view.targetsOf(header.getKeyspace(), range.keys()));
   }
 
+  /** Plans a scan of one key's slice in an EVENTUAL keyspace. */
+  CompletionStage<Plan> planBeside(ByteString key) {
+    return requests
+        .viewWith(header.getKeyspace(), deadlineNanos)
+        .thenApply(this::incarnation)
+        .thenApply(
+            incarnation ->
+                new Plan(
+                    incarnation, List.of(Target.slices(List.of(KeySlices.of(incarnation, key))))));
+  }
+
   /**
    * Returns true if the keyspace has been recreated, possibly with another placement. A request
    * refreshes the cached view before it succeeds in a new incarnation.
@@ -235,8 +246,7 @@ final class ShardedReads {
     return view == null ? List.of(target) : view.divide(header.getKeyspace(), target);
   }
 
-  CompletableFuture<Completion> scan(
-      @Nullable Plan plan, Target target, Scan.Builder scan, boolean reverse) {
+  CompletableFuture<Completion> scan(Plan plan, Target target, Scan.Builder scan, boolean reverse) {
     if (target.eventual()) {
       scan.addAllSlices(target.numbers());
     } else {
@@ -248,10 +258,7 @@ final class ShardedReads {
     } else {
       operation.setScan(scan);
     }
-    return send(
-        plan == null ? view -> target : within(plan.incarnation(), target),
-        operation.build(),
-        deadlineNanos);
+    return send(within(plan.incarnation(), target), operation.build(), deadlineNanos);
   }
 
   List<Receipt> receipts(List<Completion> completions) {

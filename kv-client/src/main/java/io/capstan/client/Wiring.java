@@ -324,6 +324,7 @@ final class Wiring implements AutoCloseable {
           : RequestContext.newBuilder()
               .setClusterId(view.clusterId())
               .setEpoch(view.epoch())
+              .setKnowsEventualTags(true)
               .setClusterIncarnation(view.incarnation())
               .build();
     }

@@ -34,6 +34,18 @@ public final class KeySlices {
         KeyspaceIncarnations.hasTagsAndSiblings(incarnation) ? crdt.prefix() : crdt.key());
   }
 
+  /** Returns the slice of a user's key, which names CRDTs if the keyspace has siblings. */
+  public static int ofUserKey(Keyspace keyspace, ByteString key) {
+    return keyspace.getSiblings()
+        ? of(keyspace.getIncarnation(), new CrdtKey(key, PartKey.Kind.VALUE))
+        : of(keyspace, key);
+  }
+
+  /** Returns true if a part's id is one that {@link PartKey#near} can choose, in any keyspace. */
+  public static boolean hasNearId(PartKey part) {
+    return Token.sliceOf(part.row().toByteArray()) == Token.sliceOf(part.key().toByteArray());
+  }
+
   /**
    * Returns the hash that identifies a row in session tokens. Its top eight bits are the row's
    * slice, and the others come from the whole key, so that the rows of a tag have separate floors.

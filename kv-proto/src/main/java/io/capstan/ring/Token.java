@@ -41,7 +41,7 @@ public final class Token {
     return finish(h1 ^ key.length, h2 ^ key.length);
   }
 
-  /** Returns the slice of a key, from 0 to 255. */
+  /** Returns the slice of a whole key, from 0 to 255, ignoring any hash tag. */
   public static int sliceOf(byte[] key) {
     return sliceOf(of(key));
   }

@@ -8,6 +8,7 @@ import com.tngtech.archunit.ArchConfiguration;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import io.capstan.ring.Token;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -56,6 +57,18 @@ public abstract class ModuleRules {
         new ClassFileImporter()
             .withImportOption(location -> !location.matches(GENERATED))
             .importPath("target/classes");
+  }
+
+  @Test
+  protected void slicesAreDerivedWithTheKeyspace() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackages("io.capstan.ring", "io.capstan.jepsen..", "io.capstan.sim")
+        .should()
+        .callMethod(Token.class, "sliceOf", byte[].class)
+        .because("only KeySlices knows whether a keyspace has hash tags")
+        .allowEmptyShould(true)
+        .check(module);
   }
 
   @Test

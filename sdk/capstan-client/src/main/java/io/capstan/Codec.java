@@ -97,7 +97,7 @@ public interface Codec<T> {
 
   /**
    * Like {@link #tuple()}, but makes the first components the hash tag. In a keyspace with hash
-   * tags, keys that share them stay in one shard, and a scan of those keys needs only that shard.
+   * tags, keys that share them stay on the same replicas, and a scan of those keys needs no others.
    *
    * @param taggedComponents how many components form the tag. It is part of the stored keys, so
    *     every reader and writer must use the same number.

@@ -87,9 +87,11 @@ public final class KeyspaceSpec {
     return with(options().setMaxValueBytes(bytes));
   }
 
-  /** Stores keys with the same {@code {tag}} in one shard. STRONG only. */
+  /**
+   * Stores keys with the same {@code {tag}} together, so that a scan within a tag needs only one
+   * shard or one set of replicas.
+   */
   public KeyspaceSpec hashTags() {
-    requireStrong("hashTags");
     return with(permanent().setHashTags(true));
   }
 

@@ -140,7 +140,7 @@ class KeyspacesTest {
     KeyspaceSpec eventual = KeyspaceSpec.eventual("e");
     assertThrows(IllegalArgumentException.class, () -> KeyspaceSpec.strong("Orders"));
     assertThrows(IllegalArgumentException.class, strong::siblings);
-    assertThrows(IllegalArgumentException.class, eventual::hashTags);
+    assertThrows(IllegalArgumentException.class, eventual::pinned);
     assertThrows(IllegalArgumentException.class, eventual.siblings()::linearizableRegister);
     assertThrows(IllegalArgumentException.class, () -> strong.history(Duration.ofNanos(1)));
     assertThrows(

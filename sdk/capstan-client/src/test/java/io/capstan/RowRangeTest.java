@@ -65,7 +65,8 @@ class RowRangeTest {
 
   @Test
   void tupleKeysGiveACustomersLatestRowsAndSpareASimilarName() {
-    for (String name : List.of("strong", "eventual")) {
+    client.keyspaces().ensure(KeyspaceSpec.eventual("feed").hashTags());
+    for (String name : List.of("strong", "eventual", "feed")) {
       Keyspace<Key, String> orders = client.keyspace(name, Codec.tuple(1), Codec.utf8());
       List.of(-3, 9, 10, 100).forEach(n -> orders.put(Key.of("ann", n), "order " + n));
       orders.put(Key.of("anna", 50), "another customer's");

@@ -12,6 +12,7 @@ import io.capstan.client.WriteResult;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
+import io.capstan.ring.CrdtKey;
 import io.capstan.ring.PartKey;
 import io.capstan.runtime.Randoms;
 import io.capstan.version.Stamp;
@@ -44,8 +45,9 @@ record Parts(AsyncKeyspace rows) {
   CompletionStage<Answer<List<Part>>> read(ByteString key, ByteString prefix) {
 
     ScanRange range = ScanRange.prefix(prefix.toByteArray()).pageRows(Limits.SCAN_ROWS_MAX);
+    ByteString stateRow = new CrdtKey(key, PartKey.Kind.VALUE).row();
     return readPages(
-        rows.scanBeside(key.toByteArray(), range), new ArrayList<>(), new ArrayList<>());
+        rows.scanBeside(stateRow.toByteArray(), range), new ArrayList<>(), new ArrayList<>());
   }
 
   private static CompletionStage<Answer<List<Part>>> readPages(

@@ -3,7 +3,7 @@ package io.capstan.client.retry;
 import com.google.protobuf.ByteString;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.session.HeldToken;
-import io.capstan.ring.Token;
+import io.capstan.ring.KeySlices;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Operation;
@@ -47,7 +47,7 @@ final class SeenRows {
     if (!keys.isEmpty() && !token.isEmpty()) {
       SessionToken seen = SessionToken.parse(token.toByteArray());
       for (ByteString key : keys) {
-        seen.exact(incarnation, Token.of(key.toByteArray()))
+        seen.exact(incarnation, KeySlices.sessionHash(incarnation, key))
             .ifPresent(version -> session.saw(incarnation, key, version));
       }
     }

@@ -3,9 +3,9 @@ package io.capstan.client.routing;
 import com.google.protobuf.ByteString;
 import io.capstan.ring.HashTag;
 import io.capstan.ring.KeyRanges;
+import io.capstan.ring.KeySlices;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.SliceRanges;
-import io.capstan.ring.Token;
 import io.capstan.session.ClusterIncarnation;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.GetClusterResponse;
@@ -143,7 +143,7 @@ public final class ClusterView {
   public Target targetOf(String keyspace, ByteString key) {
     Keyspace placed = keyspaces.getOrDefault(keyspace, PLAIN);
     return placed.getMode() == Mode.MODE_EVENTUAL
-        ? Target.slices(List.of(Token.sliceOf(key.toByteArray())))
+        ? Target.slices(List.of(KeySlices.of(placed, key)))
         : targetOf(placed, layout.shardOf(placed, key.toByteArray()));
   }
 
@@ -169,13 +169,17 @@ public final class ClusterView {
     return targetsOf(keyspace, KeyRanges.ALL);
   }
 
-  /** Like {@link #targetsOf(String)}, but omits the shards that cannot hold any of the keys. */
+  /** Like {@link #targetsOf(String)}, but omits shards and slices that cannot hold the keys. */
   public List<Target> targetsOf(String keyspace, KeyRange keys) {
-    if (!isEventual(keyspace)) {
-      Keyspace placed = keyspaces.getOrDefault(keyspace, PLAIN);
-      return layout.parts(placed, ShardLayout.slicesOf(placed, keys)).stream()
+    Keyspace placed = keyspaces.getOrDefault(keyspace, PLAIN);
+    SliceRange slices = ShardLayout.slicesOf(placed, keys);
+    if (placed.getMode() != Mode.MODE_EVENTUAL) {
+      return layout.parts(placed, slices).stream()
           .map(part -> targetOf(placed, part.shard()))
           .toList();
+    }
+    if (slices.getCount() == 1) {
+      return List.of(Target.slices(List.of(slices.getFirst())));
     }
     Map<Integer, List<Integer>> byNodes = new LinkedHashMap<>();
     for (int slice = 0; slice < replicaSets.length; slice++) {

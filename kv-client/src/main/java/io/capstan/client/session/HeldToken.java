@@ -3,8 +3,8 @@ package io.capstan.client.session;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.ring.KeySlices;
 import io.capstan.ring.ShardLayout;
-import io.capstan.ring.Token;
 import io.capstan.session.KeyId;
 import io.capstan.session.SessionToken;
 import io.capstan.session.UnsettledFloors;
@@ -262,7 +262,8 @@ public final class HeldToken {
 
   /** Returns the floors to send with a read of several keys in an EVENTUAL keyspace. */
   public ByteString floorOfKeys(int keyspaceIncarnation, List<ByteString> keys) {
-    List<Long> hashes = keys.stream().map(key -> Token.of(key.toByteArray())).toList();
+    List<Long> hashes =
+        keys.stream().map(key -> KeySlices.sessionHash(keyspaceIncarnation, key)).toList();
     return floorsIn(keyspaceIncarnation, () -> unsettled.of(keyspaceIncarnation, hashes));
   }
 
@@ -297,7 +298,7 @@ public final class HeldToken {
   }
 
   private static KeyId id(int keyspaceIncarnation, ByteString key) {
-    return new KeyId(keyspaceIncarnation, Token.of(key.toByteArray()));
+    return new KeyId(keyspaceIncarnation, KeySlices.sessionHash(keyspaceIncarnation, key));
   }
 
   /** Returns all floors, for a read whose target is uncertain, or empty if there are none. */

@@ -80,13 +80,17 @@ public final class AdminCalls {
     return call(
         stub(channel, limit),
         AdminStub::getCluster,
-        GetClusterRequest.newBuilder().setKnowsSplits(true).build());
+        GetClusterRequest.newBuilder().setKnowsSplits(true).setKnowsEventualTags(true).build());
   }
 
   /** Fetches a cluster view that includes every metadata change committed before this call. */
   public CompletableFuture<GetClusterResponse> latestCluster(String address, Duration limit) {
     GetClusterRequest request =
-        GetClusterRequest.newBuilder().setKnowsSplits(true).setLatest(true).build();
+        GetClusterRequest.newBuilder()
+            .setKnowsSplits(true)
+            .setKnowsEventualTags(true)
+            .setLatest(true)
+            .build();
     return call(stub(address, limit), AdminStub::getCluster, request);
   }
 

@@ -1,7 +1,7 @@
 package io.capstan.client.transport;
 
 import com.google.protobuf.ByteString;
-import io.capstan.ring.Token;
+import io.capstan.ring.KeySlices;
 import io.capstan.v1.GetResult;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Outcome;
@@ -125,7 +125,7 @@ final class FramePacker {
     if (header.hasReceipt()) {
       Receipt.Builder receipt = header.getReceipt().toBuilder().setVersion(version);
       if (header.hasRowFloors()) {
-        receipt.setShard(Token.sliceOf(key.toByteArray()));
+        receipt.setShard(KeySlices.of(header.getRowFloors().getKeyspaceIncarnation(), key));
       }
       header = header.toBuilder().setReceipt(receipt).build();
     }

@@ -190,9 +190,8 @@ public final class Coordinator {
   /** Resolves the keyspace of a pack, or returns null if the pack must be deferred. */
   private @Nullable Keyspace keyspaceOfPack(ClusterState state, OperationRequest first) {
     Routing.checkCluster(state, first.context());
-    OperationHeader header = first.header();
     return PackingRules.allowsRequest(state, rates, first)
-        ? state.keyspace(header.getKeyspace(), header.getKeyspaceIncarnation())
+        ? Routing.namedKeyspace(state, first)
         : null;
   }
 
@@ -247,7 +246,7 @@ public final class Coordinator {
       state.require(Feature.IDEMPOTENCY_KEYS);
     }
     OperationHeader header = request.header();
-    Keyspace keyspace = state.keyspace(header.getKeyspace(), header.getKeyspaceIncarnation());
+    Keyspace keyspace = Routing.namedKeyspace(state, request);
     if (operation.hasTransact()) {
       admitSteps(state, header, operation.getTransact());
     } else {

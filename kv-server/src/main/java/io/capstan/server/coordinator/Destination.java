@@ -3,7 +3,7 @@ package io.capstan.server.coordinator;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.ring.Token;
+import io.capstan.ring.KeySlices;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.Routing;
@@ -46,7 +46,7 @@ public record Destination(
       Routing.checkMode(header, keyspace);
     }
     if (keyspace.getMode() == Mode.MODE_EVENTUAL) {
-      List<String> holders = state.holdersOfSlice(firstSlice(request.operation())).read();
+      List<String> holders = state.holdersOfSlice(firstSlice(keyspace, request.operation())).read();
       return new Destination(keyspace, holders, null, false, header);
     }
     ShardAddress address = ShardAddress.of(state, keyspace, request);
@@ -81,11 +81,11 @@ public record Destination(
         .build();
   }
 
-  private static int firstSlice(Operation operation) {
+  private static int firstSlice(Keyspace keyspace, Operation operation) {
     ByteString key =
         operation.hasBatchGet() ? operation.getBatchGet().getKeys(0) : Routing.onlyKey(operation);
     if (key != null) {
-      return Token.sliceOf(key.toByteArray());
+      return KeySlices.of(keyspace, key);
     }
     if (Scans.of(operation).getSlicesCount() == 0) {
       throw CapstanException.of(Failure.INVALID_ARGUMENT, "the operation names no key or slice");

@@ -157,7 +157,7 @@ public final class EventualOperations {
               context,
               (long) operation.getBatchGet().getKeysCount() * Footprints.REQUEST_BYTES,
               this::dispatch);
-      case SCAN, REVERSE_SCAN -> read(context, SCAN_BYTES, this::dispatch);
+      case SCAN, REVERSE_SCAN -> scans.scan(context, page -> read(context, SCAN_BYTES, page));
       default -> write(context, operation.getSerializedSize(), this::dispatch);
     };
   }
@@ -191,7 +191,6 @@ public final class EventualOperations {
     return switch (kind) {
       case GET -> hasSiblings ? siblings.get(context) : reads.get(context);
       case BATCH_GET -> hasSiblings ? siblings.batchGet(context) : reads.batchGet(context);
-      case SCAN, REVERSE_SCAN -> scans.scan(context);
       case PUT, DELETE -> hasSiblings ? siblings.write(context) : writes.write(context);
       default ->
           throw CapstanException.of(

@@ -60,7 +60,8 @@ final class PackingRules {
           Keyspace.NAME_FIELD_NUMBER,
           Keyspace.INCARNATION_FIELD_NUMBER,
           Keyspace.MODE_FIELD_NUMBER,
-          Keyspace.OPTIONS_FIELD_NUMBER);
+          Keyspace.OPTIONS_FIELD_NUMBER,
+          Keyspace.HASH_TAGS_FIELD_NUMBER);
 
   private static final AllowedFields OPTIONS =
       new AllowedFields(

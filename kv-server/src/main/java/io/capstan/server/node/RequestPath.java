@@ -71,6 +71,7 @@ record RequestPath(
         .setClusterId(state.clusterId())
         .setClusterIncarnation(state.incarnation())
         .setEpoch(state.epoch())
+        .setKnowsEventualTags(true)
         .build();
   }
 

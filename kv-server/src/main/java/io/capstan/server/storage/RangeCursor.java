@@ -44,7 +44,10 @@ public final class RangeCursor {
   public static List<RangeCursor> open(
       RowStore.View view, List<KeyRange> ranges, ScanOrder order, PageLimit limit) {
     int share = Math.max(1, READ_AHEAD_BYTES / Math.max(1, ranges.size()));
-    Step step = new Step(order, new PageLimit(limit.rows(), Math.min(limit.bytes(), share)), share);
+    // A single range consumes its values in order, so checking their sizes first saves nothing.
+    int valueBytesMax = ranges.size() == 1 ? Integer.MAX_VALUE : share;
+    Step step =
+        new Step(order, new PageLimit(limit.rows(), Math.min(limit.bytes(), share)), valueBytesMax);
     List<Prefetch> pages = step.read(view, ranges);
     return IntStream.range(0, ranges.size())
         .mapToObj(i -> new RangeCursor(view, step, ranges.get(i), pages.get(i)))

@@ -59,7 +59,7 @@ class PackingRulesTest {
         Set.of("siblings"),
         deferredFields(PLAIN, keyspace -> PackingRules.allowsGets((Keyspace) keyspace, HEADER)));
     assertEquals(
-        Set.of("mode", "hash_tags", "linearizable_register", "siblings", "history", "pinned"),
+        Set.of("mode", "linearizable_register", "siblings", "history", "pinned"),
         deferredFields(
             PLAIN, keyspace -> PackingRules.allowsPuts((Keyspace) keyspace, HEADER, PUTS)));
   }

@@ -13,6 +13,7 @@ import io.capstan.server.cluster.metadata.MetadataTransition;
 import io.capstan.server.storage.ShardKeys;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.CreateKeyspaceRequest;
+import io.capstan.v1.DropKeyspaceRequest;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Node;
@@ -46,46 +47,59 @@ final class Formation {
   private final List<String> nodes;
   private final ClusterState state;
   private final List<byte[]> diskKeys;
+  private final List<ByteString> keys;
   private final int[] slices = KEYS.stream().mapToInt(Formation::slice).toArray();
 
-  private record Size(int nodes, int syncMillis, boolean isUpgraded, boolean hasCrdts) {}
+  private record Size(
+      int nodes, int syncMillis, boolean isUpgraded, boolean hasCrdts, boolean hasTags) {}
 
   private Formation(Size size) {
     nodes = IntStream.rangeClosed(1, size.nodes()).mapToObj(n -> "n" + n).toList();
-    ClusterMetadata plain = metadata(nodes, size.syncMillis());
-    var crdts =
-        CreateKeyspaceRequest.newBuilder()
-            .setName(CRDT_KEYSPACE)
-            .setMode(Mode.MODE_EVENTUAL)
-            .setSiblings(true);
-    state =
-        new ClusterState(
-            (size.hasCrdts()
-                    ? after(plain, MetadataCommand.newBuilder().setCreateKeyspace(crdts))
-                    : plain)
-                .toBuilder().setFormat(size.isUpgraded() ? Feature.LATEST_FORMAT : 0).build());
+    state = new ClusterState(metadata(nodes, size));
+    keys = size.hasTags() ? KEYS.stream().map(Formation::tagged).toList() : KEYS;
     int incarnation = keyspace().getIncarnation();
     diskKeys =
-        KEYS.stream()
-            .map(key -> new ShardKeys(slice(key)).row(incarnation, key).toBytes())
+        IntStream.range(0, keys.size())
+            .mapToObj(n -> new ShardKeys(slices[n]).row(incarnation, keys.get(n)).toBytes())
             .toList();
+  }
+
+  /** Prefixes a key with a tag that keeps it in its slice, and that the slice's keys share. */
+  private static ByteString tagged(ByteString key) {
+    ByteString tag =
+        KEYS.stream().filter(other -> slice(other) == slice(key)).findFirst().orElseThrow();
+    return ByteString.copyFromUtf8("{" + tag.toStringUtf8() + "}").concat(key);
   }
 
   static Formation of(Plan plan) {
     return MADE.computeIfAbsent(
-        new Size(plan.nodes(), plan.syncMillis(), plan.isUpgraded(), plan.hasCrdts()),
+        new Size(
+            plan.nodes(), plan.syncMillis(), plan.isUpgraded(), plan.hasCrdts(), plan.hasTags()),
         Formation::new);
   }
 
-  private static ClusterMetadata metadata(List<String> ids, int syncMillis) {
-    AlterKeyspaceRequest sync =
+  private static ClusterMetadata metadata(List<String> ids, Size size) {
+    ClusterMetadata state =
+        PLACED.computeIfAbsent(ids, Formation::placed).toBuilder()
+            .setFormat(size.isUpgraded() ? Feature.LATEST_FORMAT : 0)
+            .build();
+    var create =
+        CreateKeyspaceRequest.newBuilder().setMode(Mode.MODE_EVENTUAL).setHashTags(size.hasTags());
+    if (size.hasTags()) {
+      var drop = DropKeyspaceRequest.newBuilder().setName(KEYSPACE);
+      state = after(state, MetadataCommand.newBuilder().setDropKeyspace(drop));
+      state =
+          after(state, MetadataCommand.newBuilder().setCreateKeyspace(create.setName(KEYSPACE)));
+    }
+    var sync =
         AlterKeyspaceRequest.newBuilder()
             .setName(KEYSPACE)
-            .setSyncIntervalMillis(syncMillis)
-            .build();
-    return after(
-        PLACED.computeIfAbsent(ids, Formation::placed),
-        MetadataCommand.newBuilder().setAlterKeyspace(sync));
+            .setSyncIntervalMillis(size.syncMillis());
+    state = after(state, MetadataCommand.newBuilder().setAlterKeyspace(sync));
+    create.setName(CRDT_KEYSPACE).setSiblings(true);
+    return size.hasCrdts()
+        ? after(state, MetadataCommand.newBuilder().setCreateKeyspace(create))
+        : state;
   }
 
   private static ClusterMetadata placed(List<String> ids) {
@@ -152,7 +166,7 @@ final class Formation {
   }
 
   ByteString key(int number) {
-    return KEYS.get(number);
+    return keys.get(number);
   }
 
   int slice(int number) {

@@ -3,6 +3,7 @@ package io.capstan.sim;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
+import io.capstan.ring.KeySlices;
 import io.capstan.ring.Token;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
@@ -96,7 +97,7 @@ final class PackedRequests {
   }
 
   private static OutcomeHeader unpacked(OutcomeHeader shared, ByteString key, ByteString version) {
-    long token = Token.of(key.toByteArray());
+    long token = KeySlices.sessionHash(shared.getRowFloors().getKeyspaceIncarnation(), key);
     OutcomeHeader.Builder header = shared.toBuilder().clearRowFloors();
     if (shared.hasReceipt()) {
       header.getReceiptBuilder().setVersion(version).setShard(Token.sliceOf(token));

@@ -39,6 +39,7 @@ record Plan(
   private static final int RELEASE_2_FORMAT_EVERY = 7;
   private static final int MOVES_MAX = 3;
   private static final int CRDTS_EVERY = 5;
+  private static final int TAGS_PERIOD = 11;
   private static final int CRDT_KEYS = 6;
   private static final int EXCURSIONS_EVERY = 4;
   private static final long EXCURSION_MILLIS = 3_600_000;
@@ -204,6 +205,11 @@ record Plan(
   /** Returns false if the cluster can still be downgraded to release 2. */
   boolean isUpgraded() {
     return seed % RELEASE_2_FORMAT_EVERY != 0 || hasCrdts();
+  }
+
+  /** Returns true if the keyspaces have hash tags, as in about a third of the runs. */
+  boolean hasTags() {
+    return isUpgraded() && seed % TAGS_PERIOD >= TAGS_PERIOD * 2 / 3;
   }
 
   /** Returns true if most operations are on CRDTs, in a second keyspace. */

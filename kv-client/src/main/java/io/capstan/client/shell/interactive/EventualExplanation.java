@@ -1,6 +1,10 @@
 package io.capstan.client.shell.interactive;
 
+import com.google.protobuf.ByteString;
 import io.capstan.client.shell.CommandFailed;
+import io.capstan.ring.KeySlices;
+import io.capstan.ring.ShardLayout;
+import io.capstan.ring.SliceRanges;
 import io.capstan.ring.Token;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.GetClusterResponse;
@@ -8,6 +12,7 @@ import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Level;
 import io.capstan.v1.Quorum;
+import io.capstan.v1.SliceRange;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.IntStream;
@@ -23,7 +28,7 @@ record EventualExplanation(
   }
 
   private void explainKey(byte[] key) {
-    int slice = Token.sliceOf(key);
+    int slice = KeySlices.ofUserKey(keyspace, ByteString.copyFrom(key));
     GetClusterResponse cluster = to.view().toProto();
     if (slice >= cluster.getSliceReplicasCount()) {
       throw CommandFailed.unavailable(
@@ -116,7 +121,8 @@ record EventualExplanation(
 
   /** Returns true if the session has no exact entry for the key but may have evicted one. */
   private boolean mayHaveSeen(byte[] key) {
-    return session.exact(keyspace.getIncarnation(), Token.of(key)).isEmpty()
+    long hash = KeySlices.sessionHash(keyspace.getIncarnation(), ByteString.copyFrom(key));
+    return session.exact(keyspace.getIncarnation(), hash).isEmpty()
         && session.evictedIn(keyspace.getIncarnation()).isPresent();
   }
 
@@ -168,12 +174,23 @@ record EventualExplanation(
     Level level = configured == Level.LEVEL_STRONG ? Level.LEVEL_SESSION : configured;
     GetClusterResponse cluster = to.view().toProto();
     int slices = cluster.getSliceReplicasCount();
-    to.line("key", "every key: %d of %d slices take part", slices, slices);
-    to.line("asks", "a node for each set of replicas, a page at a time, and merges by key");
+    SliceRange scanned = ShardLayout.slicesOf(keyspace, request.scanned());
+    if (scanned.getCount() == 1) {
+      List<String> holders = cluster.getSliceReplicas(scanned.getFirst()).getReplicasList();
+      to.line("key", "one tag: only slice %d of %d takes part", scanned.getFirst(), slices);
+      to.line(
+          "asks",
+          "%s, a page at a time",
+          Explanation.anyOf(holders.stream().map(to::node).toList()));
+    } else {
+      to.line("key", "every key: %d of %d slices take part", slices, slices);
+      to.line("asks", "a node for each set of replicas, a page at a time, and merges by key");
+    }
     to.line("level", "%s for each page separately", Explanation.name(level));
     int incarnation = keyspace.getIncarnation();
     boolean seen =
-        IntStream.range(0, slices).anyMatch(slice -> session.hasKeyIn(incarnation, slice));
+        IntStream.range(scanned.getFirst(), SliceRanges.end(scanned))
+            .anyMatch(slice -> session.hasKeyIn(incarnation, slice));
     if (level == Level.LEVEL_SESSION && seen) {
       to.line(
           "quorum",

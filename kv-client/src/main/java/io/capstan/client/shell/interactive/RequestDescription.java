@@ -1,8 +1,11 @@
 package io.capstan.client.shell.interactive;
 
+import com.google.protobuf.ByteString;
 import io.capstan.client.Level;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.data.KeyForm;
+import io.capstan.ring.KeyRanges;
+import io.capstan.v1.KeyRange;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -14,6 +17,7 @@ import picocli.CommandLine.ParseResult;
  * @param verb the command name
  * @param key the key as typed; empty for a scan
  * @param bytes the decoded key; empty for a scan
+ * @param scanned the keys with the prefix of a scan
  * @param quorum the quorum as typed, or empty for the keyspace's default
  * @param node the preferred node, if any
  */
@@ -22,6 +26,7 @@ record RequestDescription(
     String keyspace,
     String key,
     Optional<byte[]> bytes,
+    KeyRange scanned,
     Level level,
     Optional<String> quorum,
     Optional<String> node) {
@@ -58,6 +63,8 @@ record RequestDescription(
         value(command, "--keyspace", "strong"),
         key,
         keyed ? Optional.of(bytes(command, key)) : Optional.empty(),
+        KeyRanges.prefix(
+            ByteString.copyFrom(bytes(command, command.matchedPositionalValue(0, "")))),
         value(command, "--level", Level.KEYSPACE_DEFAULT),
         Optional.ofNullable(command.matchedOptionValue("--quorum", (Object) null))
             .map(Object::toString),

@@ -1,12 +1,14 @@
 package io.capstan.client.shell.interactive;
 
 import com.google.protobuf.ByteString;
+import io.capstan.ring.KeySlices;
 import io.capstan.ring.ShardLayout;
 import io.capstan.ring.Token;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
 import io.capstan.v1.Shard;
+import io.capstan.v1.SliceRange;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -20,13 +22,12 @@ record StrongExplanation(
 
   private void explainKey(byte[] key) {
     ShardLayout layout = to.view().layout();
-    byte[] hashed = to.view().hashedPart(keyspace.getName(), ByteString.copyFrom(key));
     Shard shard = layout.shardOf(keyspace, key);
     to.line(
         "key",
         "'%s' is in slice %d of %d, so in shard %d of %d",
         request.key(),
-        Token.sliceOf(hashed),
+        KeySlices.of(keyspace, ByteString.copyFrom(key)),
         Token.SLICES,
         shard.getId(),
         layout.parts(keyspace).size());
@@ -122,11 +123,16 @@ record StrongExplanation(
   }
 
   private void explainScan() {
+    SliceRange slices = ShardLayout.slicesOf(keyspace, request.scanned());
     List<Shard> shards =
-        to.view().layout().parts(keyspace).stream().map(ShardLayout.Part::shard).toList();
+        to.view().layout().parts(keyspace, slices).stream().map(ShardLayout.Part::shard).toList();
     Level level = Explanation.level(request, keyspace);
     to.line(
-        "key", "every key: %d of %d shards take part", shards.size(), to.view().shards().size());
+        "key",
+        "%s: %d of %d shards take part",
+        slices.getCount() == 1 ? "one tag" : "every key",
+        shards.size(),
+        to.view().shards().size());
     to.line(
         "leaders",
         "%s",

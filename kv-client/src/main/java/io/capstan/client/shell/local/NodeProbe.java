@@ -48,7 +48,12 @@ final class NodeProbe {
   Supplier<Optional<GetClusterResponse>> cluster(String address) {
     return send(
         address,
-        admin -> admin.getCluster(GetClusterRequest.newBuilder().setKnowsSplits(true).build()));
+        admin ->
+            admin.getCluster(
+                GetClusterRequest.newBuilder()
+                    .setKnowsSplits(true)
+                    .setKnowsEventualTags(true)
+                    .build()));
   }
 
   private <T> Supplier<Optional<T>> send(

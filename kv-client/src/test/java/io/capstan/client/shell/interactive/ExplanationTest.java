@@ -5,9 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import io.capstan.client.Level;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.CommandFailed;
+import io.capstan.ring.KeyRanges;
 import io.capstan.ring.Token;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.GetClusterResponse;
@@ -205,6 +207,24 @@ final class ExplanationTest {
   }
 
   @Test
+  void aScanWithinATagNamesItsSlice() {
+    eventual(KeyspaceOptions.newBuilder());
+    cluster.getKeyspacesBuilder(1).setHashTags(true).setIncarnation(0x4000_0003);
+    var tag = KeyRanges.prefix(ByteString.copyFromUtf8("{a}"));
+    var scan =
+        new RequestDescription(
+            "scan",
+            "e",
+            "",
+            Optional.empty(),
+            tag,
+            Level.EVENTUAL,
+            Optional.empty(),
+            Optional.empty());
+    assertHasLine("key       one tag: only slice 133 of 256 takes part", explain(scan, EMPTY));
+  }
+
+  @Test
   void anUnknownKeyspaceIsRefused() {
     assertThrows(CommandFailed.class, () -> explain("get", "gone", Level.STRONG, EMPTY));
   }
@@ -230,7 +250,8 @@ final class ExplanationTest {
       String verb, String keyspace, Level level, Optional<String> quorum) {
     Optional<byte[]> key =
         verb.equals("scan") ? Optional.empty() : Optional.of("a".getBytes(UTF_8));
-    return new RequestDescription(verb, keyspace, "a", key, level, quorum, Optional.empty());
+    return new RequestDescription(
+        verb, keyspace, "a", key, KeyRanges.ALL, level, quorum, Optional.empty());
   }
 
   private static void assertHasLine(String line, List<String> lines) {

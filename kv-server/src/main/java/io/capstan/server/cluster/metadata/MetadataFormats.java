@@ -5,6 +5,7 @@ import io.capstan.log.v1.UserChange;
 import io.capstan.protocol.Feature;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.CreateKeyspaceRequest;
+import io.capstan.v1.Mode;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,12 +21,16 @@ final class MetadataFormats {
     return (byte) Math.max(entered, feature == null ? MetadataApplier.FORMAT : feature.format());
   }
 
-  /** Returns the feature of a command that changes shards, pins or replication, or else null. */
-  static @Nullable Feature rescaling(MetadataCommand command) {
+  /** Returns the feature of a command that changes how rows are placed, or else null. */
+  static @Nullable Feature placement(MetadataCommand command) {
+    CreateKeyspaceRequest created = command.getCreateKeyspace();
+    if (created.getHashTags() && created.getMode() == Mode.MODE_EVENTUAL) {
+      return Feature.EVENTUAL_HASH_TAGS;
+    }
     if (command.hasChangeShards()) {
       return Feature.RESHARDING;
     }
-    if (command.getCreateKeyspace().getPinned() || command.getAlterKeyspace().getPin()) {
+    if (created.getPinned() || command.getAlterKeyspace().getPin()) {
       return Feature.PINS;
     }
     return command.getPlanReplicas().getReplication() == 0 ? null : Feature.REPLICATION_CHANGES;
@@ -33,9 +38,9 @@ final class MetadataFormats {
 
   /** Returns the newest feature that a command uses, or null if release 1 can apply it. */
   static @Nullable Feature featureOf(MetadataCommand command) {
-    Feature rescaling = rescaling(command);
-    if (rescaling != null) {
-      return rescaling;
+    Feature placement = placement(command);
+    if (placement != null) {
+      return placement;
     }
     return switch (command.getKindCase()) {
       case PLAN_REPLICAS, REPORT_VOTERS, REMOVE_NODE, ADVANCE_SLICES -> Feature.REPLICA_MOVES;

@@ -158,9 +158,9 @@ public final class MetadataGroup {
    * that lacks the change, or if all members must support the change and one does not.
    */
   public CompletionStage<MetadataResult> proposeHere(MetadataCommand command) {
-    Feature rescaling = MetadataFormats.rescaling(command);
-    if (rescaling != null && !view.get().supports(rescaling)) {
-      return CompletableFuture.failedFuture(rescaling.refusal());
+    Feature placement = MetadataFormats.placement(command);
+    if (placement != null && !view.get().supports(placement)) {
+      return CompletableFuture.failedFuture(placement.refusal());
     }
     // Every node that handles the change checks, because the originating node may predate the
     // check. A cluster-wide format proves the support of all members, even of those that are down.

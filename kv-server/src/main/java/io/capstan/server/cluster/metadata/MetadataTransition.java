@@ -7,6 +7,7 @@ import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.protocol.Feature;
+import io.capstan.ring.KeyspaceIncarnations;
 import io.capstan.ring.Member;
 import io.capstan.ring.Placement;
 import io.capstan.ring.PreferenceList;
@@ -183,11 +184,18 @@ public final class MetadataTransition {
     if (problem.isPresent()) {
       return refused(state, Failure.INVALID_ARGUMENT, problem.get());
     }
-    if (request.getHashTags() && request.getMode() != Mode.MODE_STRONG) {
+    // Releases 2 and 3 log such a request, and refuse it only when they apply the entry.
+    if (request.getHashTags()
+        && request.getMode() != Mode.MODE_STRONG
+        && !Feature.EVENTUAL_HASH_TAGS.isIn(state.getFormat())) {
+      CapstanException refusal = Feature.EVENTUAL_HASH_TAGS.refusal();
+      return refused(state, refusal.failure(), refusal.error().getMessage());
+    }
+    if (state.getNextIncarnation() > KeyspaceIncarnations.SERIAL_MAX) {
       return refused(
           state,
-          Failure.INVALID_ARGUMENT,
-          "hash tags keep rows together for atomic batches, which EVENTUAL keyspaces do not have");
+          Failure.LIMIT_EXCEEDED,
+          "this cluster has used all keyspace incarnations; restore a backup into a new cluster");
     }
     if (request.getSiblings() && (request.getMode() != Mode.MODE_EVENTUAL || registers)) {
       return refused(
@@ -208,9 +216,9 @@ public final class MetadataTransition {
     if (request.getPinned() && request.getMode() != Mode.MODE_STRONG) {
       return refused(state, Failure.INVALID_ARGUMENT, ShardTransition.ONLY_STRONG_IS_PINNED);
     }
+    int incarnation = KeyspaceIncarnations.of(state.getNextIncarnation(), request);
     Keyspace.Builder created =
-        keyspace(name, state.getNextIncarnation(), request.getMode(), request.getOptions())
-            .toBuilder()
+        keyspace(name, incarnation, request.getMode(), request.getOptions()).toBuilder()
             .setHashTags(request.getHashTags())
             .setPinned(request.getPinned())
             .setLinearizableRegister(registers)

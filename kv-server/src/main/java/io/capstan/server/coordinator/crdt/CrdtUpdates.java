@@ -9,6 +9,7 @@ import io.capstan.log.v1.CrdtEntry;
 import io.capstan.log.v1.CrdtState;
 import io.capstan.log.v1.Tally;
 import io.capstan.ring.CrdtKey;
+import io.capstan.ring.KeySlices;
 import io.capstan.ring.PartKey;
 import io.capstan.ring.Token;
 import io.capstan.server.coordinator.eventual.EventualContext;
@@ -92,12 +93,10 @@ final class CrdtUpdates {
 
   private static CrdtState addition(CrdtKey crdt, Put put, Stamp stamp) {
     CrdtUpdate.Add add = put.getCrdt().getAdd();
-    ByteString part = new PartKey(crdt.key(), crdt.kind(), add.getName(), add.getId()).row();
-    Limits.checkKey(part.size());
+    PartKey part = new PartKey(crdt.key(), crdt.kind(), add.getName(), add.getId());
+    Limits.checkKey(part.row().size());
     require(crdt.kind() != PartKey.Kind.VALUE || add.getName().isEmpty(), "a sibling has no name");
-    require(
-        Token.sliceOf(part.toByteArray()) == Token.sliceOf(crdt.key().toByteArray()),
-        "the entry's id puts it in another slice than its key");
+    require(KeySlices.hasNearId(part), "the entry's id puts it in another slice than its key");
     require(
         add.getSpan() > 0 && add.getSpan() <= SPAN_MAX && add.getId() >= add.getSpan(),
         "the entry's span must be from 1 to " + SPAN_MAX + ", and at most its id");

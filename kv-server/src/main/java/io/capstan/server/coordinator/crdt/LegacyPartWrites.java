@@ -6,8 +6,8 @@ import io.capstan.log.v1.CounterState;
 import io.capstan.log.v1.CrdtState;
 import io.capstan.protocol.Feature;
 import io.capstan.ring.CrdtKey;
+import io.capstan.ring.KeySlices;
 import io.capstan.ring.PartKey;
-import io.capstan.ring.Token;
 import io.capstan.server.coordinator.eventual.EventualContext;
 import io.capstan.server.coordinator.eventual.EventualWrites;
 import io.capstan.server.coordinator.eventual.EventualWrites.CompletedWrite;
@@ -53,7 +53,7 @@ final class LegacyPartWrites {
   CompletionStage<OperationResponse> write(EventualContext context, PartKey part) {
     ReplicaKey key = context.key(part.row());
     if (!context.state().supports(Feature.CRDT_STATES)
-        || key.slice() != Token.sliceOf(part.key().toByteArray())) {
+        || key.slice() != KeySlices.ofUserKey(context.keyspace(), part.key())) {
       return writes.write(context);
     }
     Operation operation = context.request().operation();

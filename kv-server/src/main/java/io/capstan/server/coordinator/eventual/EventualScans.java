@@ -11,6 +11,7 @@ import io.capstan.server.coordinator.request.Scans;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.core.quorum.PageQuorum.Need;
 import io.capstan.server.core.quorum.Quorums;
+import io.capstan.server.eventual.merkle.SliceParts;
 import io.capstan.server.eventual.quorum.PageRequest;
 import io.capstan.server.eventual.quorum.RowPage;
 import io.capstan.server.eventual.quorum.SliceQuorums;
@@ -24,6 +25,7 @@ import io.capstan.v1.ScanResult;
 import io.capstan.version.Stamp;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -80,11 +82,44 @@ public final class EventualScans {
     this.parts = parts;
   }
 
-  public CompletionStage<OperationResponse> scan(EventualContext context) {
+  /** The wait for a page's memory. */
+  public interface Admission {
+    /** Starts a read with a context that is charged for its rows. */
+    CompletionStage<OperationResponse> admit(
+        Function<EventualContext, CompletionStage<OperationResponse>> read);
+  }
+
+  /**
+   * Reads a page. A page of one slice from one replica is read and answered within a single turn on
+   * a worker, and reserves memory only for that turn.
+   */
+  public CompletionStage<OperationResponse> scan(EventualContext context, Admission memory) {
     Level level = level(context);
+    List<Need> needs = needs(context, Scans.of(context.request().operation()), level);
+    if (needs.size() > 1 || needs.get(0).count() > 1 || context.keyspace().getSiblings()) {
+      return memory.admit(charged -> scan(charged, level, needs, false));
+    }
+    return CompletableFuture.completedFuture(context)
+        .thenComposeAsync(
+            queued -> {
+              requireTimeLeft(queued);
+              return memory.admit(charged -> scan(charged, level, needs, true));
+            },
+            workers.of(context.incarnation()));
+  }
+
+  private void requireTimeLeft(EventualContext context) {
+    if (context.request().deadlineNanos() - ticker.nanos() <= 0) {
+      throw CapstanException.of(
+          Failure.OVERLOADED,
+          "the scan waited until its deadline behind others of its keyspace; send fewer scans at once");
+    }
+  }
+
+  private CompletionStage<OperationResponse> scan(
+      EventualContext context, Level level, List<Need> needs, boolean inline) {
     Scan scan = Scans.of(context.request().operation());
-    List<Need> needs = needs(context, scan, level);
-    PageRequest request = page(context, scan);
+    PageRequest request = page(context, scan, inline);
     RequestSpans.noteLevel(context.request().span(), level);
     ClockSkew.Judge expiry = skew.expiryCheck();
     PageFill fill = new PageFill(request, expiry::isLive);
@@ -119,17 +154,18 @@ public final class EventualScans {
       Function<PageRequest, CompletionStage<Map<String, RowPage>>> replicas,
       PageFill fill,
       long stopNanos) {
-    return replicas
-        .apply(request)
-        .thenComposeAsync(
-            pages -> {
-              fill.add(request, pages);
-              return fill.nextRead()
-                  .filter(next -> ticker.nanos() - stopNanos < 0)
-                  .map(next -> read(next, replicas, fill, stopNanos))
-                  .orElseGet(() -> CompletableFuture.completedFuture(fill.page()));
-            },
-            workers.of(request.keyspaceIncarnation()));
+    CompletableFuture<Map<String, RowPage>> responses =
+        replicas.apply(request).toCompletableFuture();
+    boolean hasTurn = request.inline() && responses.isDone();
+    return responses.thenComposeAsync(
+        pages -> {
+          fill.add(request, pages);
+          return fill.nextRead()
+              .filter(next -> ticker.nanos() - stopNanos < 0)
+              .map(next -> read(next, replicas, fill, stopNanos))
+              .orElseGet(() -> CompletableFuture.completedFuture(fill.page()));
+        },
+        hasTurn ? Runnable::run : workers.of(request.keyspaceIncarnation()));
   }
 
   /**
@@ -157,7 +193,8 @@ public final class EventualScans {
     }
     SessionToken session = context.session();
     boolean sessionLevel = level == Level.LEVEL_SESSION;
-    List<Need> needs = new ArrayList<>();
+    List<Need> needs = new ArrayList<>(scan.getSlicesCount());
+    Map<Need, Need> distinct = new HashMap<>(); // keeps a queued scan of many slices small
     for (int slice : scan.getSlicesList()) {
       List<String> replicas = context.replicas(slice);
       int count =
@@ -168,12 +205,12 @@ public final class EventualScans {
                       .isPresent()
               ? replicas.size()
               : EventualReads.needed(context, level, session, replicas.size());
-      needs.add(new Need(replicas, count));
+      needs.add(distinct.computeIfAbsent(new Need(replicas, count), Function.identity()));
     }
     return needs;
   }
 
-  private static PageRequest page(EventualContext context, Scan scan) {
+  private static PageRequest page(EventualContext context, Scan scan, boolean inline) {
     return new PageRequest(
         context.incarnation(),
         scan.getSlicesList(),
@@ -184,7 +221,10 @@ public final class EventualScans {
         scan.getLimit() == 0 ? Limits.SCAN_ROWS_MAX : scan.getLimit(),
         Limits.SCAN_BYTES_MAX,
         // Only the payload of a state row says which parts it stands for.
-        scan.getKeysOnly() && !context.keyspace().getSiblings());
+        scan.getKeysOnly() && !context.keyspace().getSiblings(),
+        SliceParts.ALL,
+        PageRequest.NO_TIMEOUT,
+        inline);
   }
 
   private static ScanResult result(
@@ -192,12 +232,12 @@ public final class EventualScans {
     var result = ScanResult.newBuilder();
     for (RowPage.Entry entry : page.rows()) {
       if (expiry.isLive(entry.row())) {
-        result
-            .addRowsBuilder()
-            .setKey(entry.key())
-            .setValue(keysOnly ? ByteString.EMPTY : entry.row().payload())
-            .setExpiresAtMillis(entry.row().expiryMillis())
-            .setVersion(EventualContext.bytes(LastWriteWins.stamp(entry.row())));
+        result.addRows(
+            ScanResult.Row.newBuilder()
+                .setKey(entry.key())
+                .setValue(keysOnly ? ByteString.EMPTY : entry.row().payload())
+                .setExpiresAtMillis(entry.row().expiryMillis())
+                .setVersion(EventualContext.bytes(LastWriteWins.stamp(entry.row()))));
       }
     }
     if (page.next() != null) {

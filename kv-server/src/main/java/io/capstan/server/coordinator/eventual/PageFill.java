@@ -51,7 +51,11 @@ final class PageFill {
 
   /** Merges and appends the replicas' responses to one read. */
   void add(PageRequest read, Map<String, RowPage> pages) {
-    RowPage merged = RowPage.merge(pages.values(), read.order(), read.rows(), read.bytes());
+    // An inline read returns a stored page, which is sorted and within the limits.
+    RowPage merged =
+        read.inline() && pages.size() == 1
+            ? pages.values().iterator().next()
+            : RowPage.merge(pages.values(), read.order(), read.rows(), read.bytes());
     pages.forEach(
         (node, page) -> responses.computeIfAbsent(node, unused -> new ArrayList<>()).add(page));
     next = merged.next();

@@ -1,9 +1,8 @@
 package io.capstan.server.coordinator.eventual;
 
-import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.ring.Token;
+import io.capstan.ring.KeySlices;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.OperationRequest;
@@ -63,7 +62,8 @@ public final class PlacementRetries {
         .handle(
             (response, thrown) -> {
               CapstanException failure = thrown == null ? null : CapstanException.from(thrown);
-              boolean placementChanged = isPlacementStale(state, request.operation(), failure);
+              boolean placementChanged =
+                  isPlacementStale(state, keyspace, request.operation(), failure);
               boolean refused = failure != null && placements.refusals() != refusals;
               boolean mayBeWritten =
                   written
@@ -113,10 +113,13 @@ public final class PlacementRetries {
 
   /** Returns true if the attempt's quorums may not overlap those of the current placement. */
   private boolean isPlacementStale(
-      ClusterState state, Operation operation, @Nullable CapstanException failure) {
+      ClusterState state,
+      Keyspace keyspace,
+      Operation operation,
+      @Nullable CapstanException failure) {
     ClusterState now = placements.now();
     return now.slicesChanged() != state.slicesChanged()
-        && slices(operation).stream()
+        && slices(keyspace, operation).stream()
             .anyMatch(
                 slice ->
                     hasChanged(state, now, slice)
@@ -140,19 +143,17 @@ public final class PlacementRetries {
         .collect(Collectors.toSet());
   }
 
-  private static List<Integer> slices(Operation operation) {
+  private static List<Integer> slices(Keyspace keyspace, Operation operation) {
     return switch (operation.getKindCase()) {
-      case GET -> List.of(slice(operation.getGet().getKey()));
-      case PUT -> List.of(slice(operation.getPut().getKey()));
-      case DELETE -> List.of(slice(operation.getDelete().getKey()));
+      case GET -> List.of(KeySlices.of(keyspace, operation.getGet().getKey()));
+      case PUT -> List.of(KeySlices.of(keyspace, operation.getPut().getKey()));
+      case DELETE -> List.of(KeySlices.of(keyspace, operation.getDelete().getKey()));
       case BATCH_GET ->
-          operation.getBatchGet().getKeysList().stream().map(PlacementRetries::slice).toList();
+          operation.getBatchGet().getKeysList().stream()
+              .map(key -> KeySlices.of(keyspace, key))
+              .toList();
       case SCAN, REVERSE_SCAN -> Scans.of(operation).getSlicesList();
       default -> List.of();
     };
-  }
-
-  private static int slice(ByteString key) {
-    return Token.sliceOf(key.toByteArray());
   }
 }

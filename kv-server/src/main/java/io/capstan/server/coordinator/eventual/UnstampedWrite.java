@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
-import io.capstan.ring.Token;
+import io.capstan.ring.KeySlices;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.IdempotencyKeys;
 import io.capstan.server.coordinator.request.OperationRequest;
@@ -61,7 +61,8 @@ public record UnstampedWrite(
     Optional<Stamp> seen =
         session.exact(
             keyspace.getIncarnation(),
-            Token.of(EventualWrites.key(request.operation()).toByteArray()));
+            KeySlices.sessionHash(
+                keyspace.getIncarnation(), EventualWrites.key(request.operation())));
     if (isLater(seen, stamp)) {
       throw olderThanRow(stamp, seen.orElseThrow());
     }

@@ -2,6 +2,7 @@ package io.capstan.server.coordinator.gateway;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.ring.KeyspaceIncarnations;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.OperationRequest;
@@ -90,7 +91,10 @@ public final class Gateway {
                 state,
                 caller,
                 request,
-                new SplitBatchGet(state, operation.getBatchGet().getKeysList()));
+                new SplitBatchGet(
+                    state,
+                    state.keyspace(request.header().getKeyspace(), 0),
+                    operation.getBatchGet().getKeysList()));
           }
           SessionToken session = state.session(request.header().getSession());
           return relay
@@ -136,7 +140,14 @@ public final class Gateway {
 
   private CompletionStage<OperationResponse> split(
       ClusterState state, Caller caller, OperationRequest request, SplitRead read) {
-    OperationHeader header = request.header().toBuilder().clearSlices().build();
+    var planned = request.header().toBuilder().clearSlices();
+    int incarnation = state.keyspace(planned.getKeyspace(), 0).getIncarnation();
+    if (planned.getKeyspaceIncarnation() == 0
+        && KeyspaceIncarnations.hasEventualTags(incarnation)) {
+      // A replacement without tags would have only some of the rows in the planned slice.
+      planned.setKeyspaceIncarnation(incarnation);
+    }
+    OperationHeader header = planned.build();
     return relay.read(state, caller, request, read, part -> header);
   }
 

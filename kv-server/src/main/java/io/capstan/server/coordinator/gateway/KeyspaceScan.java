@@ -4,13 +4,16 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
+import io.capstan.ring.ShardLayout;
 import io.capstan.ring.Token;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.coordinator.request.Scans;
+import io.capstan.v1.Keyspace;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.Scan;
 import io.capstan.v1.ScanResult;
+import io.capstan.v1.SliceRange;
 import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
@@ -52,7 +55,7 @@ final class KeyspaceScan implements SplitRead {
     }
     Stream<Scan.Builder> parts =
         state.isEventual(keyspace)
-            ? SplitRead.groupByReplicas(state, Token.SLICES, slice -> slice).stream()
+            ? sliceGroups(state, state.keyspace(keyspace, 0), scan).stream()
                 .map(slices -> scan.toBuilder().addAllSlices(slices))
             : // The relay divides each initial shard among the current ones.
             state
@@ -60,6 +63,13 @@ final class KeyspaceScan implements SplitRead {
                 .initialShardsOf(state.keyspace(keyspace, 0), Scans.keys(scan))
                 .mapToObj(shard -> scan.toBuilder().setShard(shard));
     return new KeyspaceScan(parts.map(Scan.Builder::build).toList(), reverse);
+  }
+
+  private static List<List<Integer>> sliceGroups(ClusterState state, Keyspace keyspace, Scan scan) {
+    SliceRange slices = ShardLayout.slicesOf(keyspace, Scans.keys(scan));
+    return slices.getCount() == 1
+        ? List.of(List.of(slices.getFirst()))
+        : SplitRead.groupByReplicas(state, Token.SLICES, slice -> slice);
   }
 
   @Override

@@ -2,11 +2,12 @@ package io.capstan.server.coordinator.gateway;
 
 import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
-import io.capstan.ring.Token;
+import io.capstan.ring.KeySlices;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.v1.BatchGet;
 import io.capstan.v1.BatchGetResult;
 import io.capstan.v1.GetResult;
+import io.capstan.v1.Keyspace;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
 import java.util.Collections;
@@ -20,11 +21,10 @@ final class SplitBatchGet implements SplitRead {
   private final BatchGetResult.Builder results = BatchGetResult.newBuilder();
   private long bytes;
 
-  SplitBatchGet(ClusterState state, List<ByteString> keys) {
+  SplitBatchGet(ClusterState state, Keyspace keyspace, List<ByteString> keys) {
     this.keys = keys;
     this.positions =
-        SplitRead.groupByReplicas(
-            state, keys.size(), i -> Token.sliceOf(keys.get(i).toByteArray()));
+        SplitRead.groupByReplicas(state, keys.size(), i -> KeySlices.of(keyspace, keys.get(i)));
     results.addAllResults(Collections.nCopies(keys.size(), GetResult.getDefaultInstance()));
   }
 

@@ -3,6 +3,7 @@ package io.capstan.server.coordinator.request;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.EventualTags;
 import io.capstan.protocol.TransactSteps;
 import io.capstan.ring.BatchKeys;
 import io.capstan.server.cluster.metadata.ClusterState;
@@ -45,10 +46,19 @@ public final class Routing {
   public static Keyspace keyspace(ClusterState state, OperationRequest request) {
     checkCluster(state, request.context());
     checkKnown(state, request.context());
-    OperationHeader header = request.header();
     return isOnSession(request.operation())
         ? Keyspace.getDefaultInstance()
-        : state.keyspace(header.getKeyspace(), header.getKeyspaceIncarnation());
+        : namedKeyspace(state, request);
+  }
+
+  /** Resolves the header's keyspace, or throws if the sender routes but cannot place its keys. */
+  public static Keyspace namedKeyspace(ClusterState state, OperationRequest request) {
+    OperationHeader header = request.header();
+    Keyspace keyspace = state.keyspace(header.getKeyspace(), header.getKeyspaceIncarnation());
+    if (request.isRouted() && !request.context().getKnowsEventualTags()) {
+      EventualTags.requireUntagged(keyspace);
+    }
+    return keyspace;
   }
 
   /** Rejects options that apply only to EVENTUAL keyspaces instead of ignoring them. */

@@ -18,6 +18,8 @@ import java.util.List;
  * @param versionsOnly whether to omit payloads
  * @param parts the parts of the slices to include
  * @param timeoutMillis how long the caller waits for the page
+ * @param inline whether this node's replica reads on the calling thread. Later pages do not inherit
+ *     this
  */
 public record PageRequest(
     int keyspaceIncarnation,
@@ -30,7 +32,8 @@ public record PageRequest(
     long bytes,
     boolean versionsOnly,
     SliceParts parts,
-    long timeoutMillis) {
+    long timeoutMillis,
+    boolean inline) {
   public static final long NO_TIMEOUT = Long.MAX_VALUE;
 
   public PageRequest {
@@ -38,6 +41,34 @@ public record PageRequest(
     if (rows < 1 || bytes < 1) {
       throw new IllegalArgumentException("a page of " + rows + " rows, " + bytes + " bytes");
     }
+  }
+
+  /** Creates a request that a replica queues for its reader threads. */
+  public PageRequest(
+      int keyspaceIncarnation,
+      List<Integer> slices,
+      ByteString prefix,
+      ByteString start,
+      ByteString end,
+      ScanOrder order,
+      int rows,
+      long bytes,
+      boolean versionsOnly,
+      SliceParts parts,
+      long timeoutMillis) {
+    this(
+        keyspaceIncarnation,
+        slices,
+        prefix,
+        start,
+        end,
+        order,
+        rows,
+        bytes,
+        versionsOnly,
+        parts,
+        timeoutMillis,
+        false);
   }
 
   /** Creates a request for whole slices, without a timeout. */
@@ -77,7 +108,8 @@ public record PageRequest(
         bytes,
         versionsOnly,
         parts,
-        millis);
+        millis,
+        inline);
   }
 
   /** Returns the request for the page that starts at {@code key}, in scan order. */

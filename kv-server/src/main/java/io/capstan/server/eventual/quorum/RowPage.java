@@ -33,7 +33,11 @@ public record RowPage(List<Entry> rows, @Nullable ByteString next) {
 
   /** Returns the approximate in-memory size of the rows. */
   public long bytes() {
-    return rows.stream().mapToLong(Entry::bytes).sum();
+    long bytes = 0;
+    for (Entry entry : rows) {
+      bytes += entry.bytes();
+    }
+    return bytes;
   }
 
   long footprint() {

@@ -229,6 +229,7 @@ public final class LocalReplica implements Replica {
       return CompletableFuture.failedFuture(stalled());
     }
     long enqueuedNanos = ticker.nanos();
+    Executor reader = request.inline() ? Runnable::run : readers.of(request.keyspaceIncarnation());
     return CompletableFuture.supplyAsync(
             () -> {
               long waitedMillis = Duration.ofNanos(ticker.nanos() - enqueuedNanos).toMillis();
@@ -240,7 +241,7 @@ public final class LocalReplica implements Replica {
               }
               return translatingFailures(() -> rows.page(request));
             },
-            readers.of(request.keyspaceIncarnation()))
+            reader)
         .thenCompose(page -> writer.unsynced().once(page, page.bytes(), keys(request, page)));
   }
 

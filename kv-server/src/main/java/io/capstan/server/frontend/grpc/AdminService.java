@@ -3,7 +3,9 @@ package io.capstan.server.frontend.grpc;
 import com.google.protobuf.TextFormat;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.EventualTags;
 import io.capstan.protocol.Feature;
+import io.capstan.ring.KeyRanges;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MemberChanges;
 import io.capstan.server.cluster.metadata.MetadataGroup;
@@ -406,6 +408,9 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
           Keyspace keyspace =
               cluster.get().keyspace(request.getKeyspace(), request.getKeyspaceIncarnation());
           HistoryValidation.check(request, keyspace);
+          if (KeyRanges.isOne(request.getKeys()) && !request.getKnowsEventualTags()) {
+            EventualTags.requireUntagged(keyspace);
+          }
           return admin
               .merges(keyspace.getIncarnation(), request)
               .thenApply(page -> page.toBuilder().setEpoch(cluster.get().epoch()).build());

@@ -2,6 +2,7 @@ package io.capstan.server.frontend.grpc;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.protocol.EventualTags;
 import io.capstan.ring.Token;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MetadataGroup;
@@ -28,7 +29,9 @@ record ClusterDiscovery(
             ? earlierClients.inspectLatest(request, metadata::latest)
             : CompletableFuture.completedFuture(cluster.get());
     earlierClients.inspect(request);
-    return state.thenApply(this::response);
+    return state
+        .thenApply(this::response)
+        .thenApply(full -> request.getKnowsEventualTags() ? full : EventualTags.hide(full));
   }
 
   private GetClusterResponse response(ClusterState state) {

@@ -116,6 +116,10 @@ final class RocksView implements RowStore.View {
       List<KeyRange> ranges, ScanOrder order, PageLimit limit, int valueBytesMax)
       throws RocksDBException {
     requireUsable();
+    if (ranges.size() == 1 && !isEmpty(ranges.get(0))) {
+      KeyRange only = ranges.get(0);
+      return List.of(scanUnlessFreed(only.from(), only.to(), order, limit, valueBytesMax));
+    }
     List<Prefetch> pages = new ArrayList<>(ranges.size());
     try (ReadOptions options =
             new ReadOptions()
@@ -138,7 +142,7 @@ final class RocksView implements RowStore.View {
   private static Optional<Prefetch> pageWithin(
       KeyRange range, RocksIterator rows, ScanOrder order, PageLimit limit, int valueBytesMax)
       throws RocksDBException {
-    if (Arrays.compareUnsigned(range.from(), range.to()) >= 0) {
+    if (isEmpty(range)) {
       return Optional.of(new Prefetch(List.of(), null));
     }
     if (order == ScanOrder.FORWARD) {
@@ -158,6 +162,10 @@ final class RocksView implements RowStore.View {
       }
       throw e;
     }
+  }
+
+  private static boolean isEmpty(KeyRange range) {
+    return Arrays.compareUnsigned(range.from(), range.to()) >= 0;
   }
 
   private void requireUsable() {

@@ -105,6 +105,23 @@ class MetadataTransitionTest {
   }
 
   @Test
+  void eventualHashTagsWaitForTheUpgrade() {
+    MetadataCommand.Builder create = eventual(KeyspaceOptions.newBuilder()).toBuilder();
+    create.getCreateKeyspaceBuilder().setHashTags(true);
+    state = state.toBuilder().setFormat(9).build();
+    assertRefused(create.build(), Failure.VERSION_UNSUPPORTED, "upgrade --finish");
+    assertEquals(10, MetadataFormats.of(create.build()));
+
+    state = state.toBuilder().setFormat(10).build();
+    ClusterState before = new ClusterState(state);
+    int incarnation = assertDone(create.build(), 2).getKeyspace().getIncarnation();
+    assertFalse(before.isDropped(incarnation));
+    assertTrue(new ClusterState(state).eventual(incarnation).getHashTags());
+    assertDone(Clusters.drop("e"), 3);
+    assertTrue(new ClusterState(state).isDropped(incarnation));
+  }
+
+  @Test
   void creatingAnExistingKeyspaceIsRefused() {
     assertRefused(Clusters.create("strong"), Failure.KEYSPACE_EXISTS, "'strong' already exists");
   }

@@ -40,6 +40,7 @@ class KeyspaceRoutesTest {
         "'mode':'strong','hash_tags':true,'history_millis':60000",
         "'mode':'strong','history':true,'default_level':'strong','max_value_bytes':10",
         "'mode':'strong','pinned':true",
+        "'mode':'eventual','hash_tags':true",
         "'mode':'eventual','linearizable_register':true",
         "'mode':'eventual','write_quorum':'one','sync_interval_millis':5,'conflict_journal':10"
       })

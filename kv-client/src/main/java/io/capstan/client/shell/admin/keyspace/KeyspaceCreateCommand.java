@@ -1,6 +1,5 @@
 package io.capstan.client.shell.admin.keyspace;
 
-import io.capstan.client.Admin;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
@@ -9,12 +8,10 @@ import io.capstan.protocol.KeyspaceDefinition;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.Keyspace;
-import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Retention;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -30,6 +27,7 @@ import picocli.CommandLine.Parameters;
       "  kv keyspace create orders",
       "  kv keyspace create logins --default-level strong --if-not-exists",
       "  kv keyspace create carts --hash-tags",
+      "  kv keyspace create feed --mode eventual --hash-tags",
       "  kv keyspace create ledger --pinned",
       "  kv keyspace create config --history 10m",
       "  kv keyspace create hits --mode eventual --write-quorum one --default-level eventual",
@@ -56,8 +54,8 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
   @Option(
       names = "--hash-tags",
       description =
-          "STRONG, permanent: keys with the same {tag} are stored in one shard, which makes"
-              + " their batches and transactions faster.")
+          "Permanent: keys with the same {tag} are stored together, which makes their scans"
+              + " faster, and in a STRONG keyspace their batches and transactions.")
   private boolean hashTags;
 
   @Option(
@@ -122,11 +120,6 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
           "--pinned keeps rows in their shards, which EVENTUAL keyspaces do not have",
           "leave it out, or give --mode strong");
     }
-    if (hashTags && mode != Replication.strong) {
-      throw CommandFailed.usage(
-          "--hash-tags colocates rows for atomic batches, which EVENTUAL keyspaces do not support",
-          "leave it out, or give --mode strong");
-    }
     if (options.journal(name).isPresent() && mode != Replication.eventual) {
       throw CommandFailed.usage(
           "--conflict-journal is for EVENTUAL keyspaces; STRONG ones have no conflicts",
@@ -188,31 +181,13 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
   }
 
   private Keyspace create(KeyspaceDefinition definition) {
-    KeyspaceOptions chosen = definition.creation().getOptions();
-    Keyspace created = flags.ask(terminal, client -> send(client.admin(), chosen));
+    Keyspace created =
+        flags.ask(terminal, client -> client.admin().createKeyspace(definition.creation()));
     requireCreatedWith("history", history == null || created.hasHistory());
     requireCreatedWith("hash tags", !hashTags || created.getHashTags());
     requireCreatedWith("registers", !linearizableRegister || created.getLinearizableRegister());
     requireCreatedWith("siblings", !siblings || created.getSiblings());
     return options.journal(name).map(this::alter).orElse(created);
-  }
-
-  private CompletionStage<Keyspace> send(Admin admin, KeyspaceOptions chosen) {
-    if (history != null) {
-      return admin.createHistoryKeyspace(name, history, hashTags, chosen);
-    }
-    if (linearizableRegister) {
-      return admin.createRegisterKeyspace(name, chosen);
-    }
-    if (siblings) {
-      return admin.createSiblingsKeyspace(name, chosen);
-    }
-    if (pinned) {
-      return admin.createPinnedKeyspace(name, hashTags, chosen);
-    }
-    return hashTags
-        ? admin.createTaggedKeyspace(name, chosen)
-        : admin.createKeyspace(name, mode.proto, chosen);
   }
 
   private void requireCreatedWith(String property, boolean satisfied) {

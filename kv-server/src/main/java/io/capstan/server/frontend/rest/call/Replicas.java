@@ -1,7 +1,7 @@
 package io.capstan.server.frontend.rest.call;
 
 import com.google.protobuf.ByteString;
-import io.capstan.ring.Token;
+import io.capstan.ring.KeySlices;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
@@ -14,7 +14,7 @@ public final class Replicas {
   /** Returns the ids of the nodes that hold a key. */
   public static List<String> of(ClusterState state, Keyspace keyspace, ByteString key) {
     return keyspace.getMode() == Mode.MODE_EVENTUAL
-        ? state.holdersOfSlice(Token.sliceOf(key.toByteArray())).all()
+        ? state.holdersOfSlice(KeySlices.ofUserKey(keyspace, key)).all()
         : state.shardOf(keyspace, key.toByteArray()).getReplicasList();
   }
 }

@@ -8,8 +8,8 @@ import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.protocol.Feature;
 import io.capstan.ring.CrdtKey;
+import io.capstan.ring.KeySlices;
 import io.capstan.ring.PartKey;
-import io.capstan.ring.Token;
 import io.capstan.server.frontend.rest.call.Call;
 import io.capstan.v1.CrdtRead;
 import io.capstan.v1.CrdtRemoval;
@@ -59,7 +59,7 @@ public record CrdtCall(Call call, CrdtKey key) {
         Scan.newBuilder()
             .setPrefix(name == null ? key.prefix() : PartKey.prefix(key.key(), key.kind(), name))
             .setKeysOnly(!needsValues)
-            .addSlices(Token.sliceOf(key.key().toByteArray()));
+            .addSlices(KeySlices.of(call.keyspace().getIncarnation(), key));
     return read(name == null ? CrdtRead.newBuilder() : CrdtRead.newBuilder().setName(name))
         .thenCompose(
             value ->

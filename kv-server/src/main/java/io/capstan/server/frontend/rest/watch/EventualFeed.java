@@ -5,8 +5,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.ring.KeyRanges;
-import io.capstan.ring.Token;
+import io.capstan.ring.ShardLayout;
+import io.capstan.ring.SliceRanges;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.frontend.rest.call.Backend;
 import io.capstan.v1.Change;
@@ -15,6 +15,7 @@ import io.capstan.v1.KeyRange;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
+import io.capstan.v1.SliceRange;
 import io.capstan.v1.WatchPosition;
 import io.capstan.watch.MergeCursor;
 import java.time.Duration;
@@ -58,6 +59,7 @@ final class EventualFeed implements ChangeFeed {
             .setKeyspace(keyspace.getName())
             .setKeyspaceIncarnation(keyspace.getIncarnation())
             .setKeys(keys)
+            .setKnowsEventualTags(true)
             .build();
     this.cursor = new MergeCursor(origin);
     this.rememberedBytesMax = rememberedBytesMax;
@@ -181,14 +183,11 @@ final class EventualFeed implements ChangeFeed {
    */
   private List<List<String>> replicaSets() {
     ClusterState state = backend.state();
-    var unused = state.keyspace(request.getKeyspace(), request.getKeyspaceIncarnation());
+    Keyspace keyspace = state.keyspace(request.getKeyspace(), request.getKeyspaceIncarnation());
     if (state.epoch() != epoch) {
       epoch = state.epoch();
-      KeyRange keys = request.getKeys();
-      IntStream slices =
-          KeyRanges.isOne(keys)
-              ? IntStream.of(Token.sliceOf(keys.getStart().toByteArray()))
-              : IntStream.range(0, Token.SLICES);
+      SliceRange range = ShardLayout.slicesOf(keyspace, request.getKeys());
+      IntStream slices = IntStream.range(range.getFirst(), SliceRanges.end(range));
       replicaSets = slices.mapToObj(state::replicasOfSlice).distinct().toList();
     }
     return replicaSets;
