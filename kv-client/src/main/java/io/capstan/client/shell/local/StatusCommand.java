@@ -5,6 +5,7 @@ import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.admin.NodeAnswers;
 import io.capstan.client.shell.data.ConnectionFlags;
 import io.capstan.client.shell.output.ByteSizes;
+import io.capstan.client.shell.output.OperationText;
 import io.capstan.client.shell.output.Recoveries;
 import io.capstan.client.shell.output.Table;
 import io.capstan.ring.ShardUsages;
@@ -170,6 +171,10 @@ public final class StatusCommand implements Callable<Integer> {
     table.print(terminal.out());
     var statuses = lines.stream().flatMap(line -> line.status().stream()).toList();
     printShards(ShardUsages.of(statuses));
+    statuses.forEach(
+        status ->
+            OperationText.lines(status.getNodeId(), status.getOperationsList())
+                .forEach(terminal.out()::println));
     CertificateStatus.expiries(statuses, Clocks.system().instant())
         .forEach(terminal.out()::println);
     if (terminal.interactive().out()) {
@@ -251,6 +256,10 @@ public final class StatusCommand implements Callable<Integer> {
       }
     }
     json.objects("shards", line.shards(), StatusCommand::writeShard);
+    line.status()
+        .filter(status -> status.getOperationsCount() > 0)
+        .ifPresent(
+            status -> json.objects("operations", status.getOperationsList(), OperationText::write));
   }
 
   private static void writeShard(JsonWriter json, ShardStatus shard) {

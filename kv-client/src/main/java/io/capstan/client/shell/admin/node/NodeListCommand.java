@@ -5,6 +5,7 @@ import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.admin.AdminFlags;
+import io.capstan.client.shell.output.OperationText;
 import io.capstan.client.shell.output.Recoveries;
 import io.capstan.client.shell.output.Table;
 import io.capstan.util.JsonWriter;
@@ -72,6 +73,10 @@ final class NodeListCommand implements Callable<Integer> {
     }
     table.print(terminal.out());
     printReleases(members.all());
+    for (Member member : members.all()) {
+      OperationText.lines(member.node().getId(), member.report().operations())
+          .forEach(terminal.out()::println);
+    }
     terminal.out().println(members.moves());
     return Exit.OK.code();
   }
@@ -105,7 +110,8 @@ final class NodeListCommand implements Callable<Integer> {
                 .field("duty", member.duty())
                 .field("state", member.report().state())
                 .field("release", member.report().release())
-                .field("commit", member.report().commit()));
+                .field("commit", member.report().commit())
+                .objects("operations", member.report().operations(), OperationText::write));
   }
 
   private static CompletionStage<Members> fetchMembers(CapstanClient client) {

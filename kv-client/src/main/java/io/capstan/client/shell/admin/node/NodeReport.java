@@ -5,14 +5,20 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Futures;
 import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.LongOperation;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The state, release and commit of one node, as {@code kv admin node list} shows them. */
-record NodeReport(String state, String release, String commit) {
+/** The state, build and long operations of one node, as {@code kv admin node list} shows them. */
+record NodeReport(String state, String release, String commit, List<LongOperation> operations) {
   private static final String UNKNOWN = "unknown";
+
+  NodeReport(String state, String release, String commit) {
+    this(state, release, commit, List.of());
+  }
 
   /** Asks the node, within the client's deadline. The result never fails. */
   static CompletableFuture<NodeReport> fetch(Admin admin, String id) {
@@ -30,7 +36,8 @@ record NodeReport(String state, String release, String commit) {
     return new NodeReport(
         status.getReady() ? "ready" : "not ready: " + status.getNotReadyBecause(),
         release,
-        status.getCommit().isEmpty() ? UNKNOWN : status.getCommit());
+        status.getCommit().isEmpty() ? UNKNOWN : status.getCommit(),
+        status.getOperationsList());
   }
 
   /**

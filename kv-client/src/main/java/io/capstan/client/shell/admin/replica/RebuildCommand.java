@@ -5,9 +5,11 @@ import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.admin.AdminFlags;
+import io.capstan.client.shell.output.OperationText;
 import io.capstan.runtime.Poll;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.LongOperation;
 import io.capstan.v1.ShardStatus;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -44,6 +46,7 @@ public final class RebuildCommand implements Callable<Integer> {
 
   private final Terminal terminal;
   private long uptimeMillis;
+  private List<LongOperation> operations = List.of();
 
   public RebuildCommand(Terminal terminal) {
     this.terminal = terminal;
@@ -72,7 +75,11 @@ public final class RebuildCommand implements Callable<Integer> {
     ShardStatus status = status(shardId);
     for (int polls = 1; status.hasCopiedBytes(); polls++) {
       if (polls % POLLS_PER_LINE == 0) {
-        terminal.say("shard %d: %d MiB".formatted(shardId, status.getCopiedBytes() >> 20));
+        if (operations
+            .isEmpty()) { // The node is installing the snapshot, or runs an earlier release.
+          terminal.say("shard %d: %d MiB".formatted(shardId, status.getCopiedBytes() >> 20));
+        }
+        OperationText.lines(node, operations).forEach(terminal::say);
       }
       if (!Poll.system().pause()) {
         throw CommandFailed.unavailable(
@@ -93,7 +100,8 @@ public final class RebuildCommand implements Callable<Integer> {
   }
 
   /**
-   * Returns the shard's status. Fails if the node has restarted, which loses the transfer state.
+   * Returns the shard's status. Fails if the node has restarted, which loses the transfer's
+   * outcome.
    */
   private ShardStatus status(int shardId) {
     GetNodeStatusResponse answer =
@@ -101,9 +109,10 @@ public final class RebuildCommand implements Callable<Integer> {
     if (answer.getUptimeMillis() < uptimeMillis) {
       throw CommandFailed.unavailable(
           "%s restarted, and shard %d may not have been replaced".formatted(node, shardId),
-          "run the same command again");
+          "run the same command again, unless kv admin node list shows that the transfer has resumed");
     }
     uptimeMillis = answer.getUptimeMillis();
+    operations = answer.getOperationsList();
     return answer.getShardsList().stream()
         .filter(status -> status.getShard() == shardId)
         .findFirst()

@@ -8,6 +8,7 @@ import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.admin.AdminFlags;
 import io.capstan.client.shell.admin.NodeAnswers;
 import io.capstan.client.shell.output.ByteSizes;
+import io.capstan.client.shell.output.OperationText;
 import io.capstan.client.shell.output.Table;
 import io.capstan.runtime.Poll;
 import io.capstan.runtime.Ticker;
@@ -22,7 +23,7 @@ public record MoveProgress(AdminFlags flags, Terminal terminal) {
   /** The poll interval. Serving a cluster view costs a node as much as several requests. */
   private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
-  private static final int POLLS_PER_MIGRATION_REPORT = 10;
+  private static final int POLLS_PER_REPORT = 10;
 
   public void show(ChangeNodesResponse planned) {
     MoveSizes sizes = flags.ask(terminal, MoveSizes::ask);
@@ -47,7 +48,7 @@ public record MoveProgress(AdminFlags flags, Terminal terminal) {
     terminal
         .out()
         .println(
-            "about %s to copy, in at least %d s; each shard keeps its majority throughout"
+            "about %s to copy, in at least %d s at the default rate; each shard keeps its majority throughout"
                 .formatted(ByteSizes.text(bytes), sizes.seconds(planned.getMovesList())));
   }
 
@@ -86,8 +87,9 @@ public record MoveProgress(AdminFlags flags, Terminal terminal) {
         if (!left.toString().equals(message)) {
           message = left.toString();
           terminal.say(message);
-        } else if (left.migrations() > 0 && polls % POLLS_PER_MIGRATION_REPORT == 0) {
-          reportMigration();
+        }
+        if (polls % POLLS_PER_REPORT == 0) {
+          reportProgress();
         }
       }
       if (!new Poll(Ticker.system(), POLL_INTERVAL).pause()) {
@@ -100,10 +102,15 @@ public record MoveProgress(AdminFlags flags, Terminal terminal) {
     }
   }
 
-  private void reportMigration() {
+  private void reportProgress() {
     NodeAnswers<GetNodeStatusResponse> nodes = flags.ask(terminal, NodeAnswers::statuses);
     nodes.view().toProto().getMigrationsList().stream()
         .findFirst()
         .ifPresent(running -> terminal.say(ShardText.describe(running, nodes)));
+    nodes
+        .responses()
+        .forEach(
+            (id, status) ->
+                OperationText.lines(id, status.getOperationsList()).forEach(terminal::say));
   }
 }

@@ -22,8 +22,8 @@ import java.util.concurrent.CompletionStage;
  */
 record MoveSizes(Map<Integer, ShardUsage> shards, long slice) {
 
-  /** The nodes' transfer rate limit, which leaves disk and network bandwidth for clients. */
-  private static final long BYTES_PER_SECOND = 64 << 20;
+  /** The default of the nodes' {@code storage-background-rate}. */
+  private static final long BYTES_PER_SECOND = 128 << 20;
 
   /** Queries all members for their sizes, ignoring those that fail or time out. */
   static CompletionStage<MoveSizes> ask(CapstanClient client) {
