@@ -110,6 +110,10 @@ public enum Feature {
       10,
       "indexing EVENTUAL rows",
       "EVENTUAL rows have no [indexes](../internals/storage.md#indexes-of-eventual-rows), so tombstone GC and repair read whole slices, and short scans are slower. Each node builds them in the background afterward."),
+  RESUMED_MIGRATIONS(
+      10,
+      "resuming a split or merge",
+      "A split or merge starts its copy over when the source's leader changes."),
   SHARED_CHECKPOINTS(
       10,
       "sharing checkpoints while a node is down",

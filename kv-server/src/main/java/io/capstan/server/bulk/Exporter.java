@@ -2,6 +2,7 @@ package io.capstan.server.bulk;
 
 import com.google.protobuf.ByteString;
 import io.capstan.peer.v1.StoredExport;
+import io.capstan.peer.v1.TransferRequest;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import java.io.IOException;
@@ -30,4 +31,7 @@ public interface Exporter {
 
   /** Called for each read of an export, and for each export that has survived a restart. */
   default void inUse(StoredExport export) throws IOException {}
+
+  /** Retains the log that follows an export of another node. */
+  default void hold(String receiver, TransferRequest.Hold hold) {}
 }

@@ -31,7 +31,7 @@ public final class Exports implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Exports.class);
 
   /** Long enough for the receiver's machine to reboot. */
-  static final Duration IDLE_MAX = Duration.ofMinutes(10);
+  public static final Duration IDLE_MAX = Duration.ofMinutes(10);
 
   /** The idle time after which an export gives way to a full disk or to another export. */
   static final Duration IDLE_MAX_IN_SHORTAGE = Duration.ofSeconds(30);
@@ -109,6 +109,10 @@ public final class Exports implements AutoCloseable {
       return switch (request.getStepCase()) {
         case OPEN -> open(request.getReceiver(), request.getOpen());
         case READ -> read(request.getRead());
+        case HOLD -> {
+          exporter(Store.STORE_STRONG).hold(request.getReceiver(), request.getHold());
+          yield TransferResponse.getDefaultInstance();
+        }
         case RELEASE -> {
           release(request.getRelease());
           yield TransferResponse.getDefaultInstance();
@@ -143,7 +147,7 @@ public final class Exports implements AutoCloseable {
             .setManifest(ExportManifest.newBuilder().setId(id).setSource(self));
     LocalExport export = new LocalExport(files, directory.resolve(PREFIX + Long.toHexString(id)));
     try {
-      export.create(stored, exporter(request));
+      export.create(stored, exporter(request.getStore()));
     } catch (IOException | RuntimeException e) {
       export.delete();
       throw e;
@@ -168,11 +172,10 @@ public final class Exports implements AutoCloseable {
     exports.put(export.stored().getManifest().getId(), export);
   }
 
-  private Exporter exporter(TransferRequest.Open request) {
-    Exporter exporter = exporters.get(request.getStore());
+  private Exporter exporter(Store store) {
+    Exporter exporter = exporters.get(store);
     if (exporter == null) {
-      throw CapstanException.of(
-          Failure.VERSION_UNSUPPORTED, "this node does not export " + request.getStore());
+      throw CapstanException.of(Failure.VERSION_UNSUPPORTED, "this node does not export " + store);
     }
     return exporter;
   }
@@ -186,7 +189,7 @@ public final class Exports implements AutoCloseable {
     long start = ticker.nanos();
     export.usedNanos = start;
     try {
-      exporter(export.stored().getRequest()).inUse(export.stored());
+      exporter(export.stored().getRequest().getStore()).inUse(export.stored());
       RocksCheckpoint.Page page =
           export.read(request.getFrom().toByteArray(), request.getTo().toByteArray());
       pace.after(page.entries().size(), ticker.nanos() - start);

@@ -31,7 +31,7 @@ public final class Imports implements AutoCloseable {
     CompletionStage<TransferResponse> call(String node, TransferRequest request);
   }
 
-  final Pace pace;
+  private final Pace pace;
   final Ticker ticker;
   final int parallelism;
   private final TransferRequest header;
@@ -92,6 +92,16 @@ public final class Imports implements AutoCloseable {
   public void requireRoom() throws IOException {
     if (!diskHasRoom()) {
       throw new IOException("this node does not have enough disk space for the transfer");
+    }
+  }
+
+  /** Checks the disk and waits for the {@link Pace} before a received chunk is written. */
+  public void admit(long bytes, long workedNanos) throws IOException {
+    requireRoom();
+    try {
+      pace.after(bytes, workedNanos);
+    } catch (InterruptedException e) {
+      throw interrupted();
     }
   }
 

@@ -98,7 +98,7 @@ final class LocalExport {
     return checkpoint().read(wanted);
   }
 
-  /** Returns the size of the files that the store has deleted, and only checkpoints keep. */
+  /** Returns the size of the files that the store has deleted, and only this checkpoint keeps. */
   long pinnedBytes() {
     long bytes = 0;
     try (Stream<Path> files = Files.list(storeDirectory())) {

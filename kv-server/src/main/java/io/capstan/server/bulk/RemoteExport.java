@@ -130,7 +130,6 @@ public final class RemoteExport {
 
     ByteString next() throws IOException {
       long workedNanos = imports.ticker.nanos() - returnedNanos;
-      imports.requireRoom();
       TransferResponse response = Objects.requireNonNull(pending).await(retryTime());
       if (!response.hasEntries()) {
         throw new ExportGoneException(manifest.getSource());
@@ -138,11 +137,7 @@ public final class RemoteExport {
       pending = response.getNext().isEmpty() ? null : fetch(response.getNext());
       ByteString entries = Chunks.verified(response.getEntries());
       receivedBytes.add(entries.size());
-      try {
-        imports.pace.after(entries.size(), workedNanos);
-      } catch (InterruptedException e) {
-        throw Imports.interrupted();
-      }
+      imports.admit(entries.size(), workedNanos);
       returnedNanos = imports.ticker.nanos();
       return entries;
     }

@@ -48,6 +48,8 @@ public final class EntryCodec {
   private static boolean needsFormat3(Command command) {
     return switch (command.getKindCase()) {
       case WRITE -> command.getWrite().getKeepExpiry();
+      case MIGRATION ->
+          command.getMigration().getResume() || command.getMigration().getChunk().hasBookmark();
       case BATCH -> keepsExpiry(command.getBatch());
       case HISTORY ->
           command.getHistory().hasBatch()

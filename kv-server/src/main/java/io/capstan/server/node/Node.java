@@ -180,7 +180,7 @@ public final class Node implements AutoCloseable {
     parts.resharding.earlierClients().flush();
     parts.resharding.policy().run();
     parts.cluster.addressChanges().run();
-    parts.strong.restore().begin();
+    parts.strong.restore().run(parts.view.get());
     if (parts.backups.checkpoints().hasOpen()) {
       parts.threads.backup().execute(parts.backups.checkpoints()::endIdle);
     }

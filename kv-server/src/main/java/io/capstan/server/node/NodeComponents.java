@@ -94,15 +94,25 @@ final class NodeComponents {
             threads.timer(),
             threads.workers(),
             seams.random(),
-            new NodeEvents(metrics, readiness),
+            new NodeEvents(metrics, readiness, this::beginSnapshots),
             seams.substitutes().logDisk(LogDisk.SYSTEM),
             new ClusterClock(seams.clock(), clocks, view, seams.ticker()));
 
-    strong = StrongShards.open(config, seams, storage, cluster, connections, runtime, threads);
+    strong =
+        StrongShards.open(config, seams, storage, cluster, connections, bulk, runtime, threads);
     LocalShards shards = strong.local();
     ReplicaLinks links = cluster.openLinks(config, channels, runtime);
     transactions = Transactions.of(seams, cluster, shards, links, storage.disk(), runtime, threads);
-    resharding = Resharding.of(config, seams, cluster, strong, transactions, threads);
+    resharding =
+        Resharding.of(
+            config,
+            seams,
+            cluster,
+            strong,
+            transactions,
+            storage.strong(),
+            bulk.operations(),
+            threads);
     Decisions decisions = new MetadataDecisions(strong.raft(), view, cluster.metadata());
     eventual =
         new EventualShards(
@@ -130,6 +140,10 @@ final class NodeComponents {
     access = new Access(view, seams.clock(), Audit.writer());
     management = Management.of(this); // Last, because it reads the other fields.
     watch();
+  }
+
+  private void beginSnapshots() {
+    threads.membership().execute(strong.restore()::begin);
   }
 
   private void watch() {

@@ -6,8 +6,12 @@ import io.capstan.server.cluster.resharding.ShardPolicyTask;
 import io.capstan.server.node.config.ServerConfig;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
+import io.capstan.server.observability.progress.LongOperations;
+import io.capstan.server.storage.RowStore;
 import io.capstan.server.strong.migration.Migrations;
+import io.capstan.server.strong.migration.ScanProgress;
 import io.capstan.v1.GetNodeStatusRequest;
+import java.util.function.Supplier;
 
 /**
  * The wiring of the splits and merges of STRONG shards.
@@ -28,6 +32,8 @@ record Resharding(
       Membership cluster,
       StrongShards strong,
       Transactions transactions,
+      Supplier<RowStore> rows,
+      LongOperations operations,
       NodeThreads threads) {
     Migrations migrations =
         new Migrations(
@@ -41,7 +47,8 @@ record Resharding(
             threads.workerLag(),
             seams.ticker(),
             seams.timers(),
-            threads.migrating());
+            threads.migrating(),
+            new ScanProgress(cluster.view(), rows, operations, seams.ticker()));
     ShardChanges shardChanges =
         new ShardChanges(cluster.view(), cluster.metadata(), cluster.peers(), threads.workers());
     var earlierClients =

@@ -15,6 +15,7 @@ import io.capstan.server.strong.request.FreshnessProbe;
 import io.capstan.server.strong.request.SharedTermChecks;
 import io.capstan.server.strong.request.TermCheckHandler;
 import io.capstan.server.strong.shard.CheckSchedule;
+import io.capstan.server.strong.shard.LegacySnapshots;
 import io.capstan.server.strong.shard.LocalShards;
 import io.capstan.server.strong.shard.MetadataRestore;
 import io.capstan.server.strong.shard.RaftLogTruncation;
@@ -22,13 +23,16 @@ import io.capstan.server.strong.shard.RaftPeers;
 import io.capstan.server.strong.shard.ReplicaCheck;
 import io.capstan.server.strong.shard.ReplicaStates;
 import io.capstan.server.strong.shard.ShardCommands;
+import io.capstan.server.strong.shard.ShardExporter;
 import io.capstan.server.strong.shard.ShardHousekeeping;
 import io.capstan.server.strong.shard.ShardRestore;
+import io.capstan.server.strong.shard.SnapshotFetcher;
 import io.capstan.server.strong.shard.StagedSnapshots;
 import io.capstan.server.strong.shard.StreamedTermChecks;
 import io.capstan.server.strong.shard.StrongRows;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.session.SessionToken;
+import io.capstan.v1.Store;
 import java.io.IOException;
 
 /**
@@ -40,7 +44,7 @@ import java.io.IOException;
  * @param commands writes administrative commands to the shards
  * @param housekeeping writes keyspace drops and ticks to the shards
  * @param restore restores a lagging replica from another node's snapshot
- * @param snapshots serves snapshots to other nodes
+ * @param snapshots serves snapshots to nodes of earlier releases
  * @param purges truncates the Raft logs
  * @param check compares the replicas of each shard
  * @param freshness obtains staleness bounds for followers
@@ -64,6 +68,7 @@ record StrongShards(
       NodeStorage storage,
       Membership membership,
       Connections connections,
+      BulkPath bulk,
       ReplicaRuntime runtime,
       NodeThreads threads)
       throws IOException {
@@ -77,7 +82,14 @@ record StrongShards(
         new ShardSnapshots(
             rows, seams.substitutes()::copiedPrefixes, runtime.ticker(), runtime.random());
     StagedSnapshots copies = new StagedSnapshots(seams.files(), directory.copies());
-    copies.removeIncomplete();
+    bulk.exports()
+        .register(
+            Store.STORE_STRONG,
+            new ShardExporter(rows, seams.substitutes()::copiedPrefixes, snapshots.holds()));
+    var legacy =
+        new LegacySnapshots(id, cluster, peers::copyShard, bulk.imports(), runtime.ticker());
+    var fetcher =
+        new SnapshotFetcher(copies, bulk.imports(), legacy, bulk.operations(), runtime.ticker());
     StagedMetadataSnapshot metadataCopy =
         new StagedMetadataSnapshot(seams.files(), directory.metadataCopy());
     ReplicaStates states =
@@ -86,9 +98,15 @@ record StrongShards(
             rows,
             copies,
             metadataCopy,
-            snapshots::end,
+            shard -> {
+              snapshots.end(shard);
+              bulk.exports().release(ShardExporter.ofShard(shard));
+            },
             view,
-            storage.downgradeGuard()::isOpen,
+            () ->
+                storage.downgradeGuard().isOpen()
+                    || !snapshots.holds().isEmpty()
+                    || fetcher.hasInterruptedRebuild(),
             threads.hashing());
     RaftSettings settings =
         Tuning.raft(config, storage.sizes().raftLog())
@@ -122,15 +140,11 @@ record StrongShards(
     ShardRestore restore =
         new ShardRestore(
             id,
-            cluster,
             raft,
             states,
-            copies,
+            fetcher,
             new MetadataRestore(
                 cluster, raft, metadataCopy, peers, runtime.ticker(), threads.membership()),
-            peers,
-            storage.disk()::hasPlenty,
-            threads.workerLag(),
             runtime.ticker(),
             threads.copying());
     Runnable flush = seams.substitutes().flushBeforePurge(() -> rows.get().flush());

@@ -58,6 +58,9 @@ public final class GrpcPeerClient implements PeerClient {
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration CHECKPOINT_TIMEOUT = Duration.ofMinutes(1);
 
+  /** A source may wait this long for a small I/O budget. A silent one is detected much sooner. */
+  private static final Duration TRANSFER_TIMEOUT = Duration.ofMinutes(3);
+
   private final ChannelFactory channels;
   private final Supplier<Map<String, String>> addresses;
   private final Greeting greeting;
@@ -145,18 +148,21 @@ public final class GrpcPeerClient implements PeerClient {
 
   @Override
   public CompletionStage<TransferResponse> transfer(String nodeId, TransferRequest request) {
-    // The source may be waiting for its disk or its I/O budget, so only silence ends the call
-    // early.
     CompletableFuture<TransferResponse> result = new CompletableFuture<>();
     forward(
-        member(transfers, nodeId, PeerGrpc.getTransferMethod(), request, CHECKPOINT_TIMEOUT),
-        result);
-    // The probe's timer must not keep the chunk in memory.
+        member(transfers, nodeId, PeerGrpc.getTransferMethod(), request, TRANSFER_TIMEOUT), result);
+    // Unlike the result, this future does not let the probe's timer keep the chunk in memory.
     CompletableFuture<Void> ended = result.thenAccept(response -> {});
     failWhenSilent(nodeId, ended);
-    CompletableFuture<TransferResponse> answered = new CompletableFuture<>();
-    forward(ended.thenCompose(unused -> result), answered);
-    return answered;
+    Futures.onCompletion(
+        ended,
+        (unused, silence) -> {
+          PeerConnection connection = transfers.cached(nodeId);
+          if (silence != null && result.completeExceptionally(silence) && connection != null) {
+            connection.disconnect();
+          }
+        });
+    return result;
   }
 
   @Override

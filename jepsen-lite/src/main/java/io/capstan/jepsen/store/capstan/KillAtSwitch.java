@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 final class KillAtSwitch implements NodeChange {
   private static final Duration MOMENT_MAX = Duration.ofSeconds(60);
 
-  /** Longer than the five minutes for which a snapshot transfer may yield to client requests. */
+  /** Long enough for a snapshot transfer that yields to client requests. */
   private static final Duration TRANSFER_MAX = Duration.ofMinutes(6);
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(5);

@@ -2,6 +2,7 @@ package io.capstan.server.cluster.recovery;
 
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.RecoveryPlan;
+import io.capstan.server.bulk.Exports;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.metadata.MetadataApplier;
@@ -186,6 +187,9 @@ public final class NodeRecovery implements AutoCloseable {
             .toList();
     var node = plan.getMetadata().getNodes(0);
     RaftPeerSpec self = RaftPeers.voter(node);
+    // The transfers belong to the old cluster.
+    Exports.deleteAll(files, directory.copies());
+    new StagedSnapshots(files, directory.copies()).removeIncomplete();
     removeUnplannedGroups(plan);
     groups.forgetLeft();
     for (RecoveryPlan.Group group : plan.getGroupsList()) {

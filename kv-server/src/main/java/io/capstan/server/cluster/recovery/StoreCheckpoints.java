@@ -1,10 +1,10 @@
 package io.capstan.server.cluster.recovery;
 
-import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Poll;
 import io.capstan.runtime.Ticker;
+import io.capstan.server.bulk.Chunks;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.storage.RowStore;
@@ -17,12 +17,11 @@ import io.capstan.server.strong.request.StrongShard;
 import io.capstan.v1.BeginCheckpointRequest;
 import io.capstan.v1.BeginCheckpointResponse;
 import io.capstan.v1.CheckpointFile;
+import io.capstan.v1.Chunk;
 import io.capstan.v1.ReadCheckpointRequest;
 import io.capstan.v1.ReadCheckpointResponse;
 import io.capstan.v1.Store;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -53,7 +52,6 @@ public final class StoreCheckpoints implements AutoCloseable {
   private static final Duration FRESH_WITHIN = Duration.ofSeconds(10);
   private static final Duration STEP = Duration.ofMillis(10);
   private static final int OPEN_MAX = 8;
-  private static final int PART_BYTES = 1 << 20;
   private static final long NANOS_PER_MILLI = 1_000_000;
 
   private final Path directory;
@@ -227,16 +225,12 @@ public final class StoreCheckpoints implements AutoCloseable {
     if (request.getOffset() < 0 || left <= 0) {
       return ReadCheckpointResponse.getDefaultInstance();
     }
-    ByteBuffer part = ByteBuffer.allocate((int) Math.min(PART_BYTES, left));
-    try (FileChannel channel = FileChannel.open(checkpoint.directory.resolve(file.getName()))) {
-      channel.position(request.getOffset());
-      while (part.hasRemaining() && channel.read(part) >= 0) {
-        // Read until the buffer is full.
-      }
+    try {
+      Chunk chunk = Chunks.read(checkpoint.directory.resolve(file.getName()), request.getOffset());
+      return ReadCheckpointResponse.newBuilder().setData(chunk.getData()).build();
     } catch (IOException e) {
       throw CapstanException.of(Failure.UNAVAILABLE, "the checkpoint cannot be read: " + e);
     }
-    return ReadCheckpointResponse.newBuilder().setData(ByteString.copyFrom(part.flip())).build();
   }
 
   void end(long checkpoint) {

@@ -3,11 +3,17 @@ package io.capstan.server.cluster.status;
 import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.server.strong.log.ReplicaEvents;
 
-/** An adapter from replica events to the metrics and the readiness check. */
-public record NodeEvents(Metrics metrics, Readiness readiness) implements ReplicaEvents {
+/** An adapter from replica events to the metrics, the readiness check and snapshot transfers. */
+public record NodeEvents(Metrics metrics, Readiness readiness, Runnable beginSnapshots)
+    implements ReplicaEvents {
   @Override
   public void availabilityChanged() {
     readiness.recheck();
+  }
+
+  @Override
+  public void snapshotNeeded() {
+    beginSnapshots.run();
   }
 
   @Override

@@ -70,7 +70,9 @@ public record MigrationRun(Stage stage, long attempt, long chunks) {
     return switch (stage) {
       case BEGIN, ABORT ->
           new MigrationRun(
-              Ownership.isActive(shard) ? Stage.SWITCH : Stage.THAW, shard.getAttempt(), 0);
+              Ownership.isActive(shard) ? Stage.SWITCH : Stage.THAW,
+              shard.getAttempt(),
+              shard.hasBookmark() ? shard.getChunks() : 0);
       case WITHDRAW -> new MigrationRun(Stage.ABORT, shard.getAttempt(), 0);
       case RELEASE -> new MigrationRun(Stage.SWEEP_SOURCE, shard.getAttempt(), 0);
       case COPY, COPY_REST -> new MigrationRun(stage, attempt, chunks + 1);

@@ -35,11 +35,11 @@ public final class Ownership {
         step.getMigration() > before.getMigration() ? enter(before, step) : before;
     boolean isCurrent = step.getAttempt() == state.getAttempt();
     return switch (step.getKindCase()) {
-      case BEGIN -> isDecided(state) ? state : begin(state);
+      case BEGIN -> isDecided(state) ? state : begin(state, step.getResume());
       case ABORT -> isDecided(state) ? state : discard(state.toBuilder().setAttempt(ABORTED));
       case WITHDRAW -> withdraw(state);
       case THAW -> isCurrent ? state : thaw(state, step.getAttempt());
-      case CHUNK -> isCurrent ? receive(state, step.getChunk().getNumber()) : null;
+      case CHUNK -> isCurrent ? receive(state, step.getChunk()) : null;
       case FREEZE -> isCurrent ? freeze(state) : null;
       case ACTIVATE -> isCurrent ? activate(state, step.getActivate()) : null;
       case RELEASE -> state.getPhase() == Phase.PHASE_FROZEN ? discard(state.toBuilder()) : state;
@@ -89,6 +89,7 @@ public final class Ownership {
         .addAllPinned(step.getPinnedList())
         .clearAttempt()
         .clearChunks()
+        .clearBookmark()
         .build();
   }
 
@@ -96,20 +97,24 @@ public final class Ownership {
     return isActive(state) || state.getAttempt() == ABORTED;
   }
 
-  private static @Nullable OwnershipRecord begin(OwnershipRecord state) {
+  private static @Nullable OwnershipRecord begin(OwnershipRecord state, boolean resume) {
     if (!SliceRanges.canAdd(state.getServed(), state.getMigrating())) {
       return null;
+    }
+    if (resume && state.hasBookmark()) {
+      return state.toBuilder().setAttempt(state.getAttempt() + 1).build();
     }
     boolean hasRows = state.getChunks() > 0 || isSweeping(state);
     return state.toBuilder()
         .setAttempt(state.getAttempt() + 1)
         .setPhase(hasRows ? Phase.PHASE_CLEARING : Phase.PHASE_RECEIVING)
         .clearChunks()
+        .clearBookmark()
         .build();
   }
 
   private static OwnershipRecord discard(OwnershipRecord.Builder state) {
-    return state.setPhase(Phase.PHASE_DISCARDING).build();
+    return state.setPhase(Phase.PHASE_DISCARDING).clearBookmark().build();
   }
 
   private static OwnershipRecord withdraw(OwnershipRecord state) {
@@ -133,11 +138,17 @@ public final class Ownership {
         .setPhase(Phase.PHASE_IDLE);
   }
 
-  private static @Nullable OwnershipRecord receive(OwnershipRecord state, long chunk) {
-    if (state.getPhase() != Phase.PHASE_RECEIVING || chunk > state.getChunks() + 1) {
+  private static @Nullable OwnershipRecord receive(
+      OwnershipRecord state, MigrationStep.Chunk chunk) {
+    if (state.getPhase() != Phase.PHASE_RECEIVING || chunk.getNumber() > state.getChunks() + 1) {
       return null;
     }
-    return state.toBuilder().setChunks(Math.max(chunk, state.getChunks())).build();
+    if (chunk.getNumber() <= state.getChunks()) {
+      return state;
+    }
+    OwnershipRecord.Builder after = state.toBuilder().setChunks(chunk.getNumber());
+    return (chunk.hasBookmark() ? after.setBookmark(chunk.getBookmark()) : after.clearBookmark())
+        .build();
   }
 
   private static @Nullable OwnershipRecord freeze(OwnershipRecord state) {
@@ -162,7 +173,7 @@ public final class Ownership {
       floors.keySet().retainAll(step.getLiveLineagesList());
     }
     OwnershipRecord.Builder after =
-        serve(state.toBuilder()).setAcquired(state.getMigration()).clearFloors();
+        serve(state.toBuilder()).setAcquired(state.getMigration()).clearFloors().clearBookmark();
     floors.forEach(
         (lineage, index) -> after.addFloorsBuilder().setLineage(lineage).setIndex(index));
     return after.build();

@@ -53,7 +53,20 @@ record RocksIngestion(OpenRocks open, List<RowKey> prefixes, CorruptFiles corrup
       // The ranges cannot be cleared while another shard has an older view open.
       if (unreadable.isEmpty()
           && Integer.parseInt(db().getProperty("rocksdb.num-files-at-level0")) >= FILES_PER_STEP) {
-        compact();
+        compactIngestedFiles();
+      }
+    }
+  }
+
+  /** Moves ingested files out of level 0. All entries of such a file have one sequence number. */
+  private void compactIngestedFiles() throws RocksDBException {
+    try (CompactRangeOptions options =
+        new CompactRangeOptions().setExclusiveManualCompaction(false)) {
+      for (LiveFileMetaData file : db().getLiveFilesMetaData()) {
+        if (file.level() == 0 && file.smallestSeqno() == file.largestSeqno()) {
+          db().compactRange(
+                  db().getDefaultColumnFamily(), file.smallestKey(), file.largestKey(), options);
+        }
       }
     }
   }

@@ -49,10 +49,19 @@ public final class LogHolds {
    * @param snapshot takes the snapshot and returns its index
    */
   public synchronized void begin(int shard, String receiver, LongSupplier snapshot) {
+    hold(shard, receiver, snapshot.getAsLong());
+  }
+
+  /** Holds the log from the index of an existing snapshot, which may be on another node. */
+  public synchronized void hold(int shard, String receiver, long index) {
     Key key = new Key(shard, receiver);
-    long index = snapshot.getAsLong();
     Hold other = receiver.isEmpty() ? holds.get(key) : null;
-    holds.put(key, new Hold(other == null ? index : other.index(), Long.MAX_VALUE, ticker.nanos()));
+    long lowest = other == null ? index : Math.min(index, other.index());
+    holds.put(key, new Hold(lowest, Long.MAX_VALUE, ticker.nanos()));
+  }
+
+  public synchronized boolean isEmpty() {
+    return holds.isEmpty();
   }
 
   /** Records that the receiver has fetched another part of its snapshot. */

@@ -22,7 +22,8 @@ import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 
 /**
- * The open snapshots of this node's STRONG shards, which other nodes fetch in chunks.
+ * The open snapshots of this node's STRONG shards, which nodes of releases 2 and 3 fetch row by
+ * row.
  *
  * <p>A snapshot is released after being idle for {@link #IDLE_MAX}. The log entries that follow it
  * are retained for longer; see {@link LogHolds}. Thread-safe.

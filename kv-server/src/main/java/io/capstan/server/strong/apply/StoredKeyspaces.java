@@ -25,7 +25,8 @@ public final class StoredKeyspaces {
     return found;
   }
 
-  private static OptionalInt from(RowStore.View view, RowKey.Kind kind, int incarnation) {
+  /** Returns the first such incarnation that is not below the given one. */
+  public static OptionalInt from(RowStore.View view, RowKey.Kind kind, int incarnation) {
     byte[] from = new RowKey(kind, incarnation, 0, ByteString.EMPTY).toBytes();
     byte[] end = new RowKey(kind, -1, RowKey.SHARD_MAX, ByteString.EMPTY).toPrefixEndBytes();
     List<Entry> first = view.scan(from, end, PageLimit.FIRST);

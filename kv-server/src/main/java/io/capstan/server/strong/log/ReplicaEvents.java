@@ -7,6 +7,9 @@ public interface ReplicaEvents {
   /** Called when a replica learns its leader, becomes ready to lead, or first hears from a peer. */
   default void availabilityChanged() {}
 
+  /** Called when a replica learns that it needs a snapshot. */
+  default void snapshotNeeded() {}
+
   default void entrySubmitted(int commands, int bytes) {}
 
   /** Called when a majority confirms leadership for a round of reads. */

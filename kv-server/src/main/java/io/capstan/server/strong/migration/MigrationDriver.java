@@ -5,15 +5,19 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.AppliedRecord;
 import io.capstan.log.v1.MigrationStep;
 import io.capstan.log.v1.MigrationStep.Item;
+import io.capstan.log.v1.OwnershipRecord;
+import io.capstan.log.v1.RowCursor;
 import io.capstan.log.v1.ShardChange;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.protocol.Feature;
 import io.capstan.ring.ShardLayout;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.ShardTransition;
 import io.capstan.server.core.ShardTime;
 import io.capstan.server.core.migration.MigrationRun;
 import io.capstan.server.core.migration.MigrationRun.Stage;
-import io.capstan.server.strong.apply.ShardApplier;
+import io.capstan.server.storage.RowKey;
+import io.capstan.server.storage.ShardKeys;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Migration;
 import io.capstan.v1.Mode;
@@ -25,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The executor of one {@link MigrationRun}, which supplies each step's data and waits for its
@@ -50,6 +55,9 @@ final class MigrationDriver {
     /** Returns true if every member is known to have this epoch or a later one. */
     boolean allKnow(ClusterState state);
 
+    /** Reports the key of the source that the copy or the cleanup has reached. */
+    default void scanned(Stage stage, RowKey cursor) {}
+
     /** Yields to client requests after a unit of background work. */
     void pace();
 
@@ -58,21 +66,33 @@ final class MigrationDriver {
   }
 
   private final Migration migration;
-  private final ShardApplier source;
+  private final RecentChanges source;
   private final Environment environment;
   private final List<Item> pending = new ArrayList<>();
   private final Map<Integer, Optional<Keyspace>> keyspaces = new HashMap<>();
   private ClusterState state;
   private MigrationRun run;
   private int pendingBytes;
+  private boolean mayResume;
+
+  /** The state that the last accepted step reported. */
+  private OwnershipRecord reported = OwnershipRecord.getDefaultInstance();
+
+  /** The export whose bookmark each chunk carries, or null if chunks carry none. */
+  private @Nullable SliceExport bookmarked;
 
   /** Prepares a run of the state's first migration. */
-  MigrationDriver(ClusterState state, ShardApplier source, Environment environment) {
+  MigrationDriver(ClusterState state, RecentChanges source, Environment environment) {
     this.migration = state.migrations().get(0);
     this.state = state;
     this.source = source;
     this.environment = environment;
     this.run = MigrationRun.start(migration);
+    this.mayResume = hasBookmarks(state);
+  }
+
+  private static boolean hasBookmarks(ClusterState state) {
+    return Feature.RESUMED_MIGRATIONS.isIn(state.metadata().getFormat());
   }
 
   void run() {
@@ -84,6 +104,7 @@ final class MigrationDriver {
       }
       switch (run.stage()) {
         case SWEEP_TARGET, SWEEP_SOURCE -> sweep();
+        case BEGIN -> write(run.step(migration).setResume(mayResume));
         case COPY -> transfer();
         case SWITCH -> propose(ShardChange.newBuilder().setSwitchRouting(migration.getId()));
         case FINISH -> propose(ShardChange.newBuilder().setFinish(migration.getId()));
@@ -92,11 +113,17 @@ final class MigrationDriver {
     }
   }
 
-  /** Runs the stages from COPY to ACTIVATE. */
+  /** Runs the stages from COPY to ACTIVATE, or returns to BEGIN if the copy cannot be resumed. */
   private void transfer() {
     ClusterState known = state;
     List<Shard> live = environment.allKnow(known) ? known.shards() : List.of();
     try (SliceExport export = new SliceExport(migration, source, this::keyspace, this::send)) {
+      if (reported.hasBookmark() && !export.resume(reported.getBookmark())) {
+        mayResume = false;
+        run = MigrationRun.start(migration);
+        return;
+      }
+      bookmarked = hasBookmarks(known) ? export : null;
       copy(export);
       do {
         catchUp(export);
@@ -109,7 +136,8 @@ final class MigrationDriver {
   }
 
   private void copy(SliceExport export) {
-    while (export.hasUnscannedRows()) {
+    while (export.cursor().isPresent()) {
+      environment.scanned(run.stage(), export.cursor().orElseThrow());
       export.exportNextPage();
       export.exportChanges();
       environment.pace();
@@ -149,6 +177,9 @@ final class MigrationDriver {
   private void flush() {
     MigrationStep.Builder step = run.step(migration);
     step.getChunkBuilder().addAllItems(pending);
+    if (bookmarked != null) {
+      step.getChunkBuilder().setBookmark(bookmarked.bookmark());
+    }
     pending.clear();
     pendingBytes = 0;
     write(step);
@@ -182,6 +213,12 @@ final class MigrationDriver {
     Stage sweeping = run.stage();
     while (run.stage() == sweeping) {
       write(step);
+      if (sweeping == Stage.SWEEP_SOURCE && reported.hasCursor()) {
+        RowCursor next = reported.getCursor();
+        environment.scanned(
+            sweeping,
+            new ShardKeys(migration.getSource()).row(next.getKeyspaceIncarnation(), next.getKey()));
+      }
       environment.pace();
     }
   }
@@ -219,7 +256,8 @@ final class MigrationDriver {
           "shard %d refused the step %s, which a later attempt has superseded"
               .formatted(shard, run.stage()));
     }
-    run = run.accepted(outcome.getOwnership());
+    reported = outcome.getOwnership();
+    run = run.accepted(reported);
   }
 
   private void propose(ShardChange.Builder change) {

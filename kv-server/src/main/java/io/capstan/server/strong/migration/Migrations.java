@@ -13,7 +13,10 @@ import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.Hellos;
 import io.capstan.server.cluster.metadata.MetadataGroup;
+import io.capstan.server.core.migration.MigrationRun;
 import io.capstan.server.node.scheduling.WorkerLagProbe;
+import io.capstan.server.storage.RowKey;
+import io.capstan.server.strong.apply.ShardApplier;
 import io.capstan.server.strong.request.CommandResult;
 import io.capstan.server.strong.request.LockWaits;
 import io.capstan.server.strong.shard.LeaderCalls;
@@ -39,8 +42,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The task that drives the running migration while this node leads its source, and restarts it
- * after a failure. Thread-safe.
+ * The task that drives the running migration while this node leads its source, and resumes it after
+ * a failure. Thread-safe.
  */
 public final class Migrations {
   private static final Logger LOG = LoggerFactory.getLogger(Migrations.class);
@@ -57,10 +60,12 @@ public final class Migrations {
   private final Ticker ticker;
   private final Timers timers;
   private final Executor thread;
+  private final ScanProgress scans;
   private final AtomicBoolean running = new AtomicBoolean();
   private final LongAdder copiedBytes = new LongAdder();
   private final LongAdder attempts = new LongAdder();
   private volatile MigrationProgress progress = MigrationProgress.getDefaultInstance();
+  private @Nullable RecentChanges tracked; // Guarded by this.
 
   /**
    * Creates the task.
@@ -79,7 +84,8 @@ public final class Migrations {
       WorkerLagProbe workerLag,
       Ticker ticker,
       Timers timers,
-      Executor thread) {
+      Executor thread,
+      ScanProgress scans) {
     this.cluster = cluster;
     this.metadata = metadata;
     this.peers = peers;
@@ -91,15 +97,50 @@ public final class Migrations {
     this.ticker = ticker;
     this.timers = timers;
     this.thread = thread;
+    this.scans = scans;
   }
 
   /** Starts a run if one is due. Called periodically and when the metadata changes. */
-  public void run() {
+  public synchronized void run() {
     ClusterState state = cluster.get();
-    Optional<LocalShard> source = ledSource(state);
-    if (source.isPresent() && running.compareAndSet(false, true)) {
-      thread.execute(() -> drive(state, source.get()));
+    Optional<Migration> first = state.migrations().stream().findFirst();
+    LocalShard source = first.flatMap(each -> shards.find(each.getSource())).orElse(null);
+    if (source == null) {
+      stopTracking();
+      return;
     }
+    RecentChanges changes = track(first.orElseThrow(), source.applier());
+    if (source.log().group().leads() && running.compareAndSet(false, true)) {
+      thread.execute(() -> drive(state, source, changes));
+    }
+  }
+
+  private RecentChanges track(Migration migration, ShardApplier source) {
+    if (tracked == null
+        || tracked.migration != migration.getId()
+        || !tracked.source.equals(source)) {
+      stopTracking();
+      tracked = RecentChanges.track(migration, source);
+    }
+    if (migration.getSwitched()) {
+      tracked.close(); // Nothing is copied any more.
+    }
+    return tracked;
+  }
+
+  private void stopTracking() {
+    if (tracked != null) {
+      tracked.close();
+      tracked = null;
+    }
+  }
+
+  private static String name(Migration migration) {
+    return "slices %s from shard %d to shard %d"
+        .formatted(
+            SliceRanges.format(migration.getSlices()),
+            migration.getSource(),
+            migration.getTarget());
   }
 
   private Optional<LocalShard> ledSource(ClusterState state) {
@@ -128,14 +169,9 @@ public final class Migrations {
     return attempts.sum();
   }
 
-  private void drive(ClusterState state, LocalShard source) {
+  private void drive(ClusterState state, LocalShard source, RecentChanges changes) {
     Migration migration = state.migrations().get(0);
-    String name =
-        "slices %s from shard %d to shard %d"
-            .formatted(
-                SliceRanges.format(migration.getSlices()),
-                migration.getSource(),
-                migration.getTarget());
+    String name = name(migration);
     if (progress.getId() != migration.getId()) {
       progress = MigrationProgress.newBuilder().setId(migration.getId()).build();
       LOG.info("Migrating {}", name);
@@ -143,7 +179,7 @@ public final class Migrations {
     progress = progress.toBuilder().clearCopiedBytes().build();
     attempts.increment();
     try {
-      new MigrationDriver(state, source.applier(), new Connected(migration, source)).run();
+      new MigrationDriver(state, changes, new Connected(migration, source)).run();
       LOG.info("The migration of {} has ended; {} bytes copied", name, progress.getCopiedBytes());
     } catch (RuntimeException e) {
       String reason = CapstanException.from(e).error().getMessage();
@@ -153,6 +189,7 @@ public final class Migrations {
       progress = progress.toBuilder().setFailure(reason).build();
       return;
     } finally {
+      scans.end();
       running.set(false);
     }
     run();
@@ -241,6 +278,12 @@ public final class Migrations {
                   .filter(epoch -> epoch >= state.epoch())
                   .count()
               == state.nodes().size();
+    }
+
+    @Override
+    public void scanned(MigrationRun.Stage stage, RowKey cursor) {
+      scans.reached(
+          stage == MigrationRun.Stage.COPY ? "migration" : "cleanup", name(migration), cursor);
     }
 
     @Override

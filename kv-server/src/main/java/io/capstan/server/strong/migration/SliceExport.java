@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.AppliedRecord;
+import io.capstan.log.v1.CopyBookmark;
 import io.capstan.log.v1.MigrationStep.Item;
 import io.capstan.server.core.ShardTime;
 import io.capstan.server.storage.RowKey;
@@ -13,17 +14,18 @@ import io.capstan.server.storage.RowStore.PageLimit;
 import io.capstan.server.storage.ShardKeys;
 import io.capstan.server.strong.apply.AppliedRecords;
 import io.capstan.server.strong.apply.ShardApplier;
-import io.capstan.server.strong.apply.ShardContents;
+import io.capstan.server.strong.apply.StoredKeyspaces;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Migration;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The reader of the migrating slices on a replica of the source, while it keeps applying writes.
@@ -39,69 +41,112 @@ final class SliceExport implements AutoCloseable {
   private final ShardKeys keys;
   private final MigratedItems items;
   private final Consumer<Item> out;
-  private final ChangedKeys changed;
+  private final RecentChanges recent;
+  private final ChangedKeys changed = new ChangedKeys();
 
-  /** For each key prefix that is not fully scanned, the key at which the scan continues. */
-  private final Map<RowKey, byte[]> unscanned = new LinkedHashMap<>();
+  /** The key at which the scan continues, or null at its end. No later key has been exported. */
+  private @Nullable RowKey cursor;
 
-  /** Starts tracking the source's changes. See {@link MigratedItems} for {@code keyspaces}. */
+  /** All changes up to this entry have been exported, unless the scan will reach them. */
+  private long exportedIndex;
+
+  /** Subscribes to the source's changes. See {@link MigratedItems} for {@code keyspaces}. */
   SliceExport(
       Migration migration,
-      ShardApplier source,
+      RecentChanges recent,
       IntFunction<Optional<Keyspace>> keyspaces,
       Consumer<Item> out) {
-    this.source = source;
+    this.source = recent.source;
+    this.recent = recent;
     this.keys = new ShardKeys(migration.getSource());
     this.out = out;
-    this.changed = new ChangedKeys(migration.getSlices());
-    source.setChangeListener(changed::add);
+    this.cursor = keys.row(0, ByteString.EMPTY);
+    this.exportedIndex = source.recorded().index();
     try (RowStore.View view = source.snapshot()) {
       this.items = new MigratedItems(migration, keyspaces, ShardTime.of(applied(view)));
-      for (RowKey prefix : ShardContents.prefixes(view, keys)) {
-        // Even a pinned keyspace can have copies of idempotency records that migrate.
-        if (prefix.kind() == RowKey.Kind.IDEMPOTENCY
-            || (prefix.kind() == RowKey.Kind.ROW
-                && keyspaces.apply(prefix.keyspaceIncarnation()).isPresent())) {
-          unscanned.put(prefix, prefix.toBytes());
-        }
-      }
-    } catch (RuntimeException e) {
-      source.setChangeListener(null);
-      throw e;
     }
+    recent.subscribe(changed);
   }
 
-  boolean hasUnscannedRows() {
-    return !unscanned.isEmpty();
+  /**
+   * Continues an earlier export. Returns false if that is impossible, and this one must be closed.
+   */
+  boolean resume(CopyBookmark bookmark) {
+    cursor =
+        bookmark.getCursor().isEmpty() ? null : RowKey.parse(bookmark.getCursor().toByteArray());
+    exportedIndex = bookmark.getIndex();
+    return bookmark.getTimeOffsetMillis() == items.time().offsetMillis()
+        && recent.replay(exportedIndex, changed);
+  }
+
+  /**
+   * Returns the bookmark for all items so far, including one that is being passed to the consumer.
+   */
+  CopyBookmark bookmark() {
+    return CopyBookmark.newBuilder()
+        .setCursor(cursor == null ? ByteString.EMPTY : ByteString.copyFrom(cursor.toBytes()))
+        .setIndex(exportedIndex)
+        .setTimeOffsetMillis(items.time().offsetMillis())
+        .build();
+  }
+
+  /** Returns the key at which the scan continues, or empty at its end. */
+  Optional<RowKey> cursor() {
+    return Optional.ofNullable(cursor);
   }
 
   void exportNextPage() {
-    Map.Entry<RowKey, byte[]> cursor = unscanned.entrySet().iterator().next();
-    List<Entry> page;
+    for (Entry entry : nextPage(Objects.requireNonNull(cursor))) {
+      cursor = RowKey.parse(RowKey.successor(entry.key()));
+      items.of(RowKey.parse(entry.key()), key -> entry.value()).ifPresent(out);
+    }
+  }
+
+  /** Reads a page, or moves the cursor to the next keyspace and returns no entries. */
+  private List<Entry> nextPage(RowKey from) {
+    int keyspace = from.keyspaceIncarnation();
+    // Even a pinned keyspace can have copies of idempotency records that migrate.
+    boolean migrates =
+        from.kind() == RowKey.Kind.IDEMPOTENCY || items.keyspaces().apply(keyspace).isPresent();
     try (RowStore.View view = source.snapshot()) {
-      page = view.scan(cursor.getValue(), cursor.getKey().toPrefixEndBytes(), PAGE);
+      List<Entry> page =
+          migrates
+              ? view.scan(from.toBytes(), prefix(from.kind(), keyspace).toPrefixEndBytes(), PAGE)
+              : List.of();
+      if (page.isEmpty()) {
+        cursor = nextPrefix(view, from.kind(), keyspace);
+      }
+      return page;
     }
-    if (page.isEmpty()) {
-      unscanned.remove(cursor.getKey());
-      return;
+  }
+
+  private @Nullable RowKey nextPrefix(RowStore.View view, RowKey.Kind kind, int keyspace) {
+    OptionalInt next =
+        keyspace == -1 ? OptionalInt.empty() : StoredKeyspaces.from(view, kind, keyspace + 1);
+    if (next.isPresent()) {
+      return prefix(kind, next.getAsInt());
     }
-    cursor.setValue(RowKey.successor(page.get(page.size() - 1).key()));
-    page.forEach(entry -> items.of(RowKey.parse(entry.key()), key -> entry.value()).ifPresent(out));
+    return kind == RowKey.Kind.ROW ? keys.idempotency(0) : null;
+  }
+
+  private RowKey prefix(RowKey.Kind kind, int keyspace) {
+    return new RowKey(kind, keyspace, keys.shard(), ByteString.EMPTY);
   }
 
   /** Exports the keys that have changed since the last call, unless the scan will reach them. */
   void exportChanges() {
+    long upTo = source.recorded().index(); // An entry's changes are reported before it is recorded.
     Set<RowKey> taken = changed.take();
+    recent.requireOpen();
+    byte[] unscanned = cursor == null ? null : cursor.toBytes();
     try (RowStore.View view = source.snapshot()) {
       for (RowKey key : taken) {
-        byte[] cursor =
-            unscanned.get(
-                new RowKey(key.kind(), key.keyspaceIncarnation(), key.shard(), ByteString.EMPTY));
-        if (cursor == null || Arrays.compareUnsigned(key.toBytes(), cursor) < 0) {
+        if (unscanned == null || Arrays.compareUnsigned(key.toBytes(), unscanned) < 0) {
           items.of(key, view::get).ifPresent(out);
         }
       }
     }
+    exportedIndex = upTo;
   }
 
   /** Exports the rest once this replica has applied the freeze, and returns its applied record. */
@@ -124,6 +169,6 @@ final class SliceExport implements AutoCloseable {
 
   @Override
   public void close() {
-    source.setChangeListener(null);
+    recent.subscribe(null);
   }
 }

@@ -386,6 +386,7 @@ public final class RatisStateMachine extends BaseStateMachine {
             + " is needed",
         applier.name(),
         firstAvailable.getIndex());
+    events.snapshotNeeded();
     return wanted.installed();
   }
 

@@ -1,28 +1,19 @@
 package io.capstan.server.strong.shard;
 
-import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.peer.v1.CopyShardRequest;
-import io.capstan.peer.v1.CopyShardResponse;
-import io.capstan.runtime.Poll;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
-import io.capstan.server.node.scheduling.WorkerLagProbe;
 import io.capstan.server.strong.log.LogPosition;
 import io.capstan.server.strong.raft.RaftGroup;
 import io.capstan.server.strong.raft.host.RaftHost;
-import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.Shard;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.LongAdder;
-import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,35 +29,19 @@ import org.slf4j.LoggerFactory;
 public final class ShardRestore {
   private static final Logger LOG = LoggerFactory.getLogger(ShardRestore.class);
 
-  /** Rate limit that leaves disk and network bandwidth for client requests. */
-  private static final long BYTES_PER_SECOND = 64 << 20;
-
-  private static final int ATTEMPTS = 20;
-  private static final Duration PAUSE = Duration.ofMillis(500);
-
-  /** Maximum time that one snapshot chunk yields to client requests. */
-  private static final Duration YIELD_MAX = Duration.ofMillis(250);
-
-  /** After this time a transfer stops yielding, because the source retains a growing log for it. */
-  private static final long YIELD_PERIOD_NANOS = Duration.ofMinutes(5).toNanos();
-
   private final String self;
-  private final String clusterId;
   private final RaftHost host;
   private final ReplicaStates states;
-  private final StagedSnapshots snapshots;
+  private final SnapshotFetcher fetcher;
   private final MetadataRestore metadata;
-  private final PeerClient peers;
-  private final BooleanSupplier diskHasRoom;
-  private final WorkerLagProbe lagProbe;
   private final Ticker ticker;
   private final Executor transferExecutor;
 
-  /** Bytes received so far, by shard. Includes queued transfers. */
-  private final Map<Integer, Long> receivedBytes = new ConcurrentHashMap<>();
+  /** The queued and running transfers, by shard. */
+  private final Map<Integer, SnapshotTransfer> transfers = new ConcurrentHashMap<>();
 
-  private final LongAdder copiedBytes = new LongAdder();
   private final TransferFailures failures = new TransferFailures();
+  private long bytesOfEndedTransfers; // Guarded by this.
 
   /**
    * Creates an idle instance.
@@ -76,30 +51,37 @@ public final class ShardRestore {
    */
   public ShardRestore(
       String self,
-      String clusterId,
       RaftHost host,
       ReplicaStates states,
-      StagedSnapshots snapshots,
+      SnapshotFetcher fetcher,
       MetadataRestore metadata,
-      PeerClient peers,
-      BooleanSupplier diskHasRoom,
-      WorkerLagProbe lagProbe,
       Ticker ticker,
       Executor transferExecutor) {
     this.self = self;
-    this.clusterId = clusterId;
     this.host = host;
     this.states = states;
-    this.snapshots = snapshots;
+    this.fetcher = fetcher;
     this.metadata = metadata;
-    this.peers = peers;
-    this.diskHasRoom = diskHasRoom;
-    this.lagProbe = lagProbe;
     this.ticker = ticker;
     this.transferExecutor = transferExecutor;
   }
 
-  /** Starts the snapshot transfers that replicas have requested. Called periodically. */
+  /**
+   * Starts due transfers, renews their log holds, and removes expired files. Called periodically.
+   */
+  public void run(ClusterState state) {
+    begin();
+    fetcher.expire();
+    for (SnapshotTransfer transfer : transfers.values()) {
+      Shard shard = state.formed() ? state.layout().find(transfer.shard) : null;
+      if (shard != null) {
+        fetcher.holdLogs(
+            transfer, shard.getReplicasList().stream().filter(id -> !id.equals(self)).toList());
+      }
+    }
+  }
+
+  /** Starts the snapshot transfers that replicas have requested. */
   public void begin() {
     for (RaftGroup group : host.groups()) {
       Optional<Integer> shard = states.shard(group.lineage());
@@ -108,9 +90,9 @@ public final class ShardRestore {
               .snapshotSource()
               .or(
                   () ->
-                      group.isClosed() && host.hasSnapshot(group)
-                          ? Optional.of(self)
-                          : Optional.empty());
+                      Optional.of(self)
+                          .filter(unused -> group.isClosed() && host.hasSnapshot(group)))
+              .or(() -> shard.flatMap(fetcher::interruptedRebuild));
       if (from.isEmpty()) {
         continue;
       }
@@ -124,15 +106,16 @@ public final class ShardRestore {
 
   /** Returns true while a snapshot is being fetched, when the shard's log must not be truncated. */
   boolean isCopying(int shard) {
-    return receivedBytes.containsKey(shard);
+    return fetcher.interruptedRebuild(shard).isPresent() || transfers.containsKey(shard);
   }
 
   /** Starts a snapshot transfer for one shard. Returns false if one is already in progress. */
   boolean begin(RaftGroup group, int shard, String from) {
-    if (receivedBytes.putIfAbsent(shard, 0L) != null) {
+    var transfer = new SnapshotTransfer(shard, from, group.snapshotSource().isEmpty());
+    if (transfers.putIfAbsent(shard, transfer) != null) {
       return false;
     }
-    transferExecutor.execute(() -> restore(group, shard, from));
+    transferExecutor.execute(() -> restore(group, transfer));
     return true;
   }
 
@@ -182,12 +165,14 @@ public final class ShardRestore {
 
   /** Returns the bytes received so far for each shard that is being restored. */
   public Map<Integer, Long> progress() {
-    return Map.copyOf(receivedBytes);
+    return transfers.values().stream()
+        .collect(Collectors.toMap(each -> each.shard, SnapshotTransfer::receivedBytes, Math::max));
   }
 
   /** Returns the snapshot bytes received since the node started. */
-  public long copiedBytes() {
-    return copiedBytes.sum();
+  public synchronized long copiedBytes() {
+    return bytesOfEndedTransfers
+        + transfers.values().stream().mapToLong(SnapshotTransfer::receivedBytes).sum();
   }
 
   /** Returns why the shard's last transfer failed, or an empty string if it did not fail. */
@@ -197,7 +182,7 @@ public final class ShardRestore {
 
   /** Returns a reason if a shard placed on this node is being restored, and empty otherwise. */
   public Optional<String> notReady(ClusterState state) {
-    return receivedBytes.entrySet().stream()
+    return progress().entrySet().stream()
         .filter(each -> state.layout().find(each.getKey()) != null)
         .filter(each -> state.shard(each.getKey()).getReplicasList().contains(self))
         .findFirst()
@@ -207,95 +192,28 @@ public final class ShardRestore {
                     .formatted(each.getKey(), each.getValue() >> 20));
   }
 
-  private void restore(RaftGroup group, int shard, String from) {
-    LOG.info("Fetching a snapshot of shard {} from node {}", shard, from);
+  private void restore(RaftGroup group, SnapshotTransfer transfer) {
+    int shard = transfer.shard;
     try {
-      // Reuse a snapshot that failed to install: it may be the shard's only data left on this node.
-      Optional<LogPosition> ready = snapshots.complete(shard);
-      LogPosition last =
-          ready.isPresent()
-              ? ready.get()
-              : fetchSnapshot(shard, from, group.snapshotSource().isPresent());
+      LogPosition last = fetcher.fetch(transfer);
       host.install(group.lineage());
       failures.clear(shard);
       LOG.info(
-          "Installed a snapshot of shard {} at log index {} from {}", shard, last.index(), from);
+          "Installed a snapshot of shard {} at log index {} from {}",
+          shard,
+          last.index(),
+          transfer.from);
     } catch (IOException | RuntimeException e) {
-      LOG.warn("Cannot restore shard {} from a snapshot of node {}", shard, from, e);
-      failures.add(shard, from, String.valueOf(e.getMessage()), ticker.nanos());
+      LOG.warn("Cannot restore shard {} from a snapshot of node {}", shard, transfer.from, e);
+      failures.add(shard, transfer.from, String.valueOf(e.getMessage()), ticker.nanos());
       group.snapshotFailed();
     } finally {
-      receivedBytes.remove(shard);
+      end(transfer);
     }
   }
 
-  /**
-   * Fetches a snapshot.
-   *
-   * @param behind whether this replica is stuck until it has the snapshot. If not, its commit index
-   *     keeps rising during the transfer and tells the source nothing about progress
-   */
-  private LogPosition fetchSnapshot(int shard, String from, boolean behind) throws IOException {
-    long start = ticker.nanos();
-    long bytes = 0;
-    CopyShardRequest.Builder request =
-        CopyShardRequest.newBuilder()
-            .setClusterId(clusterId)
-            .setShard(shard)
-            .setReceiver(behind ? self : "");
-    try (StagedSnapshots.Incoming incoming = snapshots.begin(shard)) {
-      do {
-        long sentNanos = ticker.nanos();
-        CopyShardResponse part = fetchChunk(from, request.build());
-        if (part.getSnapshot() == 0) {
-          throw new IOException("the snapshot is no longer available on the source node");
-        }
-        if (!diskHasRoom.getAsBoolean()) {
-          throw new IOException("this node does not have enough disk space for the snapshot");
-        }
-        for (CopyShardResponse.Entry entry : part.getEntriesList()) {
-          incoming.add(entry.getKey().toByteArray(), entry.getValue().toByteArray());
-        }
-        bytes += part.getSerializedSize();
-        copiedBytes.add(part.getSerializedSize());
-        receivedBytes.put(shard, bytes);
-        throttle(start, bytes);
-        if (ticker.nanos() - start < YIELD_PERIOD_NANOS) {
-          yieldToClients(part.getBusy(), sentNanos);
-        }
-        request.setSnapshot(part.getSnapshot()).setFrom(part.getNext());
-      } while (!request.getFrom().equals(ByteString.EMPTY));
-      return incoming.complete();
-    }
-  }
-
-  /** Requests a chunk, retrying on failure. The source keeps an idle snapshot for a while. */
-  private CopyShardResponse fetchChunk(String from, CopyShardRequest request) throws IOException {
-    for (int attempt = 1; ; attempt++) {
-      try {
-        return peers.copyShard(from, request).toCompletableFuture().join();
-      } catch (CompletionException e) {
-        if (attempt == ATTEMPTS || !new Poll(ticker, PAUSE).pause()) {
-          throw new IOException("node " + from + " is not responding", e.getCause());
-        }
-      }
-    }
-  }
-
-  private void throttle(long startNanos, long bytes) throws IOException {
-    long due = startNanos + (long) (1e9 * bytes / BYTES_PER_SECOND);
-    long ahead = due - ticker.nanos();
-    boolean completed = ahead <= 0 || new Poll(ticker, Duration.ofNanos(ahead)).pause();
-    if (!completed) {
-      throw new IOException("the node is shutting down");
-    }
-  }
-
-  /** Yields to client requests on this node and on the source. */
-  private void yieldToClients(boolean sourceIsBusy, long requestNanos) throws IOException {
-    boolean completed = !sourceIsBusy || new Poll(ticker, YIELD_MAX).pause();
-    if (!completed || !lagProbe.yieldToRequests(requestNanos, YIELD_MAX)) {
-      throw new IOException("the node is shutting down");
-    }
+  private synchronized void end(SnapshotTransfer transfer) {
+    bytesOfEndedTransfers += transfer.receivedBytes();
+    transfers.remove(transfer.shard);
   }
 }

@@ -6,12 +6,12 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** The last failed snapshot transfer of each shard, and the resulting backoff. Thread-safe. */
 final class TransferFailures {
-  private static final int DOUBLINGS_MAX = 3;
-  private static final Duration PAUSE = Duration.ofSeconds(30);
+  private static final int DOUBLINGS_MAX = 8;
+  private static final Duration PAUSE = Duration.ofSeconds(1);
 
   /** A failed transfer, and the number of consecutive failures of the same source before it. */
   private record Failed(String source, String reason, long nanos, int before) {
-    /** Returns the backoff, which doubles with each failure up to four minutes. */
+    /** Returns the backoff, which doubles with each failure up to about four minutes. */
     long pauseNanos() {
       return PAUSE.toNanos() << Math.min(before, DOUBLINGS_MAX);
     }

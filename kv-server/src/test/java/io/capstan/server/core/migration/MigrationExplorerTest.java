@@ -3,6 +3,7 @@ package io.capstan.server.core.migration;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.log.v1.CopyBookmark;
 import io.capstan.log.v1.MigrationStep;
 import io.capstan.server.core.migration.MigrationModel.Budget;
 import io.capstan.server.core.migration.MigrationModel.Rules;
@@ -28,6 +29,20 @@ class MigrationExplorerTest {
   @Tag("slow")
   void everyStateOfThreeRunsIsSafeAndResumable() {
     assertTrue(explore(new Budget(3, 1, 1), Ownership::apply) > 100_000);
+  }
+
+  @Test
+  @Tag("slow")
+  void everyStateOfRunsThatKeepTheTargetsRowsIsSafeAndResumable() {
+    Rules resuming =
+        (state, step) -> {
+          MigrationStep.Builder marked = step.toBuilder().setResume(true);
+          if (step.hasChunk()) {
+            marked.getChunkBuilder().setBookmark(CopyBookmark.getDefaultInstance());
+          }
+          return Ownership.apply(state, marked.build());
+        };
+    assertTrue(explore(SMALL, resuming) > 10_000);
   }
 
   @ParameterizedTest

@@ -27,8 +27,10 @@ import io.capstan.v1.Migration;
 import io.capstan.v1.Node;
 import io.capstan.v1.SliceRange;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -49,14 +51,23 @@ final class MemoryCluster implements MigrationDriver.Environment {
   /** Runs before and after each of the driver's steps. */
   Runnable betweenSteps = () -> {};
 
+  private @Nullable RecentChanges tracked;
+
+  /** The steps that the driver has written. */
+  final List<MigrationStep> steps = new ArrayList<>();
+
   MemoryCluster(int shards) {
+    this(shards, 9);
+  }
+
+  MemoryCluster(int shards, int format) {
     var command = MetadataCommand.newBuilder();
     command
         .getBootstrapBuilder()
         .setClusterId("c")
         .setStrongShards(shards)
         .setReplication(1)
-        .setFormat(9)
+        .setFormat(format)
         .addNodes(Node.newBuilder().setId("n1").setIncarnation("0123456789abcdef").setWeight(1));
     change(command);
   }
@@ -80,7 +91,10 @@ final class MemoryCluster implements MigrationDriver.Environment {
 
   void drive() {
     for (Migration migration : latest.metadata().getMigrationsList()) {
-      new MigrationDriver(latest(), shard(migration.getSource()), this).run();
+      if (tracked == null || tracked.migration != migration.getId()) {
+        tracked = RecentChanges.track(migration, shard(migration.getSource()));
+      }
+      new MigrationDriver(latest(), tracked, this).run();
     }
   }
 
@@ -92,6 +106,7 @@ final class MemoryCluster implements MigrationDriver.Environment {
   /** Discards everything that is not in the store. */
   void restart() {
     shards.clear();
+    tracked = null;
   }
 
   WriteOutcome apply(int shard, Command command) {
@@ -131,6 +146,7 @@ final class MemoryCluster implements MigrationDriver.Environment {
       throw CapstanException.of(Failure.UNAVAILABLE, "no leader");
     }
     betweenSteps.run();
+    steps.add(step);
     WriteOutcome outcome = apply(shard, Command.newBuilder().setMigration(step).build());
     betweenSteps.run();
     return outcome;

@@ -8,6 +8,7 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.ShardChange;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.protocol.Feature;
 import io.capstan.ring.SliceRanges;
 import io.capstan.ring.Token;
 import io.capstan.server.core.Commands;
@@ -43,15 +44,28 @@ class MigrationCrashTest {
   @Tag("slow")
   @CsvSource({"1,false", "1,true", "2,true"})
   void aCrashAtAnyStepResumesOrRollsBack(int target, boolean cancel) {
+    everyCrashPointIsSafe(9, true, target, cancel);
+  }
+
+  @Test
+  void aNewLeaderContinuesASplitFromAnyStep() {
+    everyCrashPointIsSafe(Feature.LATEST_FORMAT, false, 2, false);
+  }
+
+  @ParameterizedTest
+  @Tag("slow")
+  @CsvSource({"10,false,1,false", "10,false,1,true", "10,true,1,false", "10,true,2,true"})
+  void everyCrashPointIsSafe(int format, boolean restart, int target, boolean cancel) {
     int point = 1;
-    while (crashesAt(point, target, cancel)) {
+    while (crashesAt(point, format, restart, target, cancel)) {
       point++;
     }
     assertTrue(point > 20, "only " + point + " crash points");
   }
 
-  private static boolean crashesAt(int point, int target, boolean cancel) {
-    MemoryCluster cluster = new MemoryCluster(2);
+  private static boolean crashesAt(
+      int point, int format, boolean restart, int target, boolean cancel) {
+    MemoryCluster cluster = new MemoryCluster(2, format);
     Writer writer = new Writer(cluster, point);
     AtomicInteger steps = new AtomicInteger();
     cluster.betweenSteps =
@@ -66,7 +80,9 @@ class MigrationCrashTest {
       writer.verify();
       return false;
     } catch (Crash crash) {
-      cluster.restart();
+      if (restart) {
+        cluster.restart();
+      }
     }
     if (cancel) {
       cluster.propose(ShardChange.newBuilder().setCancel(true).build());

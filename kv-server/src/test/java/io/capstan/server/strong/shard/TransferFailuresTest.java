@@ -13,7 +13,7 @@ class TransferFailuresTest {
 
   @Test
   void theBackoffDoublesUpToFourMinutes() {
-    for (int seconds : new int[] {30, 60, 120, 240, 240}) {
+    for (int seconds : new int[] {1, 2, 4, 8, 16, 32, 64, 128, 256, 256}) {
       failures.add(SHARD, "n1", "down", 0);
       assertBackoff("n1", seconds);
     }
@@ -27,7 +27,7 @@ class TransferFailuresTest {
 
     failures.add(SHARD, "n2", "down", 0);
 
-    assertBackoff("n2", 30);
+    assertBackoff("n2", 1);
   }
 
   private void assertBackoff(String source, int seconds) {

@@ -34,7 +34,7 @@ final class FollowerAppender {
 
   private static final Logger LOG = LoggerFactory.getLogger(FollowerAppender.class);
   private static final int BATCH_BYTES = 1 << 20;
-  private static final long SNAPSHOT_NOTICE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long SNAPSHOT_NOTICE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** The lag beyond which a follower would not catch up within a leadership transfer. */
   private static final long TAKEOVER_LAG_NANOS = TimeUnit.SECONDS.toNanos(1);

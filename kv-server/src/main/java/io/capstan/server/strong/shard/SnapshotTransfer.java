@@ -1,0 +1,37 @@
+package io.capstan.server.strong.shard;
+
+import io.capstan.peer.v1.TransferRequest;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** The state of one queued or running attempt to fetch a shard's snapshot. Thread-safe. */
+final class SnapshotTransfer {
+  final int shard;
+
+  /** The source of a new snapshot. An interrupted one may be resumed from another node. */
+  final String from;
+
+  /** True if the replica keeps following the log; false if it is stuck without the snapshot. */
+  final boolean following;
+
+  /** The log that the replica will need, or null until the snapshot's index is known. */
+  volatile TransferRequest.@Nullable Hold hold;
+
+  private final List<LongSupplier> counters = new CopyOnWriteArrayList<>();
+
+  SnapshotTransfer(int shard, String from, boolean following) {
+    this.shard = shard;
+    this.from = from;
+    this.following = following;
+  }
+
+  void count(LongSupplier receivedBytes) {
+    counters.add(receivedBytes);
+  }
+
+  long receivedBytes() {
+    return counters.stream().mapToLong(LongSupplier::getAsLong).sum();
+  }
+}
