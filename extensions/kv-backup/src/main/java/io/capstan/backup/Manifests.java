@@ -7,6 +7,7 @@ import io.capstan.backup.v1.BackupManifest;
 import io.capstan.backup.v1.StoredCheckpoint;
 import io.capstan.backup.v1.StoredFile;
 import io.capstan.client.routing.ClusterView;
+import io.capstan.protocol.EventualTags;
 import io.capstan.util.Sha256;
 import java.io.IOException;
 import java.util.regex.Pattern;
@@ -39,7 +40,11 @@ final class Manifests {
   }
 
   static byte[] toBytes(BackupManifest manifest) {
-    byte[] text = TextFormat.printer().printToString(manifest).getBytes(UTF_8);
+    BackupManifest.Builder stored = manifest.toBuilder();
+    if (manifest.hasCluster()) {
+      stored.setCluster(EventualTags.hide(manifest.getCluster()));
+    }
+    byte[] text = TextFormat.printer().printToString(stored).getBytes(UTF_8);
     byte[] last = (HASH + Sha256.hex(text) + "\n").getBytes(UTF_8);
     byte[] all = new byte[text.length + last.length];
     System.arraycopy(text, 0, all, 0, text.length);
@@ -70,6 +75,9 @@ final class Manifests {
               .formatted(manifest.getFormat(), FORMAT_WITH_SPLITS));
     }
     requirePlainNames(manifest);
+    if (manifest.hasCluster()) {
+      manifest.setCluster(EventualTags.reveal(manifest.getCluster()));
+    }
     return manifest.build();
   }
 

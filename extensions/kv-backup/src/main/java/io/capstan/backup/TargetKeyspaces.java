@@ -10,6 +10,7 @@ import io.capstan.client.Scanner;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Terminal;
 import io.capstan.error.CapstanException;
+import io.capstan.protocol.KeyspaceDefinition;
 import io.capstan.util.Sha256;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.Keyspace;
@@ -87,21 +88,11 @@ final class TargetKeyspaces {
 
   private static CompletionStage<Keyspace> create(
       Admin admin, Keyspace like, String name, KeyspaceOptions options) {
-    if (like.hasHistory()) {
-      return admin.createHistoryKeyspace(name, like.getHistory(), like.getHashTags(), options);
-    }
-    if (like.getPinned()) {
-      return admin.createPinnedKeyspace(name, like.getHashTags(), options);
-    }
-    if (like.getSiblings()) {
-      return admin.createSiblingsKeyspace(name, options);
-    }
-    if (like.getLinearizableRegister()) {
-      return admin.createRegisterKeyspace(name, options);
-    }
-    return like.getHashTags()
-        ? admin.createTaggedKeyspace(name, options)
-        : admin.createKeyspace(name, like.getMode(), options);
+    return admin.createKeyspace(
+        KeyspaceDefinition.of(like).creation().toBuilder()
+            .setName(name)
+            .setOptions(options)
+            .build());
   }
 
   /** Changes the keyspace options that differ from the wanted ones. */
