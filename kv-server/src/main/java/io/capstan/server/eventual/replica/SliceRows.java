@@ -82,7 +82,11 @@ public final class SliceRows {
           new PriorityQueue<>(Comparator.comparing(Cursor::key, request.order().comparator()));
       List<KeyRange> ranges =
           request.slices().stream().map(slice -> range(request, slice)).toList();
-      int stepRows = Math.min(STEP_ROWS, request.rows() / Math.max(1, ranges.size()) + 2);
+      // One more row supplies the next page's key, so that a single slice needs a single seek.
+      int stepRows =
+          ranges.size() == 1
+              ? Math.min(request.rows(), STEP_ROWS) + 1
+              : Math.min(STEP_ROWS, request.rows() / Math.max(1, ranges.size()) + 2);
       for (RangeCursor rows : RangeCursor.open(view, ranges, request.order(), limit(stepRows))) {
         Cursor cursor = new Cursor(rows);
         if (cursor.advance()) {
@@ -227,7 +231,11 @@ public final class SliceRows {
     /** Moves to the next row, and returns false if there is none. */
     boolean advance() {
       boolean found = rows.advance();
-      key = found ? RowKey.parse(rows.key()).rest() : ByteString.EMPTY;
+      key =
+          found
+              ? ByteString.copyFrom(
+                  rows.key(), RowKey.PREFIX_BYTES, rows.key().length - RowKey.PREFIX_BYTES)
+              : ByteString.EMPTY;
       return found;
     }
 
