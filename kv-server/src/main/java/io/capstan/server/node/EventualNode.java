@@ -14,6 +14,7 @@ import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse;
+import io.capstan.server.eventual.merkle.TreeFile;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.remote.ReplicaRequests;
 import io.capstan.server.eventual.replica.ClosedStamps;
@@ -71,6 +72,7 @@ public final class EventualNode {
       RowStore rows,
       Completeness completeness,
       ClosedStamps closed,
+      TreeFile trees,
       Decisions decisions,
       KnownEpochs epochs,
       LongFunction<CompletionStage<?>> fetch,
@@ -89,7 +91,8 @@ public final class EventualNode {
     shards =
         new EventualShards(
             config,
-            EventualStorage.unlimited(machine.rows(), machine.completeness(), machine.closed()),
+            EventualStorage.unlimited(
+                machine.rows(), machine.completeness(), machine.closed(), machine.trees()),
             machine.decisions(),
             view,
             machine.peers(),
@@ -103,6 +106,7 @@ public final class EventualNode {
             Tracing.OFF,
             new EventualThreads(
                 new WriterThreads(threads, machine.writers()),
+                threads,
                 threads,
                 threads,
                 threads,
@@ -130,6 +134,11 @@ public final class EventualNode {
   public void moveSlices() {
     moves.run();
     transfers.run();
+  }
+
+  /** Closes the row store and saves its Merkle trees. The machine's threads must have stopped. */
+  public void closeStore() {
+    shards.closeStore();
   }
 
   public void onClusterState(ClusterMetadata state) {

@@ -49,6 +49,8 @@ record EventualQuorums(QuorumOperations operations, HintStore hints, HintDeliver
   }
 
   void watch(Metrics metrics) {
+    metrics.count(Metric.EVENTUAL_READS_CONFIRMED, operations.confirmations()::confirmed);
+    metrics.count(Metric.EVENTUAL_READS_UNCONFIRMED, operations.confirmations()::unconfirmed);
     metrics.watch(Metric.EVENTUAL_HINTS, hints::total);
     metrics.watch(Metric.EVENTUAL_HINTS_BYTES, hints::totalBytes);
     metrics.count(Metric.EVENTUAL_HINTS_DROPPED, hints::dropped);

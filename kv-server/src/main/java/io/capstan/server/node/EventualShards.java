@@ -41,6 +41,7 @@ final class EventualShards implements AutoCloseable {
   private final Ticker ticker;
   private final PeerClocks clocks;
   private final EventualReplicas replicas;
+  private final EventualTrees trees;
   private final EventualQuorums quorums;
   private final EventualRepair repair;
   private final ClockSkew skew;
@@ -54,7 +55,7 @@ final class EventualShards implements AutoCloseable {
   /**
    * Wires the components and starts connecting to the other members.
    *
-   * @param storage has the row store, which the caller closes after this object
+   * @param storage has the row store, which stays open until {@link #closeStore}
    * @param decisions proposes cluster-wide decisions
    * @param links connections to the other members' replicas; closed with this object
    * @param clocks the other members' clocks; closed with this object
@@ -75,6 +76,7 @@ final class EventualShards implements AutoCloseable {
     this.ticker = runtime.ticker();
     this.clocks = clocks;
     replicas = new EventualReplicas(config, storage, view, links, runtime, threads);
+    trees = EventualTrees.start(replicas, runtime);
     quorums = EventualQuorums.start(eventual, replicas, runtime, substitutes);
     repair = EventualRepair.start(eventual, replicas, runtime, substitutes);
     clocks.onFirstReading(runtime.events()::availabilityChanged);
@@ -115,7 +117,7 @@ final class EventualShards implements AutoCloseable {
     EventualGc gc = new EventualGc(config, replicas, skew, clocks, runtime);
     requests =
         new ReplicaRequests(
-            replicas.byNode.counted(),
+            substitutes.answeringReplica(replicas.byNode.counted()),
             substitutes.fence(replicas.slices::check),
             tracing,
             gc.participant());
@@ -163,7 +165,7 @@ final class EventualShards implements AutoCloseable {
     return new EventualInspection(
         replicas.writer.feeds(),
         new ConflictPages(replicas.storage.rows(), replicas.rows),
-        new SliceDigests(replicas.self, replicas.view, replicas.rows, replicas.threads.summing()),
+        new SliceDigests(replicas.self, replicas.view, replicas.rows, replicas.threads.scrubbing()),
         timers);
   }
 
@@ -201,6 +203,7 @@ final class EventualShards implements AutoCloseable {
 
   void watch(Metrics metrics) {
     replicas.watch(metrics);
+    metrics.watch(Metric.EVENTUAL_TREE_BYTES, replicas.writer.trees()::bytes);
     quorums.watch(metrics);
     repair.watch(metrics);
     metrics.watch(Metric.CLOCK_SKEW, () -> clocks.compared().aheadMillis());
@@ -212,12 +215,18 @@ final class EventualShards implements AutoCloseable {
     checks.setListener(metrics.staleness()::compared);
   }
 
+  /** Closes the row store and saves its Merkle trees. Call this after {@link #close}. */
+  void closeStore() {
+    trees.closeStoreAndSave();
+  }
+
   @Override
   public void close() {
     clocks.close();
     purges.close();
     indexing.close();
     quorums.delivery().close();
+    trees.close();
     repair.close();
     replicas.fileRepair.close();
     quorums.operations().close();

@@ -2,6 +2,7 @@ package io.capstan.server.node;
 
 import io.capstan.error.CapstanException;
 import io.capstan.protocol.Feature;
+import io.capstan.server.eventual.merkle.TreeFile;
 import io.capstan.server.eventual.replica.ClosedStamps;
 import io.capstan.server.eventual.replica.Completeness;
 import io.capstan.server.observability.progress.LongOperations;
@@ -30,6 +31,7 @@ record EventualStorage(
     RowStore rows,
     Completeness completeness,
     ClosedStamps closed,
+    TreeFile trees,
     Supplier<Optional<CapstanException>> gcRefusal,
     Supplier<Optional<String>> full,
     LongSupplier spareBytes,
@@ -43,6 +45,7 @@ record EventualStorage(
         storage.eventual(),
         storage.completeness(),
         storage.closed(),
+        storage.trees(),
         () -> storage.downgradeGuard().refusal(Feature.TOMBSTONE_GC),
         () -> disk.admitsWrite() ? Optional.empty() : Optional.of(disk.refusal()),
         disk::spareBytes,
@@ -53,11 +56,13 @@ record EventualStorage(
   }
 
   /** Returns storage that is never full and is never downgraded. */
-  static EventualStorage unlimited(RowStore rows, Completeness completeness, ClosedStamps closed) {
+  static EventualStorage unlimited(
+      RowStore rows, Completeness completeness, ClosedStamps closed, TreeFile trees) {
     return new EventualStorage(
         rows,
         completeness,
         closed,
+        trees,
         Optional::empty,
         Optional::empty,
         () -> Long.MAX_VALUE,

@@ -17,7 +17,8 @@ import java.util.concurrent.ExecutorService;
  * @param fetching reads rows that are about to be overwritten
  * @param comparing runs anti-entropy
  * @param reading reads pages of rows
- * @param summing computes digests of whole slices
+ * @param summing loads and builds the Merkle trees that requests need
+ * @param scrubbing runs the scans that wait for the I/O budget
  * @param rebuilding rebuilds lost rows
  * @param transferring transfers slices to and from this node
  * @param merging has one thread for each concurrent incoming slice
@@ -30,6 +31,7 @@ record EventualThreads(
     ExecutorService comparing,
     ExecutorService reading,
     ExecutorService summing,
+    ExecutorService scrubbing,
     ExecutorService rebuilding,
     ExecutorService transferring,
     ExecutorService merging,
@@ -45,6 +47,7 @@ record EventualThreads(
         NodeThreads.fixed("capstan-compare", 1),
         Threads.fixed("capstan-reader", counts.readers()),
         Threads.fixed("capstan-sums", 1),
+        Threads.fixed("capstan-scrub", 1),
         Threads.fixed("capstan-rebuild", Rebuild.THREADS),
         NodeThreads.fixed("capstan-slices", 1),
         Threads.fixed("capstan-merge", ArrivingSlices.AT_ONCE),
@@ -54,7 +57,16 @@ record EventualThreads(
 
   @Override
   public void close() {
-    List.of(fetching, comparing, rebuilding, transferring, merging, purging, reading, summing)
+    List.of(
+            fetching,
+            comparing,
+            rebuilding,
+            transferring,
+            merging,
+            purging,
+            reading,
+            summing,
+            scrubbing)
         .forEach(ExecutorService::shutdownNow);
   }
 }

@@ -216,7 +216,7 @@ public final class Node implements AutoCloseable {
             parts.channels,
             parts.storage.disk(),
             parts.storage.strong(),
-            parts.storage.eventual(),
+            parts.eventual::closeStore,
             parts.storage.directory(),
             parts.tracing,
             parts.metrics)) {

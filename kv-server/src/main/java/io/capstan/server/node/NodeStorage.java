@@ -1,6 +1,7 @@
 package io.capstan.server.node;
 
 import io.capstan.server.eventual.hints.HintStore;
+import io.capstan.server.eventual.merkle.TreeFile;
 import io.capstan.server.eventual.replica.ClosedStamps;
 import io.capstan.server.eventual.replica.Completeness;
 import io.capstan.server.eventual.slice.EventualRows;
@@ -21,6 +22,7 @@ import io.capstan.server.storage.rocksdb.RocksLibrary;
 import io.capstan.server.storage.rocksdb.RocksOptions;
 import io.capstan.server.storage.rocksdb.RocksRowStore;
 import io.capstan.server.storage.rocksdb.SharedRocks;
+import io.capstan.server.storage.rocksdb.StoreFingerprint;
 import io.capstan.server.strong.shard.StrongRows;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -46,6 +48,7 @@ record NodeStorage(
     BoundedRowCache rowCache,
     Completeness completeness,
     ClosedStamps closed,
+    TreeFile trees,
     DiskGuard disk,
     DowngradeGuard downgradeGuard,
     IoBudget ioBudget,
@@ -104,6 +107,13 @@ record NodeStorage(
     try {
       Completeness completeness = Completeness.of(seams.files(), directory.root());
       ClosedStamps closed = ClosedStamps.of(seams.files(), directory.root(), seams.ticker());
+      TreeFile trees =
+          new TreeFile(
+              seams.files(),
+              directory.root(),
+              seams.substitutes().storeFingerprint(() -> StoreFingerprint.of(directory.eventual())),
+              seams.clock(),
+              seams.ticker());
       RowStore eventual =
           new EventualRows(seams.files(), directory, completeness, closed, seams.random())
               .open(
@@ -128,6 +138,7 @@ record NodeStorage(
           rowCache,
           completeness,
           closed,
+          trees,
           disk,
           downgradeGuard,
           IoBudget.of(config.storage().backgroundBytesPerSecond(), seams.ticker()),

@@ -4,7 +4,9 @@ import io.capstan.server.coordinator.eventual.WriteStamps;
 import io.capstan.server.coordinator.strong.ShardReplica;
 import io.capstan.server.eventual.antientropy.Rebuild;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
+import io.capstan.server.eventual.merkle.TreeFile;
 import io.capstan.server.eventual.quorum.HintKeeper;
+import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.quorum.SliceQuorums;
 import io.capstan.server.eventual.remote.ReplicaRequests;
 import io.capstan.server.storage.RowKey;
@@ -111,6 +113,16 @@ public interface Substitutes {
     return own;
   }
 
+  /** Overrides the local replica that responds to other coordinators. */
+  default Replica answeringReplica(Replica own) {
+    return own;
+  }
+
+  /** Overrides the fingerprint that binds saved Merkle trees to their store. */
+  default TreeFile.Fingerprint storeFingerprint(TreeFile.Fingerprint own) {
+    return own;
+  }
+
   /** Overrides the fence that rejects requests routed by a stale placement. */
   default ReplicaRequests.Fence fence(ReplicaRequests.Fence own) {
     return own;
@@ -199,6 +211,16 @@ public interface Substitutes {
       @Override
       public IntPredicate arrivingSlices(IntPredicate own) {
         return others.arrivingSlices(first.arrivingSlices(own));
+      }
+
+      @Override
+      public Replica answeringReplica(Replica own) {
+        return others.answeringReplica(first.answeringReplica(own));
+      }
+
+      @Override
+      public TreeFile.Fingerprint storeFingerprint(TreeFile.Fingerprint own) {
+        return others.storeFingerprint(first.storeFingerprint(own));
       }
 
       @Override

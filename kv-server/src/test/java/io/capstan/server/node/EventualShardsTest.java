@@ -8,6 +8,7 @@ import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Threads;
 import io.capstan.server.cluster.clock.PeerClocks;
 import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.eventual.merkle.TreeFile;
 import io.capstan.server.eventual.replica.ClosedStamps;
 import io.capstan.server.eventual.replica.Completeness;
 import io.capstan.server.node.config.ServerConfig;
@@ -25,6 +26,7 @@ import io.capstan.transport.PlaintextChannels;
 import io.capstan.v1.Node;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -71,7 +73,13 @@ class EventualShardsTest {
             EventualStorage.unlimited(
                 rows,
                 Completeness.of(FileOps.system(), directory),
-                ClosedStamps.of(FileOps.system(), directory, nanos::get)),
+                ClosedStamps.of(FileOps.system(), directory, nanos::get),
+                new TreeFile(
+                    FileOps.system(),
+                    directory,
+                    () -> new byte[32],
+                    () -> Instant.EPOCH,
+                    nanos::get)),
             new NoDecisions(),
             view,
             new ReplicaLinks(

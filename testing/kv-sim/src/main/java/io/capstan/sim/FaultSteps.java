@@ -18,6 +18,7 @@ final class FaultSteps {
 
   private static final int FAULTS_MIN = 3;
   private static final int FAULTS_MAX = 6;
+  private static final int RESTARTS_MAX = 2;
   private static final int LONG_EVERY = 3;
   private static final int LONG_MILLIS_MAX = 10_000;
   private static final int OVERLAP_EVERY = 3;
@@ -48,6 +49,9 @@ final class FaultSteps {
       faults.addOverlapping(count);
     } else {
       faults.addScattered(count);
+    }
+    for (int i = random.nextInt(RESTARTS_MAX + 1); i > 0; i--) {
+      faults.add(new Step.Restart(random.nextInt(WELL_MILLIS, Plan.MILLIS), faults.anyNode()));
     }
     return faults.steps;
   }

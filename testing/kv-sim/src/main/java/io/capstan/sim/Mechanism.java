@@ -5,6 +5,7 @@ enum Mechanism {
   HINT_KEPT("hint kept"),
   HINT_DELIVERED("hint delivered"),
   READ_REPAIR("read repair"),
+  READ_CONFIRMED("read confirmed by a leaf"),
   COMPARISON("comparison finds a difference"),
   REBUILD("lost disk rebuilt"),
   REOPENED("disk opened again after it failed"),

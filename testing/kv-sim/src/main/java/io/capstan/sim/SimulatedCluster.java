@@ -193,6 +193,8 @@ final class SimulatedCluster {
       node(kill.node()).kill();
     } else if (step instanceof Step.Start start) {
       start(node(start.node()));
+    } else if (step instanceof Step.Restart restart) {
+      node(restart.node()).restart();
     } else if (step instanceof Step.Wipe wipe) {
       wipe(node(wipe.node()));
     } else if (step instanceof Step.SetClock clock) {

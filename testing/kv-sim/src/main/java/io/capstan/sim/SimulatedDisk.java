@@ -144,7 +144,7 @@ final class SimulatedDisk implements RowStore, FileOps {
 
   @Override
   public void close() {
-    rows.close();
+    rows.flush(); // the disk outlives the process
   }
 
   @Override

@@ -11,19 +11,23 @@ import io.capstan.server.cluster.metadata.SliceHolders;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
+import io.capstan.server.eventual.merkle.TreeFile;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.replica.ClosedStamps;
 import io.capstan.server.eventual.replica.Completeness;
 import io.capstan.server.node.EventualNode;
 import io.capstan.server.node.Substitutes;
 import io.capstan.server.node.config.ServerConfig;
+import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.StoreException;
 import io.capstan.server.storage.rocksdb.RocksOptions;
 import io.capstan.server.strong.log.LogDisk;
 import io.capstan.server.strong.log.ReplicaEvents;
 import io.capstan.server.strong.log.ReplicaRuntime;
+import io.capstan.util.Sha256;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.security.MessageDigest;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -132,6 +136,12 @@ final class SimulatedNode {
                       .apply(SimulatedDisk.DIRECTORY, RocksOptions.EVENTUAL),
                   completeness,
                   ClosedStamps.of(disk, SimulatedDisk.DIRECTORY, cluster.events()::nowNanos),
+                  new TreeFile(
+                      disk,
+                      SimulatedDisk.DIRECTORY,
+                      substitutes.storeFingerprint(this::fingerprint),
+                      () -> Instant.ofEpochMilli(clockMillis()),
+                      cluster.events()::nowNanos),
                   cluster.metadata().decisions(id, started),
                   new SimulatedEpochs(started, node -> ask(started, node, SimulatedNode::epoch)),
                   epoch -> cluster.metadata().tell(id, started),
@@ -208,6 +218,28 @@ final class SimulatedNode {
 
   private long clockMillis() {
     return clock.millis();
+  }
+
+  /** Stops the node cleanly, which saves its Merkle trees, and starts it again. */
+  void restart() {
+    if (process != null && server != null && isUp() && !disk.fails()) {
+      process.kill();
+      server.closeStore();
+      start(false);
+    }
+  }
+
+  /** Returns a hash of the stored entries, in place of a hash of the store's files. */
+  private byte[] fingerprint() {
+    MessageDigest hash = Sha256.begin();
+    try (RowStore.View view = disk.snapshot()) {
+      for (var entry :
+          view.entries(new byte[0], new byte[] {-1}, new RowStore.PageLimit(256, 1 << 20))) {
+        hash.update(entry.key());
+        hash.update(entry.value());
+      }
+    }
+    return hash.digest();
   }
 
   /** Kills the process as a power failure would. */

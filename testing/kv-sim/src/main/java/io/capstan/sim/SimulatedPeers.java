@@ -59,11 +59,11 @@ final class SimulatedPeers implements ReplicaPeers {
                 .node(nodeId)
                 .answer(
                     sent,
-                    done ->
-                        network.send(
-                            nodeId,
-                            self,
-                            () -> process.run(occasion, () -> complete(answer, done)))));
+                    done -> {
+                      ConfirmationCheck.check(cluster, nodeId, sent, done);
+                      network.send(
+                          nodeId, self, () -> process.run(occasion, () -> complete(answer, done)));
+                    }));
     unanswered.add(new Unanswered(cluster.events().nowNanos() + CALL_NANOS, nodeId, answer));
     scheduleTimeout();
     return answer;

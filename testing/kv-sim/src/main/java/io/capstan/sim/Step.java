@@ -55,6 +55,9 @@ sealed interface Step {
   /** A restart of a node, if it is down. */
   record Start(long atMillis, String node) implements Step {}
 
+  /** A clean stop of a running node, followed by a start. */
+  record Restart(long atMillis, String node) implements Step {}
+
   /** The loss of a node's disk, followed by a restart with an empty one. */
   record Wipe(long atMillis, String node) implements Step {}
 

@@ -8,7 +8,12 @@ import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.eventual.antientropy.Rebuild.Held;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
+import io.capstan.server.eventual.merkle.Leaf;
+import io.capstan.server.eventual.merkle.TreeFile;
+import io.capstan.server.eventual.quorum.Confirmation;
+import io.capstan.server.eventual.quorum.ForwardingReplica;
 import io.capstan.server.eventual.quorum.ReadResult;
+import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.SliceQuorums;
 import io.capstan.server.eventual.quorum.WriteResult;
@@ -18,8 +23,10 @@ import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.rocksdb.RocksOptions;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -165,6 +172,39 @@ enum PlantedBug {
     }
   },
 
+  /** A node restores its saved Merkle trees even if it has written rows and crashed since. */
+  STALE_TREES_RESTORED {
+    @Override
+    Substitutes plant() {
+      return new Substitutes() {
+        @Override
+        public TreeFile.Fingerprint storeFingerprint(TreeFile.Fingerprint own) {
+          return () -> new byte[32];
+        }
+      };
+    }
+  },
+  /** A replica confirms a read whenever it has no leaf that contradicts the coordinator's. */
+  MISSING_LEAF_CONFIRMS {
+    @Override
+    Substitutes plant() {
+      return new Substitutes() {
+        @Override
+        public Replica answeringReplica(Replica own) {
+          return new ForwardingReplica(own) {
+            @Override
+            public CompletionStage<Confirmation<Optional<Row>>> confirm(ReplicaKey key, Leaf leaf) {
+              return leaf(key, leaf.bits()) != null
+                  ? super.confirm(key, leaf)
+                  : CompletableFuture.completedFuture(
+                      new Confirmation<>(
+                          BitSet.valueOf(new long[] {1}), Map.of(), Optional.empty()));
+            }
+          };
+        }
+      };
+    }
+  },
   /** Anti-entropy never runs. */
   COMPARISON_SKIPPED {
     @Override

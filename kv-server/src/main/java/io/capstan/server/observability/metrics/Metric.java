@@ -333,6 +333,21 @@ public enum Metric {
       Kind.COUNTER,
       Labels.NONE,
       "rows that arrived with the stamp of a different row, which only a faulty client sends"),
+  EVENTUAL_READS_CONFIRMED(
+      "capstan_eventual_reads_confirmed_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "rows of this node's quorum gets that another replica confirmed by its Merkle leaf"),
+  EVENTUAL_READS_UNCONFIRMED(
+      "capstan_eventual_reads_unconfirmed_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "rows of this node's quorum gets that another replica had to read"),
+  EVENTUAL_TREE_BYTES(
+      "capstan_eventual_tree_bytes",
+      Kind.GAUGE,
+      Labels.NONE,
+      "the size of the leaves of all Merkle trees"),
   EVENTUAL_COMPARED_ROWS(
       "capstan_eventual_compared_rows_total",
       Kind.COUNTER,

@@ -28,6 +28,9 @@ import org.rocksdb.WriteOptions;
  * <p>Thread safety: the caller must ensure that nothing is used after {@link #close}.
  */
 final class OpenRocks implements AutoCloseable {
+  /** A memtable filled to less than its capacity divided by this is not worth a file. */
+  private static final int REPLAYED_MEMTABLE_DIVISOR = 32;
+
   private static final String READING = "While pread ";
 
   private final RocksSettings settings;
@@ -214,6 +217,19 @@ final class OpenRocks implements AutoCloseable {
   boolean hasSnapshotBefore(long sequence) throws RocksDBException {
     long oldest = db.getLongProperty("rocksdb.oldest-snapshot-sequence"); // 0 if there is none
     return oldest != 0 && oldest < sequence;
+  }
+
+  /** Flushes the memtables before a clean stop, so that the next start replays almost no log. */
+  void retireLog() {
+    try (FlushOptions atOnce = new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true)) {
+      if (mark != null
+          && db.getLongProperty("rocksdb.cur-size-all-mem-tables")
+              > settings.options().writeBufferSize() / REPLAYED_MEMTABLE_DIVISOR) {
+        db.flush(atOnce);
+      }
+    } catch (RocksDBException e) {
+      // The disk may be full. The synced log still has every write.
+    }
   }
 
   void flushMemtables() throws RocksDBException {

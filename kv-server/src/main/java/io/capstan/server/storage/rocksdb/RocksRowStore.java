@@ -319,6 +319,7 @@ public final class RocksRowStore implements RowStore {
       if (rocks != null) {
         space.save();
         rocks.makeDurable();
+        rocks.retireLog();
       }
     } catch (RocksDBException | IOException e) {
       throw failure(directory, e);

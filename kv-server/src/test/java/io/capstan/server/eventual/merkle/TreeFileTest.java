@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.ShardKeys;
 import io.capstan.server.storage.files.FileOps;
 import io.capstan.server.storage.rocksdb.RocksOptions;
 import io.capstan.server.storage.rocksdb.RocksRowStore;
@@ -128,6 +129,24 @@ class TreeFileTest {
 
     TreeRows.assertMatchesStore(trees, store, SLICE);
     TreeRows.assertMatchesStore(trees, store, EMPTY);
+  }
+
+  @Test
+  void aCleanStopLeavesNoLongLogToReplay() throws IOException {
+    start();
+    store.write(
+        new RowStore.Batch()
+            .put(new ShardKeys(9).row(2, TreeRows.key(0)).toBytes(), new byte[4 << 20]));
+    stop();
+
+    try (Stream<Path> files = Files.list(rows())) {
+      assertEquals(
+          0,
+          files
+              .filter(each -> each.toString().endsWith(".log"))
+              .mapToLong(log -> log.toFile().length())
+              .sum());
+    }
   }
 
   @Test

@@ -1,0 +1,65 @@
+package io.capstan.sim;
+
+import com.google.protobuf.ByteString;
+import io.capstan.peer.v1.ReplicaAnswer;
+import io.capstan.peer.v1.ReplicaRequest;
+import io.capstan.ring.Token;
+import io.capstan.server.eventual.merkle.SliceParts;
+import io.capstan.server.eventual.merkle.SliceSum;
+import io.capstan.server.eventual.quorum.ReplicaKey;
+import io.capstan.server.storage.RowCodec;
+import io.capstan.server.storage.RowKey;
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.ShardKeys;
+import io.capstan.util.Sha256;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/** A check that each Merkle leaf that a node confirms is the digest of the rows on its disk. */
+final class ConfirmationCheck {
+  private static final RowStore.PageLimit PAGE = new RowStore.PageLimit(256, 1 << 20);
+
+  private ConfirmationCheck() {}
+
+  /** Checks a response at the moment that the node sends it. */
+  static void check(
+      SimulatedCluster cluster, String node, ReplicaRequest request, ReplicaAnswer answer) {
+    if (answer.getConfirmed().isEmpty()) {
+      return;
+    }
+    cluster.coverage().saw(Mechanism.READ_CONFIRMED);
+    // Simulated packs have one key.
+    ByteString key = request.hasRead() ? request.getRead() : request.getReadKeys().getKeys(0);
+    ByteBuffer leaf = request.getLeaves().asReadOnlyByteBuffer();
+    SimulatedDisk disk = cluster.node(node).disk();
+    ReplicaKey row = ReplicaKey.of(request.getKeyspaceIncarnation(), key);
+    if (cluster.plan().syncMillis() == 0 && isUnsynced(disk, row.toBytes())) {
+      cluster.judge().violated(node + " confirmed a row that it has not synced");
+    }
+    SliceSum sum = sum(disk, row, leaf.get());
+    if (disk.lacksRows() || sum.high() != leaf.getLong() || sum.low() != leaf.getLong()) {
+      cluster.judge().violated(node + " confirmed a Merkle leaf that does not match its rows");
+    }
+  }
+
+  private static boolean isUnsynced(SimulatedDisk disk, byte[] key) {
+    byte[] value = disk.get(key);
+    return value != null
+        && disk.isUnsynced(
+            key, ByteString.copyFrom(RowCodec.decode(key, value).version().toBytes()));
+  }
+
+  private static SliceSum sum(RowStore disk, ReplicaKey key, int bits) {
+    SliceParts leaf = SliceParts.of(bits, List.of(Token.partOf(key.key().toByteArray(), bits)));
+    RowKey rows = new ShardKeys(key.slice()).row(key.keyspaceIncarnation(), ByteString.EMPTY);
+    SliceSum sum = SliceSum.EMPTY;
+    try (RowStore.View view = disk.snapshot()) {
+      for (RowStore.Entry entry : view.entries(rows, PAGE)) {
+        if (leaf.include(RowKey.parse(entry.key()).rest())) {
+          sum = sum.plus(entry.key(), entry.value(), Sha256.begin());
+        }
+      }
+    }
+    return sum;
+  }
+}
