@@ -114,6 +114,10 @@ public enum Feature {
       10,
       "resuming a split or merge",
       "A split or merge starts its copy over when the source's leader changes."),
+  SLICE_INGESTION(
+      10,
+      "copying slices as files",
+      "Rebuilds and moves of EVENTUAL rows write each row individually, which is slower."),
   SHARED_CHECKPOINTS(
       10,
       "sharing checkpoints while a node is down",

@@ -14,6 +14,8 @@ import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse;
+import io.capstan.server.eventual.ingest.SliceSource;
+import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.merkle.TreeFile;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.remote.ReplicaRequests;
@@ -32,6 +34,7 @@ import io.capstan.server.transport.ReplicaPeers;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.PackedPuts;
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -77,6 +80,7 @@ public final class EventualNode {
       KnownEpochs epochs,
       LongFunction<CompletionStage<?>> fetch,
       ReplicaPeers peers,
+      SliceSource exports,
       Function<String, CompletionStage<Long>> clockOf,
       ReplicaRuntime runtime,
       int writers,
@@ -96,6 +100,7 @@ public final class EventualNode {
             machine.decisions(),
             view,
             machine.peers(),
+            machine.exports(),
             new PeerClocks(
                 () -> view.others(config.node().id()),
                 machine.clockOf(),
@@ -189,6 +194,12 @@ public final class EventualNode {
 
   public CompletionStage<ReplicaAnswer> answer(ReplicaRequest request) {
     return requests.answer(request);
+  }
+
+  /** Returns the slices that this node would export to another, or throws if it would refuse. */
+  public List<KeyspaceSlice> exportable(String receiver, SliceSource.Purpose purpose)
+      throws IOException {
+    return shards.arrivals().exportable(receiver, purpose);
   }
 
   /** Returns the number of pending hints for each target node. */

@@ -3,10 +3,13 @@ package io.capstan.server.node;
 import io.capstan.server.eventual.antientropy.AntiEntropy;
 import io.capstan.server.eventual.antientropy.Rebuild;
 import io.capstan.server.eventual.antientropy.RepairBudget;
+import io.capstan.server.eventual.ingest.SliceCopier;
+import io.capstan.server.eventual.ingest.SliceSource;
 import io.capstan.server.eventual.replica.HeldReplica;
 import io.capstan.server.node.config.EventualConfig;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
+import io.capstan.server.storage.IoBudget;
 import io.capstan.server.strong.log.ReplicaRuntime;
 import java.util.List;
 
@@ -35,12 +38,23 @@ record EventualRepair(AntiEntropy antiEntropy, Rebuild rebuild) implements AutoC
             runtime.ticker(),
             replicas.threads.comparing(),
             runtime.timers());
+    IoBudget throttle =
+        bytes -> {
+          replicas.remotes.countCopied(bytes);
+          budget.afterPage();
+        };
     Rebuild rebuild =
         new Rebuild(
             replicas.storage.completeness(),
             new HeldReplica(replicas.byNode.copying(), replicas::holds),
             replicas.remotes::forComparison,
             () -> replicas.slices.held().map(substitutes::rebuiltSlices),
+            new SliceCopier(
+                replicas.receiver,
+                SliceSource.Purpose.REBUILD,
+                throttle,
+                replicas.threads.rebuilding()),
+            replicas.storage.operations(),
             replicas.timeout,
             budget,
             runtime.ticker(),

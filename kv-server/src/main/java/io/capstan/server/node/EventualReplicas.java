@@ -4,20 +4,26 @@ import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.coordinator.request.Placements;
 import io.capstan.server.eventual.antientropy.FileRepair;
+import io.capstan.server.eventual.ingest.DeferredRows;
+import io.capstan.server.eventual.ingest.DeferredWrites;
+import io.capstan.server.eventual.ingest.SliceCopier;
+import io.capstan.server.eventual.ingest.SliceIngestion;
+import io.capstan.server.eventual.ingest.SliceSource;
 import io.capstan.server.eventual.quorum.PeerTimeout;
+import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.replica.ArrivingRows;
 import io.capstan.server.eventual.replica.LocalReplica;
 import io.capstan.server.eventual.replica.ReplicaWriter;
 import io.capstan.server.eventual.replica.SliceRows;
 import io.capstan.server.eventual.slice.EventualSlices;
 import io.capstan.server.eventual.slice.RemoteReplicas;
+import io.capstan.server.eventual.slice.SliceArrivals;
 import io.capstan.server.eventual.slice.SliceReplicas;
 import io.capstan.server.node.config.ServerConfig;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.transport.ReplicaPeers;
-import java.time.Duration;
 
 /**
  * The wiring of this node's EVENTUAL replica and the proxies of the other nodes' replicas. Quorums,
@@ -44,12 +50,15 @@ final class EventualReplicas {
   final FileRepair fileRepair;
   final SliceReplicas byNode;
   final ArrivingRows arriving;
+  final SliceArrivals arrivals;
+  final SliceCopier.Receiver receiver;
 
   EventualReplicas(
       ServerConfig config,
       EventualStorage storage,
       MembershipView view,
       ReplicaPeers links,
+      SliceSource source,
       ReplicaRuntime runtime,
       EventualThreads threads) {
     this.self = config.node().id();
@@ -74,12 +83,13 @@ final class EventualReplicas {
             runtime.diskStalls(),
             BUDGET_BYTES);
     rows = new SliceRows(storage.rows());
+    arrivals = new SliceArrivals(self, view, storage.completeness());
     slices = new EventualSlices(self, view);
     own =
         new LocalReplica(
             writer,
             rows,
-            this::syncWithin,
+            arrivals::syncWithin,
             threads.reading(),
             threads.summing(),
             storage.full(),
@@ -99,16 +109,37 @@ final class EventualReplicas {
             runtime.timers());
     byNode =
         new SliceReplicas(
-            self, view, slices, own, storage.closed(), storage.completeness(), fileRepair, remotes);
+            self,
+            view,
+            slices,
+            own,
+            storage.closed(),
+            storage.completeness(),
+            fileRepair,
+            remotes,
+            this::deferring);
     arriving = new ArrivingRows(byNode.copying());
+    SliceIngestion ingestion =
+        new SliceIngestion(
+            storage.rows(), writer, storage.closed(), timeout, source.segmentBytes());
+    receiver =
+        new SliceCopier.Receiver(
+            source,
+            links::isReachable,
+            ingestion,
+            byNode.local(),
+            storage.operations(),
+            runtime.ticker());
   }
 
   boolean holds(int slice) {
     return view.get().holdersOfSlice(slice).include(self);
   }
 
-  private Duration syncWithin(int incarnation) {
-    return Duration.ofMillis(view.get().eventual(incarnation).getOptions().getSyncIntervalMillis());
+  private DeferredWrites deferring(Replica local) {
+    return new DeferredWrites(
+        new DeferredRows(storage.rows(), writer, local, arrivals, storage.ioBudget(), timeout),
+        storage.closed());
   }
 
   void watch(Metrics metrics) {

@@ -15,6 +15,8 @@ import io.capstan.server.coordinator.eventual.ClockSkew;
 import io.capstan.server.coordinator.eventual.GuardedStamps;
 import io.capstan.server.coordinator.eventual.StalenessChecks;
 import io.capstan.server.coordinator.request.Placements;
+import io.capstan.server.eventual.ingest.SliceCopier;
+import io.capstan.server.eventual.ingest.SliceSource;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.quorum.ReplicaTimes;
 import io.capstan.server.eventual.remote.ReplicaRequests;
@@ -23,6 +25,7 @@ import io.capstan.server.eventual.slice.Decisions;
 import io.capstan.server.eventual.slice.EventualInspection;
 import io.capstan.server.eventual.slice.EventualStatus;
 import io.capstan.server.eventual.slice.KnownEpochs;
+import io.capstan.server.eventual.slice.SliceArrivals;
 import io.capstan.server.eventual.slice.SliceDigests;
 import io.capstan.server.eventual.slice.TombstoneGcTask;
 import io.capstan.server.node.config.EventualConfig;
@@ -67,6 +70,7 @@ final class EventualShards implements AutoCloseable {
       Decisions decisions,
       MembershipView view,
       ReplicaPeers links,
+      SliceSource source,
       PeerClocks clocks,
       ReplicaRuntime runtime,
       Tracing tracing,
@@ -75,7 +79,7 @@ final class EventualShards implements AutoCloseable {
     EventualConfig eventual = config.eventual();
     this.ticker = runtime.ticker();
     this.clocks = clocks;
-    replicas = new EventualReplicas(config, storage, view, links, runtime, threads);
+    replicas = new EventualReplicas(config, storage, view, links, source, runtime, threads);
     trees = EventualTrees.start(replicas, runtime);
     quorums = EventualQuorums.start(eventual, replicas, runtime, substitutes);
     repair = EventualRepair.start(eventual, replicas, runtime, substitutes);
@@ -136,6 +140,10 @@ final class EventualShards implements AutoCloseable {
     quorums.hints().keepFor(replicas.view.addresses().keySet());
   }
 
+  SliceArrivals arrivals() {
+    return replicas.arrivals;
+  }
+
   Placements placements() {
     return replicas.placements;
   }
@@ -181,6 +189,11 @@ final class EventualShards implements AutoCloseable {
             view,
             replicas.arriving,
             replicas.byNode::of,
+            new SliceCopier(
+                replicas.receiver,
+                SliceSource.Purpose.MOVE,
+                replicas.arriving::add,
+                replicas.threads.merging()),
             replicas.writer,
             timeout,
             workerLag,

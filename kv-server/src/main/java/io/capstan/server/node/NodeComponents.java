@@ -11,6 +11,7 @@ import io.capstan.server.coordinator.admission.RequestRates;
 import io.capstan.server.coordinator.admission.SliceLoad;
 import io.capstan.server.eventual.slice.Decisions;
 import io.capstan.server.eventual.slice.MetadataDecisions;
+import io.capstan.server.eventual.slice.SliceExports;
 import io.capstan.server.frontend.console.LivenessCheck;
 import io.capstan.server.node.config.Limits;
 import io.capstan.server.node.config.ServerConfig;
@@ -26,6 +27,7 @@ import io.capstan.server.strong.shard.ClusterClock;
 import io.capstan.server.strong.shard.LocalShards;
 import io.capstan.server.transport.ReplicaLinks;
 import io.capstan.transport.ChannelFactory;
+import io.capstan.v1.Store;
 import java.io.IOException;
 import java.util.function.Consumer;
 
@@ -114,6 +116,7 @@ final class NodeComponents {
             bulk.operations(),
             threads);
     Decisions decisions = new MetadataDecisions(strong.raft(), view, cluster.metadata());
+    SliceExports slices = new SliceExports(bulk.imports());
     eventual =
         new EventualShards(
             config,
@@ -121,11 +124,14 @@ final class NodeComponents {
             decisions,
             view,
             links,
+            slices,
             clocks,
             runtime,
             tracing,
             EventualThreads.start(),
             seams.substitutes());
+    bulk.exports()
+        .register(Store.STORE_EVENTUAL, slices.exporter(storage.eventual(), eventual.arrivals()));
     placement =
         PlacementTasks.keeper(
             config, seams, cluster, strong, eventual, decisions, resharding.migrations(), threads);

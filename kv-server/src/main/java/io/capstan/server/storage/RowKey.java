@@ -74,7 +74,7 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
      * An EVENTUAL row in key order. The shard is 0, the suffix the user key, the value the slice.
      */
     KEY_INDEX(15),
-    /** An EVENTUAL write that awaits its slice. The suffix is defined by {@code DeferredWrites}. */
+    /** An EVENTUAL write that awaits its slice. The suffix is defined by {@code DeferredRows}. */
     DEFERRED(20),
     /**
      * One of several versions of an EVENTUAL row. The suffix is a {@link VersionKey}; with nothing

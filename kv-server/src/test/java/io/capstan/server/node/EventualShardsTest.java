@@ -8,6 +8,7 @@ import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Threads;
 import io.capstan.server.cluster.clock.PeerClocks;
 import io.capstan.server.cluster.metadata.MembershipView;
+import io.capstan.server.eventual.ingest.SliceSource;
 import io.capstan.server.eventual.merkle.TreeFile;
 import io.capstan.server.eventual.replica.ClosedStamps;
 import io.capstan.server.eventual.replica.Completeness;
@@ -90,6 +91,7 @@ class EventualShardsTest {
                 config.timeouts(),
                 nanos::get,
                 timers),
+            SliceSource.NONE,
             new PeerClocks(
                 () -> view.others("n1"),
                 node -> new CompletableFuture<>(),

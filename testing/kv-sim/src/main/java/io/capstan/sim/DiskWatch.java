@@ -1,5 +1,6 @@
 package io.capstan.sim;
 
+import com.google.protobuf.ByteString;
 import io.capstan.ring.PartKey;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.ExpiryMark;
@@ -111,8 +112,8 @@ final class DiskWatch {
   void loses(RowStore before, RowStore after) {
     IndexCheck.mismatch(after).ifPresent(why -> judge.violated(node + ", after a crash: " + why));
     for (int key = 0; key < keys.size(); key++) {
-      Stamp latest = stamp(before, keys.get(key));
-      Stamp left = stamp(after, keys.get(key));
+      Stamp latest = stampWithDeferred(before, keys.get(key));
+      Stamp left = stampWithDeferred(after, keys.get(key));
       if (latest != null && !latest.equals(left)) {
         judge.lost(node, key, left, latest);
       }
@@ -127,6 +128,20 @@ final class DiskWatch {
   /** Records that the node has reopened its store after a disk failure. */
   void reopened() {
     coverage.saw(Mechanism.REOPENED);
+  }
+
+  /** Returns the key under which the writes of a row wait for the ingestion of its slice. */
+  static byte[] deferredKey(byte[] key) {
+    RowKey row = RowKey.parse(key);
+    return new RowKey(
+            RowKey.Kind.DEFERRED, row.keyspaceIncarnation(), row.shard(), ByteString.copyFrom(key))
+        .toBytes();
+  }
+
+  private static @Nullable Stamp stampWithDeferred(RowStore rows, byte[] key) {
+    Stamp stored = stamp(rows, key);
+    Stamp waiting = stamp(rows, deferredKey(key));
+    return stored == null || (waiting != null && waiting.compareTo(stored) > 0) ? waiting : stored;
   }
 
   private static @Nullable Stamp stamp(RowStore rows, byte[] key) {

@@ -14,6 +14,7 @@ enum Mechanism {
   FLOOR("read refused for its session"),
   CLOCK_GUARD("request refused for a clock"),
   SLICE_MOVED("slice moved"),
+  SLICE_INGESTED("slice copied from a checkpoint"),
   PURGE_ROUND("purge round begun");
 
   private final String title;

@@ -10,6 +10,7 @@ import io.capstan.runtime.Futures;
 import io.capstan.server.cluster.metadata.SliceHolders;
 import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
+import io.capstan.server.eventual.ingest.SliceSource;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.merkle.TreeFile;
 import io.capstan.server.eventual.quorum.ReplicaKey;
@@ -146,6 +147,7 @@ final class SimulatedNode {
                   new SimulatedEpochs(started, node -> ask(started, node, SimulatedNode::epoch)),
                   epoch -> cluster.metadata().tell(id, started),
                   new SimulatedPeers(id, started, cluster),
+                  new SimulatedExports(id, started, cluster),
                   node -> ask(started, node, SimulatedNode::clockMillis),
                   runtime(started),
                   cluster.plan().writers(),
@@ -193,6 +195,13 @@ final class SimulatedNode {
   boolean holdsSlice(int slice) {
     SliceHolders holders = new SliceHolders(metadata.getSlices(slice));
     return holders.include(id) && !holders.awaitRowsAt(id);
+  }
+
+  List<KeyspaceSlice> exportable(String receiver, SliceSource.Purpose purpose) throws IOException {
+    if (server == null || !isUp() || disk.fails()) {
+      throw new IOException(id + " cannot take a checkpoint");
+    }
+    return server.exportable(receiver, purpose);
   }
 
   void moveSlices() {

@@ -3,6 +3,9 @@ package io.capstan.sim;
 import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.Staging;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -116,6 +119,43 @@ abstract class AlteredRows implements RowStore {
       return isDirty
           ? super.beginFlush().thenRun(() -> isDirty = false)
           : CompletableFuture.completedFuture(null);
+    }
+  }
+
+  /** Applies deferred writes before an ingestion, which then overrides them. */
+  static final class MergedBeforeIngestion extends AlteredRows {
+    MergedBeforeIngestion(RowStore own) {
+      super(own);
+    }
+
+    @Override
+    public Staging stage() {
+      Staging staging = super.stage();
+      List<byte[]> keys = new ArrayList<>();
+      return new Staging() {
+        @Override
+        public void add(byte[] key, byte[] value) {
+          keys.add(key);
+          staging.add(key, value);
+        }
+
+        @Override
+        public void ingest() {
+          keys.forEach(MergedBeforeIngestion.this::applyDeferred);
+          staging.ingest();
+        }
+      };
+    }
+
+    private void applyDeferred(byte[] key) {
+      byte[] deferred = DiskWatch.deferredKey(key);
+      byte[] value = get(deferred);
+      if (value != null) {
+        write(
+            new Batch()
+                .delete(deferred)
+                .put(key, RowCodec.encode(key, RowCodec.decode(deferred, value))));
+      }
     }
   }
 

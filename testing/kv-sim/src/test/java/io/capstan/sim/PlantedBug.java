@@ -50,6 +50,19 @@ enum PlantedBug {
     }
   },
 
+  /** Writes made during the copy of a slice are applied before its files are ingested. */
+  INGESTED_OVER_WRITES {
+    @Override
+    Substitutes plant() {
+      return new Substitutes() {
+        @Override
+        public BiFunction<Path, RocksOptions, RowStore> eventualRows(
+            BiFunction<Path, RocksOptions, RowStore> own) {
+          return own.andThen(AlteredRows.MergedBeforeIngestion::new);
+        }
+      };
+    }
+  },
   /** A retried write gets a new stamp from the coordinator. */
   RETRY_WITH_NEW_STAMP {
     @Override

@@ -3,6 +3,8 @@ package io.capstan.server.cluster.placement;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.SliceHolders;
+import io.capstan.server.eventual.ingest.BulkCopy;
+import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.slice.Decisions;
 import io.capstan.server.eventual.slice.KnownEpochs;
@@ -10,6 +12,7 @@ import io.capstan.v1.Node;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -89,7 +92,10 @@ public final class ArrivingSlices {
     Map<String, Long> nodeEpochs = timeout.awaitEnd(epochs.of(sources));
     unresponsive.note(sources, nodeEpochs.keySet());
     merger.forgetCorruption();
-    IntPredicate merge = aroundMerge.apply(slice -> fetch(state, slice, nodeEpochs));
+    BulkCopy.Result copied = copy(state, wanted, nodeEpochs);
+    copied.postponed().forEach(each -> wanted.remove(Integer.valueOf(each.slice())));
+    IntPredicate merge =
+        aroundMerge.apply(slice -> fetch(state, slice, nodeEpochs, copied.fresh()));
     Map<Integer, CompletableFuture<Boolean>> fetches = new TreeMap<>();
     for (int slice : wanted) {
       fetches.put(slice, CompletableFuture.supplyAsync(() -> merge.test(slice), merging));
@@ -107,18 +113,32 @@ public final class ArrivingSlices {
     }
   }
 
+  private BulkCopy.Result copy(
+      ClusterState state, List<Integer> slices, Map<String, Long> nodeEpochs)
+      throws InterruptedException {
+    Map<Integer, List<String>> sources = new TreeMap<>();
+    for (int slice : slices) {
+      List<String> informed = MoveQuorums.of(state, slice).informed(nodeEpochs);
+      if (state.holdersOfSlice(slice).awaitRowsAt(self) && !informed.isEmpty()) {
+        sources.put(slice, informed);
+      }
+    }
+    return merger.copy(state, sources);
+  }
+
   /**
    * Merges a slice with its current replicas. Only replicas that know of the move are used: the
    * others may still accept writes that bypass this node, and those writes would be missed.
    *
    * @return true if this node now has all the rows that it needs
    */
-  private boolean fetch(ClusterState state, int slice, Map<String, Long> nodeEpochs) {
+  private boolean fetch(
+      ClusterState state, int slice, Map<String, Long> nodeEpochs, Set<KeyspaceSlice> fresh) {
     MoveQuorums quorums = MoveQuorums.of(state, slice);
     List<String> informed = quorums.informed(nodeEpochs);
     return state.holdersOfSlice(slice).areShrinking()
         ? consolidate(state, slice, quorums, informed)
-        : quorums.areEnoughSources(merger.merge(state, slice, informed), this::isLost);
+        : quorums.areEnoughSources(merger.merge(state, slice, informed, fresh), this::isLost);
   }
 
   /**

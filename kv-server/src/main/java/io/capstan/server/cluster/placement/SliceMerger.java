@@ -9,6 +9,8 @@ import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.eventual.antientropy.SliceComparison;
 import io.capstan.server.eventual.crdt.StaleStates;
+import io.capstan.server.eventual.ingest.BulkCopy;
+import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.quorum.ReplicaLostException;
@@ -17,6 +19,7 @@ import io.capstan.server.node.scheduling.WorkerLagProbe;
 import io.capstan.v1.Keyspace;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -34,6 +37,7 @@ public final class SliceMerger {
   private final MembershipView view;
   private final Replica local;
   private final Function<String, Optional<Replica>> replicas;
+  private final BulkCopy bulk;
   private final ReplicaWriter writer;
   private final PeerTimeout timeout;
   private final WorkerLagProbe lagProbe;
@@ -45,6 +49,7 @@ public final class SliceMerger {
       MembershipView view,
       Replica local,
       Function<String, Optional<Replica>> replicas,
+      BulkCopy bulk,
       ReplicaWriter writer,
       PeerTimeout timeout,
       WorkerLagProbe lagProbe,
@@ -53,6 +58,7 @@ public final class SliceMerger {
     this.view = view;
     this.local = local;
     this.replicas = replicas;
+    this.bulk = bulk;
     this.writer = writer;
     this.timeout = timeout;
     this.lagProbe = lagProbe;
@@ -76,13 +82,35 @@ public final class SliceMerger {
     return state.replicasOfSlice(slice).contains(self);
   }
 
+  /** Copies arriving slices in bulk, each from one of its sources. */
+  BulkCopy.Result copy(ClusterState state, Map<Integer, List<String>> sources)
+      throws InterruptedException {
+    List<BulkCopy.Wanted> wanted = new ArrayList<>();
+    for (Keyspace keyspace : eventual(state)) {
+      sources.forEach(
+          (slice, nodes) ->
+              wanted.add(
+                  new BulkCopy.Wanted(new KeyspaceSlice(keyspace.getIncarnation(), slice), nodes)));
+    }
+    return bulk.copy(wanted);
+  }
+
+  boolean hasDeferred(int keyspaceIncarnation, int slice) {
+    return bulk.hasDeferred(new KeyspaceSlice(keyspaceIncarnation, slice));
+  }
+
   /** Merges a slice with the given nodes, and returns those with which the merge succeeded. */
   List<String> merge(ClusterState state, int slice, List<String> nodes) {
+    return merge(state, slice, nodes, Set.of());
+  }
+
+  /** Merges likewise, but trims no CRDTs in slices whose rows were all copied during this move. */
+  List<String> merge(ClusterState state, int slice, List<String> nodes, Set<KeyspaceSlice> fresh) {
     List<String> merged = new ArrayList<>();
     boolean trimmed = isEstablished(state, slice);
     for (String node : nodes) {
       Optional<Replica> remote = replicas.apply(node).filter(Replica::isReachable);
-      trimmed = trimmed || (remote.isPresent() && trimCrdts(state, slice, remote.get()));
+      trimmed = trimmed || (remote.isPresent() && trimCrdts(state, slice, remote.get(), fresh));
       if (trimmed && remote.isPresent() && merge(state, slice, node, remote.get())) {
         merged.add(node);
       }
@@ -90,14 +118,15 @@ public final class SliceMerger {
     return merged;
   }
 
-  private boolean trimCrdts(ClusterState state, int slice, Replica remote) {
+  private boolean trimCrdts(
+      ClusterState state, int slice, Replica remote, Set<KeyspaceSlice> fresh) {
     StaleStates states =
         new StaleStates(
             local, state.holdersOfSlice(slice).include(self) ? remote : null, writer, timeout);
     try {
       for (Keyspace keyspace : eventual(state)) {
-        if (keyspace.getSiblings()) {
-          int incarnation = keyspace.getIncarnation();
+        int incarnation = keyspace.getIncarnation();
+        if (keyspace.getSiblings() && !fresh.contains(new KeyspaceSlice(incarnation, slice))) {
           states.trim(incarnation, slice, view.get().purgedMillis(incarnation, slice));
         }
       }
@@ -119,6 +148,7 @@ public final class SliceMerger {
               ? SliceComparison.forMove(own, remote, timeout, pace)
               : SliceComparison.forLeaving(local, remote, timeout, pace);
       try {
+        bulk.mergeDeferred(new KeyspaceSlice(keyspace.getIncarnation(), slice));
         var unused = comparison.compare(keyspace.getIncarnation(), slice);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt(); // The node is shutting down.

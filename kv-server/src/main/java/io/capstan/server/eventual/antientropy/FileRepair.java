@@ -12,7 +12,10 @@ import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.quorum.ReplicaLostException;
 import io.capstan.server.eventual.replica.Completeness;
 import io.capstan.server.eventual.replica.ReplicaWriter;
+import io.capstan.server.storage.Damage;
+import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.RowStore.KeyRange;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -35,8 +38,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Automatic repair of a corrupt store file (repair.md Q9). The store is replaced with a copy of its
- * readable rows, and {@link Rebuild} restores the rest from other replicas.
+ * Automatic repair of a corrupt store file (repair.md Q9). The key ranges of its corrupt blocks are
+ * removed, and {@link Rebuild} restores their rows from other replicas.
  *
  * <p>The node does not count toward quorums in the meantime, so the repair starts only if all other
  * replicas of all its slices are readable. If two nodes start at the same time, at least one backs
@@ -73,6 +76,7 @@ public final class FileRepair implements AutoCloseable {
 
   // Guarded by busy.
   private long dueNanos;
+  private long restUntilNanos;
   private boolean treesInvalidated;
   private String lastLoggedObstacle = "";
 
@@ -106,6 +110,7 @@ public final class FileRepair implements AutoCloseable {
     this.random = random;
     this.background = background;
     this.dueNanos = ticker.nanos();
+    this.restUntilNanos = dueNanos;
     this.rounds =
         timers.scheduleWithFixedDelay(
             this::round, ROUND.toMillis(), ROUND.toMillis(), TimeUnit.MILLISECONDS);
@@ -154,39 +159,53 @@ public final class FileRepair implements AutoCloseable {
 
   private void repairIfDue() throws InterruptedException, ExecutionException {
     Optional<String> corruption = store.damage();
-    if (corruption.isEmpty() || ticker.nanos() - dueNanos < 0) {
+    long now = ticker.nanos();
+    boolean isResting = now - restUntilNanos < 0 && completeness.loss().isEmpty();
+    if (corruption.isEmpty() || now - dueNanos < 0 || isResting) {
       return;
     }
+    dueNanos = now + RETRY_DELAY.toNanos();
+    Damage damage = store.assessDamage();
     if (!treesInvalidated) {
       treesInvalidated = true;
-      // force a rescan, so that peers learn which slices are corrupt
-      writer.trees().forget(slice -> true);
+      writer.forgetTrees(damage.ranges()); // A rescan shows peers which slices are corrupt.
     }
     inFlight = true;
-    dueNanos = ticker.nanos() + RETRY_DELAY.toNanos();
-    Optional<String> obstacle = obstacle();
+    Optional<String> obstacle = obstacle(damage);
     if (obstacle.isPresent()) {
       logObstacle(obstacle.get());
     } else {
-      repair(corruption.get());
+      repair(corruption.get(), damage);
     }
   }
 
-  private void repair(String corruption) throws InterruptedException, ExecutionException {
-    LOG.warn("A file is corrupt ({}); copying the readable rows to a new store", corruption);
-    try {
-      timeout.awaitEnd(writer.salvage(() -> recordLoss(corruption)));
-      repairs.incrementAndGet();
-      treesInvalidated = false;
-      lastLoggedObstacle = "";
-    } finally {
-      dueNanos = ticker.nanos() + REPAIR_INTERVAL_MIN.toNanos();
-    }
+  private void repair(String corruption, Damage damage)
+      throws InterruptedException, ExecutionException {
+    LOG.warn("A file is corrupt ({}); removing its unreadable blocks", corruption);
+    dueNanos = ticker.nanos() + REPAIR_INTERVAL_MIN.toNanos(); // unless the repair succeeds
+    timeout.awaitEnd(writer.salvage(lost -> recordLoss(corruption, damage, lost)));
+    dueNanos = ticker.nanos() + RETRY_DELAY.toNanos();
+    repairs.incrementAndGet();
+    treesInvalidated = false;
+    lastLoggedObstacle = "";
   }
 
-  private void recordLoss(String corruption) {
+  /** Returns false if the ranges hold only hints, index entries or the conflict journal. */
+  private static boolean haveRows(List<KeyRange> ranges) {
+    return KeyRange.of(RowKey.Kind.ROW).overlapsAny(ranges)
+        || KeyRange.of(RowKey.Kind.DEFERRED).overlapsAny(ranges);
+  }
+
+  private void recordLoss(String corruption, Damage expected, List<KeyRange> lost) {
+    if (!haveRows(lost)) {
+      return;
+    }
+    if (!haveRows(expected.ranges())) {
+      throw new IllegalStateException("rows are corrupt too, and their replicas were not checked");
+    }
     try {
       completeness.lost("a file was corrupt: " + corruption, random);
+      restUntilNanos = ticker.nanos() + REPAIR_INTERVAL_MIN.toNanos();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -202,9 +221,12 @@ public final class FileRepair implements AutoCloseable {
   /**
    * Returns why the repair must wait, or empty if the copy fits and the other replicas are intact.
    */
-  private Optional<String> obstacle() throws InterruptedException {
-    if (spareBytes.getAsLong() < store.assessDamage().salvageBytes()) {
+  private Optional<String> obstacle(Damage damage) throws InterruptedException {
+    if (spareBytes.getAsLong() < damage.salvageBytes()) {
       return Optional.of("the disk has no room for the repaired files in addition to its reserve");
+    }
+    if (!haveRows(damage.ranges())) {
+      return Optional.empty();
     }
     Optional<List<Held>> slices = held.get();
     if (slices.isEmpty()) {

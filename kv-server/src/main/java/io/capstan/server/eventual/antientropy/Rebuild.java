@@ -2,11 +2,15 @@ package io.capstan.server.eventual.antientropy;
 
 import io.capstan.error.Failure;
 import io.capstan.runtime.Ticker;
+import io.capstan.server.eventual.ingest.BulkCopy;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.quorum.ReplicaLostException;
 import io.capstan.server.eventual.replica.Completeness;
+import io.capstan.server.observability.progress.LongOperations;
+import io.capstan.server.observability.progress.Progress;
+import io.capstan.server.observability.progress.Unit;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,8 +41,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The recovery of rows that this node has lost, after which it counts toward quorums again
  * (repair.md Q5). Each slice is merged with enough other replicas that one of them has every write
- * that this node acknowledged. The rebuild starts only after all requests from before the loss have
- * ended.
+ * that this node acknowledged. A {@link BulkCopy} starts at once, but the merges start only after
+ * all requests from before the loss have ended.
  *
  * <p>Merging adds missing rows on both sides, so the loss does not spread to other replicas.
  * Thread-safe.
@@ -60,6 +64,8 @@ public final class Rebuild implements AutoCloseable {
   private final Replica local;
   private final Function<String, Optional<Replica>> replicas;
   private final Supplier<Optional<List<Held>>> held;
+  private final BulkCopy bulk;
+  private final LongOperations operations;
   private final PeerTimeout timeout;
   private final SliceComparison.Pace pace;
   private final Ticker ticker;
@@ -72,6 +78,7 @@ public final class Rebuild implements AutoCloseable {
   private final AtomicLong rows = new AtomicLong();
   // The loss being rebuilt. Guarded by busy.
   private Optional<Completeness.Loss> loss;
+  private long mergeFromNanos;
   private long pauseNanos;
   private volatile long dueNanos;
   private volatile @Nullable String obstacle;
@@ -101,6 +108,8 @@ public final class Rebuild implements AutoCloseable {
       Replica local,
       Function<String, Optional<Replica>> replicas,
       Supplier<Optional<List<Held>>> held,
+      BulkCopy bulk,
+      LongOperations operations,
       PeerTimeout timeout,
       SliceComparison.Pace pace,
       Ticker ticker,
@@ -110,11 +119,14 @@ public final class Rebuild implements AutoCloseable {
     this.local = local;
     this.replicas = replicas;
     this.held = held;
+    this.bulk = bulk;
+    this.operations = operations;
     this.timeout = timeout;
     this.pace = pace;
     this.ticker = ticker;
     this.loss = completeness.loss();
-    this.dueNanos = ticker.nanos() + timeout.limit().toNanos();
+    this.dueNanos = ticker.nanos();
+    this.mergeFromNanos = dueNanos + timeout.limit().toNanos();
     this.background = background;
     this.rounds =
         timers.scheduleWithFixedDelay(
@@ -122,6 +134,7 @@ public final class Rebuild implements AutoCloseable {
   }
 
   private void round() {
+    bulk.mergeAbandoned();
     boolean due = completeness.loss().isPresent() && ticker.nanos() - dueNanos >= 0;
     if (due && busy.compareAndSet(false, true)) {
       background.execute(
@@ -131,7 +144,7 @@ public final class Rebuild implements AutoCloseable {
               if (!loss.equals(completeness.loss())) {
                 restart();
               } else if (loss.isPresent() && slices.isPresent()) {
-                merge(slices.get());
+                copyAndMerge(slices.get());
               }
             } catch (InterruptedException e) {
               Thread.currentThread().interrupt();
@@ -149,21 +162,43 @@ public final class Rebuild implements AutoCloseable {
     loss = completeness.loss();
     merged.clear();
     rows.set(0);
-    dueNanos = ticker.nanos() + timeout.limit().toNanos();
+    mergeFromNanos = ticker.nanos() + timeout.limit().toNanos();
   }
 
-  private void merge(List<Held> slices) throws InterruptedException, IOException {
+  private void copyAndMerge(List<Held> slices) throws InterruptedException, IOException {
+    Set<KeyspaceSlice> postponed =
+        bulk.copy(
+                slices.stream()
+                    .map(each -> new BulkCopy.Wanted(each.slice(), each.others()))
+                    .toList())
+            .postponed();
+    // The placement may have changed during a long copy.
+    if (ticker.nanos() - mergeFromNanos >= 0) {
+      List<Held> current = held.get().orElse(slices);
+      try (Progress progress =
+          operations.begin("rebuild", "comparison of EVENTUAL rows", Unit.SLICES, current.size())) {
+        merge(current, postponed, progress);
+      }
+    }
+  }
+
+  private void merge(List<Held> slices, Set<KeyspaceSlice> postponed, Progress progress)
+      throws InterruptedException, IOException {
     Set<String> skippedPeers = ConcurrentHashMap.newKeySet();
     long before = count();
     List<CompletableFuture<Boolean>> merges = new ArrayList<>();
     for (Held slice : slices) {
       Set<String> mergedPeers = merged.computeIfAbsent(slice.slice(), unused -> new HashSet<>());
       merges.add(
-          CompletableFuture.supplyAsync(() -> merge(slice, mergedPeers, skippedPeers), background));
+          CompletableFuture.supplyAsync(
+              () -> !postponed.contains(slice.slice()) && merge(slice, mergedPeers, skippedPeers),
+              background));
     }
     boolean complete = true;
     for (CompletableFuture<Boolean> slice : merges) {
-      complete &= result(slice);
+      boolean isMerged = result(slice);
+      progress.advance(isMerged ? 1 : 0);
+      complete &= isMerged;
     }
     if (complete && completeness.clearLoss(loss.orElseThrow())) {
       obstacles.clear();
@@ -223,6 +258,7 @@ public final class Rebuild implements AutoCloseable {
       return false;
     }
     try {
+      bulk.mergeDeferred(slice);
       rows.addAndGet(
           SliceComparison.forRebuild(local, remote.get(), timeout, pace)
               .compare(slice.keyspaceIncarnation(), slice.slice()));

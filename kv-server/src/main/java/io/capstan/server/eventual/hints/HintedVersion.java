@@ -18,20 +18,20 @@ import org.jspecify.annotations.Nullable;
  *
  * @param seen the version that the writer had seen, or null
  */
-record HintedVersion(VersionKey write, @Nullable Stamp seen) {
-  static HintedVersion of(ReplicaKey key, Row row) {
+public record HintedVersion(VersionKey write, @Nullable Stamp seen) {
+  public static HintedVersion of(ReplicaKey key, Row row) {
     return new HintedVersion(
         new VersionKey(key.keyspaceIncarnation(), key.key(), LastWriteWins.stamp(row)), row.seen());
   }
 
-  static HintedVersion parse(RowKey key) {
+  public static HintedVersion parse(RowKey key) {
     VersionKey write = VersionKey.parse(key);
     ByteString suffix = key.rest().substring(write.toRowKey().rest().size());
     return new HintedVersion(
         write, suffix.isEmpty() ? null : Stamp.read(suffix.asReadOnlyByteBuffer()));
   }
 
-  byte[] toBytes() {
+  public byte[] toBytes() {
     byte[] key = write.toRowKey().toBytes();
     if (seen == null) {
       return key;
@@ -42,7 +42,7 @@ record HintedVersion(VersionKey write, @Nullable Stamp seen) {
   }
 
   /** Reconstructs the hint, including the version that its writer had seen. */
-  HintStore.Hint hint(byte[] diskKey, Row row) {
+  public HintStore.Hint hint(byte[] diskKey, Row row) {
     int slice = KeySlices.of(write.keyspaceIncarnation(), write.key());
     return new HintStore.Hint(
         diskKey,

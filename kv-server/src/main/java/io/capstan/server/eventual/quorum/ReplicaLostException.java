@@ -7,7 +7,7 @@ import java.util.Optional;
 public final class ReplicaLostException extends Exception {
   private static final long serialVersionUID = 1;
 
-  ReplicaLostException(Throwable cause) {
+  public ReplicaLostException(Throwable cause) {
     super(cause);
   }
 

@@ -28,6 +28,11 @@ public final class AntiEntropyTraffic {
     };
   }
 
+  /** Counts rows that a rebuild has received in bulk. */
+  public void add(long copiedBytes) {
+    bytes.add(copiedBytes);
+  }
+
   public long total() {
     return bytes.sum();
   }

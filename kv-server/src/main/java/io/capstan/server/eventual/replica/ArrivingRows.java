@@ -21,6 +21,11 @@ public final class ArrivingRows extends ForwardingReplica {
     return bytes.sum();
   }
 
+  /** Counts rows that arrived in bulk. */
+  public void add(long copiedBytes) {
+    bytes.add(copiedBytes);
+  }
+
   @Override
   public CompletionStage<Stored> store(ReplicaKey key, Row row) {
     bytes.add(key.key().size() + row.payload().size());

@@ -1,12 +1,18 @@
 package io.capstan.server.eventual.replica;
 
+import com.google.protobuf.ByteString;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.eventual.feed.ConflictJournal;
 import io.capstan.server.eventual.feed.MergeFeeds;
 import io.capstan.server.eventual.index.RowIndexes;
 import io.capstan.server.eventual.merkle.MerkleTrees;
+import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.RowStore.KeyRange;
+import io.capstan.server.storage.ShardKeys;
+import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 
 /**
@@ -47,10 +53,32 @@ record ReplicaState(
         new StampConflicts());
   }
 
+  /** Removes corrupt blocks, and invalidates only what is derived from their ranges. */
+  void salvage(Consumer<List<KeyRange>> recordLoss) {
+    store.salvage(
+        (copy, lost) -> {
+          if (KeyRange.of(RowKey.Kind.HINT).overlapsAny(lost)
+              || KeyRange.of(RowKey.Kind.HINT_TOTAL).overlapsAny(lost)) {
+            HintTotals.invalidate(copy);
+          }
+          new RowIndexes(copy).discarding(lost, () -> {});
+          forgetTrees(lost);
+          recordLoss.accept(lost);
+        });
+  }
+
+  void forgetTrees(List<KeyRange> ranges) {
+    trees.forget(
+        slice ->
+            KeyRange.of(
+                    new ShardKeys(slice.slice()).row(slice.keyspaceIncarnation(), ByteString.EMPTY))
+                .overlapsAny(ranges));
+  }
+
   /** Reopens the store, which may lose unsynced rows, and reloads all that is derived from them. */
-  void reopen() {
+  void reopen(boolean wasSynced) {
     store.reopen();
-    trees.forget(slice -> true);
+    trees.forget(slice -> !wasSynced);
     hints.readAgain(store);
     conflicts.readAgain();
     store.flush();

@@ -13,6 +13,7 @@ import io.capstan.server.eventual.replica.MergedBatch.Task;
 import io.capstan.server.node.scheduling.DiskStalls;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.RowStore.KeyRange;
 import io.capstan.server.storage.StoreException;
 import io.capstan.version.Version;
 import java.time.Duration;
@@ -23,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.function.IntUnaryOperator;
 
@@ -154,24 +156,22 @@ public final class ReplicaWriter implements AutoCloseable {
   }
 
   /**
-   * Replaces the store with a copy of its readable rows. Writes are rejected in the meantime, as
-   * after a disk failure.
+   * Removes the store's corrupt blocks. Writes are rejected in the meantime, as after a disk
+   * failure.
    *
-   * @param recordLoss runs before the copy replaces the store
+   * @param recordLoss receives the ranges that will lose entries, and may throw to prevent that
    */
-  public CompletionStage<Void> salvage(Runnable recordLoss) {
-    RowStore store = state.store();
-    WriterHealth health = runtime.health();
+  public CompletionStage<Void> salvage(Consumer<List<KeyRange>> recordLoss) {
     return runtime.exclusively(
         () -> {
-          health.refuseUntilReopened(new StoreException("a corrupt file is being repaired", null));
-          store.salvage(
-              (copy, lost) -> {
-                HintTotals.invalidate(copy);
-                new RowIndexes(copy).discarding(lost, () -> {});
-                recordLoss.run();
-              });
+          runtime.health().suspend(new StoreException("a corrupt file is being repaired", null));
+          state.salvage(recordLoss);
         });
+  }
+
+  /** Discards the Merkle trees of the slices that have keys in the ranges. */
+  public void forgetTrees(List<KeyRange> ranges) {
+    state.forgetTrees(ranges);
   }
 
   public DiskStalls stalls() {

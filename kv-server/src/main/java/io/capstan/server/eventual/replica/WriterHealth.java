@@ -30,6 +30,9 @@ final class WriterHealth {
   private final AtomicBoolean isRetryScheduled = new AtomicBoolean();
   private volatile @Nullable Throwable failure;
 
+  /** True if writes were suspended after a sync, so that reopening loses nothing. */
+  private volatile boolean isSynced;
+
   /**
    * Creates a healthy instance.
    *
@@ -63,14 +66,25 @@ final class WriterHealth {
   /** Reports a failed write or sync. Requires the lock, in either mode. */
   void failed(Throwable cause) {
     LOG.error("Rejecting writes to EVENTUAL keyspaces until the disk recovers", cause);
-    refuseUntilReopened(cause);
+    refuseUntilReopened(cause, false);
+  }
+
+  /** Syncs, and rejects writes until the store has been reopened. Requires the exclusive lock. */
+  void suspend(Throwable cause) {
+    try {
+      state.store().flush();
+      refuseUntilReopened(cause, failure == null);
+    } catch (StoreException e) {
+      failed(e);
+    }
   }
 
   /** Rejects writes until the store has been reopened. Requires the lock, in either mode. */
-  void refuseUntilReopened(Throwable cause) {
+  private void refuseUntilReopened(Throwable cause, boolean synced) {
+    isSynced = synced;
     failure = cause;
     failUnsynced.accept(cause);
-    state.trees().forget(slice -> true);
+    state.trees().forget(slice -> !synced);
     retryLater();
   }
 
@@ -86,7 +100,7 @@ final class WriterHealth {
     // Another partition may have finished a batch after the failure.
     failUnsynced.accept(Objects.requireNonNull(failure));
     try {
-      state.reopen();
+      state.reopen(isSynced);
       failure = null;
       recovered.run();
       LOG.info("Accepting writes to EVENTUAL keyspaces again");

@@ -64,6 +64,11 @@ public final class RemoteReplicas {
     return comparedBytes.total();
   }
 
+  /** Adds rows that a rebuild has received in bulk to {@link #comparedBytes}. */
+  public void countCopied(long bytes) {
+    comparedBytes.add(bytes);
+  }
+
   private Replica remote(
       String node, Function<ReplicaRequest.Builder, CompletionStage<ReplicaAnswer>> peer) {
     return new RemoteReplica(() -> links.isReachable(node), peer, ticker);

@@ -4,6 +4,7 @@ import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.metadata.SliceHolders;
 import io.capstan.server.eventual.antientropy.FileRepair;
 import io.capstan.server.eventual.antientropy.Rebuild.Held;
+import io.capstan.server.eventual.ingest.DeferredWrites;
 import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.replica.ClosedStamps;
@@ -14,6 +15,7 @@ import io.capstan.server.eventual.replica.RepairingReplica;
 import io.capstan.server.eventual.replica.RepairingReplica.Part;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * The replicas of EVENTUAL keyspaces by node: the peers' replicas, and this node's replica with the
@@ -24,7 +26,7 @@ public final class SliceReplicas {
   private final MembershipView view;
   private final EventualSlices slices;
   private final RemoteReplicas remotes;
-  private final Replica local;
+  private final DeferredWrites local;
   private final Replica copying;
   private final CountedReplica counted;
 
@@ -42,17 +44,19 @@ public final class SliceReplicas {
       ClosedStamps closed,
       Completeness completeness,
       FileRepair fileRepair,
-      RemoteReplicas remotes) {
+      RemoteReplicas remotes,
+      Function<Replica, DeferredWrites> deferring) {
     this.self = self;
     this.view = view;
     this.slices = slices;
     this.remotes = remotes;
     local =
-        new RepairingReplica(
-            localReplica,
-            this::others,
-            closed,
-            slice -> slices.part(slice, completeness.loss().isPresent()));
+        deferring.apply(
+            new RepairingReplica(
+                localReplica,
+                this::others,
+                closed,
+                slice -> slices.part(slice, completeness.loss().isPresent())));
     // A slice that has moved away is merged with the other replicas before it is deleted.
     copying =
         new RepairingReplica(
@@ -61,7 +65,7 @@ public final class SliceReplicas {
   }
 
   /** Returns this node's replica for anti-entropy and tombstone GC. */
-  public Replica local() {
+  public DeferredWrites local() {
     return local;
   }
 

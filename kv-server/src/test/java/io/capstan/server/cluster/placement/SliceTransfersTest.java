@@ -7,6 +7,7 @@ import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.core.Row;
+import io.capstan.server.eventual.ingest.BulkCopy;
 import io.capstan.server.eventual.quorum.FakeReplica;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.quorum.ReplicaKey;
@@ -43,6 +44,7 @@ class SliceTransfersTest {
           view,
           n1,
           node -> Optional.of(n2),
+          BulkCopy.NONE,
           n1.writer(),
           timeout,
           new WorkerLagProbe(Runnable::run, now::get),

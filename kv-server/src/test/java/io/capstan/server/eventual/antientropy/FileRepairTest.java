@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Ticker;
@@ -16,6 +17,7 @@ import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.replica.Completeness;
 import io.capstan.server.eventual.replica.ReplicaWriter;
 import io.capstan.server.eventual.replica.TestWriters;
+import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.StoreCorruptException;
 import io.capstan.server.storage.files.FileOps;
@@ -36,6 +38,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** When a node whose file has failed its checksum may leave its quorums to repair it. */
 class FileRepairTest {
@@ -55,15 +59,19 @@ class FileRepairTest {
   private FileRepair repair;
 
   @BeforeEach
-  void damage() throws IOException {
-    Path rows = directory.resolve("eventual");
+  void damageARow() throws IOException {
+    damage("eventual", KEY);
+  }
+
+  private void damage(String name, byte[] key) throws IOException {
+    Path rows = directory.resolve(name);
     try (RowStore whole = RocksRowStore.open(rows, OPTIONS)) {
-      whole.write(new RowStore.Batch().put(KEY, new byte[100]));
+      whole.write(new RowStore.Batch().put(key, new byte[100]));
     }
     RocksRowStore.open(rows, OPTIONS).close(); // flushes the write-ahead log to an SST file
     CrashedRocks.damageTables(rows);
     store = RocksRowStore.open(rows, OPTIONS);
-    assertThrows(StoreCorruptException.class, () -> store.get(KEY));
+    assertThrows(StoreCorruptException.class, () -> store.get(key));
     writer = TestWriters.start(store, Ticker.system(), dropped -> false, Runnable::run, 1 << 20);
     completeness = Completeness.of(FileOps.system(), directory);
     repair =
@@ -116,6 +124,34 @@ class FileRepairTest {
     assertEquals(1, repair.repairs());
     assertFalse(repair.isCorrupt());
     assertTrue(completeness.loss().orElseThrow().found().contains("checksum"));
+    Await.until("rows are written again", () -> writer.failure().isEmpty());
+  }
+
+  @Test
+  void otherSlicesKeepTheirTrees() {
+    KeyspaceSlice intact = new KeyspaceSlice(-1, 7);
+    var tree = writer.trees().of(intact);
+
+    aMinutePasses();
+
+    assertEquals(1, repair.repairs());
+    Await.until("rows are written again", () -> writer.failure().isEmpty());
+    assertEquals(Optional.of(tree), writer.trees().find(intact));
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"HINT", "LEAF_INDEX"})
+  void aBlockWithoutRowsNeedsNoOtherReplicaAndIsNoLoss(RowKey.Kind kind) throws IOException {
+    repair.close();
+    writer.close();
+    store.close();
+    damage("other", new RowKey(kind, 0, 0, ByteString.copyFromUtf8("\1b")).toBytes());
+    others.clear();
+
+    aMinutePasses();
+
+    assertFalse(repair.isCorrupt());
+    assertEquals(Optional.empty(), completeness.loss());
     Await.until("rows are written again", () -> writer.failure().isEmpty());
   }
 

@@ -14,6 +14,7 @@ import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.eventual.antientropy.Rebuild.Held;
 import io.capstan.server.eventual.hints.HintDelivery;
 import io.capstan.server.eventual.hints.HintStore;
+import io.capstan.server.eventual.ingest.BulkCopy;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.quorum.FakeReplica;
 import io.capstan.server.eventual.quorum.PeerTimeout;
@@ -22,6 +23,7 @@ import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.replica.Completeness;
 import io.capstan.server.eventual.replica.Completeness.Loss;
 import io.capstan.server.eventual.replica.CountedReplica;
+import io.capstan.server.observability.progress.LongOperations;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.files.FileOps;
 import io.capstan.server.storage.files.ManualScheduler;
@@ -32,9 +34,12 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicLong;
@@ -58,6 +63,16 @@ class RebuildTest {
   private final Map<String, FakeReplica> others = Map.of("b", b, "c", c);
   private final Map<String, Replica> reached = new HashMap<>(others);
   private final ManualScheduler timers = new ManualScheduler();
+  private final List<BulkCopy.Wanted> copied = new CopyOnWriteArrayList<>();
+  private final Set<KeyspaceSlice> postponed = new HashSet<>();
+  private final BulkCopy bulk =
+      new BulkCopy() {
+        @Override
+        public BulkCopy.Result copy(List<BulkCopy.Wanted> slices) {
+          copied.addAll(slices);
+          return new BulkCopy.Result(postponed, Set.of());
+        }
+      };
   private Completeness completeness;
   private Replica counted;
   private Rebuild rebuild;
@@ -77,6 +92,8 @@ class RebuildTest {
         here,
         node -> Optional.ofNullable(reached.get(node)),
         () -> Optional.of(held),
+        bulk,
+        new LongOperations(nanos::get),
         PeerTimeout.of(TIMEOUT),
         () -> {},
         nanos::get,
@@ -182,6 +199,20 @@ class RebuildTest {
     tickAfter(TIMEOUT.minusNanos(1));
     assertTrue(completeness.loss().isPresent());
     tickAfter(Duration.ofNanos(1));
+    assertEquals(Optional.empty(), completeness.loss());
+  }
+
+  @Test
+  void theCopyOverlapsTheWaitAndPrecedesTheComparison() {
+    postponed.add(new KeyspaceSlice(2, SLICE));
+    tickAfter(Duration.ZERO);
+    assertEquals(List.of("b", "c"), copied.get(0).sources());
+
+    tickAfter(TIMEOUT);
+    assertTrue(completeness.loss().isPresent());
+
+    postponed.clear();
+    tickAfter(TIMEOUT);
     assertEquals(Optional.empty(), completeness.loss());
   }
 

@@ -1,0 +1,155 @@
+package io.capstan.server.eventual.ingest;
+
+import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.server.eventual.merkle.KeyspaceSlice;
+import io.capstan.server.eventual.quorum.ReplicaKey;
+import io.capstan.server.eventual.quorum.ReplicaLostException;
+import io.capstan.server.eventual.quorum.Stored;
+import io.capstan.server.eventual.replica.ClosedStamps;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A decorator for the local replica that keeps a slice empty until its rows have been ingested. It
+ * stores the slice's writes under other keys, as durably as usual, and refuses to read the slice
+ * until they are merged. Thread-safe. Other slices' requests take no lock.
+ */
+public final class DeferredWrites extends GuardedReplica {
+  private final DeferredRows rows;
+  private final Arrivals arrivals;
+  private final ClosedStamps closed;
+
+  // Both maps are modified under this object's lock.
+  private final Map<KeyspaceSlice, Backlog> backlogs = new ConcurrentHashMap<>();
+
+  /** The {@link Arrivals#id} for which each slice has stopped waiting. */
+  private final Map<KeyspaceSlice, Long> ended = new ConcurrentHashMap<>();
+
+  /** The state of a slice with deferred writes. */
+  private static final class Backlog {
+    /** The writes in flight, plus one while the backlog is open. */
+    final AtomicInteger users = new AtomicInteger(1);
+
+    final CompletableFuture<Void> written = new CompletableFuture<>();
+    final AtomicBoolean isMerging = new AtomicBoolean();
+    boolean isOpen = true; // Guarded by the outer object.
+
+    void leave() {
+      if (users.decrementAndGet() == 0) {
+        written.complete(null);
+      }
+    }
+  }
+
+  /** Wraps the target of the rows, and finds the writes that an earlier process deferred. */
+  public DeferredWrites(DeferredRows rows, ClosedStamps closed) {
+    super(rows.target());
+    this.rows = rows;
+    this.arrivals = rows.arrivals();
+    this.closed = closed;
+    rows.slices().forEach(slice -> backlogs.put(slice, new Backlog()));
+  }
+
+  @Override
+  public CompletionStage<Stored> store(ReplicaKey key, Row row) {
+    long arrival = arrivals.id(key.slice());
+    if (arrival == Arrivals.NONE || !isReachable() || !hasRoomFor(row)) {
+      return super.store(key, row);
+    }
+    KeyspaceSlice slice = new KeyspaceSlice(key.keyspaceIncarnation(), key.slice());
+    Backlog backlog = enter(slice, arrival);
+    if (backlog == null) {
+      return super.store(key, row);
+    }
+    // Tested after entering: a GC round that closes the slice later cannot read it.
+    if (LastWriteWins.stamp(row).time().millis()
+        < closed.closedMillis(key.keyspaceIncarnation(), key.slice())) {
+      backlog.leave();
+      return super.store(key, row);
+    }
+    return rows.add(slice, key, row).whenComplete((stored, failure) -> backlog.leave());
+  }
+
+  private synchronized @Nullable Backlog enter(KeyspaceSlice slice, long arrival) {
+    if (hasEnded(slice, arrival)) {
+      return null;
+    }
+    Backlog backlog = backlogs.computeIfAbsent(slice, unused -> new Backlog());
+    if (!backlog.isOpen) {
+      return null;
+    }
+    backlog.users.incrementAndGet();
+    return backlog;
+  }
+
+  private boolean hasEnded(KeyspaceSlice slice, long arrival) {
+    return ended.getOrDefault(slice, Arrivals.NONE) == arrival;
+  }
+
+  /**
+   * Returns the id of the move or rebuild whose rows the slice awaits, or {@link Arrivals#NONE}.
+   */
+  long awaited(KeyspaceSlice slice) {
+    long arrival = arrivals.id(slice.slice());
+    return arrival < 0
+            || hasEnded(slice, arrival)
+            || arrivals.isDropped(slice.keyspaceIncarnation())
+        ? Arrivals.NONE
+        : arrival;
+  }
+
+  @Override
+  boolean hasDeferred(int keyspaceIncarnation, int slice) {
+    return !backlogs.isEmpty()
+        && backlogs.containsKey(new KeyspaceSlice(keyspaceIncarnation, slice));
+  }
+
+  /** Stops deferring a slice's writes, and blocks until they are merged. May be retried. */
+  void merge(KeyspaceSlice slice) throws ReplicaLostException, InterruptedException {
+    Backlog backlog = end(slice);
+    if (backlog == null) {
+      return;
+    }
+    if (!backlog.isMerging.compareAndSet(false, true)) {
+      throw new ReplicaLostException(refusal());
+    }
+    try {
+      rows.timeout().answer(backlog.written);
+      rows.merge(slice);
+    } catch (ReplicaLostException | RuntimeException e) {
+      backlog.isMerging.set(false);
+      throw e instanceof ReplicaLostException lost ? lost : new ReplicaLostException(e);
+    }
+    synchronized (this) {
+      backlogs.remove(slice);
+    }
+  }
+
+  private synchronized @Nullable Backlog end(KeyspaceSlice slice) {
+    ended.put(slice, arrivals.id(slice.slice()));
+    Backlog backlog = backlogs.get(slice);
+    if (backlog != null && backlog.isOpen) {
+      backlog.isOpen = false;
+      backlog.leave();
+    }
+    return backlog;
+  }
+
+  /** Returns the slices whose deferred writes no move or rebuild will merge. */
+  synchronized List<KeyspaceSlice> abandoned() {
+    ended.keySet().removeIf(slice -> isSettled(slice) || arrivals.id(slice.slice()) < 0);
+    return backlogs.keySet().stream().filter(this::isSettled).toList();
+  }
+
+  private boolean isSettled(KeyspaceSlice slice) {
+    return arrivals.id(slice.slice()) == Arrivals.NONE
+        || arrivals.isDropped(slice.keyspaceIncarnation());
+  }
+}
