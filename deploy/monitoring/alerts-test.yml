@@ -312,3 +312,74 @@ tests:
       - expr: sum by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 10m
         exp_samples: [{ labels: '{alertname="CapstanCertificateReloadRejected", instance="ill"}', value: 1 }]
+
+  - name: CapstanWritesStall
+    interval: 1m
+    input_series:
+      - { series: 'capstan_storage_write_stall_seconds_total{instance="burst"}', values: "0x30 60x10" }
+      - { series: 'capstan_storage_write_stall_seconds_total{instance="ill"}', values: "0+10x40" }
+      - { series: 'capstan_storage_write_stalled_boolean{instance="ill and stopped"}', values: "1x40" }
+    promql_expr_test:
+      - expr: sum by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples:
+          - { labels: '{alertname="CapstanWritesStall", instance="ill"}', value: 1 }
+          - { labels: '{alertname="CapstanWritesStall", instance="ill and stopped"}', value: 1 }
+
+  - name: CapstanLevelZeroFilesPileUp
+    interval: 1m
+    input_series:
+      - { series: 'capstan_storage_level_zero_files{instance="burst"}', values: "4x35 18x5" }
+      - { series: 'capstan_storage_level_zero_files{instance="ill"}', values: "18x40" }
+    promql_expr_test:
+      - expr: sum by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples:
+          - { labels: '{alertname="CapstanLevelZeroFilesPileUp", instance="ill"}', value: 1 }
+
+  - name: CapstanCompactionFallsBehind
+    interval: 1m
+    input_series:
+      - { series: 'capstan_storage_compaction_debt_bytes{instance="well"}', values: "2e9x40" }
+      - { series: 'capstan_storage_compaction_debt_bytes{instance="ill"}', values: "4e10x40" }
+    promql_expr_test:
+      - expr: sum by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples:
+          - { labels: '{alertname="CapstanCompactionFallsBehind", instance="ill"}', value: 1 }
+
+  - name: CapstanBlockCacheThrashes
+    interval: 1m
+    input_series:
+      - { series: 'capstan_block_cache_misses_total{instance="well"}', values: "0+200000x40" }
+      - { series: 'capstan_block_cache_lookups_total{instance="well"}', values: "0+900000x40" }
+      - { series: 'capstan_row_cache_misses_total{instance="well"}', values: "0+200000x40" }
+      - { series: 'capstan_block_cache_misses_total{instance="scrubbing"}', values: "0+600000x40" }
+      - { series: 'capstan_block_cache_lookups_total{instance="scrubbing"}', values: "0+700000x40" }
+      - { series: 'capstan_row_cache_misses_total{instance="scrubbing"}', values: "0+100x40" }
+      - { series: 'capstan_block_cache_misses_total{instance="ill"}', values: "0+600000x40" }
+      - { series: 'capstan_block_cache_lookups_total{instance="ill"}', values: "0+900000x40" }
+      - { series: 'capstan_row_cache_misses_total{instance="ill"}', values: "0+200000x40" }
+    promql_expr_test:
+      - expr: sum by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples:
+          - { labels: '{alertname="CapstanBlockCacheThrashes", instance="ill"}', value: 1 }
+
+  - name: CapstanSyncsSlow
+    interval: 1m
+    input_series:
+      - { series: 'capstan_raft_sync_duration_seconds_sum{instance="well"}', values: "0+30x40" }
+      - { series: 'capstan_raft_sync_duration_seconds_count{instance="well"}', values: "0+30000x40" }
+      - { series: 'capstan_raft_sync_duration_seconds_sum{instance="idle"}', values: "0+1x40" }
+      - { series: 'capstan_raft_sync_duration_seconds_count{instance="idle"}', values: "0+2x40" }
+      - { series: 'capstan_raft_sync_duration_seconds_sum{instance="ill"}', values: "0+30x40" }
+      - { series: 'capstan_raft_sync_duration_seconds_count{instance="ill"}', values: "0+300x40" }
+      - { series: 'capstan_storage_sync_duration_seconds_sum{instance="ill too"}', values: "0+30x40" }
+      - { series: 'capstan_storage_sync_duration_seconds_count{instance="ill too"}', values: "0+300x40" }
+    promql_expr_test:
+      - expr: sum by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples:
+          - { labels: '{alertname="CapstanSyncsSlow", instance="ill"}', value: 1 }
+          - { labels: '{alertname="CapstanSyncsSlow", instance="ill too"}', value: 1 }

@@ -225,3 +225,56 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejected its new certificate files"
           description: "The node uses the previous files until it restarts. Its log names the defect; fix that first."
+
+      - alert: CapstanWritesStall
+        expr: |
+          rate(capstan_storage_write_stall_seconds_total[5m]) > 0.05
+          or
+          capstan_storage_write_stalled_boolean == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Writes on {{ $labels.instance }} wait for flushes or compactions"
+          description: "Reduce the write rate, or add disk bandwidth, CPUs or nodes."
+
+      - alert: CapstanLevelZeroFilesPileUp
+        expr: capstan_storage_level_zero_files >= 16
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value }} level-0 files"
+          description: "Writes slow down at 20. Look for a saturated disk or a corrupt file."
+
+      - alert: CapstanCompactionFallsBehind
+        expr: capstan_storage_compaction_debt_bytes > 32 * 2^30
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B to compact"
+          description: "Writes slow down at 64 GiB. Reduce the write rate or storage-background-rate."
+
+      # Scrubs and compactions miss by design, so the misses must come with lookups of rows.
+      - alert: CapstanBlockCacheThrashes
+        expr: |
+          rate(capstan_block_cache_misses_total[5m]) > 1000
+            > 0.5 * rate(capstan_block_cache_lookups_total[5m])
+          and
+          rate(capstan_row_cache_misses_total[5m]) > 0.1 * rate(capstan_block_cache_misses_total[5m])
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "Most block lookups on {{ $labels.instance }} miss the cache"
+          description: "Indexes and filters may not fit. If reads are slow, add memory or raise storage-block-cache."
+
+      - alert: CapstanSyncsSlow
+        expr: |
+          rate(capstan_raft_sync_duration_seconds_sum[5m])
+            / (rate(capstan_raft_sync_duration_seconds_count[5m]) > 1) > 0.05
+          or
+          rate(capstan_storage_sync_duration_seconds_sum[5m])
+            / (rate(capstan_storage_sync_duration_seconds_count[5m]) > 1) > 0.05
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "A log sync on {{ $labels.instance }} takes {{ $value | humanizeDuration }} on average"
+          description: "Check the device and its other users, or lower storage-background-rate."
