@@ -1,5 +1,6 @@
 package io.capstan.server.strong.apply;
 
+import java.util.Objects;
 import com.google.protobuf.ByteString;
 import io.capstan.log.v1.DeleteRange;
 import io.capstan.server.core.Effect;
@@ -36,13 +37,15 @@ final class PendingRows implements MutableRows {
    */
   private static final int REMOVED_ROW_BYTES = 4096;
 
+  private static final int EXPIRIES_PER_SAMPLE = 16;
+
   private final RowStore store;
   private final ShardKeys keys;
   private final ExpiryIndex index;
   private final boolean repeatsExpiry;
   // Never contains Effect.None.
   private final Map<RowKey, Effect> effects = new LinkedHashMap<>();
-  // The rows read so far.
+  // The rows read or expired so far.
   private final Map<RowKey, StoredRow> storedRows = new HashMap<>();
   private final List<RowKey> droppedPrefixes = new ArrayList<>();
   // Histories and idempotency keys, by key prefix.
@@ -89,21 +92,37 @@ final class PendingRows implements MutableRows {
     }
   }
 
+  /**
+   * {@inheritDoc}
+   *
+   * <p>Due rows are rarely cached, so most are removed unread: every change of a row moves its
+   * index entry in the same batch. Inherited entries are all checked against their rows. Of the
+   * others, a sample is checked, and its sizes stand for the rest in the estimate of garbage.
+   */
   @Override
   public void expire(long shardTimeMillis, int rowsMax) {
+    Map<Integer, Integer> sampledBytes = new HashMap<>();
+    int expired = 0;
     for (RowKey indexKey : index.takeDue(store, shardTimeMillis, rowsMax)) {
-      RowKey rowKey = keys.row(indexKey.keyspaceIncarnation(), ShardKeys.userKeyOf(indexKey));
+      int keyspace = indexKey.keyspaceIncarnation();
+      RowKey rowKey = keys.row(keyspace, ShardKeys.userKeyOf(indexKey));
       long expiryMillis = ShardKeys.expiryMillisOf(indexKey);
-      if (storedExpiry(rowKey) != expiryMillis) {
-        throw new IllegalStateException(
-            "the expiry index says that "
-                + rowKey
-                + " expires at "
-                + expiryMillis
-                + ", but the row does not match");
+      Integer bytes = sampledBytes.get(keyspace);
+      if (expired++ % EXPIRIES_PER_SAMPLE == 0 || bytes == null || index.mayBeInherited(keyspace, expiryMillis)) {
+        sampledBytes.put(keyspace, requireExpiry(rowKey, expiryMillis).bytes());
+      } else {
+        storedRows.put(rowKey, new StoredRow(expiryMillis, bytes));
       }
       effects.put(rowKey, Effect.REMOVE);
     }
+  }
+
+  private StoredRow requireExpiry(RowKey rowKey, long expiryMillis) {
+    if (storedExpiry(rowKey) != expiryMillis) {
+      throw new IllegalStateException(
+          "the expiry index says that %s expires at %d, but the row does not match".formatted(rowKey, expiryMillis));
+    }
+    return Objects.requireNonNull(storedRows.get(rowKey));
   }
 
   @Override

@@ -17,6 +17,17 @@ public record RocksProbe(RocksRowStore store) {
         });
   }
 
+  /** Runs the work, and returns the number of this thread's point lookups in a nonempty memtable. */
+  public long memtableLookups(Runnable work) {
+    return store.whileOpen(
+        open -> {
+          open.db().setPerfLevel(PerfLevel.ENABLE_COUNT);
+          open.db().getPerfContext().reset();
+          work.run();
+          return open.db().getPerfContext().getFromMemtableCount();
+        });
+  }
+
   /** Returns the level of each file. */
   public List<Integer> levels() {
     return store.whileOpen(

@@ -1,5 +1,10 @@
 package io.capstan.server.strong.apply;
 
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import java.util.stream.IntStream;
+import io.capstan.log.v1.ShardEntry;
+import io.capstan.log.v1.Command;
+import io.capstan.server.core.Commands;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -83,6 +88,30 @@ class ExpiryIndexTest {
     add(store, 1, 9, "later");
     assertEquals(1024, expire(store, 5, 2000).size());
     assertEquals(6, expire(store, 5, 2000).size());
+  }
+
+  @Test
+  void onlyASampleOfTheExpiredRowsIsRead(@TempDir Path directory) {
+    try (RocksRowStore store = RocksRowStore.open(directory.resolve("rows"), RocksOptions.STRONG)) {
+      Replica replica = new Replica(store);
+      replica.apply(expiringPuts(1000, "old"));
+      assertEquals(160 + 10, new RocksProbe(store).memtableLookups(() -> replica.apply(expiringPuts(2000, "new"))));
+      assertEquals(160, replica.digest().rows());
+    }
+  }
+
+  @Test
+  void everyInheritedEntryIsCheckedAgainstItsRow() {
+    RowStore store = new MemoryRowStore();
+    new Replica(store).apply(expiringPuts(1000, "k"));
+    store.write(new RowStore.Batch().delete(KEYS.row(Replica.KEYSPACE, Commands.text("k1")).toBytes()));
+    Replica restarted = new Replica(store);
+    assertThrows(IllegalStateException.class, () -> restarted.apply(expiringPuts(2000, "new")));
+  }
+
+  private static ShardEntry expiringPuts(long timeMillis, String prefix) {
+    return Commands.entry(timeMillis, IntStream.range(0, 160)
+        .mapToObj(i -> Commands.in(Replica.KEYSPACE, Commands.withTtl(Commands.put(prefix + i, "v"), 10))).toArray(Command[]::new));
   }
 
   private void add(RowStore store, int keyspace, long millis, String key) {
