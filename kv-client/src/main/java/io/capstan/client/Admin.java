@@ -9,6 +9,7 @@ import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
 import io.capstan.protocol.KeyspaceDefinition;
 import io.capstan.ring.ShardLayout;
+import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.AdjustedShards;
 import io.capstan.v1.AlterKeyspaceRequest;
@@ -560,10 +561,19 @@ public final class Admin {
     return digest(DIGEST_DEADLINE);
   }
 
-  /** Like {@link #digest()}, but each step may take up to {@code limit}. */
+  /**
+   * Like {@link #digest()}, but each step may take up to {@code limit}. Canceling the result ends
+   * the calls.
+   */
   public CompletionStage<List<NodeDigest>> digest(Duration limit) {
-    return AdminRetries.asRead(
-        freshViews.within(deadline).thenCompose(view -> new DigestRun(calls, view, limit).run()));
+    CompletableFuture<Void> abandoned = new CompletableFuture<>();
+    CompletionStage<List<NodeDigest>> digests =
+        AdminRetries.asRead(
+            freshViews
+                .within(deadline)
+                .thenCompose(view -> new DigestRun(calls, view, limit).run(abandoned)));
+    Futures.onCompletion(digests, (done, failure) -> abandoned.cancel(false));
+    return digests;
   }
 
   private <T> CompletionStage<T> readAt(String nodeId, Function<String, CompletionStage<T>> call) {

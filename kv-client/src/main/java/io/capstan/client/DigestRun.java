@@ -32,7 +32,8 @@ final class DigestRun {
     this.deadline = deadline;
   }
 
-  CompletableFuture<List<NodeDigest>> run() {
+  /** Starts the digest, which fails as soon as {@code abandoned} does. */
+  CompletableFuture<List<NodeDigest>> run(CompletableFuture<?> abandoned) {
     long nonce = calls.newNonce();
     List<DigestStream> streams =
         view.nodes().stream()
@@ -46,6 +47,7 @@ final class DigestRun {
                 armed -> digests.isDone() ? digests : markAll(nonce).thenCompose(marked -> digests))
             .thenApply(this::byNode);
     forwardFailure(digests, run);
+    forwardFailure(abandoned, run);
     return run.whenComplete((done, failure) -> streams.forEach(DigestStream::cancel));
   }
 

@@ -30,6 +30,7 @@ import io.capstan.server.eventual.slice.SliceDigests;
 import io.capstan.server.eventual.slice.TombstoneGcTask;
 import io.capstan.server.node.config.EventualConfig;
 import io.capstan.server.node.config.ServerConfig;
+import io.capstan.server.node.scheduling.BackgroundScans;
 import io.capstan.server.node.scheduling.WorkerLagProbe;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
@@ -169,11 +170,11 @@ final class EventualShards implements AutoCloseable {
     return EventualRepair.comparedMembers(replicas);
   }
 
-  EventualInspection newInspection(Timers timers) {
+  EventualInspection newInspection(BackgroundScans scans, Timers timers) {
     return new EventualInspection(
         replicas.writer.feeds(),
         new ConflictPages(replicas.storage.rows(), replicas.rows),
-        new SliceDigests(replicas.self, replicas.view, replicas.rows, replicas.threads.scrubbing()),
+        new SliceDigests(replicas.self, replicas.view, replicas.rows, scans),
         timers);
   }
 

@@ -9,6 +9,7 @@ import io.capstan.server.cluster.status.ReplicaUsage;
 import io.capstan.server.cluster.status.RequestedCompactions;
 import io.capstan.server.cluster.status.UsageReport;
 import io.capstan.server.cluster.upgrade.Upgrade;
+import io.capstan.server.node.scheduling.BackgroundScans;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.storage.files.DiskGuard;
 
@@ -47,7 +48,10 @@ record Management(HealthChecks health, NodeStatus status, NodeAdministration adm
             strong.local(),
             strong.commands(),
             strong.restore(),
-            parts.eventual.newInspection(seams.timers()),
+            parts.eventual.newInspection(
+                new BackgroundScans(
+                    parts.threads.hashing(), parts.storage.ioBudget(), parts.bulk.operations()),
+                seams.timers()),
             compactions,
             upgrade));
   }

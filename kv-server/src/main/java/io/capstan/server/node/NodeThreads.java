@@ -59,7 +59,7 @@ record NodeThreads(
         fixed("capstan-moves", 1),
         fixed("capstan-migrate", 1),
         fixed("capstan-copy", 1),
-        fixed("capstan-digest", 1),
+        fixed("capstan-digest", counts.background()),
         fixed("capstan-backup", 2),
         workers,
         new WorkerLagProbe(workers, ticker));

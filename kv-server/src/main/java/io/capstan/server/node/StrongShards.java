@@ -3,6 +3,7 @@ package io.capstan.server.node;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.metadata.StagedMetadataSnapshot;
 import io.capstan.server.node.config.ServerConfig;
+import io.capstan.server.node.scheduling.BackgroundScans;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
 import io.capstan.server.storage.files.NodeDirectory;
@@ -107,7 +108,7 @@ record StrongShards(
                 storage.downgradeGuard().isOpen()
                     || !snapshots.holds().isEmpty()
                     || fetcher.hasInterruptedRebuild(),
-            threads.hashing());
+            new BackgroundScans(threads.hashing(), storage.ioBudget(), bulk.operations()));
     RaftSettings settings =
         Tuning.raft(config, storage.sizes().raftLog())
             .withPauseMax(seams.substitutes().pauseMax(RaftSettings.ANY_PAUSE));

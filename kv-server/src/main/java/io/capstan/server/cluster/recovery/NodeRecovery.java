@@ -9,6 +9,7 @@ import io.capstan.server.cluster.metadata.MetadataApplier;
 import io.capstan.server.cluster.metadata.SingleNodeRecovery;
 import io.capstan.server.cluster.metadata.StagedMetadataSnapshot;
 import io.capstan.server.eventual.replica.Completeness;
+import io.capstan.server.node.scheduling.BackgroundScans;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.files.FileOps;
 import io.capstan.server.storage.files.Identity;
@@ -79,7 +80,7 @@ public final class NodeRecovery implements AutoCloseable {
             shard -> {},
             view,
             () -> false,
-            Runnable::run);
+            BackgroundScans.unlimited(Runnable::run));
     this.groups =
         new LoneVoter(directory.raft(), SessionToken.fingerprint(identity.clusterId()), states);
     var unused = new MetadataApplier(rows, view::advance).restore();

@@ -26,6 +26,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.PriorityQueue;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -143,11 +144,17 @@ public final class SliceRows {
    *     removes them at its own pace
    */
   public SliceSum sum(int keyspaceIncarnation, int slice, long purgedMillis) {
+    return sum(keyspaceIncarnation, slice, purgedMillis, bytes -> {});
+  }
+
+  /** Returns the same sum, and passes the size of each row to {@code onRead}, which may block. */
+  public SliceSum sum(int keyspaceIncarnation, int slice, long purgedMillis, LongConsumer onRead) {
     MessageDigest sha256 = Sha256.begin();
     SliceSum sum = SliceSum.EMPTY;
     RowKey prefix = new ShardKeys(slice).row(keyspaceIncarnation, ByteString.EMPTY);
     try (RowStore.View view = store.uncachedSnapshot()) {
       for (Entry entry : view.entries(prefix, limit(STEP_ROWS))) {
+        onRead.accept(entry.bytes());
         if (purgedMillis == 0 || !isPurgeable(entry, purgedMillis)) {
           sum = sum.plus(entry.key(), entry.value(), sha256);
         }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.eventual.merkle.SliceSum;
 import io.capstan.server.eventual.replica.SliceRows;
+import io.capstan.server.node.scheduling.BackgroundScans;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
 import io.capstan.v1.SliceDigest;
@@ -12,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
@@ -24,17 +24,18 @@ public final class SliceDigests {
   private final String self;
   private final Supplier<ClusterState> view;
   private final SliceRows rows;
-  private final Executor executor;
+  private final BackgroundScans scans;
   // The most recently requested run, and whether it has started. Guarded by this.
   private CompletableFuture<List<SliceDigest>> run = CompletableFuture.completedFuture(List.of());
   private boolean started = true;
 
-  /** Creates an idle instance. It reads rows on {@code executor}, and blocks it. */
-  public SliceDigests(String self, Supplier<ClusterState> view, SliceRows rows, Executor executor) {
+  /** Creates an idle instance. It reads rows on the threads of {@code scans}. */
+  public SliceDigests(
+      String self, Supplier<ClusterState> view, SliceRows rows, BackgroundScans scans) {
     this.self = self;
     this.view = view;
     this.rows = rows;
-    this.executor = executor;
+    this.scans = scans;
   }
 
   /** Returns a digest of each slice over all EVENTUAL keyspaces, computed after this call. */
@@ -51,24 +52,25 @@ public final class SliceDigests {
       started = true;
     }
     ClusterState state = view.get();
+    BackgroundScans.Scan scan = scans.beginDigest("EVENTUAL rows", 0);
     List<SliceDigest> digests = new ArrayList<>();
     CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
     for (int each = 0; each < state.metadata().getSlicesCount(); each++) {
       int slice = each;
       if (state.replicasOfSlice(slice).contains(self)) {
-        done = done.thenRunAsync(() -> digests.add(digest(state, slice)), executor);
+        done = done.thenRunAsync(() -> digests.add(digest(state, slice, scan)), scans.threads());
       }
     }
-    return done.thenApply(all -> List.copyOf(digests));
+    return done.whenComplete((all, failure) -> scan.close()).thenApply(all -> List.copyOf(digests));
   }
 
-  private SliceDigest digest(ClusterState state, int slice) {
+  private SliceDigest digest(ClusterState state, int slice, BackgroundScans.Scan scan) {
     SliceSum sum = SliceSum.EMPTY;
     for (Keyspace keyspace : state.metadata().getKeyspacesList()) {
       if (keyspace.getMode() == Mode.MODE_EVENTUAL) {
         int incarnation = keyspace.getIncarnation();
         long purgedMillis = state.purgedMillis(incarnation, slice);
-        sum = sum.plus(rows.sum(incarnation, slice, purgedMillis));
+        sum = sum.plus(rows.sum(incarnation, slice, purgedMillis, scan::read));
       }
     }
     return SliceDigest.newBuilder()

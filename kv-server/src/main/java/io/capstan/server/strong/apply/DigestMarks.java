@@ -5,6 +5,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Mark;
 import io.capstan.runtime.Futures;
+import io.capstan.server.node.scheduling.BackgroundScans;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ShardKeys;
 import io.capstan.server.storage.StoreClosedException;
@@ -13,8 +14,12 @@ import io.capstan.server.strong.log.LogPosition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,16 +38,20 @@ public final class DigestMarks implements AutoCloseable {
   /** The maximum number of digests per shard that are waiting or being computed. */
   public static final int ARMED_MAX = 4;
 
+  /** A replica with this many unfinished comparisons, each with a snapshot, skips further ones. */
+  private static final int COMPARISONS_MAX = 2;
+
   private final RowStore store;
   private final ShardKeys keys;
-  private final Executor hashing;
+  private final BackgroundScans hashing;
   private final Object lock = new Object();
   // Guarded by lock. Completed futures remove themselves.
   private final List<Armed> waiting = new ArrayList<>();
   // Guarded by lock. The number of digests waiting or being computed.
   private int unfinished;
-  // Guarded by lock.
-  private boolean closed;
+  // Written under lock.
+  private volatile boolean closed;
+  private final AtomicInteger comparisons = new AtomicInteger();
   // The digest at the last mark of a replica comparison.
   private volatile @Nullable Compared compared;
 
@@ -55,8 +64,13 @@ public final class DigestMarks implements AutoCloseable {
 
   private record Armed(long nonce, CompletableFuture<Digest> digest) {}
 
-  /** Creates an instance. Tasks on {@code hashing} read the entire shard. */
+  /** Creates an instance that hashes at full speed. */
   public DigestMarks(RowStore store, ShardKeys keys, Executor hashing) {
+    this(store, keys, BackgroundScans.unlimited(hashing));
+  }
+
+  /** Creates an instance. Tasks on {@code hashing} read the entire shard. */
+  public DigestMarks(RowStore store, ShardKeys keys, BackgroundScans hashing) {
     this.store = store;
     this.keys = keys;
     this.hashing = hashing;
@@ -85,7 +99,7 @@ public final class DigestMarks implements AutoCloseable {
     return armed.digest();
   }
 
-  /** Fails all waiting digests. Called when the replica has stopped and is being replaced. */
+  /** Fails all unfinished digests. Called when the replica has stopped and is being replaced. */
   @Override
   public void close() {
     List<Armed> remaining;
@@ -101,19 +115,26 @@ public final class DigestMarks implements AutoCloseable {
     return Optional.ofNullable(compared);
   }
 
+  /** Returns true while this replica is being hashed for a comparison. */
+  public boolean isComparing() {
+    return comparisons.get() > 0;
+  }
+
   /** Starts the digests for a mark. Called on the apply thread right after its entry is written. */
   void passed(Mark mark, LogPosition position) {
     List<CompletableFuture<Digest>> digests = takeWaiting(mark.getNonce());
-    if (mark.getCompared()) {
+    if (mark.getCompared() && comparisons.get() < COMPARISONS_MAX) {
+      comparisons.incrementAndGet();
       CompletableFuture<Digest> own = new CompletableFuture<>();
       Futures.onCompletion(
           own,
           (digest, failure) -> {
             if (failure == null) {
-              compared = new Compared(mark.getNonce(), position, Optional.of(digest.sha256()));
+              publish(new Compared(mark.getNonce(), position, Optional.of(digest.sha256())));
             } else {
               comparisonFailed(mark, position, failure);
             }
+            comparisons.decrementAndGet();
           });
       digests.add(own);
     }
@@ -134,8 +155,8 @@ public final class DigestMarks implements AutoCloseable {
           "REPLICA_UNREADABLE: the local replica of shard {} cannot be read. Check the disk",
           keys.shard(),
           failure);
-      compared = new Compared(mark.getNonce(), position, Optional.empty());
-    } else if (!(failure instanceof StoreClosedException)) {
+      publish(new Compared(mark.getNonce(), position, Optional.empty()));
+    } else if (!closed && !(failure instanceof StoreClosedException)) {
       LOG.warn("The consistency check of shard {} did not finish", keys.shard(), failure);
     }
   }
@@ -143,7 +164,7 @@ public final class DigestMarks implements AutoCloseable {
   private void hashLater(
       RowStore.View view, LogPosition position, List<CompletableFuture<Digest>> digests) {
     try {
-      hashing.execute(() -> hash(view, position, digests));
+      hashing.threads().execute(() -> hash(view, position, digests));
     } catch (RuntimeException e) {
       view.close();
       throw e;
@@ -152,13 +173,40 @@ public final class DigestMarks implements AutoCloseable {
 
   private void hash(
       RowStore.View view, LogPosition position, List<CompletableFuture<Digest>> digests) {
-    try (view) {
-      Digest result =
-          new ShardHash(view, keys, () -> digests.stream().allMatch(CompletableFuture::isDone))
-              .compute(position);
+    Future<?> allDone = CompletableFuture.allOf(digests.toArray(CompletableFuture<?>[]::new));
+    try (view;
+        var scan =
+            hashing.beginDigest(
+                "shard " + keys.shard(), store.diskBytes(ShardContents.prefixes(view, keys)))) {
+      LongConsumer onRead =
+          bytes -> {
+            requireWanted(allDone);
+            scan.read(bytes);
+          };
+      Digest result = new ShardHash(view, keys, onRead).compute(position);
       digests.forEach(digest -> digest.complete(result));
     } catch (RuntimeException e) {
       digests.forEach(digest -> digest.completeExceptionally(e));
+    }
+  }
+
+  private void requireWanted(Future<?> allDone) {
+    if (closed) {
+      throw reopenedError();
+    }
+    if (allDone.isDone()) {
+      throw new CancellationException("the digest is no longer needed");
+    }
+  }
+
+  /** Keeps the result of the latest mark, because digests can finish in any order. */
+  private void publish(Compared result) {
+    synchronized (lock) {
+      if (compared()
+          .filter(last -> last.position().index() > result.position().index())
+          .isEmpty()) {
+        compared = result;
+      }
     }
   }
 

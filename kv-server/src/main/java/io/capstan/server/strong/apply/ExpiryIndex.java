@@ -1,11 +1,11 @@
 package io.capstan.server.strong.apply;
 
-import io.capstan.server.storage.ScanOrder;
 import com.google.protobuf.ByteString;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.RowStore.Entry;
 import io.capstan.server.storage.RowStore.PageLimit;
+import io.capstan.server.storage.ScanOrder;
 import io.capstan.server.storage.ShardKeys;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -55,7 +55,9 @@ final class ExpiryIndex {
       for (Entry first : view.scan(prefix.toBytes(), prefix.toPrefixEndBytes(), PageLimit.FIRST)) {
         index.add(keyspace, ShardKeys.expiryMillisOf(RowKey.parse(first.key())));
       }
-      for (Entry last : view.scan(prefix.toBytes(), prefix.toPrefixEndBytes(), ScanOrder.REVERSE, PageLimit.FIRST)) {
+      for (Entry last :
+          view.scan(
+              prefix.toBytes(), prefix.toPrefixEndBytes(), ScanOrder.REVERSE, PageLimit.FIRST)) {
         index.lastInherited.put(keyspace, ShardKeys.expiryMillisOf(RowKey.parse(last.key())));
       }
     }

@@ -1,6 +1,5 @@
 package io.capstan.server.strong.apply;
 
-import java.util.Objects;
 import com.google.protobuf.ByteString;
 import io.capstan.log.v1.DeleteRange;
 import io.capstan.server.core.Effect;
@@ -20,6 +19,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -108,7 +108,9 @@ final class PendingRows implements MutableRows {
       RowKey rowKey = keys.row(keyspace, ShardKeys.userKeyOf(indexKey));
       long expiryMillis = ShardKeys.expiryMillisOf(indexKey);
       Integer bytes = sampledBytes.get(keyspace);
-      if (expired++ % EXPIRIES_PER_SAMPLE == 0 || bytes == null || index.mayBeInherited(keyspace, expiryMillis)) {
+      if (expired++ % EXPIRIES_PER_SAMPLE == 0
+          || bytes == null
+          || index.mayBeInherited(keyspace, expiryMillis)) {
         sampledBytes.put(keyspace, requireExpiry(rowKey, expiryMillis).bytes());
       } else {
         storedRows.put(rowKey, new StoredRow(expiryMillis, bytes));
@@ -120,7 +122,8 @@ final class PendingRows implements MutableRows {
   private StoredRow requireExpiry(RowKey rowKey, long expiryMillis) {
     if (storedExpiry(rowKey) != expiryMillis) {
       throw new IllegalStateException(
-          "the expiry index says that %s expires at %d, but the row does not match".formatted(rowKey, expiryMillis));
+          "the expiry index says that %s expires at %d, but the row does not match"
+              .formatted(rowKey, expiryMillis));
     }
     return Objects.requireNonNull(storedRows.get(rowKey));
   }

@@ -10,8 +10,7 @@ import io.capstan.server.strong.log.LogPosition;
 import io.capstan.util.Sha256;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.util.concurrent.CancellationException;
-import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
 
 /**
  * A SHA-256 hash of one shard's contents in a store snapshot. It covers the rows, the expiry index,
@@ -24,15 +23,15 @@ final class ShardHash {
 
   private final RowStore.View view;
   private final ShardKeys keys;
-  private final BooleanSupplier cancelled;
+  private final LongConsumer onRead;
   private final MessageDigest sha256 = Sha256.begin();
   private final ByteBuffer length = ByteBuffer.allocate(Integer.BYTES);
 
-  /** Once {@code cancelled} is true, {@link #compute} throws {@link CancellationException}. */
-  ShardHash(RowStore.View view, ShardKeys keys, BooleanSupplier cancelled) {
+  /** {@code onRead} receives the size of each entry, and may block or throw. */
+  ShardHash(RowStore.View view, ShardKeys keys, LongConsumer onRead) {
     this.view = view;
     this.keys = keys;
-    this.cancelled = cancelled;
+    this.onRead = onRead;
   }
 
   Digest compute(LogPosition position) {
@@ -58,9 +57,7 @@ final class ShardHash {
   private long addAllUnder(RowKey prefix) {
     long added = 0;
     for (Entry entry : view.entries(prefix, PAGE)) {
-      if (added % PAGE.rows() == 0 && cancelled.getAsBoolean()) {
-        throw new CancellationException("the digest is no longer needed");
-      }
+      onRead.accept(entry.bytes());
       add(entry);
       added++;
     }

@@ -4,6 +4,7 @@ import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.metadata.MetadataApplier;
 import io.capstan.server.cluster.metadata.MetadataTransition;
 import io.capstan.server.cluster.metadata.StagedMetadataSnapshot;
+import io.capstan.server.node.scheduling.BackgroundScans;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ShardKeys;
@@ -18,7 +19,6 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
@@ -43,7 +43,7 @@ public final class ReplicaStates implements LogAppliers {
   private final StagedMetadataSnapshot metadataSnapshot;
   private final IntConsumer replaced;
   private final MembershipView view;
-  private final Executor hashing;
+  private final BackgroundScans hashing;
   private final long metadata;
   private final BooleanSupplier keepLogs;
   private final Map<Long, Optional<Integer>> shards = new ConcurrentHashMap<>();
@@ -69,7 +69,7 @@ public final class ReplicaStates implements LogAppliers {
       IntConsumer replaced,
       MembershipView view,
       BooleanSupplier keepLogs,
-      Executor hashing) {
+      BackgroundScans hashing) {
     this.clusterId = clusterId;
     this.rows = rows;
     this.snapshots = snapshots;

@@ -73,11 +73,11 @@ public final class ShardCommands {
 
   /**
    * Writes a mark at which all replicas compute a digest. The result is false if this node does not
-   * lead the shard, or the write fails.
+   * lead the shard, is still hashing it, or the write fails.
    */
   CompletionStage<Boolean> compare(int shard, long nonce) {
     LocalShard local = shards.get(shard);
-    if (local == null || !local.log().group().leads()) {
+    if (local == null || !local.log().group().leads() || local.marks().isComparing()) {
       return CompletableFuture.completedFuture(false);
     }
     Mark mark = Mark.newBuilder().setNonce(nonce).setCompared(true).build();

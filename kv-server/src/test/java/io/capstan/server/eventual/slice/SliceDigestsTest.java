@@ -15,6 +15,7 @@ import io.capstan.server.core.Row;
 import io.capstan.server.eventual.quorum.FakeReplica;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.replica.SliceRows;
+import io.capstan.server.node.scheduling.BackgroundScans;
 import io.capstan.v1.Node;
 import io.capstan.v1.SliceDigest;
 import io.capstan.version.HybridTime;
@@ -45,7 +46,8 @@ class SliceDigestsTest {
                       .build())
               .getMetadata());
   private final SliceDigests digests =
-      new SliceDigests("n1", () -> state, new SliceRows(replica.store), tasks::add);
+      new SliceDigests(
+          "n1", () -> state, new SliceRows(replica.store), BackgroundScans.unlimited(tasks::add));
 
   @AfterEach
   void close() {

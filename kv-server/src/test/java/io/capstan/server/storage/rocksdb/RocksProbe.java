@@ -17,7 +17,9 @@ public record RocksProbe(RocksRowStore store) {
         });
   }
 
-  /** Runs the work, and returns the number of this thread's point lookups in a nonempty memtable. */
+  /**
+   * Runs the work, and returns the number of this thread's point lookups in a nonempty memtable.
+   */
   public long memtableLookups(Runnable work) {
     return store.whileOpen(
         open -> {

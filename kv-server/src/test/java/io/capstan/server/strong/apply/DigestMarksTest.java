@@ -18,7 +18,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
+import io.capstan.log.v1.Mark;
+import io.capstan.server.node.scheduling.BackgroundScans;
+import io.capstan.server.observability.progress.LongOperations;
 import io.capstan.server.storage.FaultyRowStore;
+import io.capstan.server.storage.IoBudget;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.ShardKeys;
 import io.capstan.server.strong.log.LogPosition;
@@ -70,6 +74,32 @@ class DigestMarksTest {
       assertEquals(1, otherDigest.rows());
       assertNotEquals(digest.sha256(), otherDigest.sha256());
     }
+  }
+
+  @Test
+  void aDigestDrawsOnTheBudgetAndReportsItsProgress() {
+    new Replica(store).apply(in(KEYSPACE, put("a", "v".repeat(1 << 20))));
+    LongOperations operations = new LongOperations(() -> 0);
+    List<Long> seen = new ArrayList<>();
+    IoBudget budget =
+        bytes -> seen.addAll(List.of(bytes >> 20, operations.list().get(0).getDone() >> 20));
+    new DigestMarks(store, KEYS, new BackgroundScans(Runnable::run, budget, operations))
+        .passed(Mark.newBuilder().setCompared(true).build(), new LogPosition(1, 1));
+    assertEquals(List.of(1L, 1L), seen);
+    assertEquals(List.of(), operations.list());
+  }
+
+  @Test
+  void slowComparisonsDoNotPileUpAndTheLatestCounts() {
+    for (int i = 1; i <= 5; i++) {
+      marks.passed(Mark.newBuilder().setNonce(i).setCompared(true).build(), new LogPosition(1, i));
+    }
+    assertEquals(2, hashing.size());
+    Runnable first = hashing.remove();
+    hashing.remove().run();
+    first.run();
+    assertFalse(marks.isComparing());
+    assertEquals(2, marks.compared().orElseThrow().nonce());
   }
 
   @Test

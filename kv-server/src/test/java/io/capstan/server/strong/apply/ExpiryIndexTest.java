@@ -1,14 +1,13 @@
 package io.capstan.server.strong.apply;
 
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import java.util.stream.IntStream;
-import io.capstan.log.v1.ShardEntry;
-import io.capstan.log.v1.Command;
-import io.capstan.server.core.Commands;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.capstan.log.v1.Command;
+import io.capstan.log.v1.ShardEntry;
+import io.capstan.server.core.Commands;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
@@ -21,6 +20,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -95,7 +95,9 @@ class ExpiryIndexTest {
     try (RocksRowStore store = RocksRowStore.open(directory.resolve("rows"), RocksOptions.STRONG)) {
       Replica replica = new Replica(store);
       replica.apply(expiringPuts(1000, "old"));
-      assertEquals(160 + 10, new RocksProbe(store).memtableLookups(() -> replica.apply(expiringPuts(2000, "new"))));
+      assertEquals(
+          160 + 10,
+          new RocksProbe(store).memtableLookups(() -> replica.apply(expiringPuts(2000, "new"))));
       assertEquals(160, replica.digest().rows());
     }
   }
@@ -104,14 +106,21 @@ class ExpiryIndexTest {
   void everyInheritedEntryIsCheckedAgainstItsRow() {
     RowStore store = new MemoryRowStore();
     new Replica(store).apply(expiringPuts(1000, "k"));
-    store.write(new RowStore.Batch().delete(KEYS.row(Replica.KEYSPACE, Commands.text("k1")).toBytes()));
+    store.write(
+        new RowStore.Batch().delete(KEYS.row(Replica.KEYSPACE, Commands.text("k1")).toBytes()));
     Replica restarted = new Replica(store);
     assertThrows(IllegalStateException.class, () -> restarted.apply(expiringPuts(2000, "new")));
   }
 
   private static ShardEntry expiringPuts(long timeMillis, String prefix) {
-    return Commands.entry(timeMillis, IntStream.range(0, 160)
-        .mapToObj(i -> Commands.in(Replica.KEYSPACE, Commands.withTtl(Commands.put(prefix + i, "v"), 10))).toArray(Command[]::new));
+    return Commands.entry(
+        timeMillis,
+        IntStream.range(0, 160)
+            .mapToObj(
+                i ->
+                    Commands.in(
+                        Replica.KEYSPACE, Commands.withTtl(Commands.put(prefix + i, "v"), 10)))
+            .toArray(Command[]::new));
   }
 
   private void add(RowStore store, int keyspace, long millis, String key) {

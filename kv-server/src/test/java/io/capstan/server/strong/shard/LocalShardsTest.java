@@ -23,6 +23,7 @@ import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.metadata.MetadataTransition;
 import io.capstan.server.cluster.metadata.StagedMetadataSnapshot;
+import io.capstan.server.node.scheduling.BackgroundScans;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.files.FileOps;
@@ -138,7 +139,7 @@ class LocalShardsTest {
             shard -> {},
             new MembershipView(),
             () -> false,
-            Runnable::run);
+            BackgroundScans.unlimited(Runnable::run));
     var elections =
         new RaftSettings.Elections(
             Duration.ofMillis(300),

@@ -3,11 +3,20 @@ package io.capstan.client.shell.admin.replica;
 import io.capstan.client.Admin;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.NodeDigest;
+import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.admin.AdminFlags;
+import io.capstan.client.shell.output.OperationText;
+import io.capstan.client.shell.output.ProgressLine;
+import io.capstan.runtime.Poll;
+import io.capstan.runtime.Ticker;
+import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.LongOperation;
 import io.capstan.v1.Node;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -25,10 +34,13 @@ import picocli.CommandLine.Mixin;
       "  kv admin digest",
       "  kv admin digest --json",
       "%nExits with 0 when they are equal, 3 when they differ, 5 when a node does not answer",
-      "or has not hashed a replica that it should have, or a shard has no leader. It may take",
-      "1 minute, or --timeout."
+      "or has not hashed a replica that it should have, or a shard has no leader. It waits",
+      "until no node has made progress for a minute, or for --timeout."
     })
 public final class DigestCommand implements Callable<Integer> {
+  private static final Duration WAIT_MAX = Duration.ofDays(7);
+  private static final Poll POLL = new Poll(Ticker.system(), Duration.ofMillis(250));
+
   @Mixin private AdminFlags flags = new AdminFlags();
 
   private final Terminal terminal;
@@ -42,13 +54,10 @@ public final class DigestCommand implements Callable<Integer> {
     DigestComparison comparison =
         flags.ask(
             terminal,
-            client ->
-                client
-                    .cluster()
-                    .thenCompose(
-                        view ->
-                            digest(client, view.nodes())
-                                .thenApply(all -> DigestComparison.of(all, view))));
+            client -> {
+              ClusterView view = client.cluster().toCompletableFuture().join();
+              return digest(client, view.nodes()).thenApply(all -> DigestComparison.of(all, view));
+            });
     if (flags.json()) {
       comparison.printJson(terminal.out());
     } else {
@@ -79,15 +88,57 @@ public final class DigestCommand implements Callable<Integer> {
               client.admin().nodeStatus(node.getId()).handle((status, failure) -> failure == null),
               (names, answered) -> answered ? names : with(names, node.getId()));
     }
-    return failedNodes.thenCompose(
-        names -> {
-          if (names.isEmpty()) {
-            return client.admin().digest(flags.timeout().orElse(Admin.DIGEST_DEADLINE));
-          }
-          throw CommandFailed.unavailable(
-              "no digest: " + String.join(", ", names) + " did not answer",
-              "all nodes must be up; see: kv admin node list");
-        });
+    List<String> names = failedNodes.toCompletableFuture().join();
+    if (!names.isEmpty()) {
+      throw CommandFailed.unavailable(
+          "no digest: " + String.join(", ", names) + " did not answer",
+          "all nodes must be up; see: kv admin node list");
+    }
+    return flags
+        .timeout()
+        .map(client.admin()::digest)
+        .orElseGet(() -> whileHashing(client.admin(), nodes));
+  }
+
+  /** Runs a digest, and blocks for as long as any node makes progress. */
+  private CompletionStage<List<NodeDigest>> whileHashing(Admin admin, List<Node> nodes) {
+    CompletableFuture<List<NodeDigest>> digests = admin.digest(WAIT_MAX).toCompletableFuture();
+    try (ProgressLine line = new ProgressLine(terminal)) {
+      if (POLL.whileMoving(
+          Admin.DIGEST_DEADLINE,
+          WAIT_MAX,
+          () -> showProgress(admin, nodes, line),
+          digests::isDone)) {
+        return digests;
+      }
+      throw CommandFailed.unavailable(
+          "no digest: the nodes reported no progress for a minute",
+          "a replica may be lagging; see: kv admin node list, or wait longer with --timeout");
+    } finally {
+      digests.cancel(false);
+    }
+  }
+
+  /** Shows one running digest, and returns the bytes that all of them have read. */
+  private static long showProgress(Admin admin, List<Node> nodes, ProgressLine line) {
+    List<String> lines = new ArrayList<>();
+    long bytes = 0;
+    for (Node node : nodes) {
+      GetNodeStatusResponse status =
+          admin
+              .nodeStatus(node.getId())
+              .exceptionally(failure -> GetNodeStatusResponse.getDefaultInstance())
+              .toCompletableFuture()
+              .join();
+      List<LongOperation> running =
+          status.getOperationsList().stream()
+              .filter(each -> each.getKind().equals("digest"))
+              .toList();
+      lines.addAll(OperationText.lines(node.getId(), running));
+      bytes += running.stream().mapToLong(LongOperation::getDone).sum();
+    }
+    lines.stream().findFirst().ifPresent(line::show);
+    return bytes;
   }
 
   private static List<String> with(List<String> names, String name) {
