@@ -131,7 +131,7 @@ public final class HeldToken {
 
   /** Raises the floors to those of {@code other}. An empty token of any cluster is ignored. */
   public void merge(SessionToken other) {
-    if (other.hasStamps()) {
+    if (other.hasKeys()) {
       synchronized (unsettled) {
         mergeIntoToken(other.withoutUnsettled());
         other.unsettled().forEach(unsettled::add);

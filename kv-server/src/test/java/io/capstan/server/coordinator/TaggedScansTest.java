@@ -8,6 +8,8 @@ import com.google.protobuf.ByteString;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.protocol.Feature;
 import io.capstan.ring.KeySlices;
+import io.capstan.server.coordinator.request.OperationRequest;
+import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.core.Row;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.session.SessionToken;
@@ -17,9 +19,11 @@ import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.Quorum;
+import io.capstan.v1.RequestContext;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -48,10 +52,17 @@ class TaggedScansTest {
     return ReplicaKey.of(incarnation, copyFromUtf8(key));
   }
 
-  private List<String> firstTwo(String tag) {
+  private CompletableFuture<OperationResponse> scan(String tag) {
     var scan = Operation.newBuilder();
     scan.getScanBuilder().setPrefix(copyFromUtf8(tag)).addSlices(key(tag).slice()).setLimit(2);
-    Outcome outcome = node.execute(header, scan.build()).outcome();
+    var request =
+        new OperationRequest(
+            RequestContext.getDefaultInstance(), header.build(), scan.build(), "", Long.MAX_VALUE);
+    return node.coordinator.execute(request).toCompletableFuture();
+  }
+
+  private List<String> firstTwo(String tag) {
+    Outcome outcome = scan(tag).join().outcome();
     assertFalse(outcome.hasError(), outcome::toString);
     return outcome.getScan().getRowsList().stream()
         .map(row -> row.getKey().toStringUtf8())
@@ -71,6 +82,16 @@ class TaggedScansTest {
     List.of("{a}1", "{a}3").forEach(name -> node.n1.with(key(name), Row.tombstone(stamp)));
     List.of("{a}2", "{a}4", "{a}5").forEach(name -> node.n1.with(key(name), live));
     assertEquals(List.of("{a}2", "{a}4"), firstTwo("{a}"));
+  }
+
+  @Test
+  void aDelayedLocalPageIsNotReadAgain() {
+    node.n1.with(key("{a}1"), live).mute(true);
+    node.n2.mute(true);
+    var page = scan("{a}");
+    assertEquals(1, node.n1.unanswered());
+    node.n1.answerLate();
+    assertEquals(1, page.join().outcome().getScan().getRowsCount());
   }
 
   @Test

@@ -24,7 +24,6 @@ import io.capstan.v1.Scan;
 import io.capstan.v1.ScanResult;
 import io.capstan.version.Stamp;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -252,15 +251,15 @@ public final class EventualScans {
     // If a majority is all replicas, each of them has every row that a majority has.
     boolean needsMajority = given == Level.LEVEL_SESSION && Quorums.majority(replicas) < replicas;
     var header = OutcomeHeader.newBuilder();
-    page.rows().stream()
-        .map(entry -> LastWriteWins.stamp(entry.row()))
-        .max(Comparator.naturalOrder())
-        .ifPresent(
-            latest ->
-                header.setSession(
-                    needsMajority
-                        ? sessionToken(context, latest, fill)
-                        : context.seenTime(latest)));
+    Stamp latest = null;
+    for (RowPage.Entry entry : page.rows()) {
+      Stamp stamp = LastWriteWins.stamp(entry.row());
+      latest = latest == null || stamp.compareTo(latest) > 0 ? stamp : latest;
+    }
+    if (latest != null) {
+      header.setSession(
+          needsMajority ? sessionToken(context, latest, fill) : context.seenTime(latest));
+    }
     if (context.header().getWantReceipt()) {
       int shard = Scans.of(context.request().operation()).getSlices(0);
       header.setReceipt(context.receipt(shard, fill.nodes(), need.count()).setLevelGiven(given));

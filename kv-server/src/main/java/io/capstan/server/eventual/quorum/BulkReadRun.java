@@ -47,6 +47,13 @@ final class BulkReadRun<T> extends QuorumRun<PageEffect> {
     step(quorum::begin);
   }
 
+  /** Starts a read whose first node has already been asked. */
+  void beginAfter(String node, CompletionStage<T> response) {
+    PageEffect sent = new PageEffect.Ask(node);
+    step(() -> quorum.begin().stream().filter(effect -> !effect.equals(sent)).toList());
+    await(node, response);
+  }
+
   @Override
   boolean isOver() {
     return quorum.isOver();
@@ -65,7 +72,7 @@ final class BulkReadRun<T> extends QuorumRun<PageEffect> {
   @Override
   void execute(PageEffect effect) {
     if (effect instanceof PageEffect.Ask ask) {
-      ask(ask.node());
+      await(ask.node(), owner.ask(ask.node(), request));
     } else if (effect instanceof PageEffect.Answer answer) {
       result.complete(pages(answer));
     } else if (effect instanceof PageEffect.Refused refused) {
@@ -96,9 +103,9 @@ final class BulkReadRun<T> extends QuorumRun<PageEffect> {
                     : "at level eventual or with a smaller quorum, or "));
   }
 
-  private void ask(String node) {
+  private void await(String node, CompletionStage<T> response) {
     Futures.onCompletion(
-        owner.ask(node, request),
+        response,
         (page, failure) -> {
           if (failure != null) {
             step(() -> lost(node, CapstanException.from(failure)));

@@ -183,7 +183,29 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
       PageRequest request, Collection<PageQuorum.Need> needs, long deadlineNanos) {
     long millis = Math.max(1, Duration.ofNanos(deadlineNanos - ticker.nanos()).toMillis());
     PageRequest limited = request.within(millis);
-    return readInBulk(replica -> replica.page(limited), RowPage::footprint, needs, deadlineNanos);
+    return request.inline() && needs.size() == 1 && needs.iterator().next().count() == 1
+        ? nearestPage(limited, needs.iterator().next(), deadlineNanos)
+        : readInBulk(replica -> replica.page(limited), RowPage::footprint, needs, deadlineNanos);
+  }
+
+  /** Reads one replica's page, without a state machine or timer if the nearest responds at once. */
+  private CompletionStage<Map<String, RowPage>> nearestPage(
+      PageRequest request, PageQuorum.Need need, long deadlineNanos) {
+    Function<Replica, CompletionStage<RowPage>> read = replica -> replica.page(request);
+    String nearest = need.replicas().get(0);
+    CompletableFuture<RowPage> page = ask(nearest, read).toCompletableFuture();
+    if (page.isDone() && !page.isCompletedExceptionally()) {
+      return charge(page.join().footprint())
+          ? CompletableFuture.completedFuture(Map.of(nearest, page.join()))
+          : CompletableFuture.failedFuture(outOfMemory());
+    }
+    BulkReadRun<RowPage> run =
+        new BulkReadRun<>(
+            this, read, RowPage::footprint, new PageQuorum(List.of(need)), deadlineNanos);
+    var result = run.result();
+    run.beginAfter(nearest, page);
+    runs.add(run);
+    return result;
   }
 
   @Override

@@ -41,7 +41,11 @@ public record RowPage(List<Entry> rows, @Nullable ByteString next) {
   }
 
   long footprint() {
-    return rows.stream().mapToLong(entry -> entry.key().size() + Footprints.of(entry.row())).sum();
+    long bytes = 0;
+    for (Entry entry : rows) {
+      bytes += entry.key().size() + Footprints.of(entry.row());
+    }
+    return bytes;
   }
 
   /**
