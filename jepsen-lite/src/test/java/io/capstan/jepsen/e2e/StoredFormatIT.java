@@ -14,6 +14,7 @@ import io.capstan.client.Keyspace;
 import io.capstan.client.Level;
 import io.capstan.client.Quorum;
 import io.capstan.client.RequestOptions;
+import io.capstan.client.ScanRange;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.jepsen.analyze.Shell;
@@ -25,10 +26,13 @@ import io.capstan.session.SessionToken;
 import io.capstan.v1.Mode;
 import io.grpc.ManagedChannel;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
@@ -137,6 +141,56 @@ class StoredFormatIT {
     CapstanClient restored = lab.client(cluster.addresses());
     StoredRelease3.assertBank(restored);
     StoredRelease3.assertCrdts(restored);
+  }
+
+  @Test
+  @Tag("slow")
+  @Tag("compatibility")
+  void theRowsOfRelease3AreIndexedOnceTheUpgradeIsFinished() throws IOException {
+    ProcessCluster cluster = StoredRelease3.CLUSTER.unpack(lab);
+    cluster.start();
+    CapstanClient client = lab.client(cluster.addresses());
+    Lab.awaitAgreement(client);
+    List<String> scanned = keysInShortPages(client.keyspace("eventual"));
+    assertFalse(scanned.isEmpty());
+    assertTrue(cluster.nodes().stream().noneMatch(StoredFormatIT::hasBuiltIndexes));
+
+    get(client.admin().finishUpgrade("n1", List.of()));
+
+    for (ServerProcess node : cluster.nodes()) {
+      Lab.AWAIT.until(
+          () -> node.id() + " has built its indexes", Lab.TIMEOUT, () -> hasBuiltIndexes(node));
+      CapstanClient through =
+          lab.client(Lab.clientBuilder().seeds(node.address()).prefer(node.id()));
+      assertEquals(scanned, keysInShortPages(ownReplica(through, "eventual")), node.id());
+    }
+    StoredRelease3.assertCrdts(client);
+  }
+
+  /** Returns the keys of the permanent rows, in pages that the key index can serve. */
+  private static List<String> keysInShortPages(Keyspace rows) {
+    List<String> keys = new ArrayList<>();
+    rows.scan(ScanRange.all().pageRows(100))
+        .forEachRemaining(
+            row -> {
+              if (row.expiresAt().isEmpty()) {
+                keys.add(text(row.key()));
+              }
+            });
+    return keys;
+  }
+
+  private static boolean hasBuiltIndexes(ServerProcess node) {
+    URI page = URI.create("http://127.0.0.1:" + node.plan().ports().admin() + "/metrics");
+    try (InputStream metrics = page.toURL().openStream()) {
+      List<String> lines = text(metrics.readAllBytes()).lines().toList();
+      return lines.stream()
+              .anyMatch(line -> line.matches("capstan_eventual_index_builds_total [1-9].*"))
+          && lines.stream()
+              .anyMatch(line -> line.startsWith("capstan_eventual_unindexed_slices 0"));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private static void theFeaturesOfRelease3Work(CapstanClient client) {

@@ -94,9 +94,9 @@ public final class RowIndexes {
   }
 
   static void removeKey(Batch batch, RowKey key) {
-    batch.delete(IndexKeys.leaf(key));
+    batch.delete(IndexKeys.leaf(key), 0);
     if (hasKeyIndex(key.keyspaceIncarnation())) {
-      batch.delete(IndexKeys.ordered(key));
+      batch.delete(IndexKeys.ordered(key), Byte.BYTES);
     }
   }
 
@@ -105,7 +105,7 @@ public final class RowIndexes {
     long from = due.millis(before);
     long to = due.millis(after);
     if (from != to && from != Due.NEVER) {
-      batch.delete(IndexKeys.due(key, due, from));
+      batch.delete(IndexKeys.due(key, due, from), 0);
     }
     if (from != to && to != Due.NEVER) {
       batch.put(IndexKeys.due(key, due, to), IndexKeys.NO_VALUE);

@@ -70,11 +70,8 @@ final class RocksSpace implements DiskSpace {
 
   /** Returns the size of an entry. Callers read a row before deleting it, so it is cached. */
   private static long storedBytes(OpenRocks open, byte[] key) {
-    if (RowKey.Kind.EXPIRY.isKindOf(key)
-        || RowKey.Kind.DUE_INDEX.isKindOf(key)
-        || RowKey.Kind.LEAF_INDEX.isKindOf(key)
-        || RowKey.Kind.KEY_INDEX.isKindOf(key)) {
-      return key.length; // Index entries have almost no value and are deleted unread.
+    if (RowKey.Kind.EXPIRY.isKindOf(key)) {
+      return key.length; // Index entries have no value and are deleted unread.
     }
     try {
       return (long) key.length + Math.max(0, open.db().get(key, NO_VALUE));
