@@ -35,7 +35,7 @@ final class BackupRepository {
 
   /** The names in {@code files/} that may be deleted. Any others belong to someone else. */
   private static final Pattern DATA_FILE =
-      Pattern.compile("\\p{XDigit}{64}(\\.damaged)?|incoming\\.tmp");
+      Pattern.compile("\\p{XDigit}{64}(\\.damaged)?|incoming(-\\d+)?\\.tmp");
 
   private final BackupStorage storage;
 

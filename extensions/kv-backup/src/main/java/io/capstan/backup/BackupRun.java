@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -77,8 +78,9 @@ final class BackupRun {
 
   interface Watcher {
     /** Called when the copy of one store of a node starts. */
-    void copies(String node, Store store, int files, long bytes);
+    void copies(String node, Store store, long bytes);
 
+    /** Called from several threads. */
     void copied(long bytes);
 
     /** Called when a node cannot provide its rows and will be retried. */
@@ -391,33 +393,38 @@ final class BackupRun {
   }
 
   private void copyFiles(NodeCheckpoint from, StoredCheckpoint.Builder to) throws IOException {
-    long bytes = from.files().stream().mapToLong(CheckpointFile::getSize).sum();
-    watcher.copies(to.getNode(), to.getStore(), from.files().size(), bytes);
-    try (Copy copy = new Copy(from, repository.storage(), watcher::copied)) {
-      for (CheckpointFile file : from.files()) {
-        requireNotInterrupted();
-        FileId id =
-            new FileId(
-                to.getIncarnation(),
-                to.getStore(),
-                file.getName(),
-                file.getSize(),
-                HexFormat.of().formatHex(file.getFingerprint().toByteArray()));
-        StoredFile stored = storedFiles.get(id);
-        if (stored == null) {
-          stored = copyFile(copy, file, to.getNode());
-          if (!id.print().isEmpty()) {
-            storedFiles.put(id, stored);
-          }
-        } else {
-          watcher.copied(file.getSize());
-        }
+    Map<FileId, CheckpointFile> missing = new LinkedHashMap<>();
+    for (CheckpointFile file : from.files()) {
+      String print = HexFormat.of().formatHex(file.getFingerprint().toByteArray());
+      FileId id =
+          new FileId(to.getIncarnation(), to.getStore(), file.getName(), file.getSize(), print);
+      StoredFile stored = storedFiles.get(id);
+      if (stored == null) {
+        missing.put(id, file);
+      } else {
         to.addFiles(stored);
-        if (newBytes - savedBytes > SAVE_RATIO * manifestBytes) {
-          saveProgress(to);
-        }
       }
+    }
+    String node = to.getNode();
+    watcher.copies(node, to.getStore(), missing.keySet().stream().mapToLong(FileId::size).sum());
+    try (Copy copy = new Copy(from, repository.storage(), watcher::copied)) {
+      Workers.forEach(
+          missing.entrySet(),
+          file -> add(file.getKey(), copyFile(copy, file.getValue(), node), to));
     } finally {
+      saveProgress(to);
+    }
+  }
+
+  /** Records a copied file. Called by the workers while the run's own thread waits. */
+  private synchronized void add(FileId id, StoredFile stored, StoredCheckpoint.Builder to)
+      throws IOException {
+    if (!id.print().isEmpty()) {
+      storedFiles.put(id, stored);
+    }
+    to.addFiles(stored);
+    newBytes += stored.getSize();
+    if (newBytes - savedBytes > SAVE_RATIO * manifestBytes) {
       saveProgress(to);
     }
   }
@@ -431,10 +438,9 @@ final class BackupRun {
   }
 
   private StoredFile copyFile(Copy copy, CheckpointFile file, String node) throws IOException {
+    requireNotInterrupted();
     try {
-      StoredFile stored = copy.file(file);
-      newBytes += file.getSize();
-      return stored;
+      return copy.file(file);
     } catch (StoreException e) {
       throw CapstanException.of(
           Failure.CORRUPT_ROW,

@@ -23,7 +23,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 
-/** The copying of a checkpoint's files from a node to backup storage. Not thread-safe. */
+/** The copying of a checkpoint's files from a node to backup storage. Thread-safe. */
 final class Copy implements AutoCloseable {
   private static final Set<OpenOption> NEW_FILE =
       Set.of(
@@ -56,7 +56,7 @@ final class Copy implements AutoCloseable {
       if (!file.getFingerprint().isEmpty()) {
         CheckpointFiles.verifyChecksums(incoming);
       }
-      to.storeIncoming(BackupRepository.nameOf(stored));
+      to.storeIncoming(incoming, BackupRepository.nameOf(stored));
       return stored;
     } finally {
       Files.deleteIfExists(incoming);

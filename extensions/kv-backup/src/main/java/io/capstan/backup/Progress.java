@@ -3,64 +3,100 @@ package io.capstan.backup;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.ByteSizes;
 import io.capstan.client.shell.output.ProgressLine;
+import io.capstan.runtime.Ticker;
 import io.capstan.v1.Store;
+import java.time.Duration;
+import java.util.Locale;
 
-/** The terminal progress display of a backup. Not thread-safe. */
+/** The terminal progress display of a backup or restore. Thread-safe. */
 final class Progress implements BackupRun.Watcher, AutoCloseable {
   private static final int PERCENT = 100;
 
   private final Terminal terminal;
   private final ProgressLine line;
+  private final Ticker ticker;
   private String what = "";
   private long total;
   private long done;
+  private long skipped;
+  private long startNanos;
 
   Progress(Terminal terminal) {
+    this(terminal, Ticker.system());
+  }
+
+  Progress(Terminal terminal, Ticker ticker) {
+    this.ticker = ticker;
     this.terminal = terminal;
     this.line = new ProgressLine(terminal);
   }
 
   @Override
-  public void copies(String node, Store store, int files, long bytes) {
+  public synchronized void copies(String node, Store store, long bytes) {
     begin(
         "%s rows of %s".formatted(store == Store.STORE_STRONG ? "STRONG" : "EVENTUAL", node),
         bytes);
   }
 
   /** Starts a new task of the given size. */
-  void begin(String name, long bytes) {
+  synchronized void begin(String name, long bytes) {
     what = name;
     total = bytes;
     done = 0;
+    skipped = 0;
+    startNanos = ticker.nanos();
     copied(0);
   }
 
   @Override
-  public void copied(long bytes) {
-    done += bytes;
+  public synchronized void copied(long bytes) {
+    done = Math.min(total, done + bytes);
     line.show(
-        "%3d%%  %s, %s"
-            .formatted(PERCENT * done / Math.max(1, total), what, ByteSizes.text(total)));
+        "%3d%%  %s, %s%s"
+            .formatted(
+                PERCENT * done / Math.max(1, total), what, ByteSizes.text(total), timeLeft()));
+  }
+
+  /** Counts the work of an earlier command, which says nothing about the current rate. */
+  synchronized void skip(long bytes) {
+    skipped += bytes;
+    copied(bytes);
+  }
+
+  private String timeLeft() {
+    double seconds = (ticker.nanos() - startNanos) / 1e9;
+    if (seconds < 1 || done <= skipped) {
+      return "";
+    }
+    Duration left =
+        Duration.ofSeconds((long) Math.ceil(seconds * (total - done) / (done - skipped)));
+    return String.format(
+        Locale.ROOT,
+        ", ETA %d:%02d:%02d",
+        left.toHours(),
+        left.toMinutesPart(),
+        left.toSecondsPart());
   }
 
   @Override
-  public void waits(String node, String reason) {
+  public synchronized void waits(String node, String reason) {
     line.show("waiting for " + node + ": " + reason);
   }
 
   @Override
-  public void lost(String node, String reason) {
+  public synchronized void lost(String node, String reason) {
     line.close();
     terminal.warn(node + " is skipped; other nodes have its STRONG rows: " + reason);
   }
 
   @Override
-  public void close() {
+  public synchronized void close() {
     line.close();
   }
 
   @Override
-  public void warn(String message) {
+  public synchronized void warn(String message) {
+    line.close();
     terminal.warn(message);
   }
 }

@@ -272,7 +272,8 @@ final class RestoreCommand implements Callable<Integer> {
     }
   }
 
-  private void requireIntact(BackupRepository backups, BackupManifest backup, StopSignal stop) {
+  private void requireIntact(BackupRepository backups, BackupManifest backup, StopSignal stop)
+      throws IOException {
     backups.storage().requireSpaceToFetch(Sizes.of(backup));
     try (Progress progress = new Progress(terminal)) {
       List<String> problems =

@@ -10,13 +10,16 @@ import io.capstan.util.Sha256;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 
 /**
- * A checker of backup files against their hashes. Each file is read only once. Not thread-safe.
+ * A checker of backup files against their hashes. Files are read in parallel, and each only once.
+ * Not thread-safe.
  *
  * <p>A corrupt file is renamed, so that the next backup copies it again if the node still has it.
  * That repairs every backup that references the file.
@@ -28,7 +31,7 @@ final class Verification {
   private final BooleanSupplier stopped;
 
   /** The problem with each file checked so far, by hash; an empty string if the file is intact. */
-  private final Map<String, String> problemsByHash = new HashMap<>();
+  private final Map<String, String> problemsByHash = new ConcurrentHashMap<>();
 
   private Verification(
       BackupStorage storage, boolean fetch, Progress progress, BooleanSupplier stopped) {
@@ -49,13 +52,12 @@ final class Verification {
   }
 
   /** Returns the problems with a backup, or an empty list if it can be restored. */
-  List<String> problems(BackupManifest backup) {
-    progress.begin("checking " + backup.getId(), Sizes.of(backup));
+  List<String> problems(BackupManifest backup) throws IOException {
+    checkNewFiles(backup);
     List<String> problems = new ArrayList<>();
     for (StoredCheckpoint checkpoint : backup.getCheckpointsList()) {
       for (StoredFile file : checkpoint.getFilesList()) {
-        String problem = problemsByHash.computeIfAbsent(file.getSha256(), hash -> problem(file));
-        progress.copied(file.getSize());
+        String problem = Objects.requireNonNull(problemsByHash.get(file.getSha256()));
         if (!problem.isEmpty()) {
           problems.add(
               "%s (%s of node %s) %s"
@@ -68,6 +70,22 @@ final class Verification {
       }
     }
     return problems;
+  }
+
+  private void checkNewFiles(BackupManifest backup) throws IOException {
+    Map<String, StoredFile> files = new LinkedHashMap<>();
+    backup.getCheckpointsList().stream()
+        .flatMap(checkpoint -> checkpoint.getFilesList().stream())
+        .forEach(file -> files.put(file.getSha256(), file));
+    files.keySet().removeAll(problemsByHash.keySet());
+    progress.begin(
+        "checking " + backup.getId(), files.values().stream().mapToLong(StoredFile::getSize).sum());
+    Workers.forEach(
+        files.values(),
+        file -> {
+          problemsByHash.put(file.getSha256(), problem(file));
+          progress.copied(file.getSize());
+        });
   }
 
   private String problem(StoredFile file) {

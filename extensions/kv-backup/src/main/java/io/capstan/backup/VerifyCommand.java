@@ -62,7 +62,7 @@ final class VerifyCommand implements Callable<Integer> {
     }
   }
 
-  private int verify(BackupRepository backups) {
+  private int verify(BackupRepository backups) throws IOException {
     boolean corrupt = false;
     int intact = 0;
     try (Progress progress = new Progress(terminal)) {
@@ -85,7 +85,8 @@ final class VerifyCommand implements Callable<Integer> {
   /** The problems found in one backup. An interrupted backup is one that never completed. */
   private record Findings(boolean interrupted, List<String> problems) {}
 
-  private static Findings inspect(BackupRepository backups, String id, Verification verification) {
+  private static Findings inspect(BackupRepository backups, String id, Verification verification)
+      throws IOException {
     BackupManifest backup;
     try {
       backup = backups.read(id);

@@ -1,7 +1,8 @@
 package io.capstan.backup.s3;
 
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -37,7 +38,7 @@ record Uploads(S3Client client, String bucket) {
   void put(String key, byte[] content, AwsRequestOverrideConfiguration timeouts) {
     client.putObject(
         put -> put.bucket(bucket).key(key).contentMD5(md5(content)).overrideConfiguration(timeouts),
-        RequestBody.fromBytes(content));
+        body(content));
   }
 
   /** Uploads a file. The parts of a failed upload remain until {@link #abortAll}. */
@@ -50,9 +51,11 @@ record Uploads(S3Client client, String bucket) {
     int partBytes = Math.toIntExact(Math.max(PART_BYTES, size / PARTS_MAX + 1));
     String id = client.createMultipartUpload(create -> create.bucket(bucket).key(key)).uploadId();
     List<CompletedPart> parts = new ArrayList<>();
-    try (InputStream content = Files.newInputStream(file)) {
+    try (var content = new DataInputStream(Files.newInputStream(file))) {
       for (long offset = 0; offset < size; offset += partBytes) {
-        parts.add(part(key, id, parts.size() + 1, content.readNBytes(partBytes)));
+        byte[] part = new byte[(int) Math.min(partBytes, size - offset)];
+        content.readFully(part);
+        parts.add(part(key, id, parts.size() + 1, part));
       }
     }
     client.completeMultipartUpload(
@@ -70,7 +73,7 @@ record Uploads(S3Client client, String bucket) {
                     .partNumber(number)
                     .contentMD5(md5(content))
                     .overrideConfiguration(BOUNDED),
-            RequestBody.fromBytes(content));
+            body(content));
     return CompletedPart.builder().partNumber(number).eTag(response.eTag()).build();
   }
 
@@ -85,6 +88,12 @@ record Uploads(S3Client client, String bucket) {
             abort -> abort.bucket(bucket).key(upload.key()).uploadId(upload.uploadId()));
       }
     }
+  }
+
+  /** Wraps an array without the copy that {@code RequestBody.fromBytes} makes. */
+  private static RequestBody body(byte[] content) {
+    return RequestBody.fromContentProvider(
+        () -> new ByteArrayInputStream(content), content.length, "application/octet-stream");
   }
 
   private static String md5(byte[] content) {

@@ -12,7 +12,8 @@ import java.util.Map;
  *
  * <p>A missing file causes a {@link NoSuchFileException}, and a file system failure another {@link
  * IOException}. A failure of a remote service causes a {@link CommandFailed}, so that callers
- * cannot mistake an outage for a corrupt backup. Not thread-safe.
+ * cannot mistake an outage for a corrupt backup. Several threads may read, fetch and store
+ * different files; locking and closing need exclusive access.
  */
 public interface BackupStorage extends AutoCloseable {
   /** The folder of the manifests. */
@@ -57,11 +58,11 @@ public interface BackupStorage extends AutoCloseable {
     write(name, content);
   }
 
-  /** Returns the local path at which the caller prepares a file for {@link #storeIncoming}. */
+  /** Returns a new local path for a file that the caller prepares, stores and then deletes. */
   Path incoming() throws IOException;
 
-  /** Stores the incoming file atomically under a name. */
-  void storeIncoming(String name) throws IOException;
+  /** Stores an {@link #incoming} file atomically under a name. */
+  void storeIncoming(Path incoming, String name) throws IOException;
 
   /** Deletes a file if it exists. */
   void delete(String name) throws IOException;

@@ -11,6 +11,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +38,8 @@ public final class BucketStorage implements BackupStorage {
   private final Consumer<String> notices;
   private final BucketLock lock;
   private final OutageRetries retries;
-  private final Map<String, Path> fetched = new HashMap<>();
+  private final Map<String, Path> fetched = new ConcurrentHashMap<>();
+  private final AtomicLong localFiles = new AtomicLong();
   private @Nullable ScratchDirectory scratch;
 
   /** Creates a storage that owns {@code bucket}, and reports waits to {@code notices}. */
@@ -107,7 +110,7 @@ public final class BucketStorage implements BackupStorage {
   public Path fetch(String name) throws IOException {
     Path local = fetched.get(name);
     if (local == null) {
-      local = download(name, scratch().resolve(String.valueOf(fetched.size())));
+      local = download(name, incoming());
       fetched.put(name, local);
     }
     return local;
@@ -145,12 +148,12 @@ public final class BucketStorage implements BackupStorage {
 
   @Override
   public Path incoming() {
-    return scratch().resolve("incoming");
+    return scratch().resolve(String.valueOf(localFiles.incrementAndGet()));
   }
 
   @Override
-  public void storeIncoming(String name) throws IOException {
-    change(() -> bucket.upload(name, incoming()));
+  public void storeIncoming(Path incoming, String name) throws IOException {
+    change(() -> bucket.upload(name, incoming));
   }
 
   @Override
@@ -166,9 +169,14 @@ public final class BucketStorage implements BackupStorage {
   public void quarantine(String name, String expectedSha256) {
     try {
       lock.requireHeld();
-      if (!Sha256.hex(download(name, incoming())).equals(expectedSha256)) {
-        storeIncoming(name + DAMAGED);
-        delete(name);
+      Path local = incoming();
+      try {
+        if (!Sha256.hex(download(name, local)).equals(expectedSha256)) {
+          storeIncoming(local, name + DAMAGED);
+          delete(name);
+        }
+      } finally {
+        Files.deleteIfExists(local);
       }
     } catch (IOException | CommandFailed readOnly) {
       // The object stays in place and is reported again next time.
@@ -225,7 +233,7 @@ public final class BucketStorage implements BackupStorage {
     throw DirectoryStorage.inUse(toString());
   }
 
-  private Path scratch() {
+  private synchronized Path scratch() {
     if (scratch == null) {
       try {
         scratch = new ScratchDirectory(temporary);

@@ -20,6 +20,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** Backup storage in a directory, with an operating system lock on the file {@code lock}. */
@@ -35,6 +36,7 @@ public final class DirectoryStorage implements BackupStorage {
           StandardOpenOption.WRITE);
 
   private final Path root;
+  private final AtomicLong incomingFiles = new AtomicLong();
   private @Nullable FileChannel lockFile;
 
   public DirectoryStorage(Path root) {
@@ -126,12 +128,12 @@ public final class DirectoryStorage implements BackupStorage {
 
   @Override
   public Path incoming() {
-    return root.resolve(FILES + "incoming" + TEMPORARY);
+    return root.resolve(FILES + "incoming-" + incomingFiles.incrementAndGet() + TEMPORARY);
   }
 
   @Override
-  public void storeIncoming(String name) throws IOException {
-    Files.move(incoming(), root.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+  public void storeIncoming(Path incoming, String name) throws IOException {
+    Files.move(incoming, root.resolve(name), StandardCopyOption.ATOMIC_MOVE);
   }
 
   @Override
@@ -151,10 +153,13 @@ public final class DirectoryStorage implements BackupStorage {
 
   @Override
   public void removePartialFiles() throws IOException {
-    Files.deleteIfExists(incoming());
-    try (DirectoryStream<Path> manifests =
-        Files.newDirectoryStream(root, "[0-9]*T[0-9]*Z" + TEMPORARY)) {
-      for (Path file : manifests) {
+    deleteMatching(root.resolve(FILES), "incoming{,-[0-9]*}" + TEMPORARY);
+    deleteMatching(root, "[0-9]*T[0-9]*Z" + TEMPORARY);
+  }
+
+  private static void deleteMatching(Path directory, String glob) throws IOException {
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, glob)) {
+      for (Path file : files) {
         Files.delete(file);
       }
     }

@@ -5,7 +5,7 @@ import java.util.function.Consumer;
 
 /**
  * The repetition of a command's requests during an outage of object storage. The SDK's own retries
- * last only seconds, and cannot check the lock between attempts. Not thread-safe.
+ * last only seconds, and cannot check the lock between attempts. Thread-safe.
  */
 final class OutageRetries {
   /** The time for which a request is repeated after its first failure. */
@@ -23,7 +23,7 @@ final class OutageRetries {
 
   private final BucketLock.Time time;
   private final Consumer<String> notices;
-  private boolean exhausted;
+  private volatile boolean exhausted;
 
   OutageRetries(BucketLock.Time time, Consumer<String> notices) {
     this.time = time;

@@ -94,7 +94,8 @@ class BucketLockTest {
 
       assertThrows(CommandFailed.class, () -> storage.delete("files/needed"));
       assertThrows(CommandFailed.class, () -> storage.write("1.backup", new byte[1]));
-      assertThrows(CommandFailed.class, () -> storage.storeIncoming("files/new"));
+      assertThrows(
+          CommandFailed.class, () -> storage.storeIncoming(storage.incoming(), "files/new"));
     }
     assertEquals(Set.of("files/needed"), bucket.objects.keySet());
   }
