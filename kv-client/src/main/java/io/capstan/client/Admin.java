@@ -28,6 +28,8 @@ import io.capstan.v1.HotKey;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.KeyspaceSpace;
+import io.capstan.v1.LoadRequest;
+import io.capstan.v1.LoadResponse;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Node;
 import io.capstan.v1.PauseTransactionsRequest;
@@ -532,6 +534,17 @@ public final class Admin {
             .begin(address, request, CHECKPOINT_DEADLINE)
             .thenApply(
                 begun -> new NodeCheckpoint(backupCalls, address, CHECKPOINT_DEADLINE, begun)));
+  }
+
+  /**
+   * Sends a node one step of a restore that ingests files. Every step is safe to repeat.
+   *
+   * @param view the view from which the node was chosen
+   */
+  public CompletionStage<LoadResponse> load(ClusterView view, String nodeId, LoadRequest step) {
+    var request = step.toBuilder().setClusterIncarnation(view.incarnation()).setEpoch(view.epoch());
+    return AdminRetries.asRead(
+        backupCalls.load(address(view, nodeId), request.build(), CHECKPOINT_DEADLINE));
   }
 
   /**

@@ -118,6 +118,10 @@ public enum Feature {
       10,
       "copying slices as files",
       "Rebuilds and moves of EVENTUAL rows write each row individually, which is slower."),
+  LOADS(
+      10,
+      "ingesting the files of a restore",
+      "`kv backup restore` writes each row with a put, which is several times slower."),
   SHARED_CHECKPOINTS(
       10,
       "sharing checkpoints while a node is down",

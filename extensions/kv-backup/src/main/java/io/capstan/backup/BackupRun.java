@@ -17,6 +17,8 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.storage.StoreException;
 import io.capstan.v1.CheckpointFile;
 import io.capstan.v1.ExportedUser;
+import io.capstan.v1.GetClusterResponse;
+import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Node;
 import io.capstan.v1.Slice;
@@ -122,7 +124,7 @@ final class BackupRun {
         .setFormat(Manifests.formatOf(cluster))
         .setId(BackupIds.of(start))
         .setBegun(start.toString())
-        .setCluster(cluster.toProto())
+        .setCluster(withoutLoads(cluster))
         .addAllWithout(new TreeSet<>(without));
     if (repository.ids().contains(manifest.getId())) {
       throw CommandFailed.unavailable(
@@ -143,6 +145,21 @@ final class BackupRun {
     // unreadable manifests are reported by list, verify and --keep
     var unused = repository.remove(List.copyOf(unfinished));
     return done;
+  }
+
+  /** Omits the keyspaces that a restore has only partially filled. */
+  private GetClusterResponse withoutLoads(ClusterView cluster) {
+    var complete = cluster.toProto().toBuilder().clearKeyspaces();
+    for (Keyspace keyspace : cluster.toProto().getKeyspacesList()) {
+      if (keyspace.hasLoad()) {
+        watcher.warn(
+            "keyspace \"%s\" is being restored, so this backup omits it"
+                .formatted(keyspace.getName()));
+      } else {
+        complete.addKeyspaces(keyspace);
+      }
+    }
+    return complete.build();
   }
 
   private BackupManifest copyAll(ClusterView cluster) throws IOException {
@@ -252,7 +269,7 @@ final class BackupRun {
       manifest
           .clearCheckpoints()
           .setFormat(Manifests.formatOf(cluster))
-          .setCluster(cluster.toProto());
+          .setCluster(withoutLoads(cluster));
     }
   }
 

@@ -21,6 +21,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -34,6 +35,8 @@ import org.jspecify.annotations.Nullable;
  * no client renews that lease in another cluster. Not thread-safe.
  */
 final class KeyspaceRows implements RowLoad.Rows {
+  static final Comparator<ByteString> KEY_ORDER = ByteString.unsignedLexicographicalComparator();
+
   private static final PageLimit STEP = new PageLimit(1000, 1 << 20);
 
   private final int incarnation;
@@ -48,10 +51,12 @@ final class KeyspaceRows implements RowLoad.Rows {
    * A store and the shards or slices to read from it, in ascending order.
    *
    * @param counts whether the row with an on-disk key is part of the backup
+   * @param start the first user key to read in each part
    */
-  record Source(RowStore.View view, List<Integer> parts, Predicate<byte[]> counts) {
+  record Source(
+      RowStore.View view, List<Integer> parts, Predicate<byte[]> counts, ByteString start) {
     Source(RowStore.View view, List<Integer> parts) {
-      this(view, parts, key -> true);
+      this(view, parts, key -> true, ByteString.EMPTY);
     }
   }
 
@@ -79,8 +84,16 @@ final class KeyspaceRows implements RowLoad.Rows {
     return expired;
   }
 
+  /** A row to restore, whose expiry is in wall-clock time. */
+  record Live(ByteString key, io.capstan.server.core.Row row) {}
+
   @Override
   public @Nullable Row next() {
+    Live live = nextLive();
+    return live == null ? null : toClientRow(live.key(), live.row());
+  }
+
+  @Nullable Live nextLive() {
     if (crdts != null) {
       return nextPart(crdts);
     }
@@ -89,14 +102,14 @@ final class KeyspaceRows implements RowLoad.Rows {
       if (next.row().isLiveAt(next.time().millis())
           && row.isLiveAt(clock.millis())
           && !next.cursor().isLeased(next.diskKey())) {
-        return toClientRow(next.key(), row);
+        return new Live(next.key(), row);
       }
       expired += row.isDeleted() ? 0 : 1;
     }
     return null;
   }
 
-  private @Nullable Row nextPart(CrdtParts parts) {
+  private @Nullable Live nextPart(CrdtParts parts) {
     while (true) {
       Part part = parts.poll();
       if (part == null) {
@@ -109,7 +122,7 @@ final class KeyspaceRows implements RowLoad.Rows {
           parts.flush();
         }
       } else if (part.row().isLiveAt(clock.millis())) {
-        return toClientRow(part.key().row(), part.row());
+        return new Live(part.key().row(), part.row());
       } else {
         expired += part.row().isDeleted() ? 0 : 1;
       }
@@ -131,12 +144,15 @@ final class KeyspaceRows implements RowLoad.Rows {
       return null;
     }
     byte[] key = first.entry().key();
+    byte[] value = first.entry().value();
     io.capstan.server.core.Row row = first.row();
     ShardTime time = first.time;
     advance(first);
     Cursor same = cursors.peek();
     while (same != null && Arrays.equals(same.entry().key(), key)) {
-      row = LastWriteWins.merge(row, same.row()).row();
+      if (!Arrays.equals(value, same.entry().value())) {
+        row = LastWriteWins.merge(row, same.row()).row();
+      }
       advance(cursors.remove());
       same = cursors.peek();
     }
@@ -156,6 +172,7 @@ final class KeyspaceRows implements RowLoad.Rows {
     private final RowStore.View view;
     private final Iterator<Integer> parts;
     private final Predicate<byte[]> counts;
+    private final ByteString start;
     private Iterator<Entry> rows = Collections.emptyIterator();
     private @Nullable Entry at;
 
@@ -168,6 +185,7 @@ final class KeyspaceRows implements RowLoad.Rows {
     Cursor(Source source) {
       this.view = source.view();
       this.counts = source.counts();
+      this.start = source.start();
       this.parts = source.parts().iterator();
     }
 
@@ -178,7 +196,8 @@ final class KeyspaceRows implements RowLoad.Rows {
         if (strong) {
           time = AppliedRecords.read(view, keys).map(ShardTime::of).orElse(ShardTime.ZERO);
         }
-        rows = view.entries(keys.row(incarnation, ByteString.EMPTY), STEP).iterator();
+        byte[] end = keys.row(incarnation, ByteString.EMPTY).toPrefixEndBytes();
+        rows = view.entries(keys.row(incarnation, start).toBytes(), end, STEP).iterator();
       }
       at = rows.hasNext() ? rows.next() : null;
       return at != null;
@@ -206,7 +225,11 @@ final class KeyspaceRows implements RowLoad.Rows {
 
     @Override
     public int compareTo(Cursor other) {
-      return Arrays.compareUnsigned(entry().key(), other.entry().key());
+      // Shards are merged by user key, because the target may divide the keys differently.
+      int from = strong ? RowKey.PREFIX_BYTES : 0;
+      byte[] key = entry().key();
+      byte[] otherKey = other.entry().key();
+      return Arrays.compareUnsigned(key, from, key.length, otherKey, from, otherKey.length);
     }
   }
 }

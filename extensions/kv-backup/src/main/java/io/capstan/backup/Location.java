@@ -39,7 +39,8 @@ final class Location {
   @Option(
       names = "--temp-dir",
       paramLabel = "DIR",
-      description = "Holds files on their way to or from S3; default: Java's temporary directory.")
+      description =
+          "Holds files on their way to S3 or to the nodes; default: Java's temporary directory.")
   private Path temporary = Path.of(System.getProperty("java.io.tmpdir"));
 
   /** Returns the storage, which the caller closes. */
@@ -63,6 +64,10 @@ final class Location {
           "write the location as s3://BUCKET/PREFIX");
     }
     return new DirectoryStorage(UserPaths.parse(text, terminal.environment()));
+  }
+
+  Path temporary() {
+    return temporary;
   }
 
   @Override

@@ -1,16 +1,19 @@
 package io.capstan.backup;
 
+import com.google.protobuf.ByteString;
 import io.capstan.backup.storage.BackupStorage;
+import io.capstan.backup.storage.ScratchDirectory;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.backup.v1.StoredCheckpoint;
 import io.capstan.backup.v1.StoredFile;
+import io.capstan.client.shell.output.FileErrors;
 import io.capstan.ring.ShardLayout;
 import io.capstan.server.core.history.HistoryView;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ShardKeys;
+import io.capstan.server.storage.StoreException;
 import io.capstan.server.storage.rocksdb.RocksRowStore;
-import io.capstan.server.storage.rocksdb.StagedRows;
 import io.capstan.server.strong.apply.AppliedRecords;
 import io.capstan.server.strong.apply.StoredRecords;
 import io.capstan.v1.Keyspace;
@@ -19,28 +22,37 @@ import io.capstan.v1.Store;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * The stores of a backup, opened for reading. They are assembled in a temporary directory, with
- * symbolic links to the immutable data files. Not thread-safe.
+ * symbolic links to the immutable data files. Thread-safe until closed.
  */
 final class OpenBackup implements AutoCloseable {
-  private final Path temporary;
+  private final ScratchDirectory temporary;
+  private final BackupManifest manifest;
   private final ShardLayout layout;
   private final List<OpenStore> stores = new ArrayList<>();
 
   private record OpenStore(StoredCheckpoint checkpoint, RowStore store, RowStore.View view) {}
 
   /** Opens a backup whose files are intact. */
-  OpenBackup(BackupStorage storage, BackupManifest manifest) throws IOException {
+  OpenBackup(BackupStorage storage, BackupManifest manifest, Path temporaryRoot)
+      throws IOException {
+    this.manifest = manifest;
     this.layout = ShardLayout.of(manifest.getCluster());
-    this.temporary = Files.createTempDirectory("capstan-restore");
+    try {
+      this.temporary = new ScratchDirectory(temporaryRoot);
+    } catch (IOException e) {
+      throw new StoreException(FileErrors.reason(e), e);
+    }
     try {
       for (StoredCheckpoint checkpoint : manifest.getCheckpointsList()) {
-        Path storeDirectory = temporary.resolve(String.valueOf(stores.size()));
+        Path storeDirectory = scratch().resolve(String.valueOf(stores.size()));
         link(storage, checkpoint, storeDirectory);
         RowStore store = RocksRowStore.openCheckpoint(storeDirectory);
         stores.add(new OpenStore(checkpoint, store, store.uncachedSnapshot()));
@@ -65,21 +77,78 @@ final class OpenBackup implements AutoCloseable {
     }
   }
 
+  BackupManifest manifest() {
+    return manifest;
+  }
+
+  /** Returns a directory for temporary files, which is deleted with this object. */
+  Path scratch() {
+    return temporary.path();
+  }
+
   /** Returns the live rows of a keyspace, for a target cluster with or without format 9. */
   KeyspaceRows rows(Keyspace keyspace, InstantSource clock, boolean hasCrdtStates) {
+    return keyspace.getMode() == Mode.MODE_EVENTUAL
+        ? new KeyspaceRows(keyspace, slices(keyspace, slice -> true), clock, hasCrdtStates)
+        : rowsFrom(keyspace, ByteString.EMPTY, clock);
+  }
+
+  /** Returns the live rows of a STRONG keyspace from a key on, in key order. */
+  KeyspaceRows rowsFrom(Keyspace keyspace, ByteString start, InstantSource clock) {
+    List<KeyspaceRows.Source> sources = new ArrayList<>();
+    for (OpenStore open : storesOf(keyspace)) {
+      for (int shard : open.checkpoint().getShardsList()) {
+        sources.add(
+            new KeyspaceRows.Source(
+                open.view(), List.of(shard), key -> isInItsShard(keyspace, key), start));
+      }
+    }
+    return new KeyspaceRows(keyspace, sources, clock, true);
+  }
+
+  /** Returns the live rows in one slice of an EVENTUAL keyspace. */
+  KeyspaceRows rowsOfSlice(Keyspace keyspace, int slice, InstantSource clock) {
+    return new KeyspaceRows(keyspace, slices(keyspace, each -> each == slice), clock, true);
+  }
+
+  private List<KeyspaceRows.Source> slices(Keyspace keyspace, Predicate<Integer> wanted) {
+    return storesOf(keyspace).stream()
+        .map(
+            open ->
+                new KeyspaceRows.Source(
+                    open.view(),
+                    open.checkpoint().getShardsList().stream().filter(wanted).sorted().toList()))
+        .toList();
+  }
+
+  private List<OpenStore> storesOf(Keyspace keyspace) {
     Store wanted =
         keyspace.getMode() == Mode.MODE_EVENTUAL ? Store.STORE_EVENTUAL : Store.STORE_STRONG;
-    List<KeyspaceRows.Source> sources =
-        stores.stream()
-            .filter(open -> open.checkpoint().getStore() == wanted)
-            .map(
-                open ->
-                    new KeyspaceRows.Source(
-                        open.view(),
-                        open.checkpoint().getShardsList().stream().sorted().toList(),
-                        key -> wanted == Store.STORE_EVENTUAL || isInItsShard(keyspace, key)))
-            .toList();
-    return new KeyspaceRows(keyspace, sources, clock, hasCrdtStates);
+    return stores.stream().filter(open -> open.checkpoint().getStore() == wanted).toList();
+  }
+
+  /** Returns true if the keyspace has a row, which may have expired since the backup. */
+  boolean hasRows(Keyspace keyspace) {
+    return rows(keyspace, InstantSource.fixed(Instant.EPOCH), true).nextLive() != null;
+  }
+
+  /** Estimates the size on disk of one replica of a keyspace. */
+  long bytes(Keyspace keyspace) {
+    return storesOf(keyspace).stream()
+        .flatMap(open -> open.checkpoint().getShardsList().stream())
+        .distinct()
+        .mapToLong(part -> bytes(keyspace, part))
+        .sum();
+  }
+
+  /** Estimates the size on disk of a keyspace's rows in one shard or slice. */
+  long bytes(Keyspace keyspace, int part) {
+    List<RowKey> prefix =
+        List.of(new ShardKeys(part).row(keyspace.getIncarnation(), ByteString.EMPTY));
+    return storesOf(keyspace).stream()
+        .mapToLong(open -> open.store().diskBytes(prefix))
+        .max()
+        .orElse(0);
   }
 
   /** Returns false for a row that a migration had staged, or had not deleted yet. */
@@ -114,11 +183,11 @@ final class OpenBackup implements AutoCloseable {
   }
 
   @Override
-  public void close() {
+  public void close() throws IOException {
     for (OpenStore open : stores) {
       open.view().close();
       open.store().close();
     }
-    StagedRows.delete(temporary);
+    temporary.close();
   }
 }

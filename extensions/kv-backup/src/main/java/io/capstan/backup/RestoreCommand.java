@@ -12,6 +12,7 @@ import io.capstan.client.shell.data.ConnectionFlags;
 import io.capstan.client.shell.output.Durations;
 import io.capstan.protocol.Feature;
 import io.capstan.runtime.Clocks;
+import io.capstan.runtime.Ticker;
 import io.capstan.server.storage.StoreException;
 import io.capstan.v1.ExportedUser;
 import io.capstan.v1.Keyspace;
@@ -107,7 +108,7 @@ final class RestoreCommand implements Callable<Integer> {
       paramLabel = "TIME",
       converter = Durations.class,
       defaultValue = "60s",
-      description = "How long to retry a row that cannot be written: ${DEFAULT-VALUE}.")
+      description = "How long to retry a row or file that cannot be written: ${DEFAULT-VALUE}.")
   private Duration timeout = Duration.ofMinutes(1);
 
   @Option(names = "--json", description = "Prints JSON, one object per line.")
@@ -136,6 +137,7 @@ final class RestoreCommand implements Callable<Integer> {
 
   private int restore(BackupRepository backups, StopSignal stop)
       throws IOException, InterruptedException {
+    long startNanos = Ticker.system().nanos();
     try (CapstanClient client = connection.open(terminal)) {
       BackupManifest backup = choose(backups);
       Map<Keyspace, String> names = names(backup);
@@ -145,11 +147,13 @@ final class RestoreCommand implements Callable<Integer> {
       if (replace) {
         requireReplaceSupport(cluster);
       } else {
-        names.forEach((keyspace, name) -> requireUsableTarget(client, keyspace, name));
+        names.forEach((keyspace, name) -> requireUsableTarget(client, backup, keyspace, name));
       }
       requireIntact(backups, backup, stop);
       boolean sameCluster = Manifests.cluster(backup).equals(Manifests.cluster(cluster));
-      try (OpenBackup open = new OpenBackup(backups.storage(), backup)) {
+      var calls = new LoadCalls(client.admin(), timeout, stop::asked);
+      try (OpenBackup open = new OpenBackup(backups.storage(), backup, location.temporary());
+          FileRestore files = new FileRestore(calls, open, terminal, startNanos)) {
         if (!sameCluster) {
           settings.applyToCluster(names.keySet(), wanted.isEmpty() && as == null);
         }
@@ -158,8 +162,8 @@ final class RestoreCommand implements Callable<Integer> {
           boolean mayRecreate = !sameCluster && !overwrite;
           names.forEach((keyspace, name) -> settings.applyToExisting(keyspace, name, mayRecreate));
         }
-        var rows = new RowRestore(client, open, terminal, timeout, json);
-        if (!(replace ? rows.replace(names) : rows.merge(names, sameCluster))) {
+        var rows = new RowRestore(client, open, files, terminal, timeout, json);
+        if (!(replace ? rows.replace(names) : rows.merge(names, sameCluster, overwrite))) {
           return Exit.UNAVAILABLE.code();
         }
       }
@@ -168,9 +172,8 @@ final class RestoreCommand implements Callable<Integer> {
       return Exit.OK.code();
     } catch (StoreException e) {
       throw CommandFailed.usage(
-          "the backup cannot be opened in %s: %s"
-              .formatted(System.getProperty("java.io.tmpdir"), e.getMessage()),
-          "free up space there, or choose another directory: KV_JAVA_OPTS=-Djava.io.tmpdir=DIR");
+          "the backup cannot be opened in %s: %s".formatted(location.temporary(), e.getMessage()),
+          "free up space there, or choose another directory: --temp-dir DIR");
     }
   }
 
@@ -252,7 +255,8 @@ final class RestoreCommand implements Callable<Integer> {
   }
 
   /** Rejects a target keyspace of another kind or, without {@code --overwrite}, one with rows. */
-  private void requireUsableTarget(CapstanClient client, Keyspace keyspace, String name) {
+  private void requireUsableTarget(
+      CapstanClient client, BackupManifest backup, Keyspace keyspace, String name) {
     ClusterView cluster = client.cluster().toCompletableFuture().join();
     Optional<Keyspace> present = cluster.keyspace(name);
     if (present.isEmpty()) {
@@ -264,7 +268,14 @@ final class RestoreCommand implements Callable<Integer> {
           "add --replace, or restore to another name: --keyspace %s --as NAME"
               .formatted(keyspace.getName()));
     }
-    if (!overwrite && TargetKeyspaces.hasRows(client, name)) {
+    if (present.get().hasLoad()) {
+      String source = present.get().getLoad().getSource();
+      if (!source.equals(FileRestore.sourceOf(backup, keyspace))) {
+        throw CommandFailed.usage(
+            "keyspace \"%s\" is partially restored from %s".formatted(name, source),
+            "to resume, name that backup; to discard its rows, add --replace");
+      }
+    } else if (!overwrite && TargetKeyspaces.hasRows(client, name)) {
       throw CommandFailed.usage(
           "the cluster has a keyspace \"%s\" with rows".formatted(name),
           "to discard them, add --replace; to restore to another name, use --as; to resume after an"

@@ -1,5 +1,7 @@
 package io.capstan.backup;
 
+import static io.capstan.backup.Calls.await;
+
 import io.capstan.client.CapstanClient;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.bulk.load.RowLoad;
@@ -9,116 +11,175 @@ import io.capstan.util.JsonWriter;
 import io.capstan.v1.Keyspace;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 
 /** The step of a restore that writes the rows, into the target keyspaces or their replacements. */
 final class RowRestore {
   private final CapstanClient client;
   private final OpenBackup open;
+  private final FileRestore files;
+  private final VersionRestore versions;
   private final Terminal terminal;
   private final Duration timeout;
   private final boolean json;
 
   RowRestore(
-      CapstanClient client, OpenBackup open, Terminal terminal, Duration timeout, boolean json) {
+      CapstanClient client,
+      OpenBackup open,
+      FileRestore files,
+      Terminal terminal,
+      Duration timeout,
+      boolean json) {
     this.client = client;
     this.open = open;
+    this.files = files;
     this.terminal = terminal;
     this.timeout = timeout;
     this.json = json;
+    this.versions = new VersionRestore(client, open, terminal);
   }
-
-  /** The number of rows written to a keyspace, and the number skipped because they had expired. */
-  private record Restored(long rows, long expired) {}
 
   /** Writes the rows directly into the target keyspaces. Returns false if interrupted. */
-  boolean merge(Map<Keyspace, String> names, boolean sameCluster)
+  boolean merge(Map<Keyspace, String> names, boolean sameCluster, boolean overwrite)
       throws IOException, InterruptedException {
-    names.forEach((keyspace, name) -> TargetKeyspaces.make(client, keyspace, name));
-    String retry = "run the same command again with --overwrite";
+    Set<Keyspace> candidates = files.candidates(names.keySet());
     for (Map.Entry<Keyspace, String> each : names.entrySet()) {
+      Keyspace source = each.getKey();
       String name = each.getValue();
-      int incarnation =
-          client
-              .cluster()
-              .toCompletableFuture()
-              .join()
-              .keyspace(name)
-              .map(Keyspace::getIncarnation)
-              .orElse(0);
-      // In the same keyspace that was backed up, versions and watches continue without being
-      // raised.
-      if (!sameCluster || incarnation != each.getKey().getIncarnation()) {
-        new VersionRestore(client, open, terminal).raise(each.getKey(), name);
+      boolean ingests =
+          files.resumes(source, name)
+              || (candidates.contains(source) && canIngest(name, overwrite));
+      prepare(source, name, sameCluster);
+      if (ingests) {
+        files.begin(source, name);
       }
-      terminal.say("restoring " + name);
-      Optional<Restored> restored = load(each.getKey(), name, retry);
-      if (restored.isEmpty()) {
-        terminal.say("kv: interrupted: keyspace \"%s\" is partially restored".formatted(name));
-        terminal.say("    " + retry);
+    }
+    Map<String, Restored> ingested = new LinkedHashMap<>();
+    for (Map.Entry<Keyspace, String> each : names.entrySet()) {
+      if (files.isClosed(each.getValue())) {
+        terminal.say("restoring " + each.getValue());
+        ingested.put(each.getValue(), ingest(each.getKey(), each.getValue()));
+      }
+    }
+    // Puts come last, because only --overwrite resumes a restore once they have begun.
+    for (Map.Entry<Keyspace, String> each : names.entrySet()) {
+      if (!files.isClosed(each.getValue()) && !putAndPrint(each.getKey(), each.getValue())) {
         return false;
       }
-      print(name, restored.get().rows(), restored.get().expired());
     }
+    files.finish();
+    ingested.forEach(this::print);
     return true;
   }
+
+  /**
+   * Returns false if the rows must be merged with existing ones, or with the states of deleted
+   * CRDTs.
+   */
+  private boolean canIngest(String name, boolean overwrite) {
+    Optional<Keyspace> target = await(client.cluster()).keyspace(name);
+    return target.isEmpty()
+        || !(target.get().getSiblings() || (overwrite && TargetKeyspaces.hasRows(client, name)));
+  }
+
+  private void prepare(Keyspace source, String name, boolean sameCluster) {
+    TargetKeyspaces.make(client, source, name);
+    int incarnation =
+        await(client.cluster()).keyspace(name).map(Keyspace::getIncarnation).orElse(0);
+    // In the same keyspace that was backed up, versions and watches continue without being raised.
+    if (!sameCluster || incarnation != source.getIncarnation()) {
+      versions.raise(source, name);
+    }
+  }
+
+  private boolean putAndPrint(Keyspace source, String name)
+      throws IOException, InterruptedException {
+    String retry = "run the same command again with --overwrite";
+    terminal.say("restoring " + name);
+    Optional<Restored> restored = put(source, name, retry);
+    if (restored.isEmpty()) {
+      terminal.say("kv: interrupted: keyspace \"%s\" is partially restored".formatted(name));
+      terminal.say("    " + retry);
+      return false;
+    }
+    print(name, restored.get());
+    return true;
+  }
+
+  /** A filled keyspace that will take the name of a live one. */
+  private record Replacement(Keyspace source, Keyspace staging, String name, Restored restored) {}
 
   /**
    * Loads all keyspaces under temporary names, then swaps them in. Returns false if interrupted.
    */
   boolean replace(Map<Keyspace, String> names) throws IOException, InterruptedException {
-    List<String> temporary = names.values().stream().map(TargetKeyspaces::temporaryName).toList();
-    TargetKeyspaces.dropTemporary(client, temporary, terminal); // left by a restore that was killed
-    VersionRestore versions = new VersionRestore(client, open, terminal);
+    Map<String, Keyspace> sources = new LinkedHashMap<>();
+    names.forEach((source, name) -> sources.put(TargetKeyspaces.temporaryName(name), source));
+    List<String> temporary = List.copyOf(sources.keySet());
+    TargetKeyspaces.dropTemporary(
+        client,
+        temporary,
+        left -> !files.resumes(Objects.requireNonNull(sources.get(left.getName())), left.getName()),
+        terminal);
     try {
-      Map<String, Restored> loaded = new LinkedHashMap<>();
-      Map<String, Keyspace> replacements = new LinkedHashMap<>();
+      Set<Keyspace> candidates = files.candidates(names.keySet());
+      List<Replacement> replacements = new ArrayList<>();
       for (Map.Entry<Keyspace, String> each : names.entrySet()) {
-        String staging = TargetKeyspaces.temporaryName(each.getValue());
-        terminal.say("restoring %s as %s".formatted(each.getValue(), staging));
-        TargetKeyspaces.makeReplacement(client, each.getKey(), staging, each.getValue());
-        versions.raiseReplacement(each.getKey(), staging, each.getValue());
-        replacements.put(
-            each.getValue(),
-            client
-                .admin()
-                .latestCluster()
-                .toCompletableFuture()
-                .join()
-                .keyspace(staging)
-                .orElseThrow());
-        Optional<Restored> restored = load(each.getKey(), staging, "run the same command again");
-        if (restored.isEmpty()) {
+        Optional<Replacement> filled =
+            fillReplacement(each.getKey(), each.getValue(), candidates.contains(each.getKey()));
+        if (filled.isEmpty()) {
           terminal.say("kv: interrupted: no keyspace was replaced");
           return false;
         }
-        loaded.put(each.getValue(), restored.get());
+        replacements.add(filled.get());
       }
-      names.forEach(
-          (keyspace, name) -> {
-            // Raise the versions again, above any that the live keyspace issued during the load.
-            versions.raiseReplacement(keyspace, TargetKeyspaces.temporaryName(name), name);
-            var unused =
-                client
-                    .admin()
-                    .replaceKeyspace(name, Objects.requireNonNull(replacements.get(name)))
-                    .toCompletableFuture()
-                    .join();
-            Restored restored = Objects.requireNonNull(loaded.get(name));
-            print(name, restored.rows(), restored.expired());
-          });
+      files.finish();
+      replacements.forEach(this::swap);
       return true;
     } finally {
-      TargetKeyspaces.dropTemporary(client, temporary, terminal);
+      TargetKeyspaces.dropTemporary(client, temporary, left -> !left.hasLoad(), terminal);
     }
   }
 
-  private Optional<Restored> load(Keyspace keyspace, String name, String retry)
+  private Optional<Replacement> fillReplacement(Keyspace source, String name, boolean ingests)
+      throws IOException, InterruptedException {
+    String staging = TargetKeyspaces.temporaryName(name);
+    terminal.say("restoring %s as %s".formatted(name, staging));
+    TargetKeyspaces.makeReplacement(client, source, staging, name);
+    versions.raiseReplacement(source, staging, name);
+    Keyspace made = await(client.admin().latestCluster()).keyspace(staging).orElseThrow();
+    if (ingests || made.hasLoad()) {
+      files.begin(source, staging);
+    }
+    Optional<Restored> restored =
+        files.isClosed(staging)
+            ? Optional.of(ingest(source, staging))
+            : put(source, staging, "run the same command again");
+    return restored.map(rows -> new Replacement(source, made, name, rows));
+  }
+
+  private void swap(Replacement replacement) {
+    // Raise the versions again, above any that the live keyspace issued during the load.
+    versions.raiseReplacement(
+        replacement.source(), replacement.staging().getName(), replacement.name());
+    var unused = await(client.admin().replaceKeyspace(replacement.name(), replacement.staging()));
+    print(replacement.name(), replacement.restored());
+  }
+
+  private Restored ingest(Keyspace source, String name) throws IOException {
+    Restored restored = files.fill(name);
+    TargetKeyspaces.alter(client, name, source.getOptions());
+    return restored;
+  }
+
+  private Optional<Restored> put(Keyspace keyspace, String name, String retry)
       throws IOException, InterruptedException {
     int format = client.cluster().toCompletableFuture().join().toProto().getFormat();
     KeyspaceRows rows =
@@ -134,7 +195,9 @@ final class RowRestore {
     return Optional.of(new Restored(loaded.rows(), rows.expired()));
   }
 
-  private void print(String name, long rows, long expired) {
+  private void print(String name, Restored restored) {
+    long rows = restored.rows();
+    long expired = restored.expired();
     if (json) {
       JsonWriter.print(
           terminal.out(),

@@ -61,7 +61,9 @@ final class SettingsRestore {
           supported
               ? refusalOf(client.admin().alterKeyspace(pin))
               : Optional.of("the upgrade from release 2 is not finished");
-      if (refusal.isPresent() && !(supported && mayRecreate && recreateIfEmpty(keyspace, name))) {
+      boolean isClosed = target.keyspace(name).orElseThrow().hasLoad();
+      if (refusal.isPresent()
+          && !(supported && mayRecreate && !isClosed && recreateIfEmpty(keyspace, name))) {
         terminal.warn(
             "keyspace \"%s\" is restored without its pin: %s".formatted(name, refusal.get()));
       }
@@ -79,7 +81,7 @@ final class SettingsRestore {
   /** Swaps in a pinned keyspace, which keeps the grants. Returns false if the target remains. */
   private boolean recreateIfEmpty(Keyspace keyspace, String name) {
     String staging = TargetKeyspaces.temporaryName(name);
-    TargetKeyspaces.dropTemporary(client, List.of(staging), terminal);
+    TargetKeyspaces.dropTemporary(client, List.of(staging), any -> true, terminal);
     try {
       var created =
           client
@@ -94,7 +96,7 @@ final class SettingsRestore {
       terminal.say("recreated the empty keyspace \"%s\" to pin it".formatted(name));
       return true;
     } finally {
-      TargetKeyspaces.dropTemporary(client, List.of(staging), terminal);
+      TargetKeyspaces.dropTemporary(client, List.of(staging), any -> true, terminal);
     }
   }
 

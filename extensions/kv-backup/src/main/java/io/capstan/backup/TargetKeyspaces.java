@@ -19,6 +19,7 @@ import io.capstan.v1.Mode;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 
 /** Administrative operations on the keyspaces that a restore writes to. All methods block. */
 final class TargetKeyspaces {
@@ -73,11 +74,13 @@ final class TargetKeyspaces {
     return "restoring-" + Sha256.hex(name.getBytes(UTF_8)).substring(0, 16);
   }
 
-  static void dropTemporary(CapstanClient client, List<String> names, Terminal terminal) {
+  /** Drops those of the named keyspaces that exist and are {@code unwanted}. */
+  static void dropTemporary(
+      CapstanClient client, List<String> names, Predicate<Keyspace> unwanted, Terminal terminal) {
     try {
       ClusterView cluster = client.admin().latestCluster().toCompletableFuture().join();
       names.stream()
-          .filter(name -> cluster.keyspace(name).isPresent())
+          .filter(name -> cluster.keyspace(name).filter(unwanted).isPresent())
           .forEach(name -> client.admin().dropKeyspace(name).toCompletableFuture().join());
     } catch (CompletionException e) {
       terminal.warn(

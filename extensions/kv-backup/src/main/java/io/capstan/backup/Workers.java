@@ -49,11 +49,16 @@ final class Workers implements AutoCloseable {
           try {
             task.run();
           } catch (IOException | RuntimeException | Error e) {
-            failure.compareAndSet(null, e);
+            fail(e);
           } finally {
             idle.release();
           }
         });
+  }
+
+  /** Records a failure, unless there is an earlier one. May be called by a task. */
+  void fail(Throwable cause) {
+    failure.compareAndSet(null, cause);
   }
 
   /** Waits for all tasks, and throws the first failure. */

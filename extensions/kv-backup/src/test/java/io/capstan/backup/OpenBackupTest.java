@@ -49,7 +49,7 @@ class OpenBackupTest {
             Shard.newBuilder().setId(1).setFirstSlice(boundary).setSlices(Token.SLICES - boundary));
     var keyspace =
         Keyspace.newBuilder().setIncarnation(1).setMode(Mode.MODE_STRONG).setPinned(pinned);
-    try (var backup = new OpenBackup(new DirectoryStorage(root), manifest.build())) {
+    try (var backup = new OpenBackup(new DirectoryStorage(root), manifest.build(), root)) {
       KeyspaceRows rows = backup.rows(keyspace.build(), Clocks.system(), true);
       assertEquals(owner, new String(Objects.requireNonNull(rows.next()).value(), UTF_8));
       assertNull(rows.next());

@@ -10,6 +10,8 @@ import io.capstan.v1.EndCheckpointRequest;
 import io.capstan.v1.EndCheckpointResponse;
 import io.capstan.v1.ExportUsersRequest;
 import io.capstan.v1.ExportUsersResponse;
+import io.capstan.v1.LoadRequest;
+import io.capstan.v1.LoadResponse;
 import io.capstan.v1.PauseTransactionsRequest;
 import io.capstan.v1.PauseTransactionsResponse;
 import io.capstan.v1.ReadCheckpointRequest;
@@ -52,6 +54,10 @@ public final class BackupCalls {
   public CompletableFuture<ExportUsersResponse> exportUsers(String address, Duration limit) {
     return call(
         stub(address, limit), BackupStub::exportUsers, ExportUsersRequest.getDefaultInstance());
+  }
+
+  public CompletableFuture<LoadResponse> load(String address, LoadRequest request, Duration limit) {
+    return call(stub(address, limit), BackupStub::load, request);
   }
 
   private BackupStub stub(String address, Duration limit) {

@@ -4,10 +4,13 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.capstan.log.v1.Batch;
 import io.capstan.log.v1.Command;
+import io.capstan.log.v1.LoadStep;
 import io.capstan.log.v1.ShardEntry;
 import io.capstan.log.v1.Write;
+import io.capstan.v1.LoadFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 
 /** The encoding of a {@link ShardEntry} after a format byte. The log supplies the checksum. */
 public final class EntryCodec {
@@ -21,10 +24,13 @@ public final class EntryCodec {
   private static final int FORMAT_2 = 2;
 
   /**
-   * The format that adds kept and repeated expiries, and copies of idempotency records. It stops
-   * release 3.
+   * The format that adds kept and repeated expiries, loads, and copies of idempotency records. It
+   * stops release 3.
    */
   public static final int FORMAT_MAX = 3;
+
+  /** The tag and value of the last field of an entry that has files. */
+  private static final short HAS_FILES = (ShardEntry.HAS_FILES_FIELD_NUMBER << 11) | 1;
 
   private EntryCodec() {}
 
@@ -59,6 +65,7 @@ public final class EntryCodec {
           command.getIdempotency().getCopyKeyspacesCount() > 0
               || command.getTransaction().getStepsList().stream()
                   .anyMatch(step -> step.getWrite().getKeepExpiry());
+      case LOAD -> true;
       default -> false;
     };
   }
@@ -67,8 +74,32 @@ public final class EntryCodec {
     return batch.getWritesList().stream().anyMatch(Write::getKeepExpiry);
   }
 
+  private static boolean hasFiles(ShardEntry entry) {
+    for (int i = 0; i < entry.getCommandsCount(); i++) {
+      if (entry.getCommands(i).getLoad().hasIngest()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Returns the files that an encoded entry ingests. Parses only the entries that may have any. */
+  public static List<LoadFile> files(ByteBuffer entry) {
+    if (entry.remaining() < Short.BYTES
+        || entry.getShort(entry.limit() - Short.BYTES) != HAS_FILES) {
+      return List.of();
+    }
+    return decode(entry).getCommandsList().stream()
+        .map(Command::getLoad)
+        .filter(LoadStep::hasIngest)
+        .map(LoadStep::getFile)
+        .toList();
+  }
+
   /** Encodes an entry in the lowest format that can represent it. */
-  public static byte[] encode(ShardEntry entry) {
+  public static byte[] encode(ShardEntry unmarked) {
+    ShardEntry entry =
+        hasFiles(unmarked) ? unmarked.toBuilder().setHasFiles(true).build() : unmarked;
     byte[] bytes = new byte[1 + entry.getSerializedSize()];
     bytes[0] = (byte) formatOf(entry);
     try {

@@ -21,6 +21,7 @@ public final class FirstRelease {
           MIGRATION,
           ADOPT_SESSION,
           TRANSACTION,
+          LOAD,
           KIND_NOT_SET ->
           false;
     };

@@ -61,6 +61,7 @@ public final class ShardState {
   private final Histories histories = new Histories();
   private final IdempotencyTable idempotency = new IdempotencyTable();
   private final TransactionTable transactions = new TransactionTable();
+  private final ShardLoads loads = new ShardLoads();
   private Map<Integer, History.Added> added = Map.of();
   private final TreeSet<Integer> droppedKeyspaces = new TreeSet<>(Integer::compareUnsigned);
 
@@ -71,6 +72,7 @@ public final class ShardState {
     ShardState state = new ShardState();
     state.time = ShardTime.of(row);
     state.transactions.restore(row);
+    state.loads.restore(row);
     state.versionOffset = row.getVersionOffset();
     state.ownership = row.hasOwnership() ? row.getOwnership() : null;
     state.droppedKeyspaces.addAll(row.getDroppedKeyspacesList());
@@ -138,6 +140,10 @@ public final class ShardState {
     return transactions;
   }
 
+  public ShardLoads loads() {
+    return loads;
+  }
+
   public int sessionCount() {
     return sessions.size();
   }
@@ -159,6 +165,7 @@ public final class ShardState {
             .setVersionOffset(versionOffset)
             .addAllDroppedKeyspaces(droppedKeyspaces);
     transactions.save(row);
+    loads.save(row);
     return (ownership == null ? row : row.setOwnership(ownership)).build();
   }
 
@@ -232,6 +239,10 @@ public final class ShardState {
         yield Outcomes.DONE;
       }
       case RAISE_VERSIONS -> raiseVersions(command.getRaiseVersions(), at, rows);
+      case LOAD ->
+          droppedKeyspaces.contains(command.getKeyspaceIncarnation())
+              ? Outcomes.dropped(command.getKeyspaceIncarnation())
+              : loads.apply(command.getLoad(), at, time);
       case MARK -> Outcomes.DONE;
       case FIND_OUTCOME -> sessions.once(command, time.millis(), () -> Outcomes.FENCED);
       case TRANSACTION ->
@@ -312,6 +323,7 @@ public final class ShardState {
       rows.drop(incarnation);
       histories.drop(incarnation);
       idempotency.drop(incarnation);
+      loads.drop(incarnation);
     }
     return WriteOutcome.newBuilder().setApplied(true).setExisted(existed).build();
   }

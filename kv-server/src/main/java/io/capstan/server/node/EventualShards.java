@@ -4,6 +4,8 @@ import io.capstan.runtime.Stamper;
 import io.capstan.runtime.Ticker;
 import io.capstan.runtime.Timers;
 import io.capstan.server.cluster.clock.PeerClocks;
+import io.capstan.server.cluster.load.ReceivedFiles;
+import io.capstan.server.cluster.load.SliceLoader;
 import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.placement.ArrivingSlices;
@@ -176,6 +178,17 @@ final class EventualShards implements AutoCloseable {
         new ConflictPages(replicas.storage.rows(), replicas.rows),
         new SliceDigests(replicas.self, replicas.view, replicas.rows, scans),
         timers);
+  }
+
+  SliceLoader newLoader(ReceivedFiles files) {
+    return new SliceLoader(
+        files,
+        replicas.slices,
+        replicas.receiver.ingestion(),
+        replicas.own.takingOldRows(),
+        replicas.writer,
+        replicas.storage.rows(),
+        replicas.storage.completeness());
   }
 
   /** Creates the component that transfers slices to and from this node until {@link #close}. */

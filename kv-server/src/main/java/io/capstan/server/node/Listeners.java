@@ -119,7 +119,10 @@ final class Listeners {
                 parts.strong.snapshots().answer(request).toBuilder()
                     .setBusy(parts.threads.workerLag().isHigh())
                     .build(),
-            parts.bulk::answer,
+            request ->
+                request.hasLoadChunk()
+                    ? parts.loads.fetcher().answer(request.getLoadChunk())
+                    : parts.bulk.answer(request),
             () -> MetadataApplier.replica(parts.storage.strong().get()),
             parts.strong.check()::answer,
             request -> StaleDiskCheck.answer(request, parts.strong.raft(), parts.view.get()),
@@ -144,6 +147,7 @@ final class Listeners {
         new BackupService(
             parts.backups.checkpoints(),
             parts.backups.pauses(),
+            parts.loads.requests()::answer,
             users,
             parts.access,
             parts.threads.backup()),

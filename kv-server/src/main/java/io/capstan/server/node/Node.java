@@ -184,6 +184,7 @@ public final class Node implements AutoCloseable {
     if (parts.backups.checkpoints().hasOpen()) {
       parts.threads.backup().execute(parts.backups.checkpoints()::endIdle);
     }
+    parts.loads.cleanup().start();
     parts.strong.check().run(parts.view.get());
     parts.readiness.recheck();
     parts.strong.housekeeping().replicateDrops(parts.view.get());
@@ -210,6 +211,7 @@ public final class Node implements AutoCloseable {
         List.<AutoCloseable>of(
             parts.bulk,
             parts.backups.checkpoints(),
+            parts.loads,
             parts.eventual,
             parts.strong.raft(),
             parts.cluster.peers(),

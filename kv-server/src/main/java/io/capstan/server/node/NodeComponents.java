@@ -57,6 +57,7 @@ final class NodeComponents {
   final EventualShards eventual;
   final PlacementKeeper placement;
   final Backups backups;
+  final Loads loads;
 
   final InFlight inFlight;
   final SliceLoad load;
@@ -144,7 +145,9 @@ final class NodeComponents {
     requests = new RecentRequests(metrics::requests, seams.ticker());
     liveness = new LivenessCheck(seams.ticker());
     access = new Access(view, seams.clock(), Audit.writer());
-    management = Management.of(this); // Last, because it reads the other fields.
+    // These come last, because they read the other fields.
+    loads = Loads.of(this);
+    management = Management.of(this);
     watch();
   }
 

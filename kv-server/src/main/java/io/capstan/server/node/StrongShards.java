@@ -6,8 +6,10 @@ import io.capstan.server.node.config.ServerConfig;
 import io.capstan.server.node.scheduling.BackgroundScans;
 import io.capstan.server.observability.metrics.Metric;
 import io.capstan.server.observability.metrics.Metrics;
+import io.capstan.server.storage.LoadPaths;
 import io.capstan.server.storage.files.NodeDirectory;
 import io.capstan.server.strong.apply.ShardSnapshots;
+import io.capstan.server.strong.apply.SideloadedFiles;
 import io.capstan.server.strong.log.RaftSettings;
 import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.strong.raft.RaftGroup;
@@ -99,6 +101,7 @@ record StrongShards(
             rows,
             copies,
             metadataCopy,
+            new SideloadedFiles(new LoadPaths(directory.loads())),
             shard -> {
               snapshots.end(shard);
               bulk.exports().release(ShardExporter.ofShard(shard));

@@ -1,5 +1,7 @@
 package io.capstan.server.storage;
 
+import java.nio.file.Path;
+
 /**
  * Sorted entries that are collected outside a store, and then added to it at once. They override
  * whatever the store has for their keys. Not thread-safe.
@@ -7,6 +9,14 @@ package io.capstan.server.storage;
 public interface Staging extends AutoCloseable {
   /** Adds an entry. Keys must be in strictly ascending order. */
   void add(byte[] key, byte[] value);
+
+  /**
+   * Adds a finished SST file on the store's disk, which stays in place and must overlap no other
+   * entries.
+   */
+  default void adopt(Path file) {
+    throw new UnsupportedOperationException("a store without files");
+  }
 
   /** Ends the entries, of which there must be at least one, and does the slow part of the work. */
   default void finish() {}

@@ -5,6 +5,7 @@ import io.capstan.peer.v1.CopyMetadataResponse;
 import io.capstan.peer.v1.PeerGrpc;
 import io.capstan.peer.v1.TransferResponse;
 import io.capstan.server.transport.budget.PortPolicy;
+import io.capstan.v1.BackupGrpc;
 import io.capstan.v1.BatchGetResponse;
 import io.capstan.v1.CompareAndSetResponse;
 import io.capstan.v1.GetClusterResponse;
@@ -30,6 +31,9 @@ final class DataPortPolicy implements PortPolicy {
 
   /** Room for a list of about 40,000 files. */
   private static final long CHECKPOINT_BYTES_MAX = 4 << 20;
+
+  /** Room for one chunk of a file. */
+  private static final long LOAD_BYTES_MAX = 4 << 20;
 
   /** The reads that are cheap to retry. A refused ReadCheckpoint would restart a backup's copy. */
   private static final Set<Class<?>> READS =
@@ -64,6 +68,9 @@ final class DataPortPolicy implements PortPolicy {
   public long parsedBytesMax(MethodDescriptor<?, ?> method) {
     if (method.equals(PeerGrpc.getShareCheckpointMethod())) {
       return CHECKPOINT_BYTES_MAX;
+    }
+    if (method.equals(BackupGrpc.getLoadMethod())) {
+      return LOAD_BYTES_MAX;
     }
     return KeyValueGrpc.SERVICE_NAME.equals(method.getServiceName())
             || method.equals(PeerGrpc.getReplicateMethod())

@@ -13,6 +13,7 @@ import io.capstan.transport.TlsFiles;
 import io.capstan.v1.AdminGrpc;
 import io.capstan.v1.BackupGrpc;
 import io.capstan.v1.GetNodeStatusRequest;
+import io.capstan.v1.LoadRequest;
 import io.capstan.v1.PauseTransactionsRequest;
 import io.capstan.v1.Role;
 import io.capstan.v1.SetUserRequest;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class BackupRolesTest {
   @Test
-  void startingOrEndingAPauseNeedsTheBackupRole(@TempDir Path directory) throws IOException {
+  void aPauseNeedsTheBackupRoleWhichAllowsNoLoad(@TempDir Path directory) throws IOException {
     CompanyCa ca = CompanyCa.create(directory);
     ca.run(
         """
@@ -55,6 +56,9 @@ class BackupRolesTest {
         grant(admin, Role.ROLE_BACKUP);
         assertEquals(1, backup.pauseTransactions(pause).getShardsCount());
       }
+      var load = LoadRequest.newBuilder().setGetPosition(true).build();
+      var refusal = assertThrows(StatusRuntimeException.class, () -> backup.load(load));
+      assertEquals(Failure.PERMISSION_DENIED, GrpcErrors.fromStatus(refusal).failure());
     }
   }
 

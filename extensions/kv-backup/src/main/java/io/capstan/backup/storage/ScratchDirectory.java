@@ -18,7 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * A private temporary directory. Its process holds a file lock in it, which lets a later process
  * recognize and delete the directory of one that was killed.
  */
-final class ScratchDirectory implements AutoCloseable {
+public final class ScratchDirectory implements AutoCloseable {
   private static final String PREFIX = "capstan-backup-scratch-";
   private static final String LOCK = "in-use";
 
@@ -28,7 +28,7 @@ final class ScratchDirectory implements AutoCloseable {
   private final Path path;
   private final FileChannel lock;
 
-  ScratchDirectory(Path parent) throws IOException {
+  public ScratchDirectory(Path parent) throws IOException {
     path = Files.createTempDirectory(parent.toRealPath(), PREFIX);
     OPEN.add(path);
     // The lock file gets its name only once it is locked.
@@ -57,7 +57,7 @@ final class ScratchDirectory implements AutoCloseable {
     }
   }
 
-  Path path() {
+  public Path path() {
     return path;
   }
 

@@ -454,6 +454,26 @@ public final class ClusterState {
     return present;
   }
 
+  /**
+   * Resolves the {@link #keyspace} of a read or write, and throws UNAVAILABLE while a restore has
+   * closed it.
+   */
+  public Keyspace served(String name, int incarnation) {
+    Keyspace keyspace = keyspace(name, incarnation);
+    if (keyspace.hasLoad()) {
+      throw CapstanException.of(Failure.UNAVAILABLE, LoadTransition.describe(keyspace));
+    }
+    return keyspace;
+  }
+
+  /**
+   * Returns true if a restore has closed this EVENTUAL keyspace, whose replicas then differ on
+   * purpose.
+   */
+  public boolean isLoading(int incarnation) {
+    return eventual.getOrDefault(incarnation, Keyspace.getDefaultInstance()).hasLoad();
+  }
+
   public boolean hasKeyspace(String name) {
     return keyspaces.containsKey(name);
   }

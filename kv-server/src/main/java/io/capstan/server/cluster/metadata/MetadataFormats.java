@@ -57,6 +57,7 @@ final class MetadataFormats {
       case RAISE_FORMAT -> Feature.CLUSTER_FORMAT;
       case REPLACE_KEYSPACE -> Feature.KEYSPACE_REPLACEMENT;
       case ALLOW_REJOIN, REJOIN_NODE -> Feature.REJOIN;
+      case CHANGE_LOAD -> Feature.LOADS;
       case CHANGE_SHARDS -> Feature.RESHARDING;
       case BOOTSTRAP -> command.getBootstrap().getFormat() == 0 ? null : Feature.CLUSTER_FORMAT;
       case ADD_NODE, DROP_KEYSPACE, KIND_NOT_SET -> null;

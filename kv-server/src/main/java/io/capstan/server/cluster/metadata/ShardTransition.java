@@ -82,6 +82,10 @@ public final class ShardTransition {
     if (plan.getMigrationsCount() == 0) {
       return after.build();
     }
+    Optional<String> hold = LoadTransition.migrationHold(state.metadata());
+    if (hold.isPresent()) {
+      throw invalid("shards cannot be split or merged while " + hold.get());
+    }
     after.setInitialShards(state.layout().initialCount()).setNextShard(state.nextShard());
     after.setMetadataGroup(state.metadataGroup());
     plan.getShardsList().forEach(shard -> create(state, shard.getReplicasList(), after));

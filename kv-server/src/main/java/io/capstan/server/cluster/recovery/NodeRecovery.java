@@ -10,6 +10,7 @@ import io.capstan.server.cluster.metadata.SingleNodeRecovery;
 import io.capstan.server.cluster.metadata.StagedMetadataSnapshot;
 import io.capstan.server.eventual.replica.Completeness;
 import io.capstan.server.node.scheduling.BackgroundScans;
+import io.capstan.server.storage.LoadPaths;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.files.FileOps;
 import io.capstan.server.storage.files.Identity;
@@ -18,6 +19,7 @@ import io.capstan.server.storage.files.NodeDirectory;
 import io.capstan.server.storage.rocksdb.RocksOptions;
 import io.capstan.server.storage.rocksdb.RocksRowStore;
 import io.capstan.server.strong.apply.ShardApplier;
+import io.capstan.server.strong.apply.SideloadedFiles;
 import io.capstan.server.strong.log.LogPosition;
 import io.capstan.server.strong.raft.storage.LogEnd;
 import io.capstan.server.strong.raft.storage.LoneVoter;
@@ -77,6 +79,7 @@ public final class NodeRecovery implements AutoCloseable {
             () -> rows,
             new StagedSnapshots(files, directory.copies()),
             new StagedMetadataSnapshot(files, directory.metadataCopy()),
+            new SideloadedFiles(new LoadPaths(directory.loads())),
             shard -> {},
             view,
             () -> false,

@@ -54,7 +54,7 @@ public final class Routing {
   /** Resolves the header's keyspace, or throws if the sender routes but cannot place its keys. */
   public static Keyspace namedKeyspace(ClusterState state, OperationRequest request) {
     OperationHeader header = request.header();
-    Keyspace keyspace = state.keyspace(header.getKeyspace(), header.getKeyspaceIncarnation());
+    Keyspace keyspace = state.served(header.getKeyspace(), header.getKeyspaceIncarnation());
     if (request.isRouted() && !request.context().getKnowsEventualTags()) {
       EventualTags.requireUntagged(keyspace);
     }

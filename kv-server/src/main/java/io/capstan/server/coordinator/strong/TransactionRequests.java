@@ -82,7 +82,7 @@ public final class TransactionRequests {
   /** Resolves a step's keyspace, or throws if it does not support transactions. */
   public static Keyspace resolve(ClusterState state, OperationHeader header, Transact.Step step) {
     Keyspace keyspace =
-        state.keyspace(TransactSteps.keyspace(header, step), step.getKeyspaceIncarnation());
+        state.served(TransactSteps.keyspace(header, step), step.getKeyspaceIncarnation());
     if (keyspace.getMode() == Mode.MODE_EVENTUAL) {
       throw CapstanException.of(
           Failure.OPERATION_UNSUPPORTED,

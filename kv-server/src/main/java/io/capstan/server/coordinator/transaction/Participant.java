@@ -122,6 +122,8 @@ public final class Participant implements ShardCalls {
     if (message.hasInquire()
         || message.hasCleanUp()
         || command.hasAdoptSession()
+        || command.getLoad().hasBegin()
+        || command.getLoad().hasEnd()
         || command.getMigration().getKindCase() != MigrationStep.KindCase.KIND_NOT_SET) {
       return command;
     }

@@ -18,6 +18,7 @@ import io.capstan.server.storage.ShardKeys;
 import io.capstan.server.storage.Staging;
 import io.capstan.server.storage.StoreException;
 import io.capstan.util.Sha256;
+import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.Arrays;
@@ -84,6 +85,22 @@ public record SliceIngestion(
     return isComplete.get();
   }
 
+  /**
+   * Works like {@link #append} for one finished SST file, which it does not rewrite.
+   *
+   * @param tree the tree of the file's rows, which the caller has checked
+   */
+  public boolean appendFile(
+      KeyspaceSlice slice, Path file, byte[] firstKey, MerkleTree tree, BooleanSupplier isWanted) {
+    AtomicBoolean ingested = new AtomicBoolean();
+    try (Staging staging = store.stage()) {
+      staging.adopt(file);
+      var segment = new Segment(slice, firstKey, staging, tree);
+      writer.indexes().ingesting(List.of(slice), () -> ingested.set(ingest(segment, isWanted)));
+    }
+    return ingested.get();
+  }
+
   private boolean appendSegments(
       KeyspaceSlice slice, Iterator<Entry> rows, BooleanSupplier isWanted) {
     while (rows.hasNext()) {
@@ -93,10 +110,6 @@ public record SliceIngestion(
         if (first != null && !ingest(new Segment(slice, first, staging, tree), isWanted)) {
           return false;
         }
-      } catch (InterruptedException e) {
-        throw canceled();
-      } catch (ExecutionException e) {
-        throw new StoreException("Cannot ingest the rows of " + slice + ": " + e.getCause(), e);
       }
     }
     return true;
@@ -135,7 +148,18 @@ public record SliceIngestion(
     return first;
   }
 
-  private boolean ingest(Segment segment, BooleanSupplier isWanted)
+  private boolean ingest(Segment segment, BooleanSupplier isWanted) {
+    try {
+      return ingestAfterCompaction(segment, isWanted);
+    } catch (InterruptedException e) {
+      throw canceled();
+    } catch (ExecutionException e) {
+      throw new StoreException(
+          "Cannot ingest the rows of " + segment.slice() + ": " + e.getCause(), e);
+    }
+  }
+
+  private boolean ingestAfterCompaction(Segment segment, BooleanSupplier isWanted)
       throws InterruptedException, ExecutionException {
     segment.staging().finish();
     for (int i = 0; i < COMPACTION_POLLS_MAX && segment.staging().shouldWait(); i++) {

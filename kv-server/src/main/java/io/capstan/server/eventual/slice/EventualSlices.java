@@ -36,12 +36,13 @@ public record EventualSlices(String self, MembershipView view) {
 
   /**
    * Returns the shared slices for anti-entropy, excluding any that either node still awaits from a
-   * transfer. Each pair of nodes starts at a different offset, so that a returning node does not
-   * receive the same rows from all peers at once.
+   * transfer or a restore. Each pair of nodes starts at a different offset, so that a returning
+   * node does not receive the same rows from all peers at once.
    */
   public List<KeyspaceSlice> compared(String node) {
     List<KeyspaceSlice> compared =
         shared(node).stream()
+            .filter(each -> !view.get().isLoading(each.keyspaceIncarnation()))
             .filter(each -> !awaitsRows(each.slice(), self) && !awaitsRows(each.slice(), node))
             .collect(Collectors.toCollection(ArrayList::new));
     Collections.rotate(compared, (self + node).hashCode() * SPREAD);

@@ -186,7 +186,7 @@ public final class TombstoneGc {
     for (ReplicaAnswer answer : answers) {
       for (RemovableAnswer.Keyspace each : answer.getRemovable().getKeyspacesList()) {
         int keyspace = each.getIncarnation();
-        for (int slice : exists(state, keyspace) ? slices : List.<Integer>of()) {
+        for (int slice : isOpen(state, keyspace) ? slices : List.<Integer>of()) {
           if (Math.max(fromMillis(each, slice), state.purgedMillis(keyspace, slice))
               < beforeMillis) {
             due.computeIfAbsent(keyspace, unused -> new TreeSet<>()).add(slice);
@@ -203,9 +203,9 @@ public final class TombstoneGc {
         : removable.getSliceFromMillisOrDefault(slice, Long.MAX_VALUE);
   }
 
-  private static boolean exists(ClusterState state, int keyspace) {
+  private static boolean isOpen(ClusterState state, int keyspace) {
     return state.metadata().getKeyspacesList().stream()
-        .anyMatch(each -> each.getIncarnation() == keyspace);
+        .anyMatch(each -> each.getIncarnation() == keyspace && !each.hasLoad());
   }
 
   private List<ReplicaAnswer> sendToAll(GcScope scope, List<String> targets, ReplicaRequest message)

@@ -11,6 +11,8 @@ import io.capstan.v1.EndCheckpointRequest;
 import io.capstan.v1.EndCheckpointResponse;
 import io.capstan.v1.ExportUsersRequest;
 import io.capstan.v1.ExportUsersResponse;
+import io.capstan.v1.LoadRequest;
+import io.capstan.v1.LoadResponse;
 import io.capstan.v1.PauseTransactionsRequest;
 import io.capstan.v1.PauseTransactionsResponse;
 import io.capstan.v1.ReadCheckpointRequest;
@@ -20,9 +22,13 @@ import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** The gRPC service that exports rows for backups. Thread-safe; calls run on {@code blocking}. */
+/**
+ * The gRPC service that exports rows for backups, and receives those of restores. Thread-safe;
+ * calls run on {@code blocking}.
+ */
 public final class BackupService extends BackupGrpc.BackupImplBase {
   /** Checkpoints of this node's stores. Every method may block. */
   public interface Checkpoints {
@@ -44,6 +50,7 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
 
   private final Checkpoints checkpoints;
   private final Pauses pauses;
+  private final Function<LoadRequest, CompletionStage<LoadResponse>> loads;
   private final UserAccounts users;
   private final Access access;
   private final Executor blocking;
@@ -51,11 +58,13 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
   public BackupService(
       Checkpoints checkpoints,
       Pauses pauses,
+      Function<LoadRequest, CompletionStage<LoadResponse>> loads,
       UserAccounts users,
       Access access,
       Executor blocking) {
     this.checkpoints = checkpoints;
     this.pauses = pauses;
+    this.loads = loads;
     this.users = users;
     this.access = access;
     this.blocking = blocking;
@@ -105,6 +114,22 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
   @Override
   public void exportUsers(ExportUsersRequest request, StreamObserver<ExportUsersResponse> answer) {
     runAsync(new Need(Role.ROLE_BACKUP, "", "back up users"), users::export, answer);
+  }
+
+  /**
+   * Needs the cluster's administrator, because native code parses the files and all keyspaces share
+   * the store.
+   */
+  @Override
+  public void load(LoadRequest request, StreamObserver<LoadResponse> answer) {
+    Need need =
+        request.hasBegin() || request.hasFinish()
+            ? Need.admin(request.hasBegin() ? "begin restore" : "finish restore")
+                .withDetails(
+                    "keyspace_incarnation="
+                        + Integer.toUnsignedString(request.getFile().getKeyspaceIncarnation()))
+            : Need.of(Role.ROLE_ADMIN, "");
+    runAsync(need, () -> loads.apply(request), answer);
   }
 
   private <R> void run(Need need, Supplier<R> work, StreamObserver<R> answer) {

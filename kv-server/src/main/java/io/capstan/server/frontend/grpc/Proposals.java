@@ -50,6 +50,7 @@ final class Proposals {
       }
       case ALLOW_REJOIN,
           CHANGE_SHARDS,
+          CHANGE_LOAD,
           ALTER_KEYSPACE,
           DROP_KEYSPACE,
           REPORT_VOTERS,

@@ -1,6 +1,7 @@
 package io.capstan.server.storage.cache;
 
 import io.capstan.server.storage.Staging;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -11,6 +12,7 @@ final class CachedStaging implements Staging {
   private final RowCache cache;
   private final AtomicInteger bulkChanges;
   private final List<byte[]> keys = new ArrayList<>();
+  private boolean hasUnlistedKeys;
 
   /** Creates a decorator. Lookups must bypass the cache while {@code bulkChanges} is positive. */
   CachedStaging(Staging staging, RowCache cache, AtomicInteger bulkChanges) {
@@ -23,6 +25,12 @@ final class CachedStaging implements Staging {
   public void add(byte[] key, byte[] value) {
     keys.add(key);
     staging.add(key, value);
+  }
+
+  @Override
+  public void adopt(Path file) {
+    hasUnlistedKeys = true;
+    staging.adopt(file);
   }
 
   @Override
@@ -41,7 +49,11 @@ final class CachedStaging implements Staging {
     try {
       staging.ingest();
     } finally {
-      cache.removeAll(keys);
+      if (hasUnlistedKeys) {
+        cache.clear();
+      } else {
+        cache.removeAll(keys);
+      }
       bulkChanges.decrementAndGet();
     }
   }

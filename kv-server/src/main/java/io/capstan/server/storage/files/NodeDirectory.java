@@ -20,6 +20,7 @@ import java.util.function.Supplier;
  *   eventual/  rows of EVENTUAL keyspaces
  *   raft/      logs of the Raft groups
  *   copies/    shard snapshots being received from other nodes
+ *   loads/     files of unfinished restores
  *   way-back   whether the node can be downgraded to release 1
  *   native/    RocksDB's native library, a cache that may be deleted
  *   logs/      diagnostic log files
@@ -173,6 +174,11 @@ public final class NodeDirectory implements AutoCloseable {
   /** Returns the staging directory for incoming shard snapshots. It need not exist. */
   public Path copies() {
     return root.resolve("copies");
+  }
+
+  /** Returns the directory for the files of unfinished restores. It need not exist. */
+  public Path loads() {
+    return root.resolve("loads");
   }
 
   /** Returns the staging file for an incoming metadata snapshot. It need not exist. */

@@ -35,6 +35,12 @@ final class RocksStaging implements Staging {
   }
 
   @Override
+  public void adopt(Path file) {
+    var unused =
+        store.whileOpen(open -> Files.createLink(directory.resolve(file.getFileName()), file));
+  }
+
+  @Override
   public void finish() {
     files.finish();
   }

@@ -2,6 +2,7 @@ package io.capstan.server.strong.apply;
 
 import io.capstan.log.v1.AppliedRecord;
 import io.capstan.log.v1.Command;
+import io.capstan.log.v1.LoadStep;
 import io.capstan.log.v1.OwnershipRecord;
 import io.capstan.log.v1.SessionRecord;
 import io.capstan.log.v1.ShardEntry;
@@ -20,16 +21,20 @@ import io.capstan.server.storage.RowStore.PageLimit;
 import io.capstan.server.storage.ShardKeys;
 import io.capstan.server.storage.StoreClosedException;
 import io.capstan.server.storage.StoreException;
+import io.capstan.server.strong.log.Admission;
 import io.capstan.server.strong.log.LogApplier;
 import io.capstan.server.strong.log.LogPosition;
+import io.capstan.v1.LoadFile;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +59,7 @@ public final class ShardApplier implements LogApplier {
   private final RowStore store;
   private final ShardKeys keys;
   private final DigestMarks marks;
+  private final SideloadedFiles files;
   private final ChangeWaiters waiters = new ChangeWaiters();
   private final PendingTransactions transactions = new PendingTransactions();
   private ShardState state = new ShardState();
@@ -65,6 +71,7 @@ public final class ShardApplier implements LogApplier {
   private volatile Set<Integer> dropped = Set.of();
   private volatile @Nullable OwnershipRecord ownership;
   private volatile @Nullable Consumer<RowKey> changeListener;
+  private volatile Map<Integer, Long> endedLoads = Map.of();
   private volatile boolean complete;
   private volatile boolean expiryBacklog;
   // Forces a flush before the first entry: the on-disk complete flag may still be set if clearing
@@ -84,6 +91,11 @@ public final class ShardApplier implements LogApplier {
   }
 
   public ShardApplier(RowStore store, ShardKeys keys, DigestMarks marks) {
+    this(store, keys, marks, SideloadedFiles.none());
+  }
+
+  public ShardApplier(RowStore store, ShardKeys keys, DigestMarks marks, SideloadedFiles files) {
+    this.files = files;
     this.store = store;
     this.keys = keys;
     this.marks = marks;
@@ -111,6 +123,7 @@ public final class ShardApplier implements LogApplier {
     }
     ownership = state.ownership();
     transactions.restored(state.transactions(), recorded.index());
+    publishEndedLoads();
     position = recorded;
     sessions = state.sessionCount();
     dropped = state.droppedKeyspaces();
@@ -132,6 +145,9 @@ public final class ShardApplier implements LogApplier {
       flushedSinceRestore = true;
     }
     ShardEntry commands = EntryCodec.decode(entry);
+    if (commands.getHasFiles()) {
+      ingestFiles(commands);
+    }
     PendingRows rows = new PendingRows(store, keys, expiries, commands.getRepeatsExpiry());
     List<WriteOutcome> outcomes = state.apply(commands, at.index(), rows);
     if (commands.getCommandsList().stream().anyMatch(Command::hasDropKeyspace)) {
@@ -153,10 +169,55 @@ public final class ShardApplier implements LogApplier {
     publishTimes();
     expiryBacklog = expiryMillis <= timeMillis && written.hasDeletes();
     entries.increment();
-    passMarks(commands, at);
+    publishCommands(commands, at);
     state.added().values().forEach(added -> expiredLeases.add(added.expiredLeases()));
     state.added().forEach(waiters::changed);
     return new ShardApplied(outcomes, at);
+  }
+
+  /**
+   * Ingests an entry's files before anything else. A crash or a snapshot can separate them from the
+   * entry's batch, and the rest of the entry must see the same rows when it is replayed.
+   */
+  private void ingestFiles(ShardEntry entry) {
+    for (Command command : entry.getCommandsList()) {
+      LoadStep step = command.getLoad();
+      if (step.hasIngest() && state.loads().accept(step)) {
+        files.ingest(store, step, state.time().millis());
+        if (step.getIngest().hasEarliestExpiryMillis()) {
+          expiries.add(
+              command.getKeyspaceIncarnation(), step.getIngest().getEarliestExpiryMillis());
+        }
+      }
+    }
+  }
+
+  @Override
+  public Admission admit(long index, ByteBuffer entry, Supplier<String> leader) {
+    for (LoadFile file : EntryCodec.files(entry)) {
+      Admission admission =
+          index <= position.index() || hasEnded(file)
+              ? Admission.READY
+              : files.require(file, leader.get());
+      if (admission != Admission.READY) {
+        return admission;
+      }
+    }
+    return Admission.READY;
+  }
+
+  /**
+   * Returns true if the store has an entry after which no file of this load is ingested.
+   * Thread-safe.
+   */
+  public boolean hasEnded(LoadFile file) {
+    return file.getLoad() <= endedLoads.getOrDefault(file.getKeyspaceIncarnation(), 0L);
+  }
+
+  private void publishEndedLoads() {
+    Map<Integer, Long> ended = state.loads().ended();
+    state.droppedKeyspaces().forEach(keyspace -> ended.put(keyspace, Long.MAX_VALUE));
+    endedLoads = ended;
   }
 
   /**
@@ -348,10 +409,12 @@ public final class ShardApplier implements LogApplier {
     }
   }
 
-  private void passMarks(ShardEntry entry, LogPosition at) {
+  private void publishCommands(ShardEntry entry, LogPosition at) {
     for (Command command : entry.getCommandsList()) {
       if (command.hasMark()) {
         marks.passed(command.getMark(), at);
+      } else if (command.hasLoad() || command.hasDropKeyspace()) {
+        publishEndedLoads();
       }
     }
   }

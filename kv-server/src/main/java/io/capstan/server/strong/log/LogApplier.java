@@ -1,6 +1,7 @@
 package io.capstan.server.strong.log;
 
 import java.nio.ByteBuffer;
+import java.util.function.Supplier;
 
 /**
  * The local state machine of one replicated log. Called by one thread at a time.
@@ -26,6 +27,16 @@ public interface LogApplier {
    * @return the result for the submitter, if it is waiting on this node
    */
   Object apply(LogPosition position, ByteBuffer entry);
+
+  /**
+   * Returns whether a follower has everything that it will need to apply an entry, and otherwise
+   * starts fetching that. May be called from any thread.
+   *
+   * @param leader supplies the id of the node that sent the entry
+   */
+  default Admission admit(long index, ByteBuffer entry, Supplier<String> leader) {
+    return Admission.READY;
+  }
 
   /** Advances past a Raft-internal entry (a configuration, or the first entry of a term). */
   void advance(LogPosition position);

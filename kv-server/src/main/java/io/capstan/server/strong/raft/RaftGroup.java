@@ -21,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.RaftPeer;
@@ -282,6 +283,11 @@ public final class RaftGroup implements EntryLog {
   /** Records that the snapshot transfer failed. */
   public void snapshotFailed() {
     machine.snapshotFailed();
+  }
+
+  /** Returns false if the entries refer to a file that this node lacks, and starts obtaining it. */
+  public boolean admits(AppendEntriesRequestProto append) {
+    return machine.admits(append);
   }
 
   public DurableRows rows() {

@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
+import io.capstan.server.strong.log.Admission;
 import io.capstan.server.strong.log.LogApplier;
 import io.capstan.server.strong.log.LogDisk;
 import io.capstan.server.strong.log.LogPosition;
@@ -22,6 +23,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
@@ -345,6 +347,26 @@ public final class RatisStateMachine extends BaseStateMachine {
     getLifeCycle().transition(LifeCycle.State.STARTING);
     begin(applier.restore());
     getLifeCycle().transition(LifeCycle.State.RUNNING);
+  }
+
+  /** Implements {@link RaftGroup#admits}. */
+  boolean admits(AppendEntriesRequestProto append) {
+    Supplier<String> leader =
+        () -> RaftPeerSpec.nodeIdOf(append.getServerRequest().getRequestorId().toStringUtf8());
+    for (LogEntryProto entry : append.getEntriesList()) {
+      ByteBuffer bytes = entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer();
+      Admission admission = applier.admit(entry.getIndex(), bytes, leader);
+      if (admission == Admission.NEEDS_SNAPSHOT && snapshotRequest == null) {
+        snapshotRequest = new CopyWanted(leader.get(), new CompletableFuture<>());
+        LOG.info(
+            "The leader of {} has deleted the files of a restore; a snapshot is needed",
+            applier.name());
+      }
+      if (admission != Admission.READY) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /** Returns the node from which a snapshot is needed, or empty if none is needed. */

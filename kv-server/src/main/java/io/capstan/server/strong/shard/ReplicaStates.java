@@ -12,6 +12,7 @@ import io.capstan.server.strong.apply.DigestMarks;
 import io.capstan.server.strong.apply.ShardApplier;
 import io.capstan.server.strong.apply.ShardContents;
 import io.capstan.server.strong.apply.ShardRows;
+import io.capstan.server.strong.apply.SideloadedFiles;
 import io.capstan.server.strong.log.LogApplier;
 import io.capstan.server.strong.log.LogAppliers;
 import io.capstan.server.strong.log.LogPosition;
@@ -41,6 +42,7 @@ public final class ReplicaStates implements LogAppliers {
   private final Supplier<RowStore> rows;
   private final StagedSnapshots snapshots;
   private final StagedMetadataSnapshot metadataSnapshot;
+  private final SideloadedFiles sideloaded;
   private final IntConsumer replaced;
   private final MembershipView view;
   private final BackgroundScans hashing;
@@ -66,6 +68,7 @@ public final class ReplicaStates implements LogAppliers {
       Supplier<RowStore> rows,
       StagedSnapshots snapshots,
       StagedMetadataSnapshot metadataSnapshot,
+      SideloadedFiles sideloaded,
       IntConsumer replaced,
       MembershipView view,
       BooleanSupplier keepLogs,
@@ -74,6 +77,7 @@ public final class ReplicaStates implements LogAppliers {
     this.rows = rows;
     this.snapshots = snapshots;
     this.metadataSnapshot = metadataSnapshot;
+    this.sideloaded = sideloaded;
     this.replaced = replaced;
     this.view = view;
     this.keepLogs = keepLogs;
@@ -85,6 +89,10 @@ public final class ReplicaStates implements LogAppliers {
   @Override
   public boolean keepsLogs() {
     return keepLogs.getAsBoolean();
+  }
+
+  public SideloadedFiles sideloaded() {
+    return sideloaded;
   }
 
   public long metadataLineage() {
@@ -104,7 +112,7 @@ public final class ReplicaStates implements LogAppliers {
     }
     ShardKeys keys = new ShardKeys(shard);
     DigestMarks marks = new DigestMarks(store, keys, hashing);
-    ShardApplier applier = new ShardApplier(store, keys, marks);
+    ShardApplier applier = new ShardApplier(store, keys, marks, sideloaded);
     Parts before = parts.put(shard, new Parts(applier, new ShardRows(store, keys, applier), marks));
     if (before != null) {
       retainCounters(before.applier());

@@ -105,7 +105,7 @@ public final class ShardRestore {
   }
 
   /** Returns true while a snapshot is being fetched, when the shard's log must not be truncated. */
-  boolean isCopying(int shard) {
+  public boolean isCopying(int shard) {
     return fetcher.interruptedRebuild(shard).isPresent() || transfers.containsKey(shard);
   }
 

@@ -28,6 +28,7 @@ import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.files.FileOps;
 import io.capstan.server.strong.apply.DigestMarks;
+import io.capstan.server.strong.apply.SideloadedFiles;
 import io.capstan.server.strong.log.RaftSettings;
 import io.capstan.server.strong.log.ReplicaEvents;
 import io.capstan.server.strong.log.ReplicaRuntime;
@@ -136,6 +137,7 @@ class LocalShardsTest {
             () -> rows,
             new StagedSnapshots(FileOps.system(), directory.resolve("copies")),
             new StagedMetadataSnapshot(FileOps.system(), directory.resolve("metadata-copy")),
+            SideloadedFiles.none(),
             shard -> {},
             new MembershipView(),
             () -> false,

@@ -94,10 +94,12 @@ public final class PeerRequests implements RaftHandler {
         request,
         request.getServerRequest(),
         request.getLeaderTerm(),
-        group ->
-            ((RaftServerAsynchronousProtocol) group.division())
-                .appendEntriesAsync(RequestGuard.withPreviousEntry(group, request))
-                .thenApply(reply -> DurableAckGuard.check(reply, group.durableIndex())));
+        group -> {
+          RequestGuard.requireFiles(group, request);
+          return ((RaftServerAsynchronousProtocol) group.division())
+              .appendEntriesAsync(RequestGuard.withPreviousEntry(group, request))
+              .thenApply(reply -> DurableAckGuard.check(reply, group.durableIndex()));
+        });
   }
 
   @Override

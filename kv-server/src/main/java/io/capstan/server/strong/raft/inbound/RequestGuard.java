@@ -55,6 +55,20 @@ final class RequestGuard {
   }
 
   /**
+   * Rejects entries whose files this node lacks, so that it can apply every entry that it
+   * acknowledges (decision 040). Ratis rejects a deposed leader's entries.
+   */
+  static void requireFiles(RaftGroup group, AppendEntriesRequestProto append) {
+    if (append.getEntriesCount() > 0
+        && append.getLeaderTerm() >= group.term()
+        && !group.admits(append)) {
+      throw Status.FAILED_PRECONDITION
+          .withDescription("the replica is fetching a file of a restore")
+          .asRuntimeException();
+    }
+  }
+
+  /**
    * Names the previous entry of an append if the leader has purged that entry. Ratis accepts an
    * append without one only if the follower's rows are flushed up to exactly that entry. Otherwise
    * it throws, and the leader repeats the request indefinitely. A committed entry is the same in

@@ -1,0 +1,295 @@
+package io.capstan.backup;
+
+import static io.capstan.backup.Calls.await;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.backup.storage.DirectoryStorage;
+import io.capstan.client.CapstanClient;
+import io.capstan.client.ScanRange;
+import io.capstan.client.merge.AsyncCounters;
+import io.capstan.client.merge.AsyncSets;
+import io.capstan.client.merge.AsyncSiblings;
+import io.capstan.client.routing.ClusterView;
+import io.capstan.client.shell.Kv;
+import io.capstan.error.CapstanException;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.node.Seams;
+import io.capstan.server.testing.Await;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.KeyspaceOptions;
+import io.capstan.v1.Mode;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests of restores that ingest files, from one node with two shards to three nodes with three. */
+@Tag("slow")
+@Timeout(600)
+class FileRestoreTest {
+  private static final List<String> PLAIN = List.of("strong", "eventual", "pinned", "tagged");
+  private static final byte[] KEY = bytes("large0");
+  private static final Map<String, Map<String, String>> SAVED = new HashMap<>();
+
+  @TempDir private static Path source;
+  @TempDir private Path root;
+  private Bank cluster;
+  private CapstanClient client;
+
+  @BeforeAll
+  static void backUp() throws IOException {
+    try (Bank old = new Bank(source, 1, Seams.system(), "--strong-shards=2");
+        CapstanClient writer = connect(old, Bank.TIMEOUT)) {
+      await(
+          writer
+              .admin()
+              .createPinnedKeyspace("pinned", true, KeyspaceOptions.getDefaultInstance()));
+      TargetKeyspaces.make(
+          writer,
+          Keyspace.newBuilder().setMode(Mode.MODE_EVENTUAL).setHashTags(true).build(),
+          "tagged");
+      for (String name : PLAIN) {
+        fill(writer, name, PLAIN.indexOf(name) < 2 ? 18 : 1);
+        SAVED.put(name, rows(writer, name));
+      }
+      await(writer.admin().createSiblingsKeyspace("crdts", KeyspaceOptions.getDefaultInstance()));
+      var crdts = writer.keyspaceAsync("crdts");
+      await(new AsyncCounters(crdts).add(KEY, 5));
+      await(new AsyncCounters(crdts).add(KEY, 7, bytes("request")));
+      for (String element : List.of("z", "a", "m")) {
+        await(new AsyncSets(crdts).add(KEY, bytes(element)));
+      }
+      await(new AsyncSets(crdts).remove(KEY, bytes("m")));
+      var siblings = new AsyncSiblings(crdts);
+      var nothing = await(siblings.get(KEY)).seen();
+      await(siblings.put(KEY, random(1, 40_000), Duration.ZERO, nothing));
+      await(siblings.put(KEY, random(2, 40_000), Duration.ZERO, nothing));
+      old.backUp("backups");
+    }
+  }
+
+  private static void fill(CapstanClient writer, String name, int largeRows) {
+    for (int i = 0; i < largeRows; i++) {
+      writer.keyspace(name).put(bytes("large" + i), random(i, 1 << 20));
+    }
+    for (int i = 0; i < 20; i++) {
+      writer
+          .keyspace(name)
+          .put(bytes("{tag" + i % 3 + "}" + i), random(i, 10), Duration.ofHours(1));
+    }
+    writer.keyspace(name).delete(bytes("{tag0}0"));
+  }
+
+  @BeforeEach
+  void start() throws IOException {
+    cluster = new Bank(root, 3, Seams.system(), "--strong-shards=3");
+    client = connect(cluster, Bank.TIMEOUT);
+  }
+
+  @AfterEach
+  void stop() {
+    client.close();
+    cluster.close();
+  }
+
+  @Test
+  void allKindsOfRowsAreRestoredWhileANodeIsDown() throws IOException {
+    assertEquals(Map.of(), rows(client, "strong"));
+    cluster.stop("n2");
+    String output = restore();
+    assertTrue(output.contains("have not reached n2"), output);
+    awaitNoFiles(); // The node can now catch up only with a snapshot.
+    cluster.restart("n2");
+    awaitAgreement();
+    PLAIN.forEach(name -> assertEquals(SAVED.get(name), rows(client, name), name));
+    assertTrue(cluster.cluster().keyspace("pinned").orElseThrow().getPinned());
+    var crdts = client.keyspaceAsync("crdts");
+    await(new AsyncCounters(crdts).add(KEY, 7, bytes("request")));
+    assertEquals(12, await(new AsyncCounters(crdts).get(KEY)).value());
+    assertEquals(2, await(new AsyncSets(crdts).get(KEY)).value().size());
+    assertEquals(2, await(new AsyncSiblings(crdts).get(KEY)).values().size());
+
+    byte[] before = client.keyspace("strong").put(KEY, KEY).value().version();
+    restore("-k", "strong", "--replace");
+    assertEquals(SAVED.get("strong"), rows(client, "strong"));
+    assertTrue(
+        Arrays.compareUnsigned(
+                before, client.keyspace("strong").get(KEY).value().orElseThrow().version())
+            < 0);
+    restore("-k", "eventual", "--as", "copy");
+    assertEquals(SAVED.get("eventual"), rows(client, "copy"));
+  }
+
+  @Test
+  void anInterruptedRestoreKeepsItsKeyspacesClosedAndLosesNoWrite() throws IOException {
+    List<String> names = List.of("strong", "eventual");
+    assertEquals(Map.of(), rows(client, "eventual"));
+    try (OpenBackup backup = open();
+        FileRestore files = files(backup)) {
+      for (String name : names) {
+        client.keyspace(name).put(KEY, KEY);
+        files.begin(keyspace(backup, name), name);
+      }
+      cluster.stop("n2");
+      assertEquals(37, files.fill("strong").rows());
+    }
+    cluster.restart("n2");
+    awaitAgreement(); // The node has fetched the files from the leaders.
+    assertTrue(Files.exists(root.resolve("n2/loads")));
+    assertClosed(names);
+
+    String output = restore("-k", "strong", "-k", "eventual");
+    assertTrue(
+        output.contains("resuming the restore of strong") && output.contains("strong: 37 rows"),
+        output);
+    for (String name : names) {
+      assertArrayEquals(KEY, client.keyspace(name).get(KEY).value().orElseThrow().bytes());
+      assertEquals(37, rows(client, name).size());
+    }
+    awaitNoFiles();
+    cluster.split(0);
+    cluster.awaitShards(4);
+    assertEquals(37, rows(client, "strong").size());
+  }
+
+  @Test
+  void aNewReplicaReceivesRowsWhoseFilesAreGone() {
+    setReplication(1);
+    restore("-k", "strong");
+    awaitNoFiles();
+    setReplication(3);
+    awaitAgreement();
+    assertEquals(SAVED.get("strong"), rows(client, "strong"));
+  }
+
+  private void setReplication(int replicas) {
+    cluster.run(0, "admin", "replication", String.valueOf(replicas), "--yes");
+  }
+
+  private void assertClosed(List<String> names) {
+    try (CapstanClient impatient = connect(cluster, Duration.ofSeconds(2))) {
+      for (String name : names) {
+        Await.until(
+            "a write is refused",
+            () ->
+                String.valueOf(
+                        Await.failure(impatient.keyspaceAsync(name).put(bytes("refused"), KEY))
+                            .getMessage())
+                    .contains("is being restored"));
+      }
+    }
+    assertTrue(
+        assertThrows(CapstanException.class, () -> cluster.split(0))
+            .error()
+            .getMessage()
+            .contains("is being restored"));
+    assertTrue(cluster.backUp("partial").contains("this backup omits it"));
+  }
+
+  private void awaitAgreement() {
+    Await.untilPollingSlowly(
+        "the replicas agree",
+        () ->
+            Kv.run(
+                    Bank.terminal(OutputStream.nullOutputStream()),
+                    "admin",
+                    "digest",
+                    "--server",
+                    cluster.addresses.get(0),
+                    "--timeout",
+                    "5s")
+                == 0);
+  }
+
+  private void awaitNoFiles() {
+    Await.until(
+        "the nodes have deleted the files",
+        () ->
+            Stream.of("n0", "n1", "n2")
+                .map(node -> root.resolve(node + "/loads").toFile().list())
+                .allMatch(names -> names == null || names.length == 0));
+  }
+
+  private OpenBackup open() throws IOException {
+    var storage = new DirectoryStorage(source.resolve("backups"));
+    return new OpenBackup(storage, BackupRepository.open(storage).readable().get(0), root);
+  }
+
+  private FileRestore files(OpenBackup backup) {
+    long aSecondAgo = Ticker.system().nanos() - 1_000_000_000;
+    return new FileRestore(
+        new LoadCalls(client.admin(), Bank.TIMEOUT, () -> false),
+        backup,
+        Bank.terminal(OutputStream.nullOutputStream()),
+        aSecondAgo);
+  }
+
+  private static Keyspace keyspace(OpenBackup backup, String name) {
+    return new ClusterView(backup.manifest().getCluster()).keyspace(name).orElseThrow();
+  }
+
+  private String restore(String... flags) {
+    String output =
+        cluster.run(
+            0,
+            Stream.concat(
+                    Stream.of("backup", "restore", source.resolve("backups").toString()),
+                    Stream.of(flags))
+                .toArray(String[]::new));
+    assertFalse(output.contains("row by row"), output);
+    if (!output.contains("have not reached")) {
+      awaitAgreement(); // A new session may read from any replica.
+    }
+    client.close();
+    client = connect(cluster, Bank.TIMEOUT);
+    return output;
+  }
+
+  /** Returns the hash of each row's value, and its expiry. */
+  private static Map<String, String> rows(CapstanClient reader, String name) {
+    Map<String, String> rows = new TreeMap<>();
+    reader
+        .keyspace(name)
+        .scan(ScanRange.all())
+        .forEachRemaining(
+            row ->
+                rows.put(
+                    new String(row.key(), UTF_8),
+                    Arrays.hashCode(row.value()) + " " + row.expiresAt()));
+    return rows;
+  }
+
+  private static CapstanClient connect(Bank nodes, Duration deadline) {
+    return CapstanClient.builder().seeds(nodes.addresses).deadline(deadline).build();
+  }
+
+  private static byte[] random(int seed, int size) {
+    byte[] value = new byte[size];
+    new Random(seed).nextBytes(value);
+    return value;
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(UTF_8);
+  }
+}

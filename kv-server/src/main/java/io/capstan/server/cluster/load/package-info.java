@@ -1,0 +1,7 @@
+/**
+ * A node's side of restores that ingest SST files (decision 040). Start with {@code LoadRequests}.
+ */
+@NullMarked
+package io.capstan.server.cluster.load;
+
+import org.jspecify.annotations.NullMarked;
