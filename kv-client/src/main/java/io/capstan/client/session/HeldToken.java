@@ -42,6 +42,7 @@ public final class HeldToken {
   private final SeenVersions versions = new SeenVersions();
   private final InDoubtRows inDoubt = new InDoubtRows();
   private final Map<Long, Projection> projections = new ConcurrentHashMap<>();
+  private volatile @Nullable KeyspaceProjection lastProjection;
   private volatile OutcomeHeader lastMerged = OutcomeHeader.getDefaultInstance();
 
   public HeldToken(Optional<SessionToken> initial) {
@@ -98,6 +99,10 @@ public final class HeldToken {
   public SettleQueue settleQueue() {
     return settleQueue;
   }
+
+  /** The cached floor of a read in an EVENTUAL keyspace, which is the same for all settled keys. */
+  private record KeyspaceProjection(
+      SessionToken whole, int keyspace, UnsettledFloors floors, ByteString bytes) {}
 
   /** The cached projection of a token onto one Raft group. */
   private record Projection(SessionToken whole, ByteString bytes) {}
@@ -257,7 +262,8 @@ public final class HeldToken {
 
   /** Returns the floor for a read of one EVENTUAL key, or empty if there is none. */
   public ByteString floorOfKey(int keyspaceIncarnation, ByteString key) {
-    return floorOfKeys(keyspaceIncarnation, List.of(key));
+    List<Long> hash = List.of(KeySlices.sessionHash(keyspaceIncarnation, key));
+    return floorsIn(keyspaceIncarnation, () -> unsettled.of(keyspaceIncarnation, hash));
   }
 
   /** Returns the floors to send with a read of several keys in an EVENTUAL keyspace. */
@@ -272,6 +278,7 @@ public final class HeldToken {
     return floorsIn(keyspaceIncarnation, () -> unsettled.of(keyspaceIncarnation));
   }
 
+  @SuppressWarnings("ReferenceEquality") // a false mismatch only recomputes the projection
   private ByteString floorsIn(int keyspaceIncarnation, Supplier<UnsettledFloors> rows) {
     SessionToken held;
     UnsettledFloors floors;
@@ -279,7 +286,16 @@ public final class HeldToken {
       held = held();
       floors = rows.get();
     }
-    return bytes(held.projectKeyspace(keyspaceIncarnation, floors));
+    KeyspaceProjection made = lastProjection;
+    if (made == null
+        || made.whole != held
+        || made.keyspace != keyspaceIncarnation
+        || !made.floors.equals(floors)) {
+      ByteString bytes = bytes(held.projectKeyspace(keyspaceIncarnation, floors));
+      made = new KeyspaceProjection(held, keyspaceIncarnation, floors, bytes);
+      lastProjection = made;
+    }
+    return made.bytes;
   }
 
   /** Returns the key's stamp if this process saw a version that may not be on a majority. */
