@@ -16,6 +16,7 @@ import io.capstan.server.coordinator.request.PackedGetsResponse;
 import io.capstan.server.coordinator.request.PackedPutsResponse;
 import io.capstan.server.eventual.ingest.SliceSource;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
+import io.capstan.server.eventual.merkle.MerkleTree;
 import io.capstan.server.eventual.merkle.TreeFile;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.remote.ReplicaRequests;
@@ -200,6 +201,11 @@ public final class EventualNode {
   public List<KeyspaceSlice> exportable(String receiver, SliceSource.Purpose purpose)
       throws IOException {
     return shards.arrivals().exportable(receiver, purpose);
+  }
+
+  /** Returns the Merkle trees that the node has built or restored. */
+  public Map<KeyspaceSlice, MerkleTree> trees() {
+    return shards.trees();
   }
 
   /** Returns the number of pending hints for each target node. */

@@ -19,6 +19,8 @@ import io.capstan.server.coordinator.eventual.StalenessChecks;
 import io.capstan.server.coordinator.request.Placements;
 import io.capstan.server.eventual.ingest.SliceCopier;
 import io.capstan.server.eventual.ingest.SliceSource;
+import io.capstan.server.eventual.merkle.KeyspaceSlice;
+import io.capstan.server.eventual.merkle.MerkleTree;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.quorum.ReplicaTimes;
 import io.capstan.server.eventual.remote.ReplicaRequests;
@@ -40,6 +42,7 @@ import io.capstan.server.observability.tracing.Tracing;
 import io.capstan.server.strong.log.ReplicaRuntime;
 import io.capstan.server.transport.ReplicaPeers;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.RejectedExecutionException;
 
 /** The wiring of the components with which a node serves EVENTUAL keyspaces. Thread-safe. */
@@ -145,6 +148,10 @@ final class EventualShards implements AutoCloseable {
 
   SliceArrivals arrivals() {
     return replicas.arrivals;
+  }
+
+  Map<KeyspaceSlice, MerkleTree> trees() {
+    return replicas.writer.trees().present();
   }
 
   Placements placements() {

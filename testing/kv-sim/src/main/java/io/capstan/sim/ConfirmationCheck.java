@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.ring.Token;
+import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.merkle.SliceParts;
 import io.capstan.server.eventual.merkle.SliceSum;
 import io.capstan.server.eventual.quorum.ReplicaKey;
@@ -51,11 +52,16 @@ final class ConfirmationCheck {
 
   private static SliceSum sum(RowStore disk, ReplicaKey key, int bits) {
     SliceParts leaf = SliceParts.of(bits, List.of(Token.partOf(key.key().toByteArray(), bits)));
-    RowKey rows = new ShardKeys(key.slice()).row(key.keyspaceIncarnation(), ByteString.EMPTY);
+    return sum(disk, new KeyspaceSlice(key.keyspaceIncarnation(), key.slice()), leaf);
+  }
+
+  /** Returns the digest of the rows on a disk in some parts of a slice. */
+  static SliceSum sum(RowStore disk, KeyspaceSlice slice, SliceParts parts) {
+    RowKey rows = new ShardKeys(slice.slice()).row(slice.keyspaceIncarnation(), ByteString.EMPTY);
     SliceSum sum = SliceSum.EMPTY;
     try (RowStore.View view = disk.snapshot()) {
       for (RowStore.Entry entry : view.entries(rows, PAGE)) {
-        if (leaf.include(RowKey.parse(entry.key()).rest())) {
+        if (parts.include(RowKey.parse(entry.key()).rest())) {
           sum = sum.plus(entry.key(), entry.value(), Sha256.begin());
         }
       }

@@ -12,6 +12,8 @@ import io.capstan.server.coordinator.request.OperationRequest;
 import io.capstan.server.coordinator.request.OperationResponse;
 import io.capstan.server.eventual.ingest.SliceSource;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
+import io.capstan.server.eventual.merkle.MerkleTree;
+import io.capstan.server.eventual.merkle.SliceParts;
 import io.capstan.server.eventual.merkle.TreeFile;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.replica.ClosedStamps;
@@ -155,6 +157,7 @@ final class SimulatedNode {
                   started),
               metadata,
               substitutes.andThen(markingComparisons(started)));
+      server.trees().forEach(this::checkRestored);
       cluster.metadata().keepInformed(id, started);
     } catch (StoreException e) {
       started.kill(); // like a real node that cannot read its disk
@@ -235,6 +238,12 @@ final class SimulatedNode {
       process.kill();
       server.closeStore();
       start(false);
+    }
+  }
+
+  private void checkRestored(KeyspaceSlice slice, MerkleTree tree) {
+    if (!tree.total().equals(ConfirmationCheck.sum(disk, slice, SliceParts.ALL))) {
+      cluster.judge().violated(id + " restored a Merkle tree that does not match its rows");
     }
   }
 
