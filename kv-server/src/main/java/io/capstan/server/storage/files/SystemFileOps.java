@@ -88,6 +88,9 @@ final class SystemFileOps implements FileOps {
       }
       // Sync before the rename, or the name could survive a power loss without the content.
       channel.force(true);
+    } catch (IOException e) {
+      var unused = temporary.toFile().delete(); // it may be what has filled the disk
+      throw e;
     }
     Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
     forceDirectory(file.toAbsolutePath().getParent());
