@@ -89,6 +89,15 @@ public final class RemoteExport {
     };
   }
 
+  /** Throws unless the source responds to the first attempt. */
+  public void probe() throws IOException {
+    var nothing = TransferRequest.Read.newBuilder().setExport(manifest.getId());
+    var unused =
+        imports
+            .send(manifest.getSource(), imports.request().setRead(nothing).build())
+            .await(Duration.ZERO);
+  }
+
   /** Asks the source to delete the export, without waiting. If that fails, the export expires. */
   public void release() {
     imports.sendOnce(manifest.getSource(), imports.request().setRelease(manifest.getId()).build());

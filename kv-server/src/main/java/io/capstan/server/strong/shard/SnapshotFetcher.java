@@ -21,6 +21,7 @@ import java.io.InterruptedIOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,6 +42,9 @@ public final class SnapshotFetcher {
 
   /** The time at which each interrupted download stopped, by shard. */
   private final Map<Integer, Long> stoppedNanos = new ConcurrentHashMap<>();
+
+  /** The shards whose download has failed, as opposed to being interrupted by a restart. */
+  private final Set<Integer> failed = ConcurrentHashMap.newKeySet();
 
   /** The source of each rebuild that a restart interrupted. No leader will ask for these again. */
   private final Map<Integer, String> rebuilds = new ConcurrentHashMap<>();
@@ -92,6 +96,7 @@ public final class SnapshotFetcher {
       if (transfer.following || !imports.diskHasRoom() || staged.source(shard).isEmpty()) {
         discard(shard);
       } else {
+        failed.add(shard);
         stoppedNanos.put(shard, ticker.nanos());
       }
       throw e;
@@ -112,6 +117,9 @@ public final class SnapshotFetcher {
     }
     LOG.info("Resuming the snapshot of shard {} from node {}", transfer.shard, node);
     try {
+      if (failed.remove(transfer.shard) && !sameNode) {
+        imports.resume(source.getManifest()).probe(); // The last attempt has waited long enough.
+      }
       return Optional.of(download(transfer, source));
     } catch (IOException e) {
       if (e instanceof InterruptedIOException

@@ -164,6 +164,23 @@ class SnapshotFetcherTest {
   }
 
   @Test
+  void aLostSourceIsAwaitedOnlyOnceIfAnotherNodeLeads() throws IOException {
+    interrupt(
+        false,
+        () -> {
+          nanos.addAndGet(Exports.IDLE_MAX.toNanos());
+          throw CapstanException.of(Failure.UNAVAILABLE, "down");
+        });
+    network =
+        response -> {
+          network = UnaryOperator.identity();
+          throw CapstanException.of(Failure.UNAVAILABLE, "still down");
+        };
+
+    assertTrue(fetchAndVerify("n3", false) > ROWS * VALUE_BYTES);
+  }
+
+  @Test
   void aSourceOfAnEarlierReleaseSendsRows() throws IOException {
     network =
         response -> {
