@@ -67,7 +67,6 @@ final class EventualGc {
             replicas.storage.closed(),
             replicas.writer,
             replicas.own,
-            replicas.byNode.local(),
             new CrdtFolder(
                 replicas.byNode::folding,
                 skew::nowMillis,

@@ -10,6 +10,7 @@ import io.capstan.server.storage.RowStore.KeyRange;
 import io.capstan.server.storage.RowStore.PageLimit;
 import io.capstan.server.storage.RowStore.View;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -62,6 +63,10 @@ record IndexJob(KeyspaceSlice slice, Kind source) {
             suffix ->
                 new KeyRange(
                     key(source, suffix), IndexKeys.prefix(source, slice).toPrefixEndBytes()));
+  }
+
+  boolean isAtStart(View view) {
+    return Arrays.equals(view.get(key()), IndexKeys.NO_VALUE);
   }
 
   /** Records the job, or makes it start over. */

@@ -150,7 +150,22 @@ public final class RowIndexes {
         () ->
             slices.forEach(
                 each -> exclude(each.keyspaceIncarnation(), each.slice(), each.slice() + 1)),
-        task);
+        () -> {
+          requireBuilds(slices);
+          task.run();
+        });
+  }
+
+  /** Detects a store that was reopened between the marks and their sync, and has lost them. */
+  private void requireBuilds(Collection<KeyspaceSlice> slices) {
+    try (View view = store.snapshot()) {
+      if (IndexCoverage.isEnabled(view)
+          && !slices.stream().allMatch(slice -> IndexJob.build(slice).isAtStart(view))) {
+        throw new StoreException(
+            "no rows were ingested, because the store was reopened or their keyspace dropped",
+            null);
+      }
+    }
   }
 
   /**
@@ -198,7 +213,11 @@ public final class RowIndexes {
 
   private void bypass(Runnable exclusion, Runnable task) {
     try {
-      if (beginBypass(exclusion)) {
+      if (beginBypass()) {
+        store.flush(); // The new coverage must not repeat a claim whose entries can still be lost.
+        synchronized (this) {
+          exclusion.run();
+        }
         store.flush();
       }
       task.run();
@@ -207,13 +226,10 @@ public final class RowIndexes {
     }
   }
 
-  private synchronized boolean beginBypass(Runnable exclusion) {
+  /** Pauses the jobs, and returns true if the store may have indexes. */
+  private synchronized boolean beginBypass() {
     bypasses++;
-    if (!maintained) {
-      return false;
-    }
-    exclusion.run();
-    return true;
+    return maintained;
   }
 
   private synchronized void endBypass() {

@@ -11,7 +11,6 @@ import io.capstan.server.eventual.crdt.CrdtFolder;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.merkle.MerkleTree;
 import io.capstan.server.eventual.quorum.PeerTimeout;
-import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.ReplicaLostException;
 import io.capstan.server.eventual.quorum.RowPage;
@@ -62,7 +61,6 @@ public final class Purge {
   private final ClosedStamps closed;
   private final ReplicaWriter writer;
   private final LocalReplica local;
-  private final Replica repairing;
   private final CrdtFolder folder;
   private final LongSupplier expiredMillis;
   private final PeerTimeout timeout;
@@ -75,7 +73,6 @@ public final class Purge {
   /**
    * Creates an instance.
    *
-   * @param repairing a view of the local replica that repairs corrupt rows
    * @param expiredMillis supplies the time before which expired values may be discarded, or 0 if
    *     none may be
    */
@@ -83,7 +80,6 @@ public final class Purge {
       ClosedStamps closed,
       ReplicaWriter writer,
       LocalReplica local,
-      Replica repairing,
       CrdtFolder folder,
       LongSupplier expiredMillis,
       PeerTimeout timeout,
@@ -91,7 +87,6 @@ public final class Purge {
     this.closed = closed;
     this.writer = writer;
     this.local = local;
-    this.repairing = repairing;
     this.folder = folder;
     this.expiredMillis = expiredMillis;
     this.timeout = timeout;
@@ -120,9 +115,9 @@ public final class Purge {
   }
 
   /**
-   * Removes purgeable rows, discards expired values, and scans slices that have not been scanned
-   * since startup. Blocks while it works, and does nothing during the rest period that follows. The
-   * next run resumes with the following slice.
+   * Removes purgeable rows and discards expired values, in the slices that have a Merkle tree.
+   * Blocks while it works, and does nothing during the rest period that follows. The next run
+   * resumes with the following slice.
    *
    * @param held the slices that this node holds
    */
@@ -181,8 +176,7 @@ public final class Purge {
       List<MerkleTree> swept)
       throws ReplicaLostException, InterruptedException {
     if (tree == null) {
-      var unused = timeout.answer(repairing.sum(slice.keyspaceIncarnation(), slice.slice()));
-      return false;
+      return false; // The scrubber builds it within the I/O budget.
     }
     long purgedMillis = closed.removableMillis(slice.keyspaceIncarnation(), slice.slice());
     SliceSweep sweep = new SliceSweep(slice, tree, purgedMillis, expiredMillis);

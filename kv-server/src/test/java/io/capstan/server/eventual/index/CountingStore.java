@@ -15,6 +15,9 @@ final class CountingStore implements RowStore {
   private final RowStore store;
   private final AtomicLong bytes = new AtomicLong();
 
+  /** Discards batches, like a store that is reopened before it syncs them. */
+  volatile boolean losesWrites;
+
   CountingStore(RowStore store) {
     this.store = store;
   }
@@ -36,7 +39,9 @@ final class CountingStore implements RowStore {
 
   @Override
   public void write(Batch batch) {
-    store.write(batch);
+    if (!losesWrites) {
+      store.write(batch);
+    }
   }
 
   @Override

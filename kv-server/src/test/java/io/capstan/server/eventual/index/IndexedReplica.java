@@ -147,14 +147,7 @@ final class IndexedReplica implements AutoCloseable {
     closed.decided(KEYSPACE, PurgeHorizon.ofAll(purgedMillis), 0);
     Purge purge =
         new Purge(
-            closed,
-            writer,
-            local,
-            local,
-            FakeReplica.NO_FOLDER,
-            () -> expiredMillis,
-            TIMEOUT,
-            () -> 0);
+            closed, writer, local, FakeReplica.NO_FOLDER, () -> expiredMillis, TIMEOUT, () -> 0);
     purge.run(buildTrees(slices));
     return purge;
   }

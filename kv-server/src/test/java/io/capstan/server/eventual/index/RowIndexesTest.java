@@ -8,7 +8,9 @@ import static io.capstan.server.eventual.index.IndexedReplica.stamp;
 import static io.capstan.server.eventual.index.IndexedReplica.value;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import com.google.protobuf.ByteString;
 import io.capstan.ring.Token;
@@ -31,6 +33,7 @@ import io.capstan.server.storage.RowStore.KeyRange;
 import io.capstan.server.storage.RowStore.PageLimit;
 import io.capstan.server.storage.RowStore.View;
 import io.capstan.server.storage.ScanOrder;
+import io.capstan.server.storage.StoreException;
 import io.capstan.server.testing.Await;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -258,6 +261,39 @@ class RowIndexesTest {
 
     assertEquals(1, replica.allPages(SCAN).size());
     replica.index();
+    replica.assertIndexed();
+  }
+
+  @Test
+  void nothingIsIngestedIfTheMarkIsLost() {
+    replica.index();
+    replica.store.losesWrites = true;
+
+    assertThrows(
+        StoreException.class,
+        () -> replica.writer.indexes().ingesting(List.of(FIRST), () -> fail("ingested")));
+  }
+
+  @Test
+  void aKeyspaceWithHashTagsHasNoKeyIndex() {
+    int tagged = KEYSPACE | 1 << 30;
+    replica.index();
+    Await.result(replica.local.store(new ReplicaKey(tagged, 0, key(0, 1).key()), value(1, 5)));
+    PageRequest all =
+        new PageRequest(
+            tagged,
+            ALL_SLICES,
+            ByteString.EMPTY,
+            ByteString.EMPTY,
+            ByteString.EMPTY,
+            ScanOrder.FORWARD,
+            20,
+            1 << 20,
+            false);
+
+    assertEquals(0, entries(IndexKeys.all(Kind.KEY_INDEX, Kind.KEY_INDEX)).size());
+    assertEquals(1, replica.allPages(all).size());
+    Await.result(replica.writer.removeSlice(0));
     replica.assertIndexed();
   }
 

@@ -109,7 +109,6 @@ class PurgeTest {
             closed,
             writer,
             replica,
-            replica,
             FakeReplica.NO_FOLDER,
             () -> expiredMillis,
             new PeerTimeout(Duration.ofSeconds(10), this::await),
@@ -238,7 +237,7 @@ class PurgeTest {
     closed.decided(KEYSPACE, PurgeHorizon.ofAll(100), 0);
     assertEquals(Failure.STAMP_TOO_OLD, refusal("k", deleted(60)));
     store("k", LastWriteWins.deletionOf(value(50)));
-    purge.run(List.of(SLICE));
+    var unused = Await.result(replica.sum(KEYSPACE, 3));
     purge.run(List.of(SLICE));
     assertEquals(Optional.empty(), held("k"));
   }
