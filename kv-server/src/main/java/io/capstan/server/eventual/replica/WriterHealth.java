@@ -72,7 +72,9 @@ final class WriterHealth {
   /** Syncs, and rejects writes until the store has been reopened. Requires the exclusive lock. */
   void suspend(Throwable cause) {
     try {
-      state.store().flush();
+      if (failure == null) { // a sync after a failed one can falsely succeed
+        state.store().flush();
+      }
       refuseUntilReopened(cause, failure == null);
     } catch (StoreException e) {
       failed(e);

@@ -303,6 +303,16 @@ class PartitionedWriterTest {
   }
 
   @Test
+  void aRepairDoesNotSyncAStoreWhoseSyncHasFailed() {
+    Pause.next(disk.syncs).fail();
+    assertEquals(Failure.REPLICA_FAILED, Await.code(put(A, 1, AT_ONCE)));
+
+    Await.result(writer.salvage(lost -> {}).handle((done, unsupported) -> true));
+
+    assertEquals(0, durable(A));
+  }
+
+  @Test
   void closeWritesAndSyncsAllPartitions() {
     var puts =
         IntStream.range(0, 20).mapToObj(slice -> put(key(KEYSPACE, slice), 1, AT_ONCE)).toList();
