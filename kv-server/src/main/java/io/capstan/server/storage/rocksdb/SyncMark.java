@@ -1,12 +1,8 @@
 package io.capstan.server.storage.rocksdb;
 
-import static java.nio.file.StandardOpenOption.CREATE;
-import static java.nio.file.StandardOpenOption.READ;
-import static java.nio.file.StandardOpenOption.WRITE;
-
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
@@ -22,15 +18,16 @@ import java.util.zip.CRC32C;
 final class SyncMark implements AutoCloseable {
   private static final int BYTES = Long.BYTES + Integer.BYTES;
 
-  private final FileChannel file;
+  // Not a FileChannel, which one interrupted caller would close for all.
+  private final RandomAccessFile file;
 
-  private SyncMark(FileChannel file) {
+  private SyncMark(RandomAccessFile file) {
     this.file = file;
   }
 
   /** Opens the mark for a store directory, which need not exist. */
   static SyncMark of(Path store) throws IOException {
-    return new SyncMark(FileChannel.open(file(store), CREATE, READ, WRITE));
+    return new SyncMark(new RandomAccessFile(file(store).toFile(), "rw"));
   }
 
   static Path file(Path store) {
@@ -40,15 +37,17 @@ final class SyncMark implements AutoCloseable {
   /** Returns the last synced sequence number, or 0 if unknown. */
   synchronized long sequence() throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(BYTES);
-    int read = file.read(bytes, 0);
+    file.seek(0);
+    int read = file.read(bytes.array());
     long sequence = bytes.getLong(0);
     return read == BYTES && bytes.getInt(Long.BYTES) == checksum(sequence) ? sequence : 0;
   }
 
   synchronized void set(long sequence) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(BYTES).putLong(sequence).putInt(checksum(sequence));
+    file.seek(0);
     // A single small write is atomic if the process is killed.
-    file.write(bytes.flip(), 0);
+    file.write(bytes.array());
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.capstan.server.storage.rocksdb;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -95,6 +96,22 @@ class RocksRowStoreTest extends RowStoreContract {
     write(new Batch().put(b("a"), b("1")));
 
     assertNull(afterCrash().get(b("a")));
+  }
+
+  /** A stopping node interrupts its background threads before the writer's last sync. */
+  @Test
+  void aSyncOnAnInterruptedThreadDoesNotBreakLaterSyncs() {
+    store.close();
+    store = RocksRowStore.open(directory(), RocksOptions.EVENTUAL);
+    Thread.currentThread().interrupt();
+    try {
+      store.flush();
+    } finally {
+      assertTrue(Thread.interrupted());
+    }
+    write(new Batch().put(b("a"), b("1")));
+    store.flush();
+    assertArrayEquals(b("1"), afterCrash(RocksOptions.EVENTUAL).get(b("a")));
   }
 
   @Test
