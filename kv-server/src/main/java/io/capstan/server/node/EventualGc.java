@@ -54,7 +54,7 @@ final class EventualGc {
             replicas.writer,
             () -> clock.getAsLong() - inFlight.minus(eventual.clockSkewMax()).toMillis(),
             replicas.storage.gcRefusal(),
-            replicas.threads.summing());
+            replicas.threads.bookkeeping());
     ExpiryClock expiry =
         new ExpiryClock(
             skew::nowMillis,

@@ -121,6 +121,7 @@ public final class EventualNode {
                 threads,
                 threads,
                 threads,
+                threads,
                 machine.waiting()),
             substitutes);
     requests = shards.requests();

@@ -138,7 +138,7 @@ final class EventualShards implements AutoCloseable {
 
   private void follow(ClusterState state) {
     try {
-      replicas.threads.summing().execute(() -> purges.follow(state));
+      replicas.threads.bookkeeping().execute(() -> purges.follow(state));
     } catch (RejectedExecutionException closed) {
       return; // The metadata group outlives this object when the node stops.
     }

@@ -17,8 +17,9 @@ import java.util.concurrent.ExecutorService;
  * @param fetching reads rows that are about to be overwritten
  * @param comparing runs anti-entropy
  * @param reading reads pages of rows
- * @param summing loads and builds the Merkle trees that requests need
- * @param scrubbing runs the scans that wait for the I/O budget
+ * @param summing builds the Merkle trees that requests need, within the I/O budget
+ * @param bookkeeping persists the steps of GC rounds in order, and loads saved Merkle leaves
+ * @param scrubbing runs the background scans of slices
  * @param rebuilding rebuilds lost rows
  * @param transferring transfers slices to and from this node
  * @param merging has one thread for each concurrent incoming slice
@@ -31,6 +32,7 @@ record EventualThreads(
     ExecutorService comparing,
     ExecutorService reading,
     ExecutorService summing,
+    ExecutorService bookkeeping,
     ExecutorService scrubbing,
     ExecutorService rebuilding,
     ExecutorService transferring,
@@ -47,6 +49,7 @@ record EventualThreads(
         NodeThreads.fixed("capstan-compare", 1),
         Threads.fixed("capstan-reader", counts.readers()),
         Threads.fixed("capstan-sums", 1),
+        Threads.fixed("capstan-bookkeeping", 1),
         Threads.fixed("capstan-scrub", 1),
         Threads.fixed("capstan-rebuild", Rebuild.THREADS),
         NodeThreads.fixed("capstan-slices", 1),
@@ -66,6 +69,7 @@ record EventualThreads(
             purging,
             reading,
             summing,
+            bookkeeping,
             scrubbing)
         .forEach(ExecutorService::shutdownNow);
   }

@@ -15,8 +15,9 @@ import java.util.concurrent.TimeUnit;
 record EventualTrees(EventualReplicas replicas, ScheduledFuture<?> ticks) implements AutoCloseable {
   static EventualTrees start(EventualReplicas replicas, ReplicaRuntime runtime) {
     MerkleTrees trees = replicas.writer.trees();
+    trees.setBudget(replicas.storage.ioBudget());
     if (!replicas.storage.hasLostRows()) {
-      trees.restore(replicas.storage.trees(), replicas.threads.summing());
+      trees.restore(replicas.storage.trees(), replicas.threads.bookkeeping());
     }
     replicas.view.listen(state -> trees.wantScan());
     Scrubber scrubber =

@@ -9,6 +9,7 @@ import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLongArray;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The Merkle tree of one slice of a keyspace (Merkle, <em>A Digital Signature Based on a
@@ -95,8 +96,14 @@ public final class MerkleTree {
     }
   }
 
-  synchronized void remove(HashedRow row) {
-    change(row, -1);
+  /** Changes a row in one step, so that every digest covers its old or its new version. */
+  synchronized void replace(@Nullable HashedRow before, @Nullable HashedRow after) {
+    if (before != null) {
+      change(before, -1);
+    }
+    if (after != null) {
+      add(after);
+    }
   }
 
   private void change(HashedRow row, int sign) {

@@ -3,6 +3,8 @@ package io.capstan.server.eventual.merkle;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
 import io.capstan.ring.Token;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.storage.CorruptRowException;
@@ -55,13 +57,14 @@ public final class MerkleTrees {
   private final TreeTable table;
   private final SliceLocks locks = new SliceLocks();
   private final WriteMarks marks = new WriteMarks();
-  // Allows one unthrottled scan at a time.
+  // Allows one scan for requests at a time.
   private final ReentrantLock scanLock = new ReentrantLock();
   // The storage keys of unreadable rows.
   private final Set<ByteString> corruptKeys =
       new ConcurrentSkipListSet<>(ByteString.unsignedLexicographicalComparator());
   private final AtomicBoolean isScanWanted = new AtomicBoolean();
   private volatile Executor loader = Runnable::run;
+  private volatile IoBudget requestBudget = IoBudget.UNLIMITED;
 
   /** A row change in a batch. Either side is null if the row is absent. */
   public record Change(RowKey key, @Nullable EncodedRow before, @Nullable EncodedRow after) {}
@@ -74,6 +77,11 @@ public final class MerkleTrees {
     this.store = store;
     this.ticker = ticker;
     this.table = new TreeTable(budgetBytes);
+  }
+
+  /** Limits the scans of {@link #of}. After a crash, comparisons request every tree. */
+  public void setBudget(IoBudget budget) {
+    requestBudget = budget;
   }
 
   /** Writes a batch and updates the trees. Batches of different slices run concurrently. */
@@ -122,12 +130,9 @@ public final class MerkleTrees {
       return;
     }
     byte[] diskKey = change.key().toBytes();
-    if (change.before() != null) {
-      live.tree.remove(HashedRow.of(diskKey, part, change.before(), sha256));
-    }
-    if (change.after() != null) {
-      live.tree.add(HashedRow.of(diskKey, part, change.after(), sha256));
-    }
+    live.tree.replace(
+        change.before() == null ? null : HashedRow.of(diskKey, part, change.before(), sha256),
+        change.after() == null ? null : HashedRow.of(diskKey, part, change.after(), sha256));
   }
 
   /** Discards the trees of some slices, and runs a bulk change of their rows, such as a removal. */
@@ -244,8 +249,8 @@ public final class MerkleTrees {
   }
 
   /**
-   * Returns the tree of a slice with its leaves. A missing tree is built at full speed, because the
-   * caller has a timeout; that cancels a throttled build.
+   * Returns the tree of a slice with its leaves. A missing tree is built on the calling thread,
+   * which cancels a build by the {@link Scrubber}.
    */
   public MerkleTree of(KeyspaceSlice slice) {
     while (true) {
@@ -272,9 +277,10 @@ public final class MerkleTrees {
   private void buildIfMissing(KeyspaceSlice slice) {
     scanLock.lock();
     try {
-      scanIf(() -> table.get(slice) == null, slice, bytes -> {});
+      scanIf(() -> table.get(slice) == null, slice, requestBudget);
     } catch (InterruptedException e) {
-      throw new AssertionError("an unthrottled scan does not wait", e);
+      Thread.currentThread().interrupt();
+      throw CapstanException.of(Failure.UNAVAILABLE, "this node is shutting down");
     } finally {
       scanLock.unlock();
     }

@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -79,6 +80,38 @@ class MerkleTreesTest {
     Await.result(writer.remove(key(1).toBytes(), held(1).version(), Duration.ZERO));
     assertEquals(onDisk(), tree.total());
     assertEquals(rebuiltTree().deleted(), tree.deleted());
+  }
+
+  /** Otherwise a new replica that lacks the row would appear to be complete. */
+  @Test
+  void aDigestNeverOmitsARowThatIsBeingOverwritten() {
+    write(1, 1);
+    MerkleTree tree = writer.trees().of(SLICE);
+    ByteString slowToHash = ByteString.copyFrom(new byte[256 << 10]);
+    for (int millis = 1000; millis < 1100; millis++) {
+      Row row = Row.of(new Stamp(HybridTime.ofMillis(millis), 0, 0, 0), slowToHash);
+      var stored = writer.store(key(0).toBytes(), row, Duration.ZERO).toCompletableFuture();
+      while (!stored.isDone()) {
+        assertEquals(1, tree.total().rows());
+      }
+      Await.result(stored);
+    }
+  }
+
+  @Test
+  void aTreeThatARequestNeedsIsBuiltWithinTheBudgetAndDelaysNoWrite() {
+    write(100, 100);
+    AtomicLong charged = new AtomicLong();
+    writer
+        .trees()
+        .setBudget(
+            bytes -> {
+              charged.addAndGet(bytes);
+              write(200, 10);
+            });
+    SliceSum built = writer.trees().of(SLICE).total();
+    assertTrue(charged.get() > 0);
+    assertEquals(onDisk(), built);
   }
 
   @Test
