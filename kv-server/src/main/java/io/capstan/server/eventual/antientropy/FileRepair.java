@@ -223,7 +223,9 @@ public final class FileRepair implements AutoCloseable {
    */
   private Optional<String> obstacle(Damage damage) throws InterruptedException {
     if (spareBytes.getAsLong() < damage.salvageBytes()) {
-      return Optional.of("the disk has no room for the repaired files in addition to its reserve");
+      return Optional.of(
+          "the disk has no room: it needs %d MiB in addition to its reserve"
+              .formatted(1 + (damage.salvageBytes() >> 20)));
     }
     if (!haveRows(damage.ranges())) {
       return Optional.empty();

@@ -58,13 +58,13 @@ public record SliceArrivals(String self, MembershipView view, Completeness compl
   /**
    * Returns the slices that this node has in full and the receiver needs.
    *
-   * @throws IOException if this node has lost rows
+   * @throws IOException if this node cannot be a source now
    */
   public List<KeyspaceSlice> exportable(String receiver, Purpose purpose) throws IOException {
-    if (completeness.loss().isPresent()) {
-      throw new IOException("it has lost rows");
-    }
     ClusterState state = view.get();
+    if (!state.formed() || completeness.loss().isPresent()) {
+      throw new IOException("it is starting, or has lost rows");
+    }
     return new EventualSlices(self, view)
         .shared(receiver).stream()
             .filter(
