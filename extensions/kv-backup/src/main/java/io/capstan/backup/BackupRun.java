@@ -425,9 +425,14 @@ final class BackupRun {
     String node = to.getNode();
     watcher.copies(node, to.getStore(), missing.keySet().stream().mapToLong(FileId::size).sum());
     try (Copy copy = new Copy(from, repository.storage(), watcher::copied)) {
-      Workers.forEach(
-          missing.entrySet(),
-          file -> add(file.getKey(), copyFile(copy, file.getValue(), node), to));
+      // SST files come first, because the next backup can reuse only those.
+      for (boolean mutable : List.of(false, true)) {
+        Workers.forEach(
+            missing.entrySet().stream()
+                .filter(file -> file.getKey().print().isEmpty() == mutable)
+                .toList(),
+            file -> add(file.getKey(), copyFile(copy, file.getValue(), node), to));
+      }
     } finally {
       saveProgress(to);
     }
