@@ -51,7 +51,7 @@ class KilledRestoreIT {
     ProcessCluster cluster = lab.planned("heir", 3, Map.of());
     cluster.start();
     ServerProcess leader = Lab.leader(cluster, 0);
-    Path survivor = cluster.plan(cluster.othersThan(leader.id()).get(0).id()).directory();
+    Path survivor = cluster.plan(cluster.othersThan(leader.id()).get(0).id()).data();
     Path scratch = Files.createDirectories(lab.directory("scratch"));
     List<String> words =
         List.of(
