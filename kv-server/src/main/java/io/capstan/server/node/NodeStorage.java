@@ -21,6 +21,7 @@ import io.capstan.server.storage.files.NodeDirectory;
 import io.capstan.server.storage.rocksdb.RocksLibrary;
 import io.capstan.server.storage.rocksdb.RocksOptions;
 import io.capstan.server.storage.rocksdb.RocksRowStore;
+import io.capstan.server.storage.rocksdb.SalvageFiles;
 import io.capstan.server.storage.rocksdb.SharedRocks;
 import io.capstan.server.storage.rocksdb.StoreFingerprint;
 import io.capstan.server.strong.shard.StrongRows;
@@ -94,6 +95,7 @@ record NodeStorage(
     SharedRocks rocks = sizes.newSharedRocks();
     RocksOptions strongOptions = sizes.options(rocks, /* writeAheadLog= */ false);
     RocksOptions eventualOptions = sizes.options(rocks, /* writeAheadLog= */ true);
+    new SalvageFiles(directory.eventual()).finish(); // before the store is judged to be missing
     DowngradeGuard downgradeGuard = DowngradeGuard.of(seams.files(), directory);
     long cacheBytes = Tuning.rowCacheBytes(config.storage(), sizes.machine().heapBytes());
     BoundedRowCache rowCache = new BoundedRowCache(cacheBytes);

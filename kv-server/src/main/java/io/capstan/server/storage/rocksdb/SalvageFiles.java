@@ -7,7 +7,9 @@ import io.capstan.server.storage.RowStore;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.stream.Stream;
 
 /**
  * The directories used by {@link RowStore#salvage}. The copy is built next to the store and swapped
@@ -15,7 +17,7 @@ import java.nio.file.Path;
  *
  * @param store the store's directory
  */
-record SalvageFiles(Path store) {
+public record SalvageFiles(Path store) {
   Path copy() {
     return store.resolveSibling(store.getFileName() + ".salvage-new.tmp");
   }
@@ -32,8 +34,9 @@ record SalvageFiles(Path store) {
   }
 
   /** Completes an interrupted replacement and deletes any leftover salvage files. */
-  void finish() throws IOException {
-    if (Files.exists(replaced()) && Files.exists(copy()) && !Files.exists(store)) {
+  public void finish() throws IOException {
+    if (Files.exists(replaced()) && Files.exists(copy()) && isStoreVacant()) {
+      Files.deleteIfExists(store);
       Files.deleteIfExists(SyncMark.file(store)); // the copy's sequence numbers may be lower
       Files.move(copy(), store, ATOMIC_MOVE);
       syncNames();
@@ -42,6 +45,15 @@ record SalvageFiles(Path store) {
     StagedRows.delete(copy());
     StagedRows.delete(Path.of(copy() + ".tmp")); // an unfinished checkpoint
     Files.deleteIfExists(SyncMark.file(copy()));
+  }
+
+  /** An empty directory counts, because a starting node creates the missing ones. */
+  private boolean isStoreVacant() throws IOException {
+    try (Stream<Path> entries = Files.list(store)) {
+      return entries.findAny().isEmpty();
+    } catch (NoSuchFileException missing) {
+      return true;
+    }
   }
 
   private void syncNames() throws IOException {

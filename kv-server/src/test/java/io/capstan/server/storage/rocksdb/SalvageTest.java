@@ -192,13 +192,17 @@ class SalvageTest {
     }
   }
 
-  @Test
-  void aCrashBetweenTheTwoRenamesRecoversTheSalvagedCopy() throws IOException {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aCrashBetweenTheTwoRenamesRecoversTheSalvagedCopy(boolean isRecreated) throws IOException {
     SalvageFiles files = new SalvageFiles(directory);
     try (RocksRowStore copy = RocksRowStore.open(files.copy(), OPTIONS)) {
       copy.write(new Batch().put("key".getBytes(UTF_8), "copied".getBytes(UTF_8)));
     }
     Files.move(directory, files.replaced());
+    if (isRecreated) {
+      Files.createDirectory(directory); // as a starting node does
+    }
 
     try (RocksRowStore store = RocksRowStore.open(directory, OPTIONS)) {
       assertEquals(Map.of("key", "copied"), all(store));
