@@ -76,8 +76,8 @@ public final class Rebuild implements AutoCloseable {
   private final Map<KeyspaceSlice, Set<String>> merged = new HashMap<>();
   private final Map<Pair, String> obstacles = Collections.synchronizedMap(new LinkedHashMap<>());
   private final AtomicLong rows = new AtomicLong();
-  // The loss being rebuilt. Guarded by busy.
-  private Optional<Completeness.Loss> loss;
+  // The loss being rebuilt. Written only while busy.
+  private volatile Optional<Completeness.Loss> loss;
   private long mergeFromNanos;
   private long pauseNanos;
   private volatile long dueNanos;
@@ -135,7 +135,8 @@ public final class Rebuild implements AutoCloseable {
 
   private void round() {
     bulk.mergeAbandoned();
-    boolean due = completeness.loss().isPresent() && ticker.nanos() - dueNanos >= 0;
+    Optional<Completeness.Loss> current = completeness.loss();
+    boolean due = current.isPresent() && (!current.equals(loss) || ticker.nanos() - dueNanos >= 0);
     if (due && busy.compareAndSet(false, true)) {
       background.execute(
           () -> {
@@ -162,7 +163,9 @@ public final class Rebuild implements AutoCloseable {
     loss = completeness.loss();
     merged.clear();
     rows.set(0);
-    mergeFromNanos = ticker.nanos() + timeout.limit().toNanos();
+    pauseNanos = 0;
+    dueNanos = ticker.nanos();
+    mergeFromNanos = dueNanos + timeout.limit().toNanos();
   }
 
   private void copyAndMerge(List<Held> slices) throws InterruptedException, IOException {

@@ -235,6 +235,27 @@ class RebuildTest {
   }
 
   @Test
+  void aLossRecordedJustAfterTheStartWaitsOnlyOnce() throws IOException {
+    completeness.lost("its disk was replaced", Randoms.seeded(2));
+    tickAfter(Duration.ZERO);
+    tickAfter(TIMEOUT);
+    assertEquals(Optional.empty(), completeness.loss());
+  }
+
+  @Test
+  void aNewLossDoesNotWaitForTheBackoffOfAnEarlierOne() throws IOException {
+    c.outOfReach(true);
+    for (int i = 0; i < 10; i++) {
+      tickAfter(Duration.ofMinutes(1));
+    }
+    c.outOfReach(false);
+    completeness.lost("a repair left rows out", Randoms.seeded(2));
+    tickAfter(Duration.ZERO);
+    tickAfter(TIMEOUT);
+    assertEquals(Optional.empty(), completeness.loss());
+  }
+
+  @Test
   void aLossSurvivesARestartUntilTheRebuildEnds() throws IOException {
     Completeness later = Completeness.of(FileOps.system(), directory);
     assertEquals(completeness.loss(), later.loss());
