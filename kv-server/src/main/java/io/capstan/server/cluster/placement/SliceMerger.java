@@ -126,8 +126,13 @@ public final class SliceMerger {
     try {
       for (Keyspace keyspace : eventual(state)) {
         int incarnation = keyspace.getIncarnation();
-        if (keyspace.getSiblings() && !fresh.contains(new KeyspaceSlice(incarnation, slice))) {
-          states.trim(incarnation, slice, view.get().purgedMillis(incarnation, slice));
+        long horizonMillis = view.get().purgedMillis(incarnation, slice);
+        // A rollback during a long copy lets GC rounds pass.
+        boolean isFresh =
+            fresh.contains(new KeyspaceSlice(incarnation, slice))
+                && horizonMillis == state.purgedMillis(incarnation, slice);
+        if (keyspace.getSiblings() && !isFresh) {
+          states.trim(incarnation, slice, horizonMillis);
         }
       }
       return true;

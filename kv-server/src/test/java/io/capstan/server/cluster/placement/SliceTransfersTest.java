@@ -4,10 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
 import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.log.v1.CrdtState;
 import io.capstan.log.v1.MetadataCommand;
+import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.crdt.CrdtRows;
 import io.capstan.server.eventual.ingest.BulkCopy;
+import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.quorum.FakeReplica;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.quorum.ReplicaKey;
@@ -18,8 +22,10 @@ import io.capstan.v1.Mode;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
@@ -80,6 +86,36 @@ class SliceTransfersTest {
 
     assertEquals(Optional.empty(), n1.held(KEY));
     assertEquals(Optional.of(ROW), n2.held(KEY));
+  }
+
+  @Test
+  void aFreshCopyIsTrimmedIfARollbackAndAGcRoundHaveFollowedIt() {
+    ClusterMetadata.Builder state = ClusterMetadata.newBuilder().setClusterId("c").setEpoch(8);
+    state
+        .addKeyspacesBuilder()
+        .setName("e")
+        .setIncarnation(2)
+        .setMode(Mode.MODE_EVENTUAL)
+        .setSiblings(true);
+    state.addSlicesBuilder().addReplicas("n2").addNextReplicas("n1").setChangedEpoch(8);
+    ClusterState moving = new ClusterState(state.build());
+    CrdtState.Builder counter = CrdtState.newBuilder().setUpdatedMillis(200);
+    counter
+        .getCounterBuilder()
+        .getAddedBuilder()
+        .addWritersBuilder()
+        .setId(1)
+        .setTotal(5)
+        .setLeaseUntilMillis(50);
+    Row copied = CrdtRows.encode(counter.build());
+    n1.with(KEY, copied);
+    state.setEpoch(10).getSlicesBuilder(0).clearNextReplicas().setChangedEpoch(9);
+    state.addPurgesBuilder().setKeyspaceIncarnation(2).setThroughMillis(100);
+    view.advance(state.build());
+
+    var unused = merger.merge(moving, 0, List.of("n2"), Set.of(new KeyspaceSlice(2, 0)));
+
+    assertEquals(Optional.of(CrdtRows.since(copied, 100)), n2.held(KEY));
   }
 
   /** Advances the view to the epoch, and runs the transfers before and after a minute passes. */
