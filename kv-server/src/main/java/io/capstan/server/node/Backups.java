@@ -1,10 +1,17 @@
 package io.capstan.server.node;
 
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
 import io.capstan.server.cluster.recovery.ClusterPauses;
 import io.capstan.server.cluster.recovery.Release2Backups;
 import io.capstan.server.cluster.recovery.StoreCheckpoints;
+import io.capstan.server.eventual.ingest.DeferredRows;
+import io.capstan.server.storage.StoreClosedException;
+import io.capstan.server.storage.StoreException;
 import io.capstan.server.strong.shard.LeaderCalls;
 import io.capstan.server.strong.shard.LocalShards;
+import java.util.HashSet;
+import java.util.Set;
 
 /**
  * The wiring of a node's part in backups: pauses of transactions, and checkpoints of its stores.
@@ -22,6 +29,7 @@ record Backups(ClusterPauses pauses, Release2Backups checkpoints) {
             storage.directory().checkpoints(),
             storage.strong(),
             storage::eventual,
+            () -> deferredSlices(storage),
             shards::log,
             cluster.view(),
             storage.disk()::hasPlenty,
@@ -41,5 +49,18 @@ record Backups(ClusterPauses pauses, Release2Backups checkpoints) {
             seams.timers(),
             seams.random());
     return new Backups(pauses, checkpoints);
+  }
+
+  /** Ignores the writes that a rebuild defers, because they are not acknowledged. */
+  private static Set<Integer> deferredSlices(NodeStorage storage) {
+    Set<Integer> slices = new HashSet<>();
+    try {
+      if (storage.completeness().loss().isEmpty()) {
+        var unused = DeferredRows.list(storage.eventual(), each -> slices.add(each.slice()));
+      }
+      return slices;
+    } catch (StoreException | StoreClosedException e) {
+      throw CapstanException.of(Failure.UNAVAILABLE, "cannot create a checkpoint: " + e);
+    }
   }
 }

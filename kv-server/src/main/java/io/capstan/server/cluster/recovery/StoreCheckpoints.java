@@ -25,10 +25,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
@@ -57,6 +59,7 @@ public final class StoreCheckpoints implements AutoCloseable {
   private final Path directory;
   private final Supplier<RowStore> strong;
   private final Supplier<RowStore> eventual;
+  private final Supplier<Set<Integer>> deferredSlices;
   private final IntFunction<Optional<StrongShard>> shards;
   private final MembershipView view;
   private final BooleanSupplier diskHasRoom;
@@ -81,12 +84,14 @@ public final class StoreCheckpoints implements AutoCloseable {
    * Creates an instance and deletes any checkpoints left by a crash.
    *
    * @param directory a directory used only for checkpoints, on the same file system as the stores
+   * @param deferredSlices supplies the slices whose acknowledged writes are not all in their rows
    * @param shards looks up this node's replica of a STRONG shard
    */
   public StoreCheckpoints(
       Path directory,
       Supplier<RowStore> strong,
       Supplier<RowStore> eventual,
+      Supplier<Set<Integer>> deferredSlices,
       IntFunction<Optional<StrongShard>> shards,
       MembershipView view,
       BooleanSupplier diskHasRoom,
@@ -95,6 +100,7 @@ public final class StoreCheckpoints implements AutoCloseable {
     this.directory = directory;
     this.strong = strong;
     this.eventual = eventual;
+    this.deferredSlices = deferredSlices;
     this.shards = shards;
     this.view = view;
     this.diskHasRoom = diskHasRoom;
@@ -123,7 +129,22 @@ public final class StoreCheckpoints implements AutoCloseable {
     List<Integer> wanted = request.getShardsList();
     return request.getStore() == Store.STORE_STRONG
         ? strongShards(wanted)
-        : create(eventual.get()).addAllShards(unmoved(wanted, request.getEpoch())).build();
+        : eventualSlices(wanted, request.getEpoch());
+  }
+
+  /**
+   * Omits slices with deferred writes, which a restore would miss, so that the caller asks again.
+   * During a move, the old replicas have those writes too.
+   */
+  private BeginCheckpointResponse eventualSlices(List<Integer> wanted, long callersEpoch) {
+    ClusterState state = view.get();
+    boolean isCurrent = Long.compareUnsigned(state.epoch(), callersEpoch) >= 0;
+    Set<Integer> deferred = deferredSlices.get();
+    List<Integer> complete = new ArrayList<>(wanted);
+    complete.removeIf(
+        slice ->
+            deferred.contains(slice) && !(isCurrent && state.holdersOfSlice(slice).areChanging()));
+    return create(eventual.get()).addAllShards(unmoved(complete, callersEpoch)).build();
   }
 
   /** Returns true if the local replica has applied a migration or a write across shards. */

@@ -5,6 +5,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.crdt.CrdtRows;
+import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.eventual.hints.HintStore;
 import io.capstan.server.eventual.hints.HintedVersion;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
@@ -22,12 +23,14 @@ import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.RowStore.Entry;
 import io.capstan.server.storage.RowStore.KeyRange;
 import io.capstan.server.storage.RowStore.PageLimit;
-import io.capstan.server.storage.StoreCorruptException;
+import io.capstan.server.storage.StoreUnreadableException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,22 +51,26 @@ public record DeferredRows(
   private static final Logger LOG = LoggerFactory.getLogger(DeferredRows.class);
   private static final PageLimit PAGE = new PageLimit(512, 512 << 10);
 
-  /** Returns the slices that have rows, with one seek for each. */
-  List<KeyspaceSlice> slices() {
-    List<KeyspaceSlice> slices = new ArrayList<>();
+  /**
+   * Lists the slices that have deferred writes, with one seek for each.
+   *
+   * @return false if an unreadable block may hide further slices
+   */
+  public static boolean list(RowStore store, Consumer<KeyspaceSlice> slices) {
     KeyRange all = KeyRange.of(RowKey.Kind.DEFERRED);
     try (RowStore.View view = store.uncachedSnapshot()) {
       List<Entry> next = view.scan(all.from(), all.to(), PageLimit.FIRST);
       while (!next.isEmpty()) {
         RowKey key = RowKey.parse(next.get(0).key());
         KeyspaceSlice slice = new KeyspaceSlice(key.keyspaceIncarnation(), key.shard());
-        slices.add(slice);
+        slices.accept(slice);
         next = view.scan(range(slice).to(), all.to(), PageLimit.FIRST);
       }
-    } catch (StoreCorruptException e) {
-      LOG.warn("Deferred writes may be unreadable; the file's repair will recover them", e);
+      return true;
+    } catch (StoreUnreadableException e) {
+      LOG.debug("Cannot list all deferred writes until the file is repaired", e);
+      return false;
     }
-    return slices;
   }
 
   CompletionStage<Stored> add(KeyspaceSlice slice, ReplicaKey key, Row row) {
@@ -121,23 +128,31 @@ public record DeferredRows(
   /** Trims a CRDT like {@code StaleStates}, as GC rounds may have passed since an earlier move. */
   private CompletionStage<?> mergeRow(HintStore.Hint write, long horizonMillis) {
     Row row = write.row();
-    return target
-        .store(
+    return storeEvenIfFull(
             write.key(),
             row.isCrdt() && horizonMillis > 0 ? CrdtRows.since(row, horizonMillis) : row)
         .thenApply(stored -> true)
         .exceptionallyCompose(
             refusal ->
-                isObsolete(write.key(), CapstanException.from(refusal).failure())
+                isObsolete(write, horizonMillis, CapstanException.from(refusal).failure())
                     ? CompletableFuture.completedFuture(false)
                     : CompletableFuture.failedFuture(refusal));
   }
 
+  /** May use the disk's reserve: neither these writes nor their slice can be deleted before. */
+  private CompletionStage<Stored> storeEvenIfFull(ReplicaKey key, Row row) {
+    return target.hasRoomFor(row)
+        ? target.store(key, row)
+        : writer.store(key.toBytes(), row, Duration.ZERO);
+  }
+
   /** Returns true if a refused row was purged or dropped, or is old and in a departed slice. */
-  private boolean isObsolete(ReplicaKey key, Failure refusal) {
+  private boolean isObsolete(HintStore.Hint write, long horizonMillis, Failure refusal) {
     return refusal == Failure.STAMP_TOO_OLD
         || refusal == Failure.KEYSPACE_GONE
-        || (refusal == Failure.EPOCH_STALE && arrivals.id(key.slice()) < 0);
+        || (refusal == Failure.EPOCH_STALE
+            && arrivals.id(write.key().slice()) < 0
+            && LastWriteWins.stamp(write.row()).time().millis() < horizonMillis);
   }
 
   private static HintStore.Hint decode(Entry entry) {

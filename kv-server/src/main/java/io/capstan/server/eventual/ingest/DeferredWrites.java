@@ -25,6 +25,7 @@ public final class DeferredWrites extends GuardedReplica {
   private final DeferredRows rows;
   private final Arrivals arrivals;
   private final ClosedStamps closed;
+  private volatile boolean knowsAllBacklogs;
 
   // Both maps are modified under this object's lock.
   private final Map<KeyspaceSlice, Backlog> backlogs = new ConcurrentHashMap<>();
@@ -54,7 +55,23 @@ public final class DeferredWrites extends GuardedReplica {
     this.rows = rows;
     this.arrivals = rows.arrivals();
     this.closed = closed;
-    rows.slices().forEach(slice -> backlogs.put(slice, new Backlog()));
+    findBacklogs();
+  }
+
+  /** Returns false if an unreadable block may hide writes that an earlier process deferred. */
+  boolean knowsAllBacklogs() {
+    return knowsAllBacklogs;
+  }
+
+  /** Looks for the writes that an earlier process deferred, unless all are known. Blocks. */
+  void findBacklogs() {
+    if (!knowsAllBacklogs) {
+      knowsAllBacklogs = DeferredRows.list(rows.store(), this::addBacklog);
+    }
+  }
+
+  private synchronized void addBacklog(KeyspaceSlice slice) {
+    backlogs.putIfAbsent(slice, new Backlog());
   }
 
   @Override

@@ -10,6 +10,8 @@ import io.capstan.server.observability.progress.Progress;
 import io.capstan.server.observability.progress.Unit;
 import io.capstan.server.storage.IoBudget;
 import io.capstan.server.storage.RowStore.KeyRange;
+import io.capstan.server.storage.StoreClosedException;
+import io.capstan.server.storage.StoreException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -196,13 +198,20 @@ public final class SliceCopier implements BulkCopy {
 
   @Override
   public void mergeAbandoned() {
-    List<KeyspaceSlice> abandoned = node.deferred().abandoned();
-    if (!abandoned.isEmpty() && isMergingAbandoned.compareAndSet(false, true)) {
-      threads.execute(
-          () -> {
-            abandoned.forEach(this::tryMerge);
-            isMergingAbandoned.set(false);
-          });
+    boolean hasWork = !node.deferred().abandoned().isEmpty() || !node.deferred().knowsAllBacklogs();
+    if (hasWork && isMergingAbandoned.compareAndSet(false, true)) {
+      threads.execute(this::findAndMergeAbandoned);
+    }
+  }
+
+  private void findAndMergeAbandoned() {
+    try {
+      node.deferred().findBacklogs();
+      node.deferred().abandoned().forEach(this::tryMerge);
+    } catch (StoreException | StoreClosedException e) {
+      LOG.debug("Cannot list the deferred writes; will retry", e);
+    } finally {
+      isMergingAbandoned.set(false);
     }
   }
 

@@ -1,5 +1,6 @@
 package io.capstan.server.cluster.recovery;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -15,6 +16,7 @@ import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.rocksdb.RocksOptions;
 import io.capstan.server.storage.rocksdb.RocksRowStore;
 import io.capstan.server.testing.Await;
+import io.capstan.v1.BeginCheckpointRequest;
 import io.capstan.v1.BeginCheckpointResponse;
 import io.capstan.v1.ReadCheckpointRequest;
 import io.capstan.v1.Store;
@@ -22,6 +24,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
@@ -29,7 +32,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The lifetime of the checkpoints that a node keeps for release 2's backup tool. */
+/** A node's checkpoints, and the lifetime of those that it keeps for release 2's backup tool. */
 class SharedCheckpointsTest {
   @TempDir private Path root;
   private final MembershipView view = new MembershipView();
@@ -42,6 +45,9 @@ class SharedCheckpointsTest {
   void start() {
     var cluster = ClusterMetadata.newBuilder().setClusterId("demo").setEpoch(1);
     cluster.addNodesBuilder().setId("n1");
+    cluster.addSlicesBuilder().addReplicas("n1");
+    cluster.addSlicesBuilder().addReplicas("n1");
+    cluster.addSlicesBuilder().addReplicas("n2").addNextReplicas("n1");
     view.advance(cluster.build());
     rows = RocksRowStore.open(root.resolve("rows"), RocksOptions.STRONG);
     var random = Randoms.seeded(1);
@@ -50,6 +56,7 @@ class SharedCheckpointsTest {
             root.resolve("checkpoints"),
             () -> rows,
             () -> rows,
+            () -> Set.of(1, 2),
             shard -> Optional.empty(),
             view,
             () -> true,
@@ -97,6 +104,18 @@ class SharedCheckpointsTest {
 
     assertThrows(CapstanException.class, () -> read(checkpoints.get(0)));
     checkpoints.subList(1, 4).forEach(this::read);
+  }
+
+  @Test
+  void aSliceWithDeferredWritesIsProvidedOnlyWhileItMoves() {
+    var request =
+        BeginCheckpointRequest.newBuilder()
+            .setStore(Store.STORE_EVENTUAL)
+            .addAllShards(List.of(0, 1, 2));
+    assertEquals(
+        List.of(0, 2), Await.result(node.begin(request.setEpoch(1).build())).getShardsList());
+    // In a later epoch, the move may have ended.
+    assertEquals(List.of(0), Await.result(node.begin(request.setEpoch(2).build())).getShardsList());
   }
 
   private long keep(long epoch) {

@@ -2,8 +2,10 @@ package io.capstan.server.eventual.ingest;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
@@ -14,15 +16,18 @@ import io.capstan.server.eventual.merkle.MerkleTrees;
 import io.capstan.server.eventual.quorum.PeerTimeout;
 import io.capstan.server.eventual.quorum.Replica;
 import io.capstan.server.eventual.quorum.ReplicaKey;
+import io.capstan.server.eventual.quorum.ReplicaLostException;
 import io.capstan.server.eventual.replica.ClosedStamps;
 import io.capstan.server.eventual.replica.LocalReplica;
 import io.capstan.server.eventual.replica.ReplicaWriter;
 import io.capstan.server.eventual.replica.SliceRows;
 import io.capstan.server.eventual.replica.TestWriters;
 import io.capstan.server.observability.progress.LongOperations;
+import io.capstan.server.storage.FaultyRowStore;
 import io.capstan.server.storage.IoBudget;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RowCodec;
+import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.RowStore.Entry;
 import io.capstan.server.storage.RowStore.KeyRange;
@@ -45,6 +50,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
@@ -53,6 +59,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The copy of slices into a RocksDB store that is being written. */
 @Timeout(120)
@@ -67,6 +75,9 @@ class SliceCopierTest {
   private final LongOperations operations = new LongOperations(() -> 0);
   private volatile long arrival = 1;
   private volatile boolean dropped;
+  private volatile boolean isKeyspaceKnown = true;
+  private volatile Optional<String> full = Optional.empty();
+  private UnaryOperator<RowStore> faults = UnaryOperator.identity();
   private int sent;
   private Runnable beforeRow = () -> {};
   private RowStore store;
@@ -97,14 +108,15 @@ class SliceCopierTest {
         new LocalReplica(
             writer,
             new SliceRows(store),
-            keyspace -> Duration.ZERO,
+            new Moves()::syncWithin,
             Runnable::run,
             Runnable::run,
-            Optional::empty,
+            () -> full,
             () -> 0);
     replica =
         new DeferredWrites(
-            new DeferredRows(store, writer, local, new Moves(), IoBudget.UNLIMITED, TIMEOUT),
+            new DeferredRows(
+                faults.apply(store), writer, local, new Moves(), IoBudget.UNLIMITED, TIMEOUT),
             closed);
     SliceIngestion ingestion =
         new SliceIngestion(store, writer, closed, TIMEOUT, 10_500); // 10 rows
@@ -220,6 +232,64 @@ class SliceCopierTest {
   }
 
   @Test
+  void deferredWritesAreMergedOnAFullDisk() throws Exception {
+    write(key(0, 1), row(9));
+    full = Optional.of("the disk is full");
+    arrival = -1;
+
+    copier.mergeDeferred(SLICE);
+
+    assertEquals(Optional.of(row(9)), read(1));
+    assertEquals(Failure.DISK_FULL, Await.code(replica.store(key(0, 2), row(9))));
+  }
+
+  @Test
+  void staleMetadataDiscardsNoDeferredWrite() {
+    write(key(0, 1), row(9));
+    arrival = -1;
+    isKeyspaceKnown = false;
+    assertThrows(ReplicaLostException.class, () -> copier.mergeDeferred(SLICE));
+
+    arrival = Arrivals.NONE;
+    isKeyspaceKnown = true;
+    copier.mergeAbandoned();
+
+    assertEquals(Optional.of(row(9)), read(1));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void writesBehindAnUnreadableBlockAreMergedAfterItsRepair(boolean isIoError) throws IOException {
+    write(key(0, 1), row(9));
+    write(key(1, 1), row(9));
+    byte[] first =
+        new RowKey(RowKey.Kind.DEFERRED, KEYSPACE, 0, ByteString.copyFrom(key(0, 1).toBytes()))
+            .toBytes();
+    List<FaultyRowStore> disks = new ArrayList<>();
+    faults =
+        intact -> {
+          FaultyRowStore disk = new FaultyRowStore(intact);
+          if (isIoError) {
+            disk.refuseToRead(first);
+          } else {
+            disk.damage(first);
+          }
+          disks.add(disk);
+          return disk;
+        };
+    stop();
+    start();
+    arrival = Arrivals.NONE;
+
+    copier.mergeAbandoned();
+    disks.forEach(FaultyRowStore::readAgain);
+    copier.mergeAbandoned();
+
+    assertEquals(Optional.of(row(9)), Await.result(replica.read(key(1, 1))));
+    assertEquals(Optional.of(row(9)), read(1));
+  }
+
+  @Test
   void aSourceThatKeepsFailingIsLeftToTheComparison() throws InterruptedException {
     beforeRow = SliceCopierTest::disconnect;
     assertEquals(Set.of(SLICE), copy(1).postponed());
@@ -305,6 +375,9 @@ class SliceCopierTest {
 
     @Override
     public Duration syncWithin(int keyspaceIncarnation) {
+      if (!isKeyspaceKnown) {
+        throw CapstanException.of(Failure.EPOCH_STALE, "the keyspace is not known yet");
+      }
       return Duration.ZERO;
     }
   }
