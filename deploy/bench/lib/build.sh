@@ -18,6 +18,13 @@ fail() {
   exit "$1"
 }
 
+# check_number NAME VALUE MIN MAX
+check_number() {
+  if ! [[ $2 =~ ^(0|[1-9][0-9]{0,8})$ ]] || [ "$2" -lt "$3" ] || [ "$2" -gt "$4" ]; then
+    fail 2 "$1 must be a whole number from $3 to $4, not '$2'"
+  fi
+}
+
 # require PROGRAM ADVICE
 require() {
   command -v "$1" >/dev/null || fail 3 "$1 was not found; $2"
@@ -42,6 +49,11 @@ build_harness() {
 
 harness_path() {
   echo "$work/harness:$work/harness/*"
+}
+
+resolve_commit() {
+  git -C "$home" rev-parse --verify --quiet "$1^{commit}" ||
+    fail 2 "'$1' is not a commit of this repository; a shallow clone may need git fetch --unshallow"
 }
 
 # build_commit HASH: leaves that commit's kv and lib/ in $cache/HASH.

@@ -19,6 +19,7 @@ Stores, measured in the given order (default: all that are installed):
   eventual-interval   the same, synced once per second   beside valkey
   eventual            those three on one cluster
 Only if named:
+  eventual-quorums    majority and ONE on the same rows
   strong-N            strong with N shards: strong-12    beside strong
   strong-Nms          strong with a round trip of N ms between nodes: strong-20ms
   failover            the time from SIGKILL of Capstan's leader to the next acknowledged write
@@ -33,14 +34,20 @@ Options:
   --candidate COMMIT  with --baseline, measure this commit instead of the working tree
   --cases LIST        cases for every store, as put|get|GET_PERCENT:IN_FLIGHT[:zipf][@RATE],...
                       With @RATE, that many operations start per second, up to IN_FLIGHT at once.
+                      For Capstan, the operation can also be scan (20 rows), ttlN (puts of new keys
+                      that expire after N seconds) or mixed (all of these, and deletes).
                       The case idle measures CPU usage after 15 s without requests.
                       STORE=CASES sets the cases of one store
   --kills N           leader kills in each round of failover (20; with --quick, 3)
   --rounds N          repetitions of the list of stores (1; with --baseline, 3)
+  --intervals N       instead of rounds, keep all clusters running and alternate N short intervals
+                      of each case; from 6 on, ratios have a confidence interval
   --warm-up SECONDS   load before a store is measured (WARM_UP or 60; with --quick, 15)
-  --seconds SECONDS   measured time of each case (SECONDS_EACH or 8; with --quick, 4)
+  --seconds SECONDS   measured time of each case (SECONDS_EACH or 8; --quick: 4; --intervals: 2)
   --keys N            number of keys (100000, fewer for slow stores; with --quick, 10000)
   --value-bytes N     size of values (100)
+  --tags              give each hundred keys a hash tag, and scan within a tag
+  --reuse             keep the loaded clusters in DIRECTORY/loaded, and use those of earlier runs
   --base-port PORT    Capstan's first port (7400)
   --data DIRECTORY    for the clusters and results.jsonl (DATA or ${TMPDIR:-/tmp}/kv-bench)
   --keep              add to results.jsonl instead of replacing it (KEEP=1)
@@ -51,6 +58,7 @@ Options:
 Examples:
   deploy/bench/compare --quick
   deploy/bench/compare --rounds 3 strong rheakv
+  deploy/bench/compare --intervals 12 --reuse --keys 2000000 --value-bytes 1000 strong eventual-quorums
   deploy/bench/compare --baseline main --cases put:1,95:256:zipf strong eventual-one
   deploy/bench/compare --baseline main --rounds 1 strong=50:256@300 strong-16=idle failover
 
@@ -59,18 +67,11 @@ missing or a build failed; 128+N ended by signal N. docs/verification/benchmarks
 EOF
 }
 
-capstan_stores=(strong etcd-api session local eventual eventual-{majority,one,interval} failover)
+capstan_stores=(strong etcd-api session local eventual eventual-{majority,one,interval,quorums} failover)
 other_stores=(rheakv ignite etcd cassandra valkey echo)
 
 is_capstan() {
   [[ $1 =~ ^strong-[0-9]+(ms)?$ ]] || [[ $1 != *' '* && " ${capstan_stores[*]} " == *" $1 "* ]]
-}
-
-# check_number NAME VALUE MIN MAX
-check_number() {
-  if ! [[ $2 =~ ^(0|[1-9][0-9]{0,8})$ ]] || [ "$2" -lt "$3" ] || [ "$2" -gt "$4" ]; then
-    fail 2 "$1 must be a whole number from $3 to $4, not '$2'"
-  fi
 }
 
 set_option() {
@@ -78,6 +79,7 @@ set_option() {
     --baseline) baseline=$2 ;;
     --candidate) candidate=$2 ;;
     --cases) cases=$2 ;;
+    --intervals) intervals=$2 ;;
     --kills) kills=$2 ;;
     --rounds) rounds=$2 ;;
     --warm-up) warm_up=$2 ;;
@@ -124,11 +126,14 @@ parse_options() {
   stores=() harness='' quick='' baseline='' candidate='' cases='' rounds='' keys='' report=''
   warm_up=${WARM_UP:-} seconds=${SECONDS_EACH:-} keep=${KEEP:-} format=markdown
   data=${DATA:-${TMPDIR:-/tmp}/kv-bench} value_bytes=100 base_port=7400 store_cases=() kills=''
+  intervals='' tagged='' reuse=''
   while [ $# -gt 0 ]; do
     case $1 in
       -h | --help) usage && exit 0 ;;
       --quick) quick=1 ;;
       --keep) keep=1 ;;
+      --reuse) reuse=1 ;;
+      --tags) tagged=1 ;;
       --json) format=json ;;
       --*=*) set_option "${1%%=*}" "${1#*=}" ;;
       -*)
@@ -145,6 +150,7 @@ parse_options() {
 
 apply_defaults() {
   quorum_cases=put:256,get:256
+  [ -z "$intervals" ] || : "${seconds:=2}" "${rounds:=1}"
   if [ -n "$quick" ]; then
     : "${warm_up:=15}" "${seconds:=4}" "${keys:=10000}" "${kills:=3}"
     settle=1 raft_cases=put:256,get:256,put:1
@@ -157,7 +163,18 @@ apply_defaults() {
 
 check_cases() {
   expand_cases "$1" >/dev/null
-  [[ -z $harness || ! $1 =~ @|idle ]] || fail 2 "an external harness cannot run idle or cases with @RATE"
+  [[ -z $harness || ! $1 =~ @|idle|scan|mixed|ttl ]] ||
+    fail 2 "an external harness runs only puts and gets, without @RATE"
+  [[ -z $intervals || ! $1 =~ idle|ttl|mixed ]] ||
+    fail 2 "idle, ttlN and mixed need a continuous run; omit --intervals"
+}
+
+check_intervals() {
+  check_number --intervals "$intervals" 1 1000
+  [ "$rounds" = 1 ] || fail 2 "--intervals replaces --rounds; give only one of them"
+  [ ${#stores[@]} -gt 0 ] || fail 2 "--intervals runs all clusters at once, so name the stores"
+  [[ ! " ${stores[*]} " =~ \ (valkey|failover|echo|strong-[0-9]+ms)\  ]] ||
+    fail 2 "${BASH_REMATCH[1]} cannot be measured with --intervals"
 }
 
 check_options() {
@@ -166,10 +183,13 @@ check_options() {
   check_number --rounds "$rounds" 1 1000
   check_number --warm-up "$warm_up" 0 86400
   check_number --seconds "$seconds" 1 86400
-  check_number --keys "${keys:-1}" 1 5000000
+  check_number --keys "${keys:-1}" 1 20000000
   check_number --value-bytes "$value_bytes" 0 1000000
   check_number --base-port "$base_port" 1024 65000
   for list in ${cases:+"$cases"} "${store_cases[@]}"; do check_cases "$list"; done
+  [ -z "$intervals" ] || check_intervals
+  [[ -z $harness || -z $intervals$tagged$reuse ]] ||
+    fail 2 "an external harness does not support --intervals, --tags or --reuse"
   [ -z "$report" ] || [ -f "$report" ] || fail 2 "there is no results file $report"
   [ -z "$candidate" ] || [ -n "$baseline" ] || fail 2 "--candidate needs --baseline"
 }

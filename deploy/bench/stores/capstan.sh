@@ -16,11 +16,21 @@ addresses() {
 start_capstan() {
   kv up --base-port "$base_port" --heap "${HEAP:-1g}" "$@" >"$cluster/up.log" 2>&1 ||
     fail 1 "Capstan did not start: $(<"$cluster/up.log")"
+  # A long run must keep its shard count. Releases 1 and 2 have no policy.
+  kv admin shard policy off >/dev/null 2>&1 || true
   use_client "$side" capstan
 }
 
+# use_keyspace NAME [OPTION...]: creates the keyspace unless a reused cluster has it.
+use_keyspace() {
+  data_set=$1
+  [ -e "$cluster/created-$1" ] || kv keyspace create "$@" ${tagged:+--hash-tags} >/dev/null
+  touch "$cluster/created-$1"
+}
+
 measure_capstan() {
-  measure "$@" --prop "seeds=$(addresses '' "$base_port")"
+  [[ -z $tagged || -n ${data_set:-} ]] || use_keyspace tagged
+  measure "$@" --prop "keyspace=${data_set:-strong}" --prop "seeds=$(addresses '' "$base_port")"
 }
 
 run_strong() {
@@ -90,11 +100,10 @@ run_eventual() {
   [ $# -gt 0 ] || set -- majority one interval
   start_capstan
   for variant in "$@"; do
-    local quorum=$variant list=$quorum_cases syncing=()
-    [ "$variant" != interval ] || quorum=majority list=put:256 syncing=(--sync-interval 1000)
-    kv keyspace create "$variant" --mode eventual "${syncing[@]}" >/dev/null
-    measure_capstan "eventual-$variant" "$list" \
-      --prop "keyspace=$variant" --prop level=eventual --prop "quorum=$quorum"
+    local quorum=$variant list=$quorum_cases options=(quorums)
+    [ "$variant" != interval ] || quorum=majority list=put:256 options=(interval --sync-interval 1000)
+    use_keyspace "${options[@]}" --mode eventual
+    measure_capstan "eventual-$variant" "$list" --prop level=eventual --prop "quorum=$quorum"
   done
 }
 

@@ -1,18 +1,19 @@
 package bench;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -22,14 +23,6 @@ import picocli.CommandLine.Option;
 /** The load generator's command line. It exits with 1 if the store fails, or 2 for bad usage. */
 @Command(name = "bench", description = "Measures a running store and appends JSON lines to a file.")
 public final class Bench implements Callable<Integer> {
-  /** Exercises both puts and gets, so that the JIT compiles both paths before the first case. */
-  private static final Workload MIXED_WARM_UP = new Workload(30, 100, false, 128, 0);
-
-  /** The time for work caused by earlier requests to end before the idle case is measured. */
-  private static final double QUIET_SECONDS = 15;
-
-  private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(40);
-
   @Option(names = "--adapter", required = true, description = "The class of the KvAdapter.")
   private String adapter;
 
@@ -45,7 +38,8 @@ public final class Bench implements Callable<Integer> {
   @Option(
       names = "--cases",
       split = ",",
-      description = "GET_PERCENT:BYTES:uniform|zipf:IN_FLIGHT[@RATE], or idle")
+      description =
+          "GET_PERCENT|scan|mixed|ttlSECONDS:BYTES:uniform|zipf:IN_FLIGHT[@RATE], or idle")
   private List<Workload> cases = new ArrayList<>();
 
   @Option(names = "--pids", split = ",", description = "The servers, for their CPU usage.")
@@ -53,6 +47,12 @@ public final class Bench implements Callable<Integer> {
 
   @Option(names = "--keys", description = "The number of keys.")
   private int keys = 100_000;
+
+  @Option(names = "--tags", description = "Give the keys hash tags, and scan within a tag.")
+  private boolean tagged;
+
+  @Option(names = "--delete", description = "First delete every key.")
+  private boolean delete;
 
   @Option(names = "--load", description = "First write every key, with values of this size.")
   private @Nullable Integer loadBytes;
@@ -69,7 +69,11 @@ public final class Bench implements Callable<Integer> {
   @Option(names = "--measure", description = "Measured seconds of each case.")
   private double seconds = 15;
 
-  private final ExecutorService starter = Executors.newCachedThreadPool();
+  @Option(names = "--windows", description = "Consecutive measurements of each case.")
+  private int windows = 1;
+
+  @Option(names = "--on-request", description = "Measure the cases whose indexes arrive on stdin.")
+  private boolean onRequest;
 
   private Bench() {}
 
@@ -88,13 +92,18 @@ public final class Bench implements Callable<Integer> {
         Class.forName(adapter).asSubclass(KvAdapter.class).getConstructor().newInstance();
     store.open(properties);
     try (store) {
-      Dataset dataset = new Dataset(keys);
+      Dataset dataset = new Dataset(keys, tagged);
+      CaseRunner runner =
+          new CaseRunner(label, store, dataset, pids, Executors.newCachedThreadPool());
       prepare(store, dataset);
-      for (int i = 0; i < cases.size(); i++) {
-        double warmUp = i == 0 ? firstWarmUp : laterWarmUp;
-        Measurement measurement = measure(store, dataset, cases.get(i), warmUp, seconds);
-        Files.writeString(out, measurement.toJson() + "\n", CREATE, APPEND);
-        progress(measurement.describe());
+      warmUp(runner);
+      if (onRequest) {
+        serveRequests(runner);
+      } else {
+        for (int i = 0; i < cases.size(); i++) {
+          runner.measure(
+              cases.get(i), i == 0 ? firstWarmUp : laterWarmUp, seconds, windows, this::record);
+        }
       }
       return 0;
     } catch (IllegalStateException e) {
@@ -103,41 +112,46 @@ public final class Bench implements Callable<Integer> {
     }
   }
 
-  private void prepare(KvAdapter store, Dataset dataset) throws IOException, InterruptedException {
+  private void prepare(KvAdapter store, Dataset dataset) throws InterruptedException {
+    int failed = delete ? dataset.writeEach(store::delete) : 0;
     if (loadBytes != null) {
       progress("loading " + keys + " keys");
-      int failed = dataset.load(store, loadBytes);
-      if (failed > 0) {
-        progress(failed + " keys could not be loaded");
-      }
+      failed += dataset.load(store, loadBytes);
     }
-    if (mixedWarmUp > 0) {
-      progress("warming up for " + Math.round(mixedWarmUp) + " s");
-      measure(store, dataset, MIXED_WARM_UP, 0, mixedWarmUp);
+    if (failed > 0) {
+      progress(failed + " keys could not be written");
     }
   }
 
-  private Measurement measure(
-      KvAdapter store, Dataset dataset, Workload workload, double warmUp, double measured)
-      throws IOException, InterruptedException {
-    Loop loop =
-        workload.rate() == 0
-            ? new ClosedLoop(store, dataset, workload)
-            : new OpenLoop(store, dataset, workload);
-    loop.start(starter);
-    Thread.sleep(Math.round((workload.isIdle() ? Math.max(warmUp, QUIET_SECONDS) : warmUp) * 1000));
-    Usage before = Usage.now(pids);
-    loop.nextInterval();
-    Thread.sleep(Math.round(measured * 1000));
-    Usage usage = Usage.now(pids).since(before);
-    // An open loop also counts the operations still in flight, or a final stall would go unnoticed.
-    Tally tally = workload.rate() == 0 ? loop.nextInterval() : loop.currentInterval();
-    boolean drained = loop.stop(DRAIN_TIMEOUT);
-    if (!loop.hasServed() && !workload.isIdle()) {
-      throw new IllegalStateException(
-          "no operation succeeded: " + tally.failures().last().orElse("no answer in time"));
+  /** Lets the JIT compile puts, gets and, if a case needs them, scans. Rows keep their size. */
+  private void warmUp(CaseRunner runner) throws IOException, InterruptedException {
+    if (mixedWarmUp > 0) {
+      progress("warming up for " + Math.round(mixedWarmUp) + " s");
+      int bytes =
+          cases.stream()
+              .filter(each -> !each.isIdle())
+              .mapToInt(Workload::valueBytes)
+              .findFirst()
+              .orElse(100);
+      int scans = cases.stream().anyMatch(each -> each.mix().scans() > 0) ? 10 : 0;
+      Mix mix = new Mix("warm-up", 30, scans, 0, 0, 0);
+      runner.measure(new Workload(mix, bytes, false, 128, 0), 0, mixedWarmUp, 1, unused -> {});
     }
-    return new Measurement(label, workload, dataset.size(), tally, usage, drained);
+  }
+
+  private void serveRequests(CaseRunner runner) throws IOException, InterruptedException {
+    BufferedReader requests = new BufferedReader(new InputStreamReader(System.in, UTF_8));
+    runner.awaitQuiet();
+    System.out.println("ready");
+    for (String line = requests.readLine(); line != null; line = requests.readLine()) {
+      record(runner.interval(cases.get(Integer.parseInt(line)), seconds));
+      System.out.println("ready");
+    }
+  }
+
+  private void record(Measurement measurement) throws IOException {
+    Files.writeString(out, measurement.toJson() + "\n", CREATE, APPEND);
+    progress(measurement.describe());
   }
 
   private void progress(String message) {

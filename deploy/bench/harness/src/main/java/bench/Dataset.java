@@ -4,27 +4,37 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
-/** A fixed set of 16-byte keys that are spread evenly over the key space. Thread-safe. */
+/**
+ * A fixed set of 16-byte keys that are spread evenly over the key space. With tags, each hundred
+ * keys share a prefix such as <code>{5692161d100b}</code>. Thread-safe.
+ */
 final class Dataset {
+  static final int SCAN_ROWS = 20;
+
+  private static final int ROWS_PER_TAG = 100;
+  private static final int TAG_DIGITS = 12;
+
   /** The skew of the Zipfian distribution, as in YCSB. */
   private static final double THETA = 0.99;
 
   private static final int LOAD_TIMEOUT_SECONDS = 120;
 
-  private final byte[][] keys;
+  private final int size;
+  private final boolean tagged;
   private final double[] cumulativeWeights;
 
-  Dataset(int size) {
-    keys = new byte[size][];
+  Dataset(int size, boolean tagged) {
+    this.size = size;
+    this.tagged = tagged;
     cumulativeWeights = new double[size];
     double sum = 0;
     for (int i = 0; i < size; i++) {
-      keys[i] = HexFormat.of().toHexDigits(scramble(i + 1L)).getBytes(US_ASCII);
       sum += 1 / Math.pow(i + 1.0, THETA);
       cumulativeWeights[i] = sum;
     }
@@ -37,27 +47,41 @@ final class Dataset {
     return z ^ (z >>> 31);
   }
 
-  /** Returns a value of random lowercase letters. */
-  static byte[] randomValue(int bytes) {
-    byte[] value = new byte[bytes];
-    for (int i = 0; i < bytes; i++) {
-      value[i] = (byte) ThreadLocalRandom.current().nextInt('a', 'z' + 1);
-    }
-    return value;
-  }
-
   int size() {
-    return keys.length;
+    return size;
   }
 
-  byte[] uniformKey(RandomGenerator random) {
-    return keys[random.nextInt(keys.length)];
+  /** Returns the key with the given number. Numbers below {@link #size} are loaded. */
+  byte[] key(long number) {
+    HexFormat hex = HexFormat.of();
+    if (!tagged) {
+      return hex.toHexDigits(scramble(number + 1)).getBytes(US_ASCII);
+    }
+    String tag = hex.toHexDigits(scramble(number / ROWS_PER_TAG + 1), TAG_DIGITS);
+    return ("{" + tag + "}" + hex.toHexDigits(number % ROWS_PER_TAG, 2)).getBytes(US_ASCII);
   }
 
-  byte[] zipfianKey(RandomGenerator random) {
-    double weight = random.nextDouble(cumulativeWeights[keys.length - 1]);
+  byte[] newKey(RandomGenerator random) {
+    return key(random.nextLong(size, Long.MAX_VALUE));
+  }
+
+  /** Scans from the key, or from an earlier one if its tag has too few further rows. */
+  CompletionStage<?> scan(KvAdapter store, int number) {
+    int excess = tagged ? Math.max(0, number % ROWS_PER_TAG + SCAN_ROWS - ROWS_PER_TAG) : 0;
+    byte[] start = key(number - excess);
+    return store.scan(Arrays.copyOf(start, tagged ? TAG_DIGITS + 2 : 0), start, SCAN_ROWS);
+  }
+
+  int zipfianNumber(RandomGenerator random) {
+    double weight = random.nextDouble(cumulativeWeights[size - 1]);
     int index = Arrays.binarySearch(cumulativeWeights, weight);
-    return keys[index >= 0 ? index : -index - 1];
+    return index >= 0 ? index : -index - 1;
+  }
+
+  /** Stores a distinct value under every key, as {@link #writeEach} does. */
+  int load(KvAdapter store, int valueBytes) throws InterruptedException {
+    Values values = new Values(valueBytes);
+    return writeEach(key -> store.put(key, values.next()));
   }
 
   /**
@@ -65,17 +89,16 @@ final class Dataset {
    *
    * @throws IllegalStateException if more than a tenth of the writes fail, or the store hangs
    */
-  int load(KvAdapter store, int valueBytes) throws InterruptedException {
-    byte[] value = randomValue(valueBytes);
+  int writeEach(Function<byte[], CompletionStage<?>> write) throws InterruptedException {
     // Only fast stores are given many keys, and those load faster in larger batches.
-    int inFlight = Math.max(64, Math.min(1000, keys.length / 400));
+    int inFlight = Math.max(64, Math.min(1000, size / 400));
     Semaphore permits = new Semaphore(inFlight);
     Failures failures = new Failures();
-    for (byte[] key : keys) {
+    for (int number = 0; number < size; number++) {
       acquire(permits, 1);
       requireFew(failures);
-      store
-          .put(key, value)
+      write
+          .apply(key(number))
           .whenComplete(
               (result, failure) -> {
                 if (failure != null) {
@@ -90,7 +113,7 @@ final class Dataset {
   }
 
   private void requireFew(Failures failures) {
-    if (failures.count() > keys.length / 10) {
+    if (failures.count() > size / 10) {
       throw new IllegalStateException(
           "more than a tenth of the keys could not be loaded: " + failures.last().orElse(""));
     }

@@ -1,5 +1,6 @@
 package bench;
 
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
@@ -8,7 +9,7 @@ import java.util.concurrent.CompletionStage;
  *
  * <p>An implementation needs a public constructor without parameters, and must be thread-safe once
  * {@link #open} has returned. External harnesses load the adapters through an interface with the
- * same name and methods, so neither may change.
+ * same name and abstract methods, so neither may change.
  */
 public interface KvAdapter extends AutoCloseable {
   /** Connects to the store, using the {@code --prop} pairs from the command line. */
@@ -16,6 +17,22 @@ public interface KvAdapter extends AutoCloseable {
 
   /** Writes a value. The stage completes when the store has acknowledged the write. */
   CompletionStage<?> put(byte[] key, byte[] value);
+
+  /** Writes a value that expires. */
+  default CompletionStage<?> put(byte[] key, byte[] value, Duration ttl) {
+    throw new UnsupportedOperationException("this adapter has no TTLs");
+  }
+
+  default CompletionStage<?> delete(byte[] key) {
+    throw new UnsupportedOperationException("this adapter has no deletes");
+  }
+
+  /**
+   * Reads up to {@code rows} rows with a prefix. The stage completes with null if there is none.
+   */
+  default CompletionStage<?> scan(byte[] prefix, byte[] start, int rows) {
+    throw new UnsupportedOperationException("this adapter has no scans");
+  }
 
   /** Reads a value. The stage completes with null if the key is absent. */
   CompletionStage<?> get(byte[] key);

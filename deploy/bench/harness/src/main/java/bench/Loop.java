@@ -1,7 +1,6 @@
 package bench;
 
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -10,12 +9,10 @@ import org.jspecify.annotations.Nullable;
 
 /** A load generator for one case. Subclasses decide when operations start. Thread-safe. */
 abstract class Loop {
-  private static final int DISTINCT_VALUES = 64;
-
   final Workload workload;
   private final KvAdapter store;
   private final Dataset dataset;
-  private final byte[][] values = new byte[DISTINCT_VALUES][];
+  private final Values values;
   private volatile Tally tally = new Tally();
   private volatile boolean served;
 
@@ -23,7 +20,7 @@ abstract class Loop {
     this.store = store;
     this.dataset = dataset;
     this.workload = workload;
-    Arrays.setAll(values, i -> Dataset.randomValue(workload.valueBytes()));
+    this.values = new Values(workload.valueBytes());
   }
 
   /** Starts issuing operations on the executor. */
@@ -53,26 +50,36 @@ abstract class Loop {
   /** Issues one operation, records its latency from {@code startNanos}, and runs {@code then}. */
   void issue(long startNanos, Runnable then) {
     ThreadLocalRandom random = ThreadLocalRandom.current();
-    boolean get = random.nextInt(100) < workload.getPercent();
-    send(get, workload.zipfian() ? dataset.zipfianKey(random) : dataset.uniformKey(random))
+    Mix.Operation operation = workload.mix().choose(random.nextInt(100));
+    send(operation, random)
         .whenComplete(
             (result, failure) -> {
-              record(get, System.nanoTime() - startNanos, result != null, failure);
+              record(operation.isRead(), System.nanoTime() - startNanos, result != null, failure);
               then.run();
             });
   }
 
-  private CompletionStage<?> send(boolean get, byte[] key) {
+  private CompletionStage<?> send(Mix.Operation operation, ThreadLocalRandom random) {
+    int number =
+        workload.zipfian() ? dataset.zipfianNumber(random) : random.nextInt(dataset.size());
     try {
-      return get
-          ? store.get(key)
-          : store.put(key, values[ThreadLocalRandom.current().nextInt(values.length)]);
+      return switch (operation) {
+        case GET -> store.get(dataset.key(number));
+        case SCAN -> dataset.scan(store, number);
+        case DELETE -> store.delete(dataset.key(number));
+        case INSERT ->
+            store.put(
+                dataset.newKey(random),
+                values.next(),
+                Duration.ofSeconds(workload.mix().ttlSeconds()));
+        case PUT -> store.put(dataset.key(number), values.next());
+      };
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
   }
 
-  private void record(boolean get, long nanos, boolean found, @Nullable Throwable failure) {
+  private void record(boolean read, long nanos, boolean found, @Nullable Throwable failure) {
     if (failure != null) {
       tally.failures().add(failure);
       return;
@@ -80,7 +87,7 @@ abstract class Loop {
     if (!served) {
       served = true;
     }
-    if (get) {
+    if (read) {
       tally.recordGet(nanos, found);
     } else {
       tally.recordPut(nanos);

@@ -17,7 +17,7 @@ record Measurement(
   String toJson() {
     Map<String, Object> fields = new LinkedHashMap<>();
     fields.put("label", label);
-    fields.put("mix", workload.mix());
+    fields.put("mix", workload.mix().name());
     fields.put("c", workload.inFlight());
     if (workload.rate() > 0) {
       fields.put("rate", workload.rate());
@@ -38,7 +38,7 @@ record Measurement(
     return String.format(
         Locale.ROOT,
         "%s, %s, %d in flight: %,.0f ops/s, p99 %.1f ms, %,d failed",
-        workload.mix(),
+        workload.mix().name(),
         workload.distribution(),
         workload.inFlight(),
         tally.all().getTotalCount() / usage.elapsed(),
@@ -78,7 +78,10 @@ record Measurement(
     fields.put("other_cpu", (usage.machine() - usage.client() - usage.servers()) / seconds);
     fields.put("steal", usage.steal() / seconds);
     fields.put("wakeups_s", Math.round(usage.wakeUps().total() / seconds));
-    fields.put("flush_s", Math.round(usage.flushes() / seconds));
+    fields.put("flush_s", Math.round(usage.io().flushes() / seconds));
+    fields.put("read_bytes_s", Math.round(usage.io().read() / seconds));
+    fields.put("disk_read_bytes_s", Math.round(usage.io().diskRead() / seconds));
+    fields.put("disk_written_bytes_s", Math.round(usage.io().diskWritten() / seconds));
     fields.put("server_peak_mib", usage.serverPeakKib() / 1024);
   }
 }

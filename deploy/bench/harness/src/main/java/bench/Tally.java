@@ -8,8 +8,8 @@ import org.HdrHistogram.Histogram;
 /**
  * The outcomes of the operations that completed in one interval. Thread-safe.
  *
- * @param puts the latencies of successful puts, in nanoseconds
- * @param gets the latencies of successful gets, in nanoseconds
+ * @param puts the latencies of successful writes, in nanoseconds
+ * @param gets the latencies of successful gets and scans, in nanoseconds
  * @param misses the number of successful gets that found no value
  * @param failures the failed operations, which are not part of the latencies
  */

@@ -1,7 +1,6 @@
 package bench;
 
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,7 +14,6 @@ import java.util.List;
  * @param servers CPU time of the server processes together
  * @param machine CPU time of all processes and the kernel
  * @param steal CPU time that the hypervisor gave to other guests
- * @param flushes the number of flush requests that the disks completed
  * @param serverPeakKib the largest resident set that any server has had
  * @param wakeUps the voluntary context switches of the servers
  */
@@ -25,13 +23,10 @@ record Usage(
     double servers,
     double machine,
     double steal,
-    long flushes,
     long serverPeakKib,
-    WakeUps wakeUps) {
+    WakeUps wakeUps,
+    IoCounters io) {
   private static final double TICKS_PER_SECOND = 100;
-
-  /** The index of the flush count in a block device's statistics, since Linux 5.5. */
-  private static final int FLUSHES = 15;
 
   /**
    * Reads the current counters.
@@ -46,12 +41,12 @@ record Usage(
     return new Usage(
         System.nanoTime() / 1e9,
         cpuSeconds(ProcessHandle.current().pid()),
-        serverPids.stream().mapToDouble(Usage::cpuSeconds).sum(),
+        cpuSeconds(serverPids),
         seconds(cpu, 1, 2, 3, 6, 7),
         seconds(cpu, 8),
-        diskFlushes(),
         peakKib(serverPids),
-        wakeUps);
+        wakeUps,
+        IoCounters.now(serverPids));
   }
 
   Usage since(Usage earlier) {
@@ -61,9 +56,17 @@ record Usage(
         servers - earlier.servers,
         machine - earlier.machine,
         steal - earlier.steal,
-        flushes - earlier.flushes,
         serverPeakKib,
-        wakeUps.since(earlier.wakeUps));
+        wakeUps.since(earlier.wakeUps),
+        io.since(earlier.io));
+  }
+
+  Usage withElapsed(double seconds) {
+    return new Usage(seconds, client, servers, machine, steal, serverPeakKib, wakeUps, io);
+  }
+
+  static double cpuSeconds(List<Long> pids) {
+    return pids.stream().mapToDouble(Usage::cpuSeconds).sum();
   }
 
   private static double cpuSeconds(long pid) {
@@ -92,23 +95,6 @@ record Usage(
       sum += Long.parseLong(ticks[column]);
     }
     return sum / TICKS_PER_SECOND;
-  }
-
-  /** Counts hardware devices only, since a flush of a volume is also a flush of its disk. */
-  private static long diskFlushes() throws IOException {
-    Path devices = Path.of("/sys/block");
-    if (!Files.isDirectory(devices)) {
-      return 0;
-    }
-    long flushes = 0;
-    try (DirectoryStream<Path> disks =
-        Files.newDirectoryStream(devices, device -> Files.exists(device.resolve("device")))) {
-      for (Path disk : disks) {
-        String[] statistics = fields(Files.readString(disk.resolve("stat")));
-        flushes += statistics.length > FLUSHES ? Long.parseLong(statistics[FLUSHES]) : 0;
-      }
-    }
-    return flushes;
   }
 
   private static String[] fields(String line) {

@@ -6,19 +6,18 @@ import java.util.regex.Pattern;
 /**
  * One benchmark case.
  *
- * @param getPercent the percentage of operations that are gets; the others are puts
  * @param valueBytes the size of each value that is written
  * @param zipfian whether keys follow a Zipfian rather than a uniform distribution
  * @param inFlight the number of concurrent operations, or its limit if there is a rate
  * @param rate the operations to start per second, or 0 for a closed loop
  */
-record Workload(int getPercent, int valueBytes, boolean zipfian, int inFlight, int rate) {
+record Workload(Mix mix, int valueBytes, boolean zipfian, int inFlight, int rate) {
   /** The case without requests. */
-  static final Workload IDLE = new Workload(0, 100, false, 0, 0);
+  static final Workload IDLE = new Workload(Mix.IDLE, 100, false, 0, 0);
 
   private static final Pattern SYNTAX =
       Pattern.compile(
-          "(100|\\d{1,2}):(\\d{1,7}):(uniform|zipf):([1-9]\\d{0,4})(?:@([1-9]\\d{0,6}))?");
+          "(" + Mix.SYNTAX + "):(\\d{1,7}):(uniform|zipf):([1-9]\\d{0,4})(?:@([1-9]\\d{0,6}))?");
 
   /**
    * Parses {@code idle}, or a case such as {@code 95:100:zipf:256} or {@code
@@ -31,10 +30,10 @@ record Workload(int getPercent, int valueBytes, boolean zipfian, int inFlight, i
     Matcher parts = SYNTAX.matcher(text);
     if (!parts.matches()) {
       throw new IllegalArgumentException(
-          "expected GET_PERCENT:VALUE_BYTES:uniform|zipf:IN_FLIGHT[@RATE], such as 95:100:zipf:256");
+          "expected GET_PERCENT|scan|mixed|ttlSECONDS:VALUE_BYTES:uniform|zipf:IN_FLIGHT[@RATE], such as 95:100:zipf:256");
     }
     return new Workload(
-        Integer.parseInt(parts.group(1)),
+        Mix.parse(parts.group(1)),
         Integer.parseInt(parts.group(2)),
         parts.group(3).equals("zipf"),
         Integer.parseInt(parts.group(4)),
@@ -43,18 +42,6 @@ record Workload(int getPercent, int valueBytes, boolean zipfian, int inFlight, i
 
   boolean isIdle() {
     return inFlight == 0;
-  }
-
-  /** Returns the name of the operation mix in results. */
-  String mix() {
-    if (isIdle()) {
-      return "idle";
-    }
-    return switch (getPercent) {
-      case 0 -> "put";
-      case 100 -> "get";
-      default -> getPercent + "get/" + (100 - getPercent) + "put";
-    };
   }
 
   /** Returns the name of the key distribution in results. */

@@ -1,5 +1,7 @@
 package bench;
 
+import static java.util.stream.Collectors.counting;
+import static java.util.stream.Collectors.groupingBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -15,6 +17,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class LoopTest {
@@ -43,7 +46,9 @@ class LoopTest {
     store.pending.remove().complete(null);
     store.pending.remove().completeExceptionally(new IOException("a \"quoted\"\nreason"));
 
-    Usage usage = new Usage(2, 1, 2, 3.5, 0, 10, 2048, new WakeUps(Map.of("1", 14L)));
+    Usage usage =
+        new Usage(
+            2, 1, 2, 3.5, 0, 2048, new WakeUps(Map.of("1", 14L)), new IoCounters(8, 4, 6, 10));
     Workload workload = Workload.parse("100:10:zipf:1");
     Map<String, String> line =
         Json.read(new Measurement("x", workload, 9, loop.nextInterval(), usage, true).toJson());
@@ -52,6 +57,7 @@ class LoopTest {
     assertEquals("1", line.get("misses"));
     assertEquals("1", line.get("errors"));
     assertEquals("7", line.get("wakeups_s"));
+    assertEquals("3", line.get("disk_written_bytes_s"));
     assertEquals("0.25", line.get("other_cpu"));
     assertEquals("java.io.IOException: a \"quoted\"\nreason", line.get("last_error"));
   }
@@ -76,7 +82,7 @@ class LoopTest {
 
   @Test
   void anOpenLoopFollowsItsScheduleUpToTheLimitAndCountsTheWait() {
-    OpenLoop loop = new OpenLoop(store, new Dataset(9), Workload.parse("0:10:uniform:4@2"));
+    OpenLoop loop = new OpenLoop(store, new Dataset(9, false), Workload.parse("0:10:uniform:4@2"));
     long second = Duration.ofSeconds(1).toNanos();
     long origin = System.nanoTime() - 10 * second;
     loop.issueDue(origin, second);
@@ -94,10 +100,29 @@ class LoopTest {
   }
 
   @Test
-  void loadingWritesDistinctKeys() throws Exception {
+  void loadingWritesDistinctKeysAndValues() throws Exception {
     store.immediate = 1000;
-    assertEquals(0, new Dataset(1000).load(store, 10));
+    assertEquals(0, new Dataset(1000, false).load(store, 10));
     assertEquals(1000, store.keys.size());
+    assertEquals(1000, store.values.size());
+  }
+
+  @Test
+  void everyScanWithinATagHasEnoughRows() throws Exception {
+    Dataset dataset = new Dataset(300, true);
+    store.immediate = 300;
+    dataset.load(store, 10);
+    for (int number = 0; number < 300; number++) {
+      assertEquals(20L, dataset.scan(store, number).toCompletableFuture().join());
+    }
+  }
+
+  @Test
+  void theMixedCaseHasItsDocumentedShares() {
+    Mix mix = Workload.parse("mixed:10:uniform:1").mix();
+    assertEquals(
+        Map.of("GET", 50L, "SCAN", 10L, "DELETE", 5L, "INSERT", 15L, "PUT", 20L),
+        IntStream.range(0, 100).mapToObj(mix::choose).collect(groupingBy(Enum::name, counting())));
   }
 
   @Test
@@ -109,7 +134,7 @@ class LoopTest {
   }
 
   private ClosedLoop start(String workload) {
-    ClosedLoop loop = new ClosedLoop(store, new Dataset(9), Workload.parse(workload));
+    ClosedLoop loop = new ClosedLoop(store, new Dataset(9, false), Workload.parse(workload));
     loop.start(Runnable::run);
     return loop;
   }
@@ -118,6 +143,7 @@ class LoopTest {
   private static final class ManualStore implements KvAdapter {
     final Queue<CompletableFuture<Object>> pending = new ArrayDeque<>();
     final Set<String> keys = new HashSet<>();
+    final Set<String> values = new HashSet<>();
     int immediate;
 
     @Override
@@ -126,7 +152,18 @@ class LoopTest {
     @Override
     public CompletionStage<?> put(byte[] key, byte[] value) {
       keys.add(HexFormat.of().formatHex(key));
+      values.add(HexFormat.of().formatHex(value));
       return get(key);
+    }
+
+    @Override
+    public CompletionStage<?> scan(byte[] prefix, byte[] start, int rows) {
+      return CompletableFuture.completedFuture(
+          keys.stream()
+              .filter(key -> key.startsWith(HexFormat.of().formatHex(prefix)))
+              .filter(key -> key.compareTo(HexFormat.of().formatHex(start)) >= 0)
+              .limit(rows)
+              .count());
     }
 
     @Override

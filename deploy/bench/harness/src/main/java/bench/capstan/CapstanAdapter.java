@@ -7,9 +7,12 @@ import io.capstan.client.CapstanClient;
 import io.capstan.client.Level;
 import io.capstan.client.Quorum;
 import io.capstan.client.RequestOptions;
+import io.capstan.client.ScanRange;
+import io.capstan.client.Scanner;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -48,6 +51,32 @@ public final class CapstanAdapter implements KvAdapter {
   @Override
   public CompletionStage<?> put(byte[] key, byte[] value) {
     return keyspace.put(key, value);
+  }
+
+  @Override
+  public CompletionStage<?> put(byte[] key, byte[] value, Duration ttl) {
+    return keyspace.put(key, value, ttl);
+  }
+
+  @Override
+  public CompletionStage<?> delete(byte[] key) {
+    return keyspace.delete(key);
+  }
+
+  @Override
+  public CompletionStage<?> scan(byte[] prefix, byte[] start, int rows) {
+    return count(keyspace.scan(ScanRange.prefix(prefix).from(start).limit(rows)), 0)
+        .thenApply(found -> found == 0 ? null : found);
+  }
+
+  private static CompletionStage<Integer> count(Scanner scanner, int earlier) {
+    return scanner
+        .nextPage()
+        .thenCompose(
+            page -> {
+              int rows = earlier + page.rows().size();
+              return page.last() ? CompletableFuture.completedFuture(rows) : count(scanner, rows);
+            });
   }
 
   @Override

@@ -60,6 +60,15 @@ record Comparison(Summary subject, Summary reference) {
 
   /** Returns the spread of the throughput ratios within the rounds that measured both series. */
   Optional<Spread> ratiosByRound() {
+    return Spread.of(pairedRatios());
+  }
+
+  /** Returns the median of those ratios and its confidence interval, given six or more rounds. */
+  Optional<Spread> pairedRatio() {
+    return Spread.confidenceInterval(pairedRatios());
+  }
+
+  private DoubleStream pairedRatios() {
     DoubleStream.Builder ratios = DoubleStream.builder();
     for (Sample ours : subject.samples()) {
       for (Sample theirs : reference.samples()) {
@@ -68,7 +77,7 @@ record Comparison(Summary subject, Summary reference) {
         }
       }
     }
-    return Spread.of(ratios.build());
+    return ratios.build();
   }
 
   /** Returns the ratio of the median costs, or empty if either is missing or the divisor is 0. */

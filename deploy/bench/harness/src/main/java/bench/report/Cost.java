@@ -8,6 +8,9 @@ enum Cost {
   SERVER_CORES("server CPU, cores", 3),
   WAKEUPS_OP("wake-ups per op", 2),
   WAKEUPS_S("wake-ups per second", 0),
+  READ_BYTES_OP("bytes read per op", 0),
+  DISK_READ_BYTES_OP("disk bytes read per op", 0),
+  DISK_WRITTEN_BYTES_OP("disk bytes written per op", 0),
   RTT_MS("round trip, ms", 1),
   P50_RTTS("p50 / round trip", 2),
   FAILOVER_MS("failover, ms", 0);
@@ -32,6 +35,10 @@ enum Cost {
       case SERVER_CORES -> work.isIdle() || work.rate() > 0 ? sample.number("server_cpu") : none;
       case WAKEUPS_OP -> divide(sample.number("wakeups_s"), sample.throughput());
       case WAKEUPS_S -> work.isIdle() ? sample.number("wakeups_s") : none;
+      case READ_BYTES_OP -> divide(sample.number("read_bytes_s"), sample.throughput());
+      case DISK_READ_BYTES_OP -> divide(sample.number("disk_read_bytes_s"), sample.throughput());
+      case DISK_WRITTEN_BYTES_OP ->
+          divide(sample.number("disk_written_bytes_s"), sample.throughput());
       case RTT_MS -> divide(sample.number("rtt_us"), 1000);
       case P50_RTTS ->
           sample.throughput() > 0

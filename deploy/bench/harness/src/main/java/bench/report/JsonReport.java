@@ -54,6 +54,7 @@ final class JsonReport {
     comparison.ratio().ifPresent(ratio -> fields.put("ratio", ratio));
     comparison.ratiosByRound().ifPresent(ratios -> fields.put("ratio_min", ratios.min()));
     comparison.ratiosByRound().ifPresent(ratios -> fields.put("ratio_max", ratios.max()));
+    comparison.pairedRatio().ifPresent(ratio -> addSpread(fields, "paired_ratio", ratio));
     comparison.serverCpuRatio().ifPresent(ratio -> fields.put("server_cpu_ratio", ratio));
     for (Cost cost : Cost.values()) {
       comparison.costRatio(cost).ifPresent(ratio -> fields.put(cost.field() + "_ratio", ratio));

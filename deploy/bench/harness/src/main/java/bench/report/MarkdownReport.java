@@ -181,7 +181,11 @@ final class MarkdownReport {
   }
 
   private static String ratio(Comparison comparison) {
-    return comparison.ratio().map(MarkdownReport::bold).orElse("none served");
+    return comparison
+        .pairedRatio()
+        .map(s -> bold(s.median()) + " (95%: " + fixed(s.min(), 2) + "-" + fixed(s.max(), 2) + ")")
+        .or(() -> comparison.ratio().map(MarkdownReport::bold))
+        .orElse("none served");
   }
 
   private static String bold(double ratio) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import bench.Json;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -30,6 +31,19 @@ class ReportTest {
     Map<String, String> ratio = Json.read(json.get(2));
     assertEquals("1.5", ratio.get("ratio"));
     assertEquals("2.25", ratio.get("ratio_max"));
+  }
+
+  @Test
+  void pairedIntervalsShowTenPercentDespiteDriftAndOutliers() throws IOException {
+    int[] percents = {50, 108, 109, 110, 110, 110, 110, 111, 112, 300};
+    List<String> lines = new ArrayList<>();
+    for (int round = 1; round <= percents.length; round++) {
+      lines.add(commit("baseline", round, 100 * round));
+      lines.add(commit("candidate", round, percents[round - 1] * round));
+    }
+
+    String report = String.join("\n", MarkdownReport.of(Report.summarize(lines)));
+    assertTrue(report.contains("**1.10** (95%: 1.08-1.12)"), report);
   }
 
   @Test

@@ -1,0 +1,93 @@
+package bench;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Executor;
+
+/**
+ * The measurement of cases against one store.
+ *
+ * @param pids the store's server processes
+ * @param starter starts the operations of a loop
+ */
+record CaseRunner(
+    String label, KvAdapter store, Dataset dataset, List<Long> pids, Executor starter) {
+  /** The time for work caused by earlier requests to end before the idle case is measured. */
+  private static final double IDLE_DELAY_SECONDS = 15;
+
+  private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(40);
+
+  private static final double QUIET_CORES = 0.4;
+  private static final double QUIET_CHECK_SECONDS = 0.2;
+  private static final int QUIET_CHECKS_MAX = 600;
+
+  interface Results {
+    void add(Measurement measurement) throws IOException;
+  }
+
+  /** Runs a case without a pause, and reports each of its consecutive windows. */
+  void measure(Workload workload, double warmUp, double seconds, int windows, Results results)
+      throws IOException, InterruptedException {
+    Loop loop = loop(workload);
+    loop.start(starter);
+    sleep(workload.isIdle() ? Math.max(warmUp, IDLE_DELAY_SECONDS) : warmUp);
+    Usage before = Usage.now(pids);
+    loop.nextInterval();
+    for (int window = 1; window <= windows; window++) {
+      sleep(seconds);
+      Usage now = Usage.now(pids);
+      boolean last = window == windows;
+      // An open loop also counts the operations still in flight, or a final stall would be missed.
+      Tally tally = last && workload.rate() > 0 ? loop.currentInterval() : loop.nextInterval();
+      results.add(measurement(loop, tally, now.since(before), !last || loop.stop(DRAIN_TIMEOUT)));
+      before = now;
+    }
+  }
+
+  /**
+   * Runs a case for one short interval, and waits for deferred work such as compactions. That work
+   * counts toward this interval's CPU time and I/O, and does not slow the next store.
+   */
+  Measurement interval(Workload workload, double seconds) throws IOException, InterruptedException {
+    Loop loop = loop(workload);
+    Usage before = Usage.now(pids);
+    long startNanos = System.nanoTime();
+    loop.start(starter);
+    sleep(seconds);
+    boolean drained = loop.stop(DRAIN_TIMEOUT);
+    double elapsed = (System.nanoTime() - startNanos) / 1e9;
+    awaitQuiet();
+    Usage usage = Usage.now(pids).since(before).withElapsed(elapsed);
+    return measurement(loop, loop.currentInterval(), usage, drained);
+  }
+
+  /** Waits up to two minutes until the servers use little CPU. */
+  void awaitQuiet() throws InterruptedException {
+    for (int check = 0; check < QUIET_CHECKS_MAX; check++) {
+      double before = Usage.cpuSeconds(pids);
+      sleep(QUIET_CHECK_SECONDS);
+      if (Usage.cpuSeconds(pids) - before < QUIET_CORES * QUIET_CHECK_SECONDS) {
+        return;
+      }
+    }
+  }
+
+  private Loop loop(Workload workload) {
+    return workload.rate() == 0
+        ? new ClosedLoop(store, dataset, workload)
+        : new OpenLoop(store, dataset, workload);
+  }
+
+  private Measurement measurement(Loop loop, Tally tally, Usage usage, boolean drained) {
+    if (!loop.hasServed() && !loop.workload.isIdle()) {
+      throw new IllegalStateException(
+          "no operation succeeded: " + tally.failures().last().orElse("no answer in time"));
+    }
+    return new Measurement(label, loop.workload, dataset.size(), tally, usage, drained);
+  }
+
+  private static void sleep(double seconds) throws InterruptedException {
+    Thread.sleep(Math.round(seconds * 1000));
+  }
+}
