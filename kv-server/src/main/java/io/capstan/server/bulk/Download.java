@@ -59,7 +59,6 @@ final class Download {
       Part part = parts.get(i);
       if (Files.exists(file(directory, i))) {
         progress.skip(part.getBytes());
-        export.resumed(part.getBytes());
       } else {
         missing.add(new Missing(part, file(directory, i)));
         unfinished.incrementAndGet();

@@ -20,7 +20,7 @@ import java.util.function.BooleanSupplier;
 
 /** The receiving side of bulk transfers. Thread-safe. */
 public final class Imports implements AutoCloseable {
-  /** The time for which a call is retried, unless the transfer has more to lose. */
+  /** The time for which a call is retried. Short, because a quorum may need the receiver. */
   static final Duration RETRY_TIME = Duration.ofSeconds(10);
 
   private static final long BACKOFF_MILLIS_MIN = 20;

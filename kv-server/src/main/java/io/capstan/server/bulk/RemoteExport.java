@@ -24,19 +24,13 @@ import org.jspecify.annotations.Nullable;
  * has deleted it. After any other failure, the transfer can be resumed. Thread-safe.
  */
 public final class RemoteExport {
-  /** The assumed speed of the work that was done before a restart. */
-  private static final long BYTES_PER_SECOND = 64 << 20;
-
   private final Imports imports;
   private final ExportManifest manifest;
-  private final long openedNanos;
   private final LongAdder receivedBytes = new LongAdder();
-  private final LongAdder resumedBytes = new LongAdder();
 
   RemoteExport(Imports imports, ExportManifest manifest) {
     this.imports = imports;
     this.manifest = manifest;
-    this.openedNanos = imports.ticker.nanos();
   }
 
   public ExportManifest manifest() {
@@ -107,21 +101,6 @@ public final class RemoteExport {
     return new Reader(from, to);
   }
 
-  void resumed(long bytes) {
-    resumedBytes.add(bytes);
-  }
-
-  /**
-   * Returns how long to wait for the source: about as long as starting over elsewhere would cost.
-   */
-  private Duration retryTime() {
-    Duration invested =
-        Imports.RETRY_TIME
-            .plusNanos(imports.ticker.nanos() - openedNanos)
-            .plusSeconds(resumedBytes.sum() / BYTES_PER_SECOND);
-    return invested.compareTo(Exports.IDLE_MAX) < 0 ? invested : Exports.IDLE_MAX;
-  }
-
   /** The chunks of a range. One is fetched while the caller processes the previous one. */
   final class Reader {
     private final ByteString to;
@@ -139,7 +118,7 @@ public final class RemoteExport {
 
     ByteString next() throws IOException {
       long workedNanos = imports.ticker.nanos() - returnedNanos;
-      TransferResponse response = Objects.requireNonNull(pending).await(retryTime());
+      TransferResponse response = Objects.requireNonNull(pending).await(Imports.RETRY_TIME);
       if (!response.hasEntries()) {
         throw new ExportGoneException(manifest.getSource());
       }

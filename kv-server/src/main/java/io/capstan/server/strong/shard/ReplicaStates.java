@@ -160,7 +160,7 @@ public final class ReplicaStates implements LogAppliers {
       retainCounters(before.applier());
     }
     replaced.accept(shard);
-    snapshots.remove(shard);
+    snapshots.abandon(shard);
     ShardContents.remove(store, new ShardKeys(shard));
   }
 

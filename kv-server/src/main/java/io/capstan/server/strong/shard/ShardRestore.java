@@ -111,7 +111,12 @@ public final class ShardRestore {
 
   /** Starts a snapshot transfer for one shard. Returns false if one is already in progress. */
   boolean begin(RaftGroup group, int shard, String from) {
-    var transfer = new SnapshotTransfer(shard, from, group.snapshotSource().isEmpty());
+    var transfer =
+        new SnapshotTransfer(
+            shard,
+            from,
+            group.snapshotSource().isEmpty(),
+            () -> host.group(group.lineage()).isPresent());
     if (transfers.putIfAbsent(shard, transfer) != null) {
       return false;
     }
@@ -195,6 +200,7 @@ public final class ShardRestore {
   private void restore(RaftGroup group, SnapshotTransfer transfer) {
     int shard = transfer.shard;
     try {
+      followLeader(group, transfer);
       LogPosition last = fetcher.fetch(transfer);
       host.install(group.lineage());
       failures.clear(shard);
@@ -209,6 +215,16 @@ public final class ShardRestore {
       group.snapshotFailed();
     } finally {
       end(transfer);
+    }
+  }
+
+  /** The leader that asked for a snapshot may have failed while the transfer was queued. */
+  private void followLeader(RaftGroup group, SnapshotTransfer transfer) {
+    String leader = group.leaderNodeId();
+    boolean askedByLeader =
+        !transfer.following && group.snapshotSource().equals(Optional.of(transfer.from));
+    if (askedByLeader && !leader.isEmpty() && !leader.equals(self)) {
+      transfer.from = leader;
     }
   }
 

@@ -85,6 +85,7 @@ public final class SnapshotFetcher {
     int shard = transfer.shard;
     forget(shard);
     try {
+      transfer.requireReplica();
       // Reuse a snapshot that failed to install: it may be the shard's only data left on this node.
       Optional<LogPosition> done = staged.complete(shard);
       done = done.isPresent() ? done : resume(transfer);
@@ -93,7 +94,10 @@ public final class SnapshotFetcher {
       throw stopping;
     } catch (IOException | RuntimeException e) {
       // A replica that keeps following will purge the log from which its snapshot would continue.
-      if (transfer.following || !imports.diskHasRoom() || staged.source(shard).isEmpty()) {
+      if (transfer.following
+          || !transfer.hasReplica()
+          || !imports.diskHasRoom()
+          || staged.source(shard).isEmpty()) {
         discard(shard);
       } else {
         failed.add(shard);
@@ -151,7 +155,13 @@ public final class SnapshotFetcher {
     transfer.count(export::receivedBytes);
     transfer.hold = ShardExporter.holdOf(source).toBuilder().clearFollowing().build();
     try (Progress progress = report(transfer, export.bytes())) {
+      transfer.requireReplica(); // A later removal finds the staged files, and deletes them.
       export.download(staged.of(transfer.shard), progress);
+    } catch (IOException e) {
+      if (staged.source(transfer.shard).isEmpty()) {
+        export.release();
+      }
+      throw e;
     }
     LogPosition last =
         staged.finish(
@@ -162,6 +172,7 @@ public final class SnapshotFetcher {
 
   private LogPosition fetchRows(SnapshotTransfer transfer) throws IOException {
     staged.begin(transfer.shard, StoredExport.getDefaultInstance());
+    transfer.requireReplica();
     try (Progress progress = report(transfer, 0)) {
       transfer.count(() -> progress.report().getDone());
       return staged.finish(

@@ -1,8 +1,10 @@
 package io.capstan.server.strong.shard;
 
 import io.capstan.peer.v1.TransferRequest;
+import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -11,7 +13,7 @@ final class SnapshotTransfer {
   final int shard;
 
   /** The source of a new snapshot. An interrupted one may be resumed from another node. */
-  final String from;
+  volatile String from;
 
   /** True if the replica keeps following the log; false if it is stuck without the snapshot. */
   final boolean following;
@@ -19,12 +21,24 @@ final class SnapshotTransfer {
   /** The log that the replica will need, or null until the snapshot's index is known. */
   volatile TransferRequest.@Nullable Hold hold;
 
+  private final BooleanSupplier replicaExists;
   private final List<LongSupplier> counters = new CopyOnWriteArrayList<>();
 
-  SnapshotTransfer(int shard, String from, boolean following) {
+  SnapshotTransfer(int shard, String from, boolean following, BooleanSupplier replicaExists) {
     this.shard = shard;
     this.from = from;
     this.following = following;
+    this.replicaExists = replicaExists;
+  }
+
+  boolean hasReplica() {
+    return replicaExists.getAsBoolean();
+  }
+
+  void requireReplica() throws IOException {
+    if (!hasReplica()) {
+      throw new IOException("the replica has been removed");
+    }
   }
 
   void count(LongSupplier receivedBytes) {

@@ -15,11 +15,14 @@ import io.capstan.server.storage.rocksdb.StagedRows;
 import io.capstan.server.strong.apply.ShardContents;
 import io.capstan.server.strong.log.LogPosition;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The staging area for STRONG shard snapshots received from other nodes. Each snapshot has its own
@@ -32,6 +35,7 @@ import java.util.Optional;
  * but may be removed concurrently.
  */
 public final class StagedSnapshots {
+  private static final Logger LOG = LoggerFactory.getLogger(StagedSnapshots.class);
   private static final String COMPLETE = "COMPLETE";
   private static final String PREFIX = "shard-";
 
@@ -153,6 +157,16 @@ public final class StagedSnapshots {
     sourceFile(shard).delete();
     new RecordFile(files, of(shard).resolve(COMPLETE)).delete();
     StagedRows.delete(of(shard));
+  }
+
+  /** Removes the snapshot of a removed replica, whose download may still be writing files. */
+  void abandon(int shard) throws IOException {
+    try {
+      remove(shard);
+    } catch (StoreException | UncheckedIOException e) {
+      // The markers are gone, so the download fails and deletes the rest.
+      LOG.debug("Cannot delete all staged files of shard {} yet", shard, e);
+    }
   }
 
   /** Returns the directory of the shard's files. */

@@ -59,6 +59,7 @@ class ShardRestoreTest {
   @TempDir Path directory;
   private ThreeNodes nodes;
   private int written;
+  private int keyCount = 50;
 
   @BeforeEach
   void start() throws IOException {
@@ -97,6 +98,30 @@ class ShardRestoreTest {
     nodes.start(3);
     awaitLast(3);
     assertEquals(1, digests().size());
+  }
+
+  @Test
+  void theRemainingMajorityServesWritesIfASnapshotsSourceIsLost() throws IOException {
+    nodes.close();
+    nodes =
+        new ThreeNodes(
+            Files.createDirectory(directory.resolve("throttled")),
+            "--raft-log-flush-bytes=256KiB",
+            "--raft-log-bytes-max=256KiB",
+            "--storage-background-rate=2MiB");
+    nodes.start(1, 2, 3);
+    nodes.awaitReady(1, 2, 3);
+    nodes.stop(3);
+    keyCount = 500;
+    write(keyCount);
+    writeUntilPurged();
+    nodes.start(3);
+    Await.until("n3 fetches a snapshot", () -> isPositive("cluster_copied_bytes_total"));
+
+    nodes.stop(copies(1).isEmpty() ? 2 : 1);
+
+    write(1);
+    awaitLast(3);
   }
 
   @Test
@@ -178,7 +203,7 @@ class ShardRestoreTest {
     for (int i = 0; i < rows; i++) {
       written++;
       Put.Builder put =
-          Put.newBuilder().setKey(copyFromUtf8("k" + written % 50)).setValue(value(written));
+          Put.newBuilder().setKey(copyFromUtf8("k" + written % keyCount)).setValue(value(written));
       PutRequest request = PutRequest.newBuilder().setHeader(TestNode.HEADER).setPut(put).build();
       Await.until("a put is answered", () -> isPut(request));
     }
@@ -227,7 +252,7 @@ class ShardRestoreTest {
   }
 
   private ByteString read(int number) {
-    Get.Builder get = Get.newBuilder().setKey(copyFromUtf8("k" + written % 50));
+    Get.Builder get = Get.newBuilder().setKey(copyFromUtf8("k" + written % keyCount));
     try {
       GetResult result =
           nodes

@@ -1,5 +1,6 @@
 package io.capstan.server.strong.shard;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -31,6 +32,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
@@ -141,8 +143,7 @@ class SnapshotFetcherTest {
   void aFullReceiverFreesTheFilesOnBothSides() throws IOException {
     interrupt(false, () -> diskHasRoom = false);
 
-    assertFalse(Files.exists(staged.of(1)));
-    assertEquals(List.of(), FileOps.system().list(directory.resolve("exports")));
+    assertNoFiles();
   }
 
   @Test
@@ -181,6 +182,72 @@ class SnapshotFetcherTest {
   }
 
   @Test
+  void theWaitForALostSourceDoesNotGrowWithTheTransfer() {
+    var transfer = new SnapshotTransfer(1, "n1", false, () -> true);
+    var waitedSeconds = new AtomicLong();
+    network =
+        response -> {
+          if (transfer.receivedBytes() < ROWS * VALUE_BYTES / 2) {
+            nanos.addAndGet(Duration.ofMinutes(1).toNanos());
+            return response;
+          }
+          nanos.addAndGet(Duration.ofSeconds(10).toNanos());
+          waitedSeconds.addAndGet(10);
+          throw CapstanException.of(Failure.UNAVAILABLE, "down");
+        };
+
+    assertThrows(IOException.class, () -> fetcher.fetch(transfer));
+    assertTrue(waitedSeconds.get() <= 20, waitedSeconds + " s");
+  }
+
+  @Test
+  void aReplicaThatIsRemovedBeforeItsDownloadLeavesNoFiles() throws IOException {
+    var exists = new AtomicBoolean(true);
+    network =
+        response -> {
+          exists.set(false);
+          return response;
+        };
+
+    assertThrows(
+        IOException.class, () -> fetcher.fetch(new SnapshotTransfer(1, "n1", false, exists::get)));
+    assertNoFiles();
+  }
+
+  @Test
+  void aReplicaThatIsRemovedDuringItsDownloadLeavesNoFiles() throws IOException {
+    interrupt(false, () -> assertDoesNotThrow(() -> staged.abandon(1)));
+
+    assertNoFiles();
+  }
+
+  @Test
+  void aDownloadThatRenamesFilesCannotFailTheRemovalOfItsReplica() throws IOException {
+    for (int round = 0; round < 20; round++) {
+      Path files = Files.createDirectories(staged.of(1));
+      var started = new CompletableFuture<Path>();
+      var download =
+          CompletableFuture.runAsync(
+              () -> {
+                try {
+                  for (int part = 0; part < 100; part++) {
+                    started.complete(
+                        Files.move(
+                            Files.createFile(files.resolve("tmp")), files.resolve(part + ".sst")));
+                  }
+                } catch (IOException removed) {
+                  started.completeExceptionally(removed);
+                }
+              });
+      started.join();
+      staged.abandon(1);
+      download.join();
+      staged.removeIncomplete(1);
+    }
+    assertNoFiles();
+  }
+
+  @Test
   void aSourceOfAnEarlierReleaseSendsRows() throws IOException {
     network =
         response -> {
@@ -190,9 +257,14 @@ class SnapshotFetcherTest {
     assertTrue(fetchAndVerify("n1", false) > ROWS * VALUE_BYTES);
   }
 
+  private void assertNoFiles() throws IOException {
+    assertFalse(Files.exists(staged.of(1)));
+    assertEquals(List.of(), FileOps.system().list(directory.resolve("exports")));
+  }
+
   /** Starts a transfer, which the fault ends after about two thirds of the rows. */
   private void interrupt(boolean following, Runnable fault) throws IOException {
-    var transfer = new SnapshotTransfer(1, "n1", following);
+    var transfer = new SnapshotTransfer(1, "n1", following, () -> true);
     network =
         response -> {
           if (transfer.receivedBytes() > ROWS * VALUE_BYTES * 2 / 3) {
@@ -207,7 +279,7 @@ class SnapshotFetcherTest {
 
   /** Returns the bytes received. */
   private long fetchAndVerify(String from, boolean following) throws IOException {
-    var transfer = new SnapshotTransfer(1, from, following);
+    var transfer = new SnapshotTransfer(1, from, following, () -> true);
     assertEquals(INDEX, fetcher.fetch(transfer).index());
     try (RowStore target = RocksRowStore.open(directory.resolve("target"), RocksOptions.STRONG)) {
       target.write(new RowStore.Batch().put(KEYS.row(3, key(0)).toBytes(), new byte[1]));
