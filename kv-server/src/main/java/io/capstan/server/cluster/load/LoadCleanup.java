@@ -55,9 +55,8 @@ public final class LoadCleanup {
       RowStore store = loader.store().get();
       List<LoadFile> ended = loader.files().directories().stream().filter(this::isUnused).toList();
       if (ended.stream().anyMatch(LoadFile::hasShard)) {
-        store
-            .flush(); // A crash must not replay the load. This fails if the store was reopened
-                      // meanwhile.
+        // A crash must not replay the load. This fails if the store was reopened meanwhile.
+        store.flush();
       }
       ended.forEach(loader.files()::delete);
     } catch (StoreException | IllegalStateException e) {
