@@ -8,6 +8,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
 import io.capstan.protocol.KeyspaceDefinition;
+import io.capstan.ring.KeyspaceIncarnations;
 import io.capstan.ring.ShardLayout;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
@@ -595,8 +596,9 @@ public final class Admin {
   }
 
   private static boolean shows(ClusterView view, Keyspace made) {
+    int serial = KeyspaceIncarnations.serial(made.getIncarnation());
     return view.keyspaces().stream()
-        .anyMatch(keyspace -> keyspace.getIncarnation() >= made.getIncarnation());
+        .anyMatch(keyspace -> KeyspaceIncarnations.serial(keyspace.getIncarnation()) >= serial);
   }
 
   private static String address(ClusterView view, String nodeId) {

@@ -286,6 +286,18 @@ final class AdminTest {
         made.getIncarnation(), cluster.node(1).received().getHeader().getKeyspaceIncarnation());
   }
 
+  @Test
+  void anEarlierKeyspaceWithHashTagsDoesNotEndThatWait() throws Exception {
+    var tagged =
+        CreateKeyspaceRequest.newBuilder()
+            .setName("feed")
+            .setMode(Mode.MODE_EVENTUAL)
+            .setHashTags(true);
+    done(client.admin().createKeyspace(tagged.build()));
+
+    createKeyspaceWaitsUntilTheViewHasTheKeyspace();
+  }
+
   private void restart() throws Exception {
     stop();
     start();

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
+import io.capstan.ring.KeyspaceIncarnations;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.Keyspace;
@@ -77,7 +78,7 @@ final class FakeKeyspaces {
           CapstanException.of(Failure.KEYSPACE_EXISTS, "it exists already").error());
     }
     Keyspace made =
-        keyspace(request.getName(), ++incarnation).toBuilder()
+        keyspace(request.getName(), KeyspaceIncarnations.of(++incarnation, request)).toBuilder()
             .setOptions(request.getOptions())
             .setMode(request.getMode())
             .setLinearizableRegister(request.getLinearizableRegister())
