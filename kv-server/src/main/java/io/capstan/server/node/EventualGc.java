@@ -23,6 +23,8 @@ import java.util.function.LongSupplier;
 
 /** The wiring of tombstone GC and expiry in EVENTUAL keyspaces. */
 final class EventualGc {
+  private static final long DEFERRAL_MILLIS_MAX = Duration.ofMinutes(4).toMillis();
+
   private final EventualReplicas replicas;
   private final ReplicaRuntime runtime;
   private final Duration purgeAfter;
@@ -75,8 +77,18 @@ final class EventualGc {
                 runtime.replies()),
             // Release 2 shows expiry marks as deletes in watches, and they fail its GC rounds.
             () -> replicas.view.get().supports(Feature.EXPIRY_MARKS) ? expiry.expiredMillis() : 0,
+            this::deferralMillis,
             replicas.timeout,
             runtime.ticker());
+  }
+
+  /** Returns how long expired values may wait for a round. Rounds do not expire CRDT entries. */
+  private long deferralMillis(int keyspace) {
+    EventualStorage storage = replicas.storage;
+    boolean hasRoom = storage.spareBytes().getAsLong() > storage.rows().fileBytes();
+    return hasRoom && !replicas.view.get().eventual(keyspace).getSiblings()
+        ? Math.min(DEFERRAL_MILLIS_MAX, 2 * purgeAfter.toMillis())
+        : 0;
   }
 
   PurgeParticipant participant() {

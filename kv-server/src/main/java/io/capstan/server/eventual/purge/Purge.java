@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntToLongFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -58,11 +59,15 @@ public final class Purge {
   /** The size of states at which no further fold starts. A fold holds every replica's copy. */
   private static final long FOLD_BYTES_MAX = 1 << 20;
 
+  /** A smaller slice has too few expiring rows for their marks to be costly. */
+  private static final int DEFERRING_ROWS_MIN = 1_000;
+
   private final ClosedStamps closed;
   private final ReplicaWriter writer;
   private final LocalReplica local;
   private final CrdtFolder folder;
   private final LongSupplier expiredMillis;
+  private final IntToLongFunction deferralMillis;
   private final PeerTimeout timeout;
   private final AtomicLong removed = new AtomicLong();
   private final Ticker ticker;
@@ -75,6 +80,8 @@ public final class Purge {
    *
    * @param expiredMillis supplies the time before which expired values may be discarded, or 0 if
    *     none may be
+   * @param deferralMillis maps a keyspace incarnation to the time for which its expired values may
+   *     wait for a round, which saves writing their marks
    */
   public Purge(
       ClosedStamps closed,
@@ -82,6 +89,7 @@ public final class Purge {
       LocalReplica local,
       CrdtFolder folder,
       LongSupplier expiredMillis,
+      IntToLongFunction deferralMillis,
       PeerTimeout timeout,
       Ticker ticker) {
     this.closed = closed;
@@ -89,6 +97,7 @@ public final class Purge {
     this.local = local;
     this.folder = folder;
     this.expiredMillis = expiredMillis;
+    this.deferralMillis = deferralMillis;
     this.timeout = timeout;
     this.ticker = ticker;
     this.restsUntilNanos = ticker.nanos();
@@ -179,7 +188,13 @@ public final class Purge {
       return false; // The scrubber builds it within the I/O budget.
     }
     long purgedMillis = closed.removableMillis(slice.keyspaceIncarnation(), slice.slice());
-    SliceSweep sweep = new SliceSweep(slice, tree, purgedMillis, expiredMillis);
+    boolean defersMarks =
+        tree.total().rows() >= DEFERRING_ROWS_MIN
+            && expiredMillis > purgedMillis
+            && expiredMillis - purgedMillis
+                < deferralMillis.applyAsLong(slice.keyspaceIncarnation());
+    SliceSweep sweep =
+        new SliceSweep(slice, tree, purgedMillis, defersMarks ? purgedMillis : expiredMillis);
     if (!sweep.isDue()) {
       return false;
     }

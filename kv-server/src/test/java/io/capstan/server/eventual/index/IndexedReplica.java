@@ -52,6 +52,7 @@ final class IndexedReplica implements AutoCloseable {
   final ReplicaWriter writer;
   final LocalReplica local;
   volatile boolean isDropped;
+  long deferralMillis;
 
   IndexedReplica(RowStore rows, Path directory) throws IOException {
     store = new CountingStore(rows);
@@ -147,7 +148,14 @@ final class IndexedReplica implements AutoCloseable {
     closed.decided(KEYSPACE, PurgeHorizon.ofAll(purgedMillis), 0);
     Purge purge =
         new Purge(
-            closed, writer, local, FakeReplica.NO_FOLDER, () -> expiredMillis, TIMEOUT, () -> 0);
+            closed,
+            writer,
+            local,
+            FakeReplica.NO_FOLDER,
+            () -> expiredMillis,
+            keyspace -> deferralMillis,
+            TIMEOUT,
+            () -> 0);
     purge.run(buildTrees(slices));
     return purge;
   }

@@ -217,6 +217,19 @@ class RowIndexesTest {
   }
 
   @Test
+  void aLargeSliceGetsExpiryMarksOnlyOnceRoundsFallBehind() throws Exception {
+    replica.index();
+    replica.deferralMillis = 50;
+    replica.put(0, 10, 1, value(1, 25));
+    replica.put(10, 1010, 1, value(1, 35));
+
+    assertEquals(0, replica.collect(1, 20, 40).deletedRows());
+    assertEquals(10, replica.collect(1, 30, 79).removedRows());
+    assertEquals(1000, replica.collect(1, 30, 80).deletedRows());
+    replica.assertIndexed();
+  }
+
+  @Test
   void aRowThatCouldNotBeRemovedIsFoundAgain() throws Exception {
     replica.index();
     replica.put(0, 2, 1, Row.tombstone(stamp(10)));

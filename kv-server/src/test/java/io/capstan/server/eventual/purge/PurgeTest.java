@@ -111,6 +111,7 @@ class PurgeTest {
             replica,
             FakeReplica.NO_FOLDER,
             () -> expiredMillis,
+            keyspace -> Long.MAX_VALUE, // no effect on slices this small
             new PeerTimeout(Duration.ofSeconds(10), this::await),
             () -> nanos);
   }

@@ -217,7 +217,14 @@ public final class FakeReplica implements Replica, AutoCloseable {
   public Purge purge() {
     // The ticker is stopped, so that the purge is never throttled.
     return new Purge(
-        closed, writer, real, NO_FOLDER, () -> 0, PeerTimeout.of(Duration.ofSeconds(10)), () -> 0);
+        closed,
+        writer,
+        real,
+        NO_FOLDER,
+        () -> 0,
+        keyspace -> 0,
+        PeerTimeout.of(Duration.ofSeconds(10)),
+        () -> 0);
   }
 
   public PurgeParticipant purgeParticipant() {
