@@ -40,6 +40,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -146,16 +148,31 @@ class StoredFormatIT {
   @Test
   @Tag("slow")
   @Tag("compatibility")
-  void theRowsOfRelease3AreIndexedOnceTheUpgradeIsFinished() throws IOException {
+  void theRowsOfRelease3AreIndexedAfterTheUpgradeDespiteAKill() throws IOException {
     ProcessCluster cluster = StoredRelease3.CLUSTER.unpack(lab);
+    NodePlan unthrottled = cluster.node("n3").plan();
+    cluster.add(unthrottled.with("storage-background-rate", "256KiB"));
     cluster.start();
-    CapstanClient client = lab.client(cluster.addresses());
+    CapstanClient client =
+        lab.client(Lab.clientBuilder().seeds(cluster.addresses()).deadline(Duration.ofMinutes(1)));
     Lab.awaitAgreement(client);
-    List<String> scanned = keysInShortPages(client.keyspace("eventual"));
-    assertFalse(scanned.isEmpty());
+    Keyspace rows = client.keyspace("eventual").with(RequestOptions.DEFAULT.withQuorum(Quorum.ALL));
+    for (int i = 0; i < LARGE_ROWS; i++) { // a minute of indexing for n3
+      rows.put(bytes("ballast" + i), new byte[80_000]);
+    }
+    List<String> scanned = keysInShortPages(rows);
+    assertTrue(scanned.size() > LARGE_ROWS);
     assertTrue(cluster.nodes().stream().noneMatch(StoredFormatIT::hasBuiltIndexes));
 
     get(client.admin().finishUpgrade("n1", List.of()));
+    long slicesLeft = awaitIndexProgress(cluster.node("n3"));
+    for (int i = 100; i < 200; i++) { // in slices on both sides of the build's position
+      rows.put(bytes("zz" + i), bytes("during the build"));
+      scanned.add("zz" + i);
+    }
+    cluster.node("n3").kill();
+    cluster.add(unthrottled).start();
+    cluster.awaitReady();
 
     for (ServerProcess node : cluster.nodes()) {
       Lab.AWAIT.until(
@@ -164,7 +181,24 @@ class StoredFormatIT {
           lab.client(Lab.clientBuilder().seeds(node.address()).prefer(node.id()));
       assertEquals(scanned, keysInShortPages(ownReplica(through, "eventual")), node.id());
     }
+    double built = metric(cluster.node("n3"), "capstan_eventual_index_builds_total");
+    assertTrue(
+        built <= slicesLeft, built + " slices were indexed, but " + slicesLeft + " were left");
+    Lab.awaitAgreement(client);
     StoredRelease3.assertCrdts(client);
+  }
+
+  /** Waits until {@code kv status} shows ten indexed slices, and returns the number left. */
+  private static long awaitIndexProgress(ServerProcess node) {
+    Shell kv = new Shell();
+    Matcher line =
+        Pattern.compile(node.id() + ": index of EVENTUAL rows: (\\d{2,}) of (\\d+) slices .* left")
+            .matcher("");
+    Lab.AWAIT.until(
+        () -> "kv status shows the build: " + kv.out() + kv.err(),
+        Lab.TIMEOUT,
+        () -> kv.run("status", "--server", node.address()) == 0 && line.reset(kv.out()).find());
+    return Long.parseLong(line.group(2)) - Long.parseLong(line.group(1));
   }
 
   /** Returns the keys of the permanent rows, in pages that the key index can serve. */
@@ -181,13 +215,19 @@ class StoredFormatIT {
   }
 
   private static boolean hasBuiltIndexes(ServerProcess node) {
+    return metric(node, "capstan_eventual_index_builds_total") > 0
+        && metric(node, "capstan_eventual_unindexed_slices") == 0;
+  }
+
+  private static double metric(ServerProcess node, String name) {
     URI page = URI.create("http://127.0.0.1:" + node.plan().ports().admin() + "/metrics");
     try (InputStream metrics = page.toURL().openStream()) {
-      List<String> lines = text(metrics.readAllBytes()).lines().toList();
-      return lines.stream()
-              .anyMatch(line -> line.matches("capstan_eventual_index_builds_total [1-9].*"))
-          && lines.stream()
-              .anyMatch(line -> line.startsWith("capstan_eventual_unindexed_slices 0"));
+      return text(metrics.readAllBytes())
+          .lines()
+          .filter(line -> line.startsWith(name + " "))
+          .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))
+          .findFirst()
+          .orElseThrow();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
