@@ -74,6 +74,8 @@ final class BackupRun {
   /** The limit exceeds the first pause, because a change of source prevents the reuse of files. */
   private final SlowNodes slow = new SlowNodes(Ticker.system(), LATER_PAUSE.dividedBy(2));
 
+  private final List<Keyspace> omitted = new ArrayList<>();
+
   private long newBytes;
   private long savedBytes;
   private long manifestBytes;
@@ -147,11 +149,17 @@ final class BackupRun {
     return done;
   }
 
+  /** Returns true if this run has seen an unfinished restore from the backup. */
+  boolean sawRestoreFrom(BackupManifest backup) {
+    return omitted.stream().anyMatch(keyspace -> FileRestore.isSourceOf(backup, keyspace));
+  }
+
   /** Omits the keyspaces that a restore has only partially filled. */
   private GetClusterResponse withoutLoads(ClusterView cluster) {
     var complete = cluster.toProto().toBuilder().clearKeyspaces();
     for (Keyspace keyspace : cluster.toProto().getKeyspacesList()) {
       if (keyspace.hasLoad()) {
+ omitted.add(keyspace);
         watcher.warn(
             "keyspace \"%s\" is being restored, so this backup omits it"
                 .formatted(keyspace.getName()));

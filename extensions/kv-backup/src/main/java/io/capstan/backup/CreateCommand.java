@@ -1,5 +1,6 @@
 package io.capstan.backup;
 
+import java.util.ArrayList;
 import io.capstan.backup.storage.BackupStorage;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.client.CapstanClient;
@@ -89,15 +90,9 @@ final class CreateCommand implements Callable<Integer> {
     long start = ticker.nanos();
     try (CapstanClient client = connection.open(terminal);
         Progress progress = new Progress(terminal)) {
-      BackupManifest done;
-      try {
-        done =
-            backups
-                .storage()
-                .whileLocked(
-                    () ->
-                        new BackupRun(client, backups, without, Clocks.system(), stop, progress)
-                            .run());
+var run = new BackupRun(client, backups, without, Clocks.system(), stop, progress);
+BackupManifest done;
+try { done = backups.storage().whileLocked(run::run);
       } catch (CommandFailed | CapstanException e) {
         if (!stop.asked()) {
           throw e;
@@ -109,7 +104,7 @@ final class CreateCommand implements Callable<Integer> {
       }
       progress.close();
       print(done, (ticker.nanos() - start) / 1e9);
-      removeOldest(backups, done);
+      removeOldest(backups, done, run);
     }
     return Exit.OK.code();
   }
@@ -137,7 +132,7 @@ final class CreateCommand implements Callable<Integer> {
    * Backups of an earlier cluster with the same name are kept, because they may be the only copy of
    * its data.
    */
-  private void removeOldest(BackupRepository backups, BackupManifest created) throws IOException {
+  private void removeOldest(BackupRepository backups, BackupManifest created, BackupRun run) throws IOException {
     String cluster = Manifests.cluster(created);
     List<BackupManifest> all = backups.readable();
     BackupRepository.Inventory inventory = backups.inventory();
@@ -155,7 +150,12 @@ final class CreateCommand implements Callable<Integer> {
     }
     warnOfFutureDates(BackupIds.after(complete, created.getId()));
     List<String> expired =
-        keep == null ? List.of() : BackupIds.expired(complete, created.getId(), keep);
+        new ArrayList<>(keep == null ? List.of() : BackupIds.expired(complete, created.getId(), keep));
+for (BackupManifest backup : all) {
+ if (run.sawRestoreFrom(backup) && expired.remove(backup.getId())) {
+  terminal.warn("backup %s is kept, because an unfinished restore needs it".formatted(backup.getId()));
+ }
+}
     if (!expired.isEmpty()) {
       RemoveCommand.remove(terminal, backups, expired);
     }

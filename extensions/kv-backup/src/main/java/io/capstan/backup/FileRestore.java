@@ -57,6 +57,12 @@ final class FileRestore implements AutoCloseable {
         .formatted(keyspace.getName(), backup.getId(), Manifests.cluster(backup));
   }
 
+  /** Returns true if a keyspace is closed for a restore from this backup. */
+  static boolean isSourceOf(BackupManifest backup, Keyspace target) {
+    return target.hasLoad() && backup.getCluster().getKeyspacesList().stream()
+        .anyMatch(source -> sourceOf(backup, source).equals(target.getLoad().getSource()));
+  }
+
   /** Returns true if an earlier command began to restore {@code source} under this name. */
   boolean resumes(Keyspace source, String name) {
     return calls

@@ -146,7 +146,10 @@ final class LoadCalls {
     if (PERMANENT.contains(cause.failure())) {
       throw cause;
     }
+    // A follower's refusal must not hide why its leader has failed.
+    if (cause.failure() != Failure.NOT_LEADER || suspendedUntil.isEmpty()) {
     lastFailure = "node " + node + ": " + cause.error().getMessage();
+    }
     if (cause.failure() != Failure.NOT_LEADER && cause.failure() != Failure.EPOCH_STALE) {
       long now = ticker.nanos();
       suspendedUntil.put(

@@ -1,5 +1,6 @@
 package io.capstan.backup;
 
+import java.util.stream.Stream;
 import io.capstan.backup.storage.BackupStorage;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.client.CapstanClient;
@@ -143,6 +144,9 @@ final class RestoreCommand implements Callable<Integer> {
       Map<Keyspace, String> names = names(backup);
       requireComplete(backup);
       ClusterView cluster = client.cluster().toCompletableFuture().join();
+      if (id == null && wanted.isEmpty() && as == null) {
+        requireNoOmittedRestore(cluster, backup);
+      }
       var settings = new SettingsRestore(client, backup.getCluster(), terminal);
       if (replace) {
         requireReplaceSupport(cluster);
@@ -199,6 +203,22 @@ final class RestoreCommand implements Callable<Integer> {
       terminal.warn("this backup is dated in the future; this machine's clock reads " + now);
     }
     return backup;
+  }
+
+  /** Rejects a latest backup that would leave a keyspace closed, such as one made during its restore. */
+  private static void requireNoOmittedRestore(ClusterView cluster, BackupManifest latest) {
+    Set<String> targets = latest.getCluster().getKeyspacesList().stream()
+        .map(Keyspace::getName)
+        .flatMap(name -> Stream.of(name, TargetKeyspaces.temporaryName(name)))
+        .collect(Collectors.toSet());
+    for (Keyspace keyspace : cluster.keyspaces()) {
+      if (keyspace.hasLoad() && !targets.contains(keyspace.getName())) {
+        throw CommandFailed.usage(
+            "keyspace \"%s\" is partially restored from %s, and the latest backup omits it"
+                .formatted(keyspace.getName(), keyspace.getLoad().getSource()),
+            "name the backup to restore");
+      }
+    }
   }
 
   private static void requireReplaceSupport(ClusterView cluster) {

@@ -1,5 +1,6 @@
 package io.capstan.backup;
 
+import java.util.stream.Stream;
 import com.google.protobuf.ByteString;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.CommandFailed;
@@ -165,9 +166,16 @@ final class ShardUpload {
     replicas.addAll(shard.getNextReplicasList());
     LoadRequest seal = LoadRequest.newBuilder().setFile(file.name()).setSeal(file.size()).build();
     Set<String> holders = calls.upload(view, replicas, file, seal);
-    if (holders.size() < Quorums.majority(shard.getReplicasCount())) {
+    if (!canCommit(shard, holders)) {
       throw calls.unavailable();
     }
     return holders;
+  }
+
+  /** Returns true if the holders of a file can commit its entry, both before and after a move. */
+  static boolean canCommit(Shard shard, Set<String> holders) {
+    return Stream.of(shard.getReplicasList(), shard.getNextReplicasList())
+ .filter(voters -> !voters.isEmpty())
+ .allMatch(voters -> voters.stream().filter(holders::contains).count() >= Quorums.majority(voters.size()));
   }
 }

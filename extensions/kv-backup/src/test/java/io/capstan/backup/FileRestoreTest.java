@@ -2,6 +2,7 @@ package io.capstan.backup;
 
 import static io.capstan.backup.Calls.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -17,6 +18,7 @@ import io.capstan.client.merge.AsyncSiblings;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Kv;
 import io.capstan.error.CapstanException;
+import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.node.Seams;
 import io.capstan.server.testing.Await;
@@ -144,7 +146,7 @@ class FileRestoreTest {
   void anInterruptedRestoreKeepsItsKeyspacesClosedAndLosesNoWrite() throws IOException {
     List<String> names = List.of("strong", "eventual");
     assertEquals(Map.of(), rows(client, "eventual"));
-    try (OpenBackup backup = open();
+    try (OpenBackup backup = open(source.resolve("backups"));
         FileRestore files = files(backup)) {
       for (String name : names) {
         client.keyspace(name).put(KEY, KEY);
@@ -180,6 +182,36 @@ class FileRestoreTest {
     setReplication(3);
     awaitAgreement();
     assertEquals(SAVED.get("strong"), rows(client, "strong"));
+  }
+
+  @Test
+  void aScheduledBackupNeitherRemovesNorHidesTheSourceOfAnInterruptedRestore() throws IOException {
+    String location = root.resolve("own").toString();
+    client.keyspace("strong").put(KEY, KEY);
+    cluster.backUp("own");
+    await(client.admin().dropKeyspace("strong"));
+    String id = beginRestore(Path.of(location));
+    Await.until(
+        "a backup gets another ID", () -> !BackupIds.of(Clocks.system().instant()).equals(id));
+    cluster.run(0, "backup", "create", location, "--keep", "1");
+    assertAll(
+        () ->
+            assertTrue(
+                cluster.run(0, "keyspace", "list").contains(id), "the list names the source"),
+        () -> assertTrue(cluster.run(2, "backup", "restore", location, "--overwrite").contains(id)),
+        () ->
+            assertTrue(
+                cluster.run(0, "backup", "restore", location, id).contains("strong: 1 rows")));
+  }
+
+  /** Creates and closes the keyspace "strong", and returns the ID of its backup. */
+  private String beginRestore(Path location) throws IOException {
+    try (OpenBackup backup = open(location);
+        FileRestore files = files(backup)) {
+      TargetKeyspaces.make(client, keyspace(backup, "strong"), "strong");
+      files.begin(keyspace(backup, "strong"), "strong");
+      return backup.manifest().getId();
+    }
   }
 
   private void setReplication(int replicas) {
@@ -230,8 +262,8 @@ class FileRestoreTest {
                 .allMatch(names -> names == null || names.length == 0));
   }
 
-  private OpenBackup open() throws IOException {
-    var storage = new DirectoryStorage(source.resolve("backups"));
+  private OpenBackup open(Path location) throws IOException {
+    var storage = new DirectoryStorage(location);
     return new OpenBackup(storage, BackupRepository.open(storage).readable().get(0), root);
   }
 

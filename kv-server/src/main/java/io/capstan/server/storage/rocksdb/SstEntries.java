@@ -20,6 +20,7 @@ import org.rocksdb.TableProperties;
  */
 public final class SstEntries implements Iterator<RowStore.Entry>, AutoCloseable {
   private static final long READAHEAD_BYTES = 256 << 10;
+  private static final String EXTERNAL_FILE_PROPERTY = "rocksdb.external_sst_file.version";
 
   private final Path path;
   private final Options options = new Options();
@@ -42,6 +43,9 @@ public final class SstEntries implements Iterator<RowStore.Entry>, AutoCloseable
       if (table.getNumDeletions() + table.getNumRangeDeletions() + table.getNumMergeOperands()
           > 0) {
         throw new RocksDBException("it has deletions or merge operands");
+      }
+      if (!table.getUserCollectedProperties().containsKey(EXTERNAL_FILE_PROPERTY)) {
+        throw new RocksDBException("it was not written for ingestion");
       }
       left = table.getNumEntries();
     } catch (RocksDBException e) {

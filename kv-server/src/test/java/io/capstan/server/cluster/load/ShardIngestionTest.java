@@ -23,8 +23,10 @@ import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ShardKeys;
 import io.capstan.server.storage.Staging;
+import io.capstan.server.storage.StoreException;
 import io.capstan.server.storage.rocksdb.RocksOptions;
 import io.capstan.server.storage.rocksdb.RocksRowStore;
+import io.capstan.server.storage.rocksdb.SstEntries;
 import io.capstan.server.storage.rocksdb.SstFile;
 import io.capstan.server.strong.apply.DigestMarks;
 import io.capstan.server.strong.apply.ShardApplier;
@@ -211,6 +213,20 @@ class ShardIngestionTest {
       assertEquals(
           Failure.INVALID_ARGUMENT,
           assertThrows(CapstanException.class, () -> check.of(entry)).failure());
+    }
+  }
+
+  @Test
+  void aFileThatRocksDbCannotIngestIsRefusedBeforeItIsLogged() throws IOException {
+    RowStore store = new Replica().store;
+    store.flush();
+    try (Stream<Path> all = Files.list(root.resolve("store0"));
+        Staging staging = store.stage()) {
+      Path flushed =
+          all.filter(path -> path.toString().endsWith(".sst")).max(Path::compareTo).orElseThrow();
+      staging.adopt(flushed);
+      assertThrows(StoreException.class, staging::ingest);
+      assertThrows(StoreException.class, () -> new SstEntries(flushed).close(), "the check");
     }
   }
 

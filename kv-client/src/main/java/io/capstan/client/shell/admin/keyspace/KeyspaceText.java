@@ -55,6 +55,12 @@ final class KeyspaceText {
       table.row(cells.toArray());
     }
     table.print(terminal.out());
+    for (Keyspace keyspace : keyspaces) {
+      if (keyspace.hasLoad()) {
+        terminal.warn("keyspace \"%s\" is closed while it is restored from %s; if kv backup restore was interrupted, resume it or drop the keyspace"
+          .formatted(keyspace.getName(), keyspace.getLoad().getSource()));
+      }
+    }
   }
 
   private static List<Object> settings(Keyspace keyspace) {
@@ -118,6 +124,9 @@ final class KeyspaceText {
           }
           if (keyspace.hasHistory()) {
             json.field("history", KeyspaceComparison.text(keyspace.getHistory()));
+          }
+          if (keyspace.hasLoad()) {
+            json.field("restoring_from", keyspace.getLoad().getSource());
           }
           json.field("incarnation", keyspace.getIncarnation());
           if (size != null) {
