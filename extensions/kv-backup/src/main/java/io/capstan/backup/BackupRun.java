@@ -159,7 +159,7 @@ final class BackupRun {
     var complete = cluster.toProto().toBuilder().clearKeyspaces();
     for (Keyspace keyspace : cluster.toProto().getKeyspacesList()) {
       if (keyspace.hasLoad()) {
- omitted.add(keyspace);
+        omitted.add(keyspace);
         watcher.warn(
             "keyspace \"%s\" is being restored, so this backup omits it"
                 .formatted(keyspace.getName()));

@@ -1,6 +1,5 @@
 package io.capstan.backup;
 
-import java.util.ArrayList;
 import io.capstan.backup.storage.BackupStorage;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.client.CapstanClient;
@@ -15,6 +14,7 @@ import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Ticker;
 import io.capstan.util.JsonWriter;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -90,9 +90,10 @@ final class CreateCommand implements Callable<Integer> {
     long start = ticker.nanos();
     try (CapstanClient client = connection.open(terminal);
         Progress progress = new Progress(terminal)) {
-var run = new BackupRun(client, backups, without, Clocks.system(), stop, progress);
-BackupManifest done;
-try { done = backups.storage().whileLocked(run::run);
+      var run = new BackupRun(client, backups, without, Clocks.system(), stop, progress);
+      BackupManifest done;
+      try {
+        done = backups.storage().whileLocked(run::run);
       } catch (CommandFailed | CapstanException e) {
         if (!stop.asked()) {
           throw e;
@@ -132,7 +133,8 @@ try { done = backups.storage().whileLocked(run::run);
    * Backups of an earlier cluster with the same name are kept, because they may be the only copy of
    * its data.
    */
-  private void removeOldest(BackupRepository backups, BackupManifest created, BackupRun run) throws IOException {
+  private void removeOldest(BackupRepository backups, BackupManifest created, BackupRun run)
+      throws IOException {
     String cluster = Manifests.cluster(created);
     List<BackupManifest> all = backups.readable();
     BackupRepository.Inventory inventory = backups.inventory();
@@ -150,12 +152,14 @@ try { done = backups.storage().whileLocked(run::run);
     }
     warnOfFutureDates(BackupIds.after(complete, created.getId()));
     List<String> expired =
-        new ArrayList<>(keep == null ? List.of() : BackupIds.expired(complete, created.getId(), keep));
-for (BackupManifest backup : all) {
- if (run.sawRestoreFrom(backup) && expired.remove(backup.getId())) {
-  terminal.warn("backup %s is kept, because an unfinished restore needs it".formatted(backup.getId()));
- }
-}
+        new ArrayList<>(
+            keep == null ? List.of() : BackupIds.expired(complete, created.getId(), keep));
+    for (BackupManifest backup : all) {
+      if (run.sawRestoreFrom(backup) && expired.remove(backup.getId())) {
+        terminal.warn(
+            "backup %s is kept, because an unfinished restore needs it".formatted(backup.getId()));
+      }
+    }
     if (!expired.isEmpty()) {
       RemoveCommand.remove(terminal, backups, expired);
     }

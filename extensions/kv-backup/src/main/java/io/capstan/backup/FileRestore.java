@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -59,8 +60,9 @@ final class FileRestore implements AutoCloseable {
 
   /** Returns true if a keyspace is closed for a restore from this backup. */
   static boolean isSourceOf(BackupManifest backup, Keyspace target) {
-    return target.hasLoad() && backup.getCluster().getKeyspacesList().stream()
-        .anyMatch(source -> sourceOf(backup, source).equals(target.getLoad().getSource()));
+    return target.hasLoad()
+        && backup.getCluster().getKeyspacesList().stream()
+            .anyMatch(source -> sourceOf(backup, source).equals(target.getLoad().getSource()));
   }
 
   /** Returns true if an earlier command began to restore {@code source} under this name. */
@@ -87,6 +89,7 @@ final class FileRestore implements AutoCloseable {
 
   /** Closes a keyspace for ingestion, or warns if the cluster does not allow that. */
   void begin(Keyspace source, String name) throws IOException {
+    var unused = calls.retrying(stale -> calls.refresh());
     boolean resumes = resumes(source, name);
     try {
       LoadResponse begun = calls.retrying(stale -> requestBegin(source, name));
@@ -151,6 +154,11 @@ final class FileRestore implements AutoCloseable {
       var unused = calls.retrying(view -> calls.askAny(view, finish));
       loads.remove(load.target().getName());
     }
+  }
+
+  /** Forgets the closed keyspaces that the caller has dropped. */
+  void forget(Predicate<Keyspace> dropped) {
+    loads.values().removeIf(load -> dropped.test(load.target()));
   }
 
   /** Warns of the keyspaces that remain closed. */

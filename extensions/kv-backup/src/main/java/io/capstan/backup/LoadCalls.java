@@ -148,7 +148,7 @@ final class LoadCalls {
     }
     // A follower's refusal must not hide why its leader has failed.
     if (cause.failure() != Failure.NOT_LEADER || suspendedUntil.isEmpty()) {
-    lastFailure = "node " + node + ": " + cause.error().getMessage();
+      lastFailure = "node " + node + ": " + cause.error().getMessage();
     }
     if (cause.failure() != Failure.NOT_LEADER && cause.failure() != Failure.EPOCH_STALE) {
       long now = ticker.nanos();

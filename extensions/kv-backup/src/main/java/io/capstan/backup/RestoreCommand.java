@@ -1,6 +1,5 @@
 package io.capstan.backup;
 
-import java.util.stream.Stream;
 import io.capstan.backup.storage.BackupStorage;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.client.CapstanClient;
@@ -28,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -205,12 +205,16 @@ final class RestoreCommand implements Callable<Integer> {
     return backup;
   }
 
-  /** Rejects a latest backup that would leave a keyspace closed, such as one made during its restore. */
+  /**
+   * Rejects a latest backup that would leave a keyspace closed, such as one made during its
+   * restore.
+   */
   private static void requireNoOmittedRestore(ClusterView cluster, BackupManifest latest) {
-    Set<String> targets = latest.getCluster().getKeyspacesList().stream()
-        .map(Keyspace::getName)
-        .flatMap(name -> Stream.of(name, TargetKeyspaces.temporaryName(name)))
-        .collect(Collectors.toSet());
+    Set<String> targets =
+        latest.getCluster().getKeyspacesList().stream()
+            .map(Keyspace::getName)
+            .flatMap(name -> Stream.of(name, TargetKeyspaces.temporaryName(name)))
+            .collect(Collectors.toSet());
     for (Keyspace keyspace : cluster.keyspaces()) {
       if (keyspace.hasLoad() && !targets.contains(keyspace.getName())) {
         throw CommandFailed.usage(

@@ -9,6 +9,7 @@ import io.capstan.client.shell.bulk.load.RowLoad.Loaded;
 import io.capstan.protocol.Feature;
 import io.capstan.util.JsonWriter;
 import io.capstan.v1.Keyspace;
+import io.capstan.v1.Mode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -126,7 +127,10 @@ final class RowRestore {
     TargetKeyspaces.dropTemporary(
         client,
         temporary,
-        left -> !files.resumes(Objects.requireNonNull(sources.get(left.getName())), left.getName()),
+        left ->
+            !isResumable(left)
+                || !files.resumes(
+                    Objects.requireNonNull(sources.get(left.getName())), left.getName()),
         terminal);
     try {
       Set<Keyspace> candidates = files.candidates(names.keySet());
@@ -144,8 +148,17 @@ final class RowRestore {
       replacements.forEach(this::swap);
       return true;
     } finally {
-      TargetKeyspaces.dropTemporary(client, temporary, left -> !left.hasLoad(), terminal);
+      TargetKeyspaces.dropTemporary(client, temporary, left -> !isResumable(left), terminal);
+      files.forget(left -> !isResumable(left));
     }
+  }
+
+  /**
+   * A STRONG replacement starts over, because its rows must exceed the versions that the live
+   * keyspace has issued since.
+   */
+  private static boolean isResumable(Keyspace replacement) {
+    return replacement.hasLoad() && replacement.getMode() == Mode.MODE_EVENTUAL;
   }
 
   private Optional<Replacement> fillReplacement(Keyspace source, String name, boolean ingests)

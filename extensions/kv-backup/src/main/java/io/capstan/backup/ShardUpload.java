@@ -1,6 +1,5 @@
 package io.capstan.backup;
 
-import java.util.stream.Stream;
 import com.google.protobuf.ByteString;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.CommandFailed;
@@ -17,6 +16,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /**
  * The restore of a STRONG keyspace from files. One pass over the backup in key order fills a file
@@ -175,7 +175,10 @@ final class ShardUpload {
   /** Returns true if the holders of a file can commit its entry, both before and after a move. */
   static boolean canCommit(Shard shard, Set<String> holders) {
     return Stream.of(shard.getReplicasList(), shard.getNextReplicasList())
- .filter(voters -> !voters.isEmpty())
- .allMatch(voters -> voters.stream().filter(holders::contains).count() >= Quorums.majority(voters.size()));
+        .filter(voters -> !voters.isEmpty())
+        .allMatch(
+            voters ->
+                voters.stream().filter(holders::contains).count()
+                    >= Quorums.majority(voters.size()));
   }
 }

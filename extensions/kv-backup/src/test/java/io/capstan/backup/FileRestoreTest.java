@@ -204,6 +204,21 @@ class FileRestoreTest {
                 cluster.run(0, "backup", "restore", location, id).contains("strong: 1 rows")));
   }
 
+  @Test
+  void aRepeatedReplacementExceedsTheVersionsIssuedSinceItsFirstAttempt() throws IOException {
+    String staging = TargetKeyspaces.temporaryName("strong");
+    try (OpenBackup backup = open(source.resolve("backups"));
+        FileRestore files = files(backup)) {
+      TargetKeyspaces.make(client, keyspace(backup, "strong"), staging);
+      files.begin(keyspace(backup, "strong"), staging);
+      assertEquals(37, files.fill(staging).rows());
+    }
+    byte[] issued = client.keyspace("strong").put(KEY, KEY).value().version();
+    restore("-k", "strong", "--replace");
+    byte[] restored = client.keyspace("strong").get(KEY).value().orElseThrow().version();
+    assertTrue(Arrays.compareUnsigned(issued, restored) < 0);
+  }
+
   /** Creates and closes the keyspace "strong", and returns the ID of its backup. */
   private String beginRestore(Path location) throws IOException {
     try (OpenBackup backup = open(location);

@@ -37,8 +37,12 @@ public final class SideloadedFiles {
     fetcher = function;
   }
 
+  public boolean has(LoadFile file) {
+    return Files.exists(paths.summary(file));
+  }
+
   Admission require(LoadFile file, String leader) {
-    return Files.exists(paths.summary(file)) ? Admission.READY : fetcher.apply(file, leader);
+    return has(file) ? Admission.READY : fetcher.apply(file, leader);
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.capstan.server.strong.log;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
@@ -20,6 +21,11 @@ public interface LogAppliers {
   /** Returns the last position in the group's staged snapshot, or empty if none is staged. */
   default Optional<LogPosition> copy(long lineage) throws IOException {
     return Optional.empty();
+  }
+
+  /** Returns false if a logged entry refers to a file that has been deleted (decision 040). */
+  default boolean canReplay(long lineage, ByteBuffer entry) {
+    return true;
   }
 
   /** Replaces the on-disk state with the staged snapshot. Safe to repeat after a crash. */

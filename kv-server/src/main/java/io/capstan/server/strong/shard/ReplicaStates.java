@@ -4,6 +4,7 @@ import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.metadata.MetadataApplier;
 import io.capstan.server.cluster.metadata.MetadataTransition;
 import io.capstan.server.cluster.metadata.StagedMetadataSnapshot;
+import io.capstan.server.core.EntryCodec;
 import io.capstan.server.node.scheduling.BackgroundScans;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
@@ -17,6 +18,7 @@ import io.capstan.server.strong.log.LogApplier;
 import io.capstan.server.strong.log.LogAppliers;
 import io.capstan.server.strong.log.LogPosition;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -127,6 +129,11 @@ public final class ReplicaStates implements LogAppliers {
     }
     Optional<Integer> shard = shard(lineage);
     return shard.isEmpty() ? Optional.empty() : snapshots.complete(shard.get());
+  }
+
+  @Override
+  public boolean canReplay(long lineage, ByteBuffer entry) {
+    return lineage == metadata || EntryCodec.files(entry).stream().allMatch(sideloaded::has);
   }
 
   @Override

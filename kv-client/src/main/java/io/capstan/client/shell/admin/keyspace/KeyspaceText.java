@@ -57,8 +57,9 @@ final class KeyspaceText {
     table.print(terminal.out());
     for (Keyspace keyspace : keyspaces) {
       if (keyspace.hasLoad()) {
-        terminal.warn("keyspace \"%s\" is closed while it is restored from %s; if kv backup restore was interrupted, resume it or drop the keyspace"
-          .formatted(keyspace.getName(), keyspace.getLoad().getSource()));
+        terminal.warn(
+            "keyspace \"%s\" is closed while it is restored from %s; if kv backup restore was interrupted, resume it or drop the keyspace"
+                .formatted(keyspace.getName(), keyspace.getLoad().getSource()));
       }
     }
   }

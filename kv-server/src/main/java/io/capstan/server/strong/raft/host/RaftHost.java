@@ -210,7 +210,7 @@ public final class RaftHost implements AutoCloseable {
       }
     }
     if (!used) {
-      throw new IOException("the snapshot is older than the start of this replica's log");
+      throw new IOException("the snapshot is too old for this replica's log to continue from it");
     }
   }
 

@@ -177,7 +177,7 @@ public final class LogSegments {
     }
   }
 
-  /** Visits each entry after a position, in order. Requires a successful {@link #requireIntact}. */
+  /** Visits each entry after a position, in order. Only {@link #requireIntact} detects gaps. */
   void forEachAfter(LogPosition applied, Consumer<LogEntryProto> entries) throws IOException {
     for (Segment segment : segments) {
       if (segment.isOpen() || segment.end() > applied.index()) {

@@ -5,6 +5,7 @@ import io.capstan.server.strong.log.LogPosition;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** The replacement of a closed group's rows with a snapshot from another node. */
 public final class SnapshotInstall {
@@ -17,10 +18,13 @@ public final class SnapshotInstall {
       return false;
     }
     LogSegments segments = LogSegments.in(log);
-    boolean used = segments.canContinueFrom(snapshot.get());
+    boolean continues = segments.canContinueFrom(snapshot.get());
+    // check first, so a corrupt log fails before the rows are replaced
+    boolean logContainsSnapshot = continues && segments.has(snapshot.get());
+    boolean used =
+        continues
+            && (!logContainsSnapshot || canReplay(appliers, lineage, segments, snapshot.get()));
     if (used) {
-      // check first, so a corrupt log fails before the rows are replaced
-      boolean logContainsSnapshot = segments.has(snapshot.get());
       appliers.installSnapshot(lineage);
       if (!logContainsSnapshot) {
         segments.resetTo(snapshot.get());
@@ -28,5 +32,20 @@ public final class SnapshotInstall {
     }
     appliers.removeSnapshot(lineage);
     return used;
+  }
+
+  private static boolean canReplay(
+      LogAppliers appliers, long lineage, LogSegments segments, LogPosition snapshot)
+      throws IOException {
+    AtomicBoolean all = new AtomicBoolean(true);
+    segments.forEachAfter(
+        snapshot,
+        entry -> {
+          if (!appliers.canReplay(
+              lineage, entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer())) {
+            all.set(false);
+          }
+        });
+    return all.get();
   }
 }
