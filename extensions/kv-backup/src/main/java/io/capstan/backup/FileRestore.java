@@ -25,7 +25,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * The restore of keyspaces by ingesting SST files (decision 040). It closes the keyspaces to
+ * The restore of keyspaces by ingesting SST files (decision 035). It closes the keyspaces to
  * clients, fills them, and opens them again. The cluster keeps all progress, so a later command
  * resumes. Not thread-safe.
  */

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A shard's replicated record of the latest load of each keyspace (decision 040). Any step may be
+ * A shard's replicated record of the latest load of each keyspace (decision 035). Any step may be
  * repeated or delayed. Confined to the apply thread.
  */
 public final class ShardLoads {

@@ -25,7 +25,7 @@ import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
 /**
- * The handler of a restore's requests, which the caller has authorized (decision 040). Thread-safe.
+ * The handler of a restore's requests, which the caller has authorized (decision 035). Thread-safe.
  */
 public record LoadRequests(
     MembershipView view,

@@ -1,5 +1,5 @@
 /**
- * A node's side of restores that ingest SST files (decision 040). Start with {@code LoadRequests}.
+ * A node's side of restores that ingest SST files (decision 035). Start with {@code LoadRequests}.
  */
 @NullMarked
 package io.capstan.server.cluster.load;

@@ -11,7 +11,7 @@ import io.capstan.v1.KeyspaceLoad;
 import io.capstan.v1.Mode;
 import java.util.Optional;
 
-/** The metadata transitions that close a keyspace for a load, and open it again (decision 040). */
+/** The metadata transitions that close a keyspace for a load, and open it again (decision 035). */
 public final class LoadTransition {
   private LoadTransition() {}
 

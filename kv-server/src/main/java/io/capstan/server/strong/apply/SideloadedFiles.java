@@ -17,7 +17,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.BiFunction;
 
-/** The SST files to which the logs of this node's shards refer (decision 040). Thread-safe. */
+/** The SST files to which the logs of this node's shards refer (decision 035). Thread-safe. */
 public final class SideloadedFiles {
   private final LoadPaths paths;
   private volatile BiFunction<LoadFile, String, Admission> fetcher =

@@ -1,6 +1,6 @@
 package io.capstan.server.strong.log;
 
-/** Whether a follower may append an entry that refers to files outside the log (decision 040). */
+/** Whether a follower may append an entry that refers to files outside the log (decision 035). */
 public enum Admission {
   READY,
   /** A file is being fetched, so the leader must send the entry again. */

@@ -23,7 +23,7 @@ public interface LogAppliers {
     return Optional.empty();
   }
 
-  /** Returns false if a logged entry refers to a file that has been deleted (decision 040). */
+  /** Returns false if a logged entry refers to a file that has been deleted (decision 035). */
   default boolean canReplay(long lineage, ByteBuffer entry) {
     return true;
   }

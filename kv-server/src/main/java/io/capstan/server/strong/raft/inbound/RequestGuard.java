@@ -56,7 +56,7 @@ final class RequestGuard {
 
   /**
    * Rejects entries whose files this node lacks, so that it can apply every entry that it
-   * acknowledges (decision 040). Ratis rejects a deposed leader's entries.
+   * acknowledges (decision 035). Ratis rejects a deposed leader's entries.
    */
   static void requireFiles(RaftGroup group, AppendEntriesRequestProto append) {
     if (append.getEntriesCount() > 0
