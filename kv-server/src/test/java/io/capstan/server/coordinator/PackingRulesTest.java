@@ -56,10 +56,10 @@ class PackingRulesTest {
   @Test
   void unlistedKindsOfKeyspaceTakeTheSinglePath() {
     assertEquals(
-        Set.of("siblings"),
+        Set.of("siblings", "load"),
         deferredFields(PLAIN, keyspace -> PackingRules.allowsGets((Keyspace) keyspace, HEADER)));
     assertEquals(
-        Set.of("mode", "linearizable_register", "siblings", "history", "pinned"),
+        Set.of("mode", "linearizable_register", "siblings", "history", "pinned", "load"),
         deferredFields(
             PLAIN, keyspace -> PackingRules.allowsPuts((Keyspace) keyspace, HEADER, PUTS)));
   }

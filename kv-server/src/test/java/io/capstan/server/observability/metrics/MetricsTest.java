@@ -258,6 +258,9 @@ class MetricsTest {
     metrics.count(Metric.EVENTUAL_COMPARISONS_FAILED, () -> 1);
     metrics.count(Metric.EVENTUAL_FILE_REPAIRS, () -> 1);
     metrics.count(Metric.EVENTUAL_STAMP_CONFLICTS, () -> 1);
+    metrics.count(Metric.EVENTUAL_INDEX_BUILDS, () -> 1);
+    metrics.count(Metric.EVENTUAL_READS_CONFIRMED, () -> 1);
+    metrics.count(Metric.EVENTUAL_READS_UNCONFIRMED, () -> 1);
     metrics.count(Metric.CLOCK_SKEW_REFUSED, () -> 1);
     metrics.count(Metric.LEASE_EXPIRATIONS, () -> 1);
     metrics.count(Metric.TUNNELS_REFUSED, () -> 1);

@@ -119,9 +119,9 @@ final class KeyspaceText {
                 .field("siblings", keyspace.getSiblings())
                 .field("conflict_journal", keyspace.getOptions().getConflictJournal());
           }
+          json.field("hash_tags", keyspace.getHashTags());
           if (keyspace.getMode() == Mode.MODE_STRONG) {
-            json.field("hash_tags", keyspace.getHashTags())
-                .field("pinned", ShardLayout.isPinned(keyspace));
+            json.field("pinned", ShardLayout.isPinned(keyspace));
           }
           if (keyspace.hasHistory()) {
             json.field("history", KeyspaceComparison.text(keyspace.getHistory()));
