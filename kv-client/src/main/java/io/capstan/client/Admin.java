@@ -8,7 +8,6 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.protocol.Feature;
 import io.capstan.protocol.KeyspaceDefinition;
-import io.capstan.ring.KeyspaceIncarnations;
 import io.capstan.ring.ShardLayout;
 import io.capstan.runtime.Futures;
 import io.capstan.runtime.Ticker;
@@ -596,9 +595,8 @@ public final class Admin {
   }
 
   private static boolean shows(ClusterView view, Keyspace made) {
-    int serial = KeyspaceIncarnations.serial(made.getIncarnation());
     return view.keyspaces().stream()
-        .anyMatch(keyspace -> KeyspaceIncarnations.serial(keyspace.getIncarnation()) >= serial);
+        .anyMatch(keyspace -> keyspace.getIncarnation() >= made.getIncarnation());
   }
 
   private static String address(ClusterView view, String nodeId) {

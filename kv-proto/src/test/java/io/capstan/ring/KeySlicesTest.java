@@ -17,8 +17,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class KeySlicesTest {
   private static final int PLAIN = 7;
-  private static final int TAGGED = 0x4000_0007;
-  private static final int TAGGED_SIBLINGS = 0x6000_0007;
+  private static final int TAGGED = 0x4000_001d;
+  private static final int TAGGED_SIBLINGS = 0x4000_001f;
 
   private final SplittableRandom random = new SplittableRandom(1);
 
@@ -38,8 +38,9 @@ class KeySlicesTest {
     assertEquals(TAGGED, KeyspaceIncarnations.of(7, request.setMode(Mode.MODE_EVENTUAL).build()));
     assertEquals(TAGGED_SIBLINGS, KeyspaceIncarnations.of(7, request.setSiblings(true).build()));
     assertEquals(PLAIN, KeyspaceIncarnations.of(7, request.setHashTags(false).build()));
-    assertEquals(7, KeyspaceIncarnations.serial(TAGGED_SIBLINGS));
-    assertEquals(-1, KeyspaceIncarnations.serial(-1));
+    assertEquals(0x4000_0020, KeyspaceIncarnations.of(TAGGED + 1, request.build()));
+    assertEquals(
+        0x4000_0023, KeyspaceIncarnations.of(TAGGED + 1, request.setHashTags(true).build()));
   }
 
   @Test

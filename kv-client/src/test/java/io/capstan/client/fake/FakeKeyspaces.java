@@ -77,8 +77,9 @@ final class FakeKeyspaces {
       throw GrpcErrors.toStatus(
           CapstanException.of(Failure.KEYSPACE_EXISTS, "it exists already").error());
     }
+    incarnation = KeyspaceIncarnations.of(incarnation + 1, request);
     Keyspace made =
-        keyspace(request.getName(), KeyspaceIncarnations.of(++incarnation, request)).toBuilder()
+        keyspace(request.getName(), incarnation).toBuilder()
             .setOptions(request.getOptions())
             .setMode(request.getMode())
             .setLinearizableRegister(request.getLinearizableRegister())

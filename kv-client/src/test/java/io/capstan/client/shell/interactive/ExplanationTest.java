@@ -209,7 +209,7 @@ final class ExplanationTest {
   @Test
   void aScanWithinATagNamesItsSlice() {
     eventual(KeyspaceOptions.newBuilder());
-    cluster.getKeyspacesBuilder(1).setHashTags(true).setIncarnation(0x4000_0003);
+    cluster.getKeyspacesBuilder(1).setHashTags(true).setIncarnation(0x4000_000d);
     var tag = KeyRanges.prefix(ByteString.copyFromUtf8("{a}"));
     var scan =
         new RequestDescription(

@@ -8,7 +8,6 @@ import io.capstan.log.v1.LogFloor;
 import io.capstan.log.v1.Purge;
 import io.capstan.log.v1.UserRecord;
 import io.capstan.protocol.Feature;
-import io.capstan.ring.KeyspaceIncarnations;
 import io.capstan.ring.ShardLayout;
 import io.capstan.server.core.quorum.PurgeHorizon;
 import io.capstan.session.ClusterIncarnation;
@@ -370,8 +369,7 @@ public final class ClusterState {
 
   /** Returns true if this state reflects the creation of a keyspace, even a dropped one. */
   public boolean wasCreated(int incarnation) {
-    int serial = KeyspaceIncarnations.serial(incarnation);
-    return Integer.compareUnsigned(serial, metadata.getNextIncarnation()) < 0;
+    return Integer.compareUnsigned(incarnation, metadata.getNextIncarnation()) < 0;
   }
 
   /**

@@ -192,7 +192,7 @@ public final class MetadataTransition {
       CapstanException refusal = Feature.EVENTUAL_HASH_TAGS.refusal();
       return refused(state, refusal.failure(), refusal.error().getMessage());
     }
-    if (state.getNextIncarnation() > KeyspaceIncarnations.SERIAL_MAX) {
+    if (KeyspaceIncarnations.areExhausted(state.getNextIncarnation())) {
       return refused(
           state,
           Failure.LIMIT_EXCEEDED,
@@ -228,10 +228,7 @@ public final class MetadataTransition {
       created.setHistory(request.getHistory());
     }
     ClusterMetadata after =
-        nextEpoch(state)
-            .setNextIncarnation(state.getNextIncarnation() + 1)
-            .addKeyspaces(created)
-            .build();
+        nextEpoch(state).setNextIncarnation(incarnation + 1).addKeyspaces(created).build();
     return MetadataResult.newBuilder().setMetadata(after).setKeyspace(created).build();
   }
 
