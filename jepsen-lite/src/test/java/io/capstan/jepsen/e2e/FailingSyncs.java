@@ -13,15 +13,23 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Nodes whose calls of fsync(2) and fdatasync(2) go through libfiu, which can make them fail. */
+/**
+ * Nodes whose calls of fsync(2) and fdatasync(2) go through libfiu, which can make them fail.
+ *
+ * <p>libfiu's own POSIX preloader can deadlock a JVM, so a minimal one replaces it. A new thread's
+ * first wrapped call runs dlsym under libfiu's cache lock, while a JNI lookup calls the wrapped
+ * malloc under the dynamic linker's lock.
+ */
 final class FailingSyncs implements Network {
   static final Path PROGRAM = Path.of("/usr/bin/fiu-run");
 
   private static final Path CONTROL = Path.of("/usr/bin/fiu-ctrl");
+  private static final Path LISTENER = Path.of("/usr/lib/fiu/fiu_run_preload.so");
 
   private final Network loopback = new LoopbackNetwork();
   private final Path pipes;
@@ -29,13 +37,32 @@ final class FailingSyncs implements Network {
   /**
    * @param pipes an empty directory with a short path, which is deleted on close
    */
-  FailingSyncs(Path pipes) {
+  FailingSyncs(Path pipes) throws IOException, InterruptedException {
     this.pipes = pipes;
+    Files.createSymbolicLink(pipes.resolve(LISTENER.getFileName()), LISTENER);
+    Path source = pipes.resolve("failing-syncs.c");
+    try (var resource = FailingSyncs.class.getResourceAsStream("failing-syncs.c")) {
+      Files.copy(Objects.requireNonNull(resource), source);
+    }
+    run(
+        "cc",
+        "-shared",
+        "-fPIC",
+        "-o",
+        pipes.resolve("fiu_posix_preload.so").toString(),
+        source.toString());
+  }
+
+  private static void run(String... command) throws IOException, InterruptedException {
+    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+    assertEquals(0, process.waitFor(), output);
   }
 
   @Override
   public NodePlan attach(NodePlan plan) {
-    List<String> launcher = List.of(PROGRAM.toString(), "-x", "-f", prefix(plan.id()));
+    List<String> launcher =
+        List.of(PROGRAM.toString(), "-l", pipes.toString(), "-x", "-f", prefix(plan.id()));
     return new NodePlan(
         plan.id(),
         plan.ports(),
@@ -55,13 +82,8 @@ final class FailingSyncs implements Network {
     assertFalse(processes.isEmpty(), "no process of " + node + " listens to libfiu");
     for (String call : List.of("fsync", "fdatasync")) {
       for (String process : processes) {
-        String command = "enable name=posix/io/sync/" + call + ",failinfo=5";
-        Process control =
-            new ProcessBuilder(CONTROL.toString(), "-f", prefix(node), "-c", command, process)
-                .redirectErrorStream(true)
-                .start();
-        String output = new String(control.getInputStream().readAllBytes(), UTF_8);
-        assertEquals(0, control.waitFor(), output);
+        String command = "enable name=posix/io/sync/" + call;
+        run(CONTROL.toString(), "-f", prefix(node), "-c", command, process);
       }
     }
   }
