@@ -33,6 +33,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class FullDiskIT {
   private static final int DISK_MEBIBYTES = 256;
   private static final long LEFT_FOR_ROWS = 96L << 20;
+
+  /** So far below the reserve of 64 MiB that purging the Raft logs cannot end the refusals. */
+  private static final long LEFT_WHEN_FULL = 16L << 20;
+
   private static final Duration LONG_DEADLINE = Duration.ofSeconds(20);
   private static final int PUTS_MAX = 2_000;
   private static final String VALUE_END = "x".repeat(64 << 10);
@@ -55,8 +59,9 @@ class FullDiskIT {
         client.keyspace("strong").with(RequestOptions.DEFAULT.withLevel(Level.STRONG));
 
     disk.fill(LEFT_FOR_ROWS);
-    putUntilRefused(keyspace);
+    putUntilRefused(keyspace, disk);
     long freeWhenRefused = disk.freeBytes();
+    disk.fill(LEFT_WHEN_FULL);
     assertServes(client);
     assertEquals(Failure.DISK_FULL, refusal(keyspace), "a put on the full disk");
 
@@ -115,8 +120,10 @@ class FullDiskIT {
     return lab.closing(disk.get());
   }
 
-  private void putUntilRefused(Keyspace keyspace) {
-    while (putOne(keyspace)) {
+  /** Takes away the space that log purges free, because the rows compress to almost nothing. */
+  private void putUntilRefused(Keyspace keyspace, SmallDisk disk) throws IOException {
+    for (long free = disk.freeBytes(); putOne(keyspace); free = Math.min(free, disk.freeBytes())) {
+      disk.fill(free);
       assertTrue(puts < PUTS_MAX, "no put was refused");
     }
     assertTrue(puts > 0, "the first put was refused");
