@@ -1,5 +1,6 @@
 package io.capstan.server.storage.rocksdb;
 
+import java.time.Duration;
 import java.util.Properties;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
@@ -25,6 +26,13 @@ final class RocksSettings implements AutoCloseable {
   private static final int LEVEL_ZERO_FILES = 4;
   private static final long FILE_BYTES_MAX = 64 << 20;
   private static final int FILES_PER_COMPACTION_MIN = 8;
+
+  /**
+   * When a snapshot closes, RocksDB rewrites each bottommost file of this age that still has
+   * sequence numbers, even without garbage, and the next backup copies it again. {@link RocksSpace}
+   * reclaims the deleted rows that snapshots have kept.
+   */
+  private static final Duration REWRITE_DELAY = Duration.ofDays(30);
 
   private final SharedRocks.Lease shared;
   private final BloomFilter bloomFilter = new BloomFilter(BLOOM_BITS_PER_KEY);
@@ -96,16 +104,18 @@ final class RocksSettings implements AutoCloseable {
   /**
    * Returns the base options. With a write-ahead log, RocksDB tracks the synced length of each
    * closed log file, so a missing or truncated one prevents opening. The Java binding has no setter
-   * for this option.
+   * for these options.
    */
   private static Options optionsFor(RocksOptions config) {
-    if (!config.writeAheadLog()) {
-      return new Options();
-    }
     Properties tracked = new Properties();
-    tracked.setProperty("track_and_verify_wals_in_manifest", Boolean.toString(!config.salvage()));
+    tracked.setProperty(
+        "track_and_verify_wals_in_manifest",
+        Boolean.toString(config.writeAheadLog() && !config.salvage()));
+    Properties delayed = new Properties();
+    delayed.setProperty(
+        "bottommost_file_compaction_delay", Long.toString(REWRITE_DELAY.toSeconds()));
     try (DBOptions database = DBOptions.getDBOptionsFromProps(tracked);
-        ColumnFamilyOptions rows = new ColumnFamilyOptions()) {
+        ColumnFamilyOptions rows = ColumnFamilyOptions.getColumnFamilyOptionsFromProps(delayed)) {
       return new Options(database, rows);
     }
   }
