@@ -89,7 +89,11 @@ final class Bank implements AutoCloseable {
   }
 
   void restart(String node) throws IOException {
-    launch(Integer.parseInt(node.substring(1)), Seams.system());
+    restart(node, Seams.system());
+  }
+
+  void restart(String node, Seams seams) throws IOException {
+    launch(Integer.parseInt(node.substring(1)), seams);
   }
 
   Admin admin() {

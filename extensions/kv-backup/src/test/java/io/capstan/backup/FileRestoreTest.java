@@ -21,6 +21,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.node.Seams;
+import io.capstan.server.storage.files.FullDisk;
 import io.capstan.server.testing.Await;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceOptions;
@@ -172,6 +173,21 @@ class FileRestoreTest {
     cluster.split(0);
     cluster.awaitShards(4);
     assertEquals(37, rows(client, "strong").size());
+  }
+
+  @Test
+  void aFollowerBelowItsDiskReserveKeepsFollowing() throws IOException {
+    assertEquals(Map.of(), rows(client, "strong"));
+    try (OpenBackup backup = open(source.resolve("backups"));
+        FileRestore files = files(backup)) {
+      files.begin(keyspace(backup, "strong"), "strong");
+      cluster.stop("n2");
+      assertEquals(37, files.fill("strong").rows());
+    }
+    FullDisk disk = new FullDisk();
+    disk.leave(20);
+    cluster.restart("n2", Seams.system().withFiles(disk));
+    awaitAgreement();
   }
 
   @Test

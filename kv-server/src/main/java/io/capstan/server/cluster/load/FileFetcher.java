@@ -99,7 +99,7 @@ public final class FileFetcher {
         files.seal(file, offset, entry -> RowCodec.decode(entry.key(), entry.value()));
         return true;
       }
-      files.append(file, offset, response.getLoadChunk());
+      files.appendLogged(file, offset, response.getLoadChunk());
       offset += response.getLoadChunk().getData().size();
     }
   }

@@ -66,14 +66,23 @@ public final class ReceivedFiles {
   }
 
   void append(LoadFile file, long offset, Chunk chunk) throws IOException {
+    append(file, offset, chunk, disk.admitsWrite());
+  }
+
+  private void append(LoadFile file, long offset, Chunk chunk, boolean hasRoom) throws IOException {
     if (offset < 0 || offset > FILE_BYTES_MAX) {
       throw RowCheck.invalid("more than " + FILE_BYTES_MAX + " bytes");
     }
-    if (!disk.admitsWrite()) {
+    if (!hasRoom) {
       throw CapstanException.of(Failure.DISK_FULL, disk.refusal());
     }
     createDirectory(file);
     locked(file, () -> incoming(file).append(offset, chunk));
+  }
+
+  /** Appends to a file that the leader has logged. Like a log entry, it may use the reserve. */
+  void appendLogged(LoadFile file, long offset, Chunk chunk) throws IOException {
+    append(file, offset, chunk, disk.admitsWrite() || disk.hasHalfOfReserve());
   }
 
   private synchronized void createDirectory(LoadFile file) throws IOException {

@@ -81,6 +81,11 @@ public final class DiskGuard implements AutoCloseable {
     return writesAllowed && usableBytes >= 2 * reserve.of(totalBytes);
   }
 
+  /** Returns true if half of the reserve was free at the last check. */
+  public boolean hasHalfOfReserve() {
+    return 2 * usableBytes >= reserve.of(totalBytes);
+  }
+
   /** Returns the free bytes beyond the reserve at the last check, which may be negative. */
   public long spareBytes() {
     return usableBytes - reserve.of(totalBytes);

@@ -20,6 +20,11 @@ public final class FullDisk implements FileOps {
     usableBytes = 0;
   }
 
+  /** Reports this percentage of the disk as free from now on. The reserve is 25%. */
+  public void leave(int percent) {
+    usableBytes = TOTAL_BYTES * percent / 100;
+  }
+
   /** Reports the whole disk as free from now on. */
   public void empty() {
     usableBytes = TOTAL_BYTES;
