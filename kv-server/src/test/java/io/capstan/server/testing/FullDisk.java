@@ -1,5 +1,6 @@
-package io.capstan.server.storage.files;
+package io.capstan.server.testing;
 
+import io.capstan.server.storage.files.FileOps;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
