@@ -132,7 +132,7 @@ class ResumedSnapshotIT {
     return writer;
   }
 
-  /** Also kills the third node, to which the receiver would turn if the source started slowly. */
+  /** Kills the source and the third node, which the receiver would otherwise turn to. */
   private static void killSource(ProcessCluster cluster) {
     ServerProcess source =
         cluster.othersThan("n3").stream()

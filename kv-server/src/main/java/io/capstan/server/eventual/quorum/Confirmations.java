@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.LongAdder;
  * Thread-safe.
  */
 public final class Confirmations {
-  /** How long the depths are kept. A peer's tree may have been deepened by then. */
+  /** The lifetime of the recorded depths, after which a peer may have deepened its tree. */
   private static final long DEPTHS_NANOS = Duration.ofSeconds(30).toNanos();
 
   private final Ticker ticker;
