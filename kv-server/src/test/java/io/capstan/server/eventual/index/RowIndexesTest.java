@@ -289,7 +289,7 @@ class RowIndexesTest {
 
   @Test
   void aKeyspaceWithHashTagsHasNoKeyIndex() {
-    int tagged = KEYSPACE | 1 << 30;
+    int tagged = 1 << 30 | KEYSPACE << 2 | 1; // see KeyspaceIncarnations
     replica.index();
     Await.result(replica.local.store(new ReplicaKey(tagged, 0, key(0, 1).key()), value(1, 5)));
     PageRequest all =
