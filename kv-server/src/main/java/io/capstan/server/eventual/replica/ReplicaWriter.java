@@ -212,6 +212,11 @@ public final class ReplicaWriter implements AutoCloseable {
     return Optional.ofNullable(runtime.health().failure());
   }
 
+  /** Returns how often the store was reopened. No {@link #flush} covers rows from before that. */
+  public long reopenings() {
+    return runtime.health().reopenings();
+  }
+
   /** Writes the queued rows and stops. Later writes are rejected. */
   @Override
   public void close() {

@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -28,6 +29,7 @@ final class WriterHealth {
   private final Consumer<Throwable> failUnsynced;
   private final Runnable recovered;
   private final AtomicBoolean isRetryScheduled = new AtomicBoolean();
+  private final AtomicLong reopenings = new AtomicLong();
   private volatile @Nullable Throwable failure;
 
   /** True if writes were suspended after a sync, so that reopening loses nothing. */
@@ -55,6 +57,10 @@ final class WriterHealth {
   /** Returns the failure that currently prevents writes, or null. */
   @Nullable Throwable failure() {
     return failure;
+  }
+
+  long reopenings() {
+    return reopenings.get();
   }
 
   /** Returns the error for a write that a failure has prevented or may have lost. */
@@ -103,6 +109,7 @@ final class WriterHealth {
     failUnsynced.accept(Objects.requireNonNull(failure));
     try {
       state.reopen(isSynced);
+      reopenings.incrementAndGet();
       failure = null;
       recovered.run();
       LOG.info("Accepting writes to EVENTUAL keyspaces again");
