@@ -183,7 +183,12 @@ final class EventualShards implements AutoCloseable {
     return new EventualInspection(
         replicas.writer.feeds(),
         new ConflictPages(replicas.storage.rows(), replicas.rows),
-        new SliceDigests(replicas.self, replicas.view, replicas.rows, scans),
+        new SliceDigests(
+            replicas.self,
+            replicas.view,
+            replicas.rows,
+            replicas.byNode.local()::hasBacklog,
+            scans),
         timers);
   }
 

@@ -23,7 +23,11 @@ import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.RowStore.Entry;
 import io.capstan.server.storage.RowStore.KeyRange;
 import io.capstan.server.storage.RowStore.PageLimit;
+import io.capstan.server.storage.ScanOrder;
+import io.capstan.server.storage.StoreClosedException;
+import io.capstan.server.storage.StoreException;
 import io.capstan.server.storage.StoreUnreadableException;
+import io.capstan.server.storage.VersionKey;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -85,21 +89,66 @@ public record DeferredRows(
     }
   }
 
+  /**
+   * Returns the latest of a key's row and deferred writes, or null if none exists or one is
+   * unreadable.
+   */
+  @Nullable Row latest(ReplicaKey key) {
+    KeyspaceSlice slice = new KeyspaceSlice(key.keyspaceIncarnation(), key.slice());
+    byte[] rowKey = key.toBytes();
+    try { // The row is read last, so that a concurrent merge hides nothing.
+      Row deferred =
+          LastWriteWins.later(
+              latestVersion(slice, key), get(key(slice, ByteString.copyFrom(rowKey)).toBytes()));
+      return LastWriteWins.later(deferred, get(rowKey));
+    } catch (CorruptRowException | StoreException | StoreClosedException e) {
+      LOG.debug("Cannot compare a write with the earlier ones of {}", slice, e);
+      return null;
+    }
+  }
+
+  private @Nullable Row latestVersion(KeyspaceSlice slice, ReplicaKey key) {
+    if (!writer.conflicts().isOn(key.keyspaceIncarnation())) {
+      return null;
+    }
+    byte[] prefix = VersionKey.allOf(key.keyspaceIncarnation(), key.key()).toBytes();
+    KeyRange all = KeyRange.of(key(slice, ByteString.copyFrom(prefix)));
+    try (RowStore.View view = store.snapshot()) {
+      List<Entry> last = view.scan(all.from(), all.to(), ScanOrder.REVERSE, PageLimit.FIRST);
+      return last.isEmpty() ? null : decode(last.get(0)).row();
+    }
+  }
+
+  private @Nullable Row get(byte[] key) {
+    byte[] value = store.get(key);
+    return value == null ? null : RowCodec.decode(key, value);
+  }
+
   /** Merges a slice's rows into the target, and deletes them. None may be added meanwhile. */
   void merge(KeyspaceSlice slice) throws ReplicaLostException, InterruptedException {
+    long reopenings = writer.reopenings();
     KeyRange all = range(slice);
     byte[] from = arrivals.isDropped(slice.keyspaceIncarnation()) ? null : all.from();
     while (from != null) {
       from = mergePage(slice, new KeyRange(from, all.to()));
     }
-    timeout.answer(writer.flush());
+    sync(reopenings);
     Runnable deletion = () -> store.write(new RowStore.Batch().deleteRange(all.from(), all.to()));
     try { // Without a timeout, because a late deletion could remove later writes.
       timeout.awaitEnd(writer.exclusively(slice.slice(), deletion));
     } catch (ExecutionException e) {
       throw new ReplicaLostException(e);
     }
+    sync(reopenings);
+  }
+
+  /** Syncs, and fails if a reopening may have lost changes that were not synced yet. */
+  private void sync(long reopenings) throws ReplicaLostException, InterruptedException {
     timeout.answer(writer.flush());
+    if (writer.reopenings() != reopenings) {
+      throw new ReplicaLostException(
+          new StoreException("the store was reopened during the merge of deferred writes", null));
+    }
   }
 
   /** Returns the start of the next page, or null after the last one. */

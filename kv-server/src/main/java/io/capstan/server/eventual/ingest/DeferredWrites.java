@@ -74,9 +74,25 @@ public final class DeferredWrites extends GuardedReplica {
     backlogs.putIfAbsent(slice, new Backlog());
   }
 
+  /** Reads the key on the calling thread if its slice is arriving or has deferred writes. */
   @Override
   public CompletionStage<Stored> store(ReplicaKey key, Row row) {
     long arrival = arrivals.id(key.slice());
+    boolean hasOnePlace =
+        arrival == Arrivals.NONE && !hasDeferred(key.keyspaceIncarnation(), key.slice());
+    Row before = hasOnePlace || row.isCrdt() || !isReachable() ? null : rows.latest(key);
+    CompletionStage<Stored> result = storeOrDefer(key, row, arrival);
+    return before == null ? result : result.thenApply(stored -> corrected(stored, before, row));
+  }
+
+  /** Corrects a result of the writer, which sees either the key's row or one deferred write. */
+  private static Stored corrected(Stored stored, Row before, Row row) {
+    return new Stored(
+        stored.superseded() ? stored.fate() : LastWriteWins.merge(before, row).fate(),
+        before.isLiveAt(LastWriteWins.stamp(row).time().millis()));
+  }
+
+  private CompletionStage<Stored> storeOrDefer(ReplicaKey key, Row row, long arrival) {
     if (arrival == Arrivals.NONE || !isReachable() || !hasRoomFor(row)) {
       return super.store(key, row);
     }
@@ -126,6 +142,11 @@ public final class DeferredWrites extends GuardedReplica {
   boolean hasDeferred(int keyspaceIncarnation, int slice) {
     return !backlogs.isEmpty()
         && backlogs.containsKey(new KeyspaceSlice(keyspaceIncarnation, slice));
+  }
+
+  /** Returns true if the slice has deferred writes in any keyspace. */
+  public boolean hasBacklog(int slice) {
+    return backlogs.keySet().stream().anyMatch(each -> each.slice() == slice);
   }
 
   /** Stops deferring a slice's writes, and blocks until they are merged. May be retried. */

@@ -11,8 +11,10 @@ import io.capstan.v1.SliceDigest;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 
 /**
@@ -24,6 +26,7 @@ public final class SliceDigests {
   private final String self;
   private final Supplier<ClusterState> view;
   private final SliceRows rows;
+  private final IntPredicate hasDeferred;
   private final BackgroundScans scans;
   // The most recently requested run, and whether it has started. Guarded by this.
   private CompletableFuture<List<SliceDigest>> run = CompletableFuture.completedFuture(List.of());
@@ -31,14 +34,22 @@ public final class SliceDigests {
 
   /** Creates an idle instance. It reads rows on the threads of {@code scans}. */
   public SliceDigests(
-      String self, Supplier<ClusterState> view, SliceRows rows, BackgroundScans scans) {
+      String self,
+      Supplier<ClusterState> view,
+      SliceRows rows,
+      IntPredicate hasDeferred,
+      BackgroundScans scans) {
     this.self = self;
     this.view = view;
     this.rows = rows;
+    this.hasDeferred = hasDeferred;
     this.scans = scans;
   }
 
-  /** Returns a digest of each slice over all EVENTUAL keyspaces, computed after this call. */
+  /**
+   * Returns a digest of each slice over all EVENTUAL keyspaces, computed after this call. Omits
+   * slices with deferred writes, whose rows are incomplete.
+   */
   public synchronized CompletionStage<List<SliceDigest>> take() {
     if (started) {
       started = false;
@@ -58,13 +69,18 @@ public final class SliceDigests {
     for (int each = 0; each < state.metadata().getSlicesCount(); each++) {
       int slice = each;
       if (state.replicasOfSlice(slice).contains(self)) {
-        done = done.thenRunAsync(() -> digests.add(digest(state, slice, scan)), scans.threads());
+        done =
+            done.thenRunAsync(
+                () -> digest(state, slice, scan).ifPresent(digests::add), scans.threads());
       }
     }
     return done.whenComplete((all, failure) -> scan.close()).thenApply(all -> List.copyOf(digests));
   }
 
-  private SliceDigest digest(ClusterState state, int slice, BackgroundScans.Scan scan) {
+  private Optional<SliceDigest> digest(ClusterState state, int slice, BackgroundScans.Scan scan) {
+    if (hasDeferred.test(slice)) {
+      return Optional.empty();
+    }
     SliceSum sum = SliceSum.EMPTY;
     for (Keyspace keyspace : state.metadata().getKeyspacesList()) {
       if (keyspace.getMode() == Mode.MODE_EVENTUAL) {
@@ -73,12 +89,16 @@ public final class SliceDigests {
         sum = sum.plus(rows.sum(incarnation, slice, purgedMillis, scan::read));
       }
     }
-    return SliceDigest.newBuilder()
-        .setSlice(slice)
-        .setRows(sum.rows())
-        .setSum(
-            ByteString.copyFrom(
-                ByteBuffer.allocate(2 * Long.BYTES).putLong(sum.high()).putLong(sum.low()).flip()))
-        .build();
+    return Optional.of(
+        SliceDigest.newBuilder()
+            .setSlice(slice)
+            .setRows(sum.rows())
+            .setSum(
+                ByteString.copyFrom(
+                    ByteBuffer.allocate(2 * Long.BYTES)
+                        .putLong(sum.high())
+                        .putLong(sum.low())
+                        .flip()))
+            .build());
   }
 }

@@ -21,7 +21,9 @@ import io.capstan.v1.SliceDigest;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.util.ArrayDeque;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -32,6 +34,7 @@ class SliceDigestsTest {
 
   private final FakeReplica replica = new FakeReplica();
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
+  private final Set<Integer> deferred = new HashSet<>();
   private ClusterState state =
       new ClusterState(
           MetadataTransition.apply(
@@ -47,7 +50,11 @@ class SliceDigestsTest {
               .getMetadata());
   private final SliceDigests digests =
       new SliceDigests(
-          "n1", () -> state, new SliceRows(replica.store), BackgroundScans.unlimited(tasks::add));
+          "n1",
+          () -> state,
+          new SliceRows(replica.store),
+          deferred::contains,
+          BackgroundScans.unlimited(tasks::add));
 
   @AfterEach
   void close() {
@@ -100,6 +107,14 @@ class SliceDigestsTest {
     Purge purge = Purge.newBuilder().setKeyspaceIncarnation(EVENTUAL).setThroughMillis(2).build();
     state = new ClusterState(state.metadata().toBuilder().addPurges(purge).build());
     assertEquals(1, rows(finished(digests.take())));
+  }
+
+  @Test
+  void aSliceWithDeferredWritesHasNoDigest() {
+    deferred.add(SLICE);
+    List<SliceDigest> all = finished(digests.take()).toCompletableFuture().join();
+    assertEquals(state.metadata().getSlicesCount() - 1, all.size());
+    assertTrue(all.stream().noneMatch(digest -> digest.getSlice() == SLICE));
   }
 
   @Test
