@@ -169,6 +169,16 @@ check_cases() {
     fail 2 "idle, ttlN and mixed need a continuous run; omit --intervals"
 }
 
+check_peer_cases() {
+  local index store
+  for index in "${!stores[@]}"; do
+    store=${stores[index]}
+    [[ ${store_cases[index]:-$cases} =~ scan|mixed|ttl ]] || continue
+    { is_capstan "$store" && [ "$store" != etcd-api ]; } ||
+      fail 2 "$store runs only puts and gets; give it cases of its own, such as $store=put:256,get:256"
+  done
+}
+
 check_intervals() {
   check_number --intervals "$intervals" 1 1000
   [ "$rounds" = 1 ] || fail 2 "--intervals replaces --rounds; give only one of them"
@@ -187,6 +197,7 @@ check_options() {
   check_number --value-bytes "$value_bytes" 0 1000000
   check_number --base-port "$base_port" 1024 65000
   for list in ${cases:+"$cases"} "${store_cases[@]}"; do check_cases "$list"; done
+  check_peer_cases
   [ -z "$intervals" ] || check_intervals
   [[ -z $harness || -z $intervals$tagged$reuse ]] ||
     fail 2 "an external harness does not support --intervals, --tags or --reuse"
