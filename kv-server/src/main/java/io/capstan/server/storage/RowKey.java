@@ -74,6 +74,8 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
      * An EVENTUAL row in key order. The shard is 0, the suffix the user key, the value the slice.
      */
     KEY_INDEX(15),
+    /** The stamp and hash of a large EVENTUAL row, defined by {@code StampIndex}. */
+    STAMP_INDEX(16),
     /** An EVENTUAL write that awaits its slice. The suffix is defined by {@code DeferredRows}. */
     DEFERRED(20),
     /**
@@ -116,7 +118,7 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
           || this == EXPIRY
           || this == HISTORY
           || this == IDEMPOTENCY
-          || (number >= INDEX_COVERAGE.number && number <= KEY_INDEX.number)
+          || (number >= INDEX_COVERAGE.number && number <= STAMP_INDEX.number)
           || this == DEFERRED
           || this == VERSION;
     }

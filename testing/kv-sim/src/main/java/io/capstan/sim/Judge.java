@@ -240,7 +240,10 @@ final class Judge {
         ? Optional.empty()
         : Optional.of(
             "%s was read as %s, while the node's clock showed %s"
-                .formatted(write, value.map(ByteString::toStringUtf8).orElse("nothing"), clock));
+                .formatted(
+                    write,
+                    value.map(bytes -> bytes.toStringUtf8().strip()).orElse("nothing"),
+                    clock));
   }
 
   private @Nullable Stamp least(int key, Floor floor) {

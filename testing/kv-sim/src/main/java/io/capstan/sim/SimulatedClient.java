@@ -5,6 +5,7 @@ import io.capstan.client.session.HeldToken;
 import io.capstan.client.session.Stamps;
 import io.capstan.runtime.Stamper;
 import io.capstan.server.cluster.metadata.ClusterState;
+import io.capstan.server.eventual.index.StampIndex;
 import io.capstan.session.SessionToken;
 import io.capstan.session.UnsettledFloors;
 import io.capstan.sim.ClientWrite.Fate;
@@ -190,13 +191,16 @@ final class SimulatedClient {
     awaitsRejection &= stamp.time().millis() - cluster.wallMillis() < AHEAD_MILLIS_MAX;
   }
 
+  /** Returns a unique value. Two in three are padded, so that replicas use their stamp index. */
+  private ByteString nextValue() {
+    String padding = " ".repeat(values % 3 == 0 ? 0 : StampIndex.VALUE_BYTES_MIN);
+    return ByteString.copyFromUtf8(id + "-" + values++ + padding);
+  }
+
   private void write(Step.Write step) {
     Stamp stamp = nextStamp();
     ByteString stampBytes = ByteString.copyFrom(stamp.toBytes());
-    Optional<ByteString> value =
-        step.deletes()
-            ? Optional.empty()
-            : Optional.of(ByteString.copyFromUtf8(id + "-" + values++));
+    Optional<ByteString> value = step.deletes() ? Optional.empty() : Optional.of(nextValue());
     ClientWrite write =
         cluster.judge().begun(new ClientWrite(step.key(), stamp, value, step.ttlMillis()));
     call(

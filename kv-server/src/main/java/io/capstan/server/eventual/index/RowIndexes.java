@@ -5,6 +5,7 @@ import io.capstan.ring.KeyspaceIncarnations;
 import io.capstan.ring.Token;
 import io.capstan.server.core.Row;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
+import io.capstan.server.storage.EncodedRow;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowKey.Kind;
 import io.capstan.server.storage.RowStore;
@@ -24,16 +25,23 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The invariant is that in every snapshot, each row of a slice that {@link IndexCoverage}
  * includes has all its entries. Entries hold no row data and readers look up the row, so a surplus
- * entry is harmless, and overwriting a permanent value changes no entry.
+ * entry is harmless, and overwriting a permanent value changes no entry. The {@link StampIndex} is
+ * the exception.
  *
  * <p>Thread-safe. The monitor orders changes of the coverage; row writes do not take it.
  */
 public final class RowIndexes {
   /** The kinds of keys that belong to the indexes, in key order. */
   public static final List<Kind> KINDS =
-      List.of(Kind.INDEX_COVERAGE, Kind.INDEX_JOB, Kind.DUE_INDEX, Kind.LEAF_INDEX, Kind.KEY_INDEX);
+      List.of(
+          Kind.INDEX_COVERAGE,
+          Kind.INDEX_JOB,
+          Kind.DUE_INDEX,
+          Kind.LEAF_INDEX,
+          Kind.KEY_INDEX,
+          Kind.STAMP_INDEX);
 
-  static final KeyRange ALL = IndexKeys.all(Kind.INDEX_COVERAGE, Kind.KEY_INDEX);
+  static final KeyRange ALL = IndexKeys.all(Kind.INDEX_COVERAGE, Kind.STAMP_INDEX);
 
   private final RowStore store;
   private volatile boolean maintained;
@@ -47,7 +55,7 @@ public final class RowIndexes {
 
   private static boolean mayBeEnabled(RowStore store) {
     try (View view = store.snapshot()) {
-      return IndexCoverage.isEnabled(view);
+      return IndexCoverage.isEnabled(view) || !StampIndex.isEmpty(view);
     } catch (StoreException unreadable) {
       return true;
     }
@@ -86,6 +94,27 @@ public final class RowIndexes {
     move(batch, key, Due.EXPIRING, before, after);
   }
 
+  /** Adds the change of the {@link StampIndex} for a row change to its batch. */
+  public void restamp(Batch batch, byte[] key, @Nullable Row before, @Nullable EncodedRow after) {
+    if (maintained && after != null && StampIndex.lists(after.row())) {
+      StampIndex.put(batch, key, after);
+    } else if (StampIndex.lists(before)) {
+      unstamp(batch, key);
+    }
+  }
+
+  /** Removes a row from the {@link StampIndex}. Must precede the change of an unreadable row. */
+  public void unstamp(Batch batch, byte[] key) {
+    if (maintained) {
+      StampIndex.remove(batch, key);
+    }
+  }
+
+  /** Returns a row's entry in the {@link StampIndex}, or null if the caller must read the row. */
+  public StampIndex.@Nullable Summary summary(byte[] key) {
+    return maintained ? StampIndex.get(store, key) : null;
+  }
+
   static void addKey(Batch batch, RowKey key) {
     batch.put(IndexKeys.leaf(key), IndexKeys.NO_VALUE);
     if (hasKeyIndex(key.keyspaceIncarnation())) {
@@ -121,6 +150,7 @@ public final class RowIndexes {
       return;
     }
     delete(batch, IndexKeys.prefix(Kind.DUE_INDEX, slice));
+    delete(batch, IndexKeys.prefix(Kind.STAMP_INDEX, slice));
     if (hasKeyIndex(slice.keyspaceIncarnation())) {
       IndexJob.cleanup(slice).restart(batch);
     } else {
@@ -173,12 +203,17 @@ public final class RowIndexes {
    * in them are rebuilt in the background afterward.
    */
   public void discarding(Collection<KeyRange> ranges, Runnable task) {
-    bypass(() -> ranges.stream().filter(RowIndexes::overlapsIndexes).forEach(this::exclude), task);
+    bypass(
+        () -> {
+          ranges.stream().filter(RowIndexes::overlapsIndexes).forEach(this::exclude);
+          ranges.forEach(range -> StampIndex.removeRowsIn(store, range));
+        },
+        task);
   }
 
   /** Makes a store that may lack any of its entries rebuild all indexes. Does not sync. */
   public static void invalidate(RowStore store) {
-    store.write(IndexCoverage.disable(new Batch()));
+    store.write(IndexCoverage.disable(StampIndex.clear(new Batch())));
   }
 
   private static boolean overlapsIndexes(KeyRange range) {

@@ -29,6 +29,11 @@ record HashedRow(
         GcTimes.expiresMillis(row));
   }
 
+  /** Returns a value that is only subtracted from a tree, for which its times do not matter. */
+  static HashedRow replacedValue(int part, SliceSum sum) {
+    return new HashedRow(part, sum, false, Long.MAX_VALUE, Long.MAX_VALUE);
+  }
+
   static int partOf(RowKey key) {
     return Token.partOf(key.rest().toByteArray(), MerkleTree.BITS_MAX);
   }

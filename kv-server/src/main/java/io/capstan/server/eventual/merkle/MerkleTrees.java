@@ -66,8 +66,21 @@ public final class MerkleTrees {
   private volatile Executor loader = Runnable::run;
   private volatile IoBudget requestBudget = IoBudget.UNLIMITED;
 
-  /** A row change in a batch. Either side is null if the row is absent. */
-  public record Change(RowKey key, @Nullable EncodedRow before, @Nullable EncodedRow after) {}
+  /**
+   * A row change in a batch. Either side is null if the row is absent.
+   *
+   * @param unread the hash of a value that is replaced without being read, instead of {@code
+   *     before}
+   */
+  public record Change(
+      RowKey key,
+      @Nullable EncodedRow before,
+      @Nullable EncodedRow after,
+      @Nullable SliceSum unread) {
+    public Change(RowKey key, @Nullable EncodedRow before, @Nullable EncodedRow after) {
+      this(key, before, after, null);
+    }
+  }
 
   public MerkleTrees(RowStore store, Ticker ticker) {
     this(store, ticker, BUDGET_BYTES);
@@ -130,8 +143,10 @@ public final class MerkleTrees {
       return;
     }
     byte[] diskKey = change.key().toBytes();
+    HashedRow unread =
+        change.unread() == null ? null : HashedRow.replacedValue(part, change.unread());
     live.tree.replace(
-        change.before() == null ? null : HashedRow.of(diskKey, part, change.before(), sha256),
+        change.before() == null ? unread : HashedRow.of(diskKey, part, change.before(), sha256),
         change.after() == null ? null : HashedRow.of(diskKey, part, change.after(), sha256));
   }
 

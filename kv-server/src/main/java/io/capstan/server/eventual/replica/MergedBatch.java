@@ -9,6 +9,7 @@ import io.capstan.server.core.quorum.Footprints;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.core.quorum.LastWriteWins.Merged;
 import io.capstan.server.eventual.feed.ConflictJournal;
+import io.capstan.server.eventual.index.StampIndex.Summary;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.merkle.MerkleTrees;
 import io.capstan.server.eventual.quorum.Stored;
@@ -83,6 +84,10 @@ final class MergedBatch {
       CompletableFuture<Stored> promise) {
     boolean removesAll() {
       return row == null && removes == null;
+    }
+
+    boolean isLaterThan(Row stored) {
+      return row != null && LastWriteWins.stamp(row).compareTo(LastWriteWins.stamp(stored)) > 0;
     }
 
     /** Returns the heap that the task and its waiting caller occupy. */
@@ -185,7 +190,11 @@ final class MergedBatch {
     try {
       RowKey key = RowKey.parse(task.key());
       fence(key);
-      return task.removesAll() ? removeHints(key) : change(task, key, before(task));
+      if (task.removesAll()) {
+        return removeHints(key);
+      }
+      Stored unread = replaceUnread(task, key);
+      return unread != null ? unread : change(task, key, before(task));
     } catch (CapstanException e) {
       task.promise().completeExceptionally(e);
       return FAILED;
@@ -200,6 +209,30 @@ final class MergedBatch {
           "keyspace incarnation %d was dropped"
               .formatted(Integer.toUnsignedLong(key.keyspaceIncarnation())));
     }
+  }
+
+  /** Replaces an older value by means of its summary, or returns null if the row must be read. */
+  private @Nullable Stored replaceUnread(Task task, RowKey key) {
+    if (fetched.summaries().isEmpty()) {
+      return null;
+    }
+    // A summary holds only for the first task of its key, which may not be the one that fetched it.
+    Summary before = fetched.summaries().remove(ByteBuffer.wrap(task.key()));
+    Row row = task.row();
+    if (before == null
+        || row == null
+        || !state.mayReplaceUnread(task)
+        || !task.isLaterThan(before.header())
+        || isClosed(key, row)) {
+      return null;
+    }
+    heldBytes += row.payload().size();
+    EncodedRow after = put(task.key(), row);
+    changes.shrinks(task.key(), before.valueBytes() - row.payload().size());
+    index(task, key, before.header(), after);
+    rows.add(new MerkleTrees.Change(key, null, after, before.sum()));
+    boolean hadValue = before.header().isLiveAt(LastWriteWins.stamp(row).time().millis());
+    return new Stored(LastWriteWins.Fate.STORED, hadValue);
   }
 
   private @Nullable EncodedRow before(Task task) {
@@ -221,6 +254,7 @@ final class MergedBatch {
       if (task.source() == Source.ALL_REPLICAS) {
         RowKey key = RowKey.parse(task.key());
         unreadable.add(new KeyspaceSlice(key.keyspaceIncarnation(), key.shard()));
+        state.indexes().unstamp(changes, task.key());
         return null;
       }
       throw CapstanException.of(
@@ -351,12 +385,10 @@ final class MergedBatch {
 
   /** Adds a key's new row to the batch, or its removal if {@code row} is null. */
   private void set(Task task, RowKey key, @Nullable EncodedRow before, @Nullable Row row) {
-    EncodedRow after = row == null ? null : EncodedRow.encode(task.key(), row);
-    changed.put(ByteBuffer.wrap(task.key()), Optional.ofNullable(after));
+    EncodedRow after = row == null ? null : put(task.key(), row);
     if (after == null) {
+      changed.put(ByteBuffer.wrap(task.key()), Optional.empty());
       changes.delete(task.key(), requireNonNull(before).value().length);
-    } else {
-      changes.put(task.key(), after.value());
     }
     if (before != null && row != null) {
       changes.shrinks(task.key(), before.row().payload().size() - row.payload().size());
@@ -364,8 +396,20 @@ final class MergedBatch {
     if (key.kind() == Kind.HINT) {
       hints.changed(key, EncodedRow.rowOf(before), row);
     } else if (key.kind() == Kind.ROW) {
-      state.indexes().changed(changes, key, EncodedRow.rowOf(before), row);
+      index(task, key, EncodedRow.rowOf(before), after);
       rows.add(new MerkleTrees.Change(key, before, after));
     }
+  }
+
+  private EncodedRow put(byte[] key, Row row) {
+    EncodedRow encoded = EncodedRow.encode(key, row);
+    changed.put(ByteBuffer.wrap(key), Optional.of(encoded));
+    changes.put(key, encoded.value());
+    return encoded;
+  }
+
+  private void index(Task task, RowKey key, @Nullable Row before, @Nullable EncodedRow after) {
+    state.indexes().changed(changes, key, before, EncodedRow.rowOf(after));
+    state.indexes().restamp(changes, task.key(), before, after);
   }
 }

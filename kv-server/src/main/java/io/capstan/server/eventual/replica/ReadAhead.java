@@ -1,6 +1,7 @@
 package io.capstan.server.eventual.replica;
 
 import io.capstan.runtime.Ticker;
+import io.capstan.server.eventual.index.StampIndex.Summary;
 import io.capstan.server.eventual.replica.MergedBatch.Task;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.StoreException;
@@ -15,6 +16,8 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The lookup of the rows that a batch is about to replace, each of them once. The writing thread
@@ -36,6 +39,7 @@ final class ReadAhead {
   private static final int READS_PER_SLOW_READ_MAX = 8;
 
   private final RowStore store;
+  private final Function<Task, @Nullable Summary> index;
   private final Ticker ticker;
   private final Executor readers;
 
@@ -44,11 +48,15 @@ final class ReadAhead {
    *
    * @param tasks the number of tasks that were covered before the batch was full
    * @param values the value of each key, or empty if it has no row. Unreadable keys are omitted
+   * @param summaries the rows that were found in the stamp index instead
    */
-  record Fetched(int tasks, Map<ByteBuffer, Optional<byte[]>> values) {}
+  record Fetched(
+      int tasks, Map<ByteBuffer, Optional<byte[]>> values, Map<ByteBuffer, Summary> summaries) {}
 
-  ReadAhead(RowStore store, Ticker ticker, Executor readers) {
+  ReadAhead(
+      RowStore store, Function<Task, @Nullable Summary> index, Ticker ticker, Executor readers) {
     this.store = store;
+    this.index = index;
     this.ticker = ticker;
     this.readers = readers;
   }
@@ -59,7 +67,7 @@ final class ReadAhead {
     if (readUntilSlow(lookups)) {
       readInParallel(lookups);
     }
-    return new Fetched(tasks.size() - lookups.remaining(), lookups.values);
+    return new Fetched(tasks.size() - lookups.remaining(), lookups.values, lookups.summaries);
   }
 
   /** Returns true if reads are slow, or false if none is left. */
@@ -107,6 +115,7 @@ final class ReadAhead {
     private final List<Task> tasks;
     private final Set<ByteBuffer> claimed;
     private final Map<ByteBuffer, Optional<byte[]>> values;
+    private final Map<ByteBuffer, Summary> summaries = new ConcurrentHashMap<>();
     private final AtomicInteger next = new AtomicInteger();
     private final AtomicLong bytes = new AtomicLong();
 
@@ -133,17 +142,23 @@ final class ReadAhead {
         return false;
       }
       Task task = tasks.get(position);
-      bytes.addAndGet(task.payloadBytes() + read(task.key()));
+      bytes.addAndGet(task.payloadBytes() + read(task));
       return true;
     }
 
     /** Reads a row unless an earlier task has the same key, and returns the bytes read. */
-    private long read(byte[] key) {
+    private long read(Task task) {
+      byte[] key = task.key();
       ByteBuffer wrapped = ByteBuffer.wrap(key);
       if (!claimed.add(wrapped)) {
         return 0;
       }
       try {
+        Summary summary = index.apply(task);
+        if (summary != null && task.isLaterThan(summary.header())) {
+          summaries.put(wrapped, summary);
+          return 0;
+        }
         byte[] value = store.get(key);
         values.put(wrapped, Optional.ofNullable(value));
         return value == null ? 0 : value.length;

@@ -5,7 +5,11 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.eventual.feed.ConflictJournal;
 import io.capstan.server.eventual.feed.MergeFeeds;
 import io.capstan.server.eventual.index.RowIndexes;
+import io.capstan.server.eventual.index.StampIndex;
+import io.capstan.server.eventual.index.StampIndex.Summary;
 import io.capstan.server.eventual.merkle.MerkleTrees;
+import io.capstan.server.eventual.replica.MergedBatch.Source;
+import io.capstan.server.eventual.replica.MergedBatch.Task;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.RowStore.KeyRange;
@@ -14,6 +18,7 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The store of EVENTUAL rows, the rules that admit a row, and the structures that change with the
@@ -51,6 +56,23 @@ record ReplicaState(
         new MergeFeeds(ticker, replies),
         new UnsyncedRows(),
         new StampConflicts());
+  }
+
+  /**
+   * Returns true if a task needs only the {@link StampIndex} to replace an older row. Repairs read
+   * the row, as do small puts, whose keyspaces seldom have entries.
+   */
+  boolean mayReplaceUnread(Task task) {
+    return task.source() == Source.WRITE
+        && task.removes() == null
+        && StampIndex.lists(task.row())
+        && RowKey.Kind.ROW.isKindOf(task.key())
+        && !conflicts.isOn(RowKey.parse(task.key()).keyspaceIncarnation());
+  }
+
+  /** Returns the summary of the row that a task replaces, or null if the task must read the row. */
+  @Nullable Summary summaryFor(Task task) {
+    return mayReplaceUnread(task) ? indexes.summary(task.key()) : null;
   }
 
   /** Removes corrupt blocks, and invalidates only what is derived from their ranges. */

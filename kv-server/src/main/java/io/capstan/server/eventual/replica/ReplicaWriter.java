@@ -77,7 +77,7 @@ public final class ReplicaWriter implements AutoCloseable {
             threads.pool(), replies, lock, new WriterBudget(queuedBytesMax), health, stalls);
     commit = new GroupCommit(state, runtime, ticker, this::isWriting);
     deletes = new BulkDeletes(state, runtime);
-    ReadAhead readAhead = new ReadAhead(store, ticker, readers);
+    ReadAhead readAhead = new ReadAhead(store, state::summaryFor, ticker, readers);
     for (int i = 0; i < threads.partitions(); i++) {
       partitions.add(new WriterPartition(state, runtime, commit, readAhead));
     }

@@ -1,6 +1,7 @@
 package io.capstan.server.eventual.slice;
 
 import io.capstan.server.eventual.hints.HintStore;
+import io.capstan.server.eventual.index.RowIndexes;
 import io.capstan.server.eventual.replica.ClosedStamps;
 import io.capstan.server.eventual.replica.Completeness;
 import io.capstan.server.storage.RowStore;
@@ -76,6 +77,8 @@ public final class EventualRows {
       try {
         RowStore salvaged = opener.apply(directory.eventual(), options.salvaging());
         HintStore.invalidateTotals(salvaged);
+        RowIndexes.invalidate(salvaged); // Later batches assume the entries of the skipped ones.
+        salvaged.flush();
         return salvaged;
       } catch (StoreCorruptException e) {
         throw new StoreException(

@@ -21,6 +21,8 @@ import io.capstan.server.eventual.merkle.SliceParts;
 import io.capstan.server.eventual.quorum.PageRequest;
 import io.capstan.server.eventual.quorum.ReplicaKey;
 import io.capstan.server.eventual.quorum.RowPage;
+import io.capstan.server.eventual.replica.Completeness;
+import io.capstan.server.eventual.slice.EventualRows;
 import io.capstan.server.storage.FaultyRowStore;
 import io.capstan.server.storage.IoBudget;
 import io.capstan.server.storage.MemoryRowStore;
@@ -28,12 +30,18 @@ import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowKey.Kind;
 import io.capstan.server.storage.RowStore.Batch;
+import io.capstan.server.storage.RowStore.Change.Put;
 import io.capstan.server.storage.RowStore.Entry;
 import io.capstan.server.storage.RowStore.KeyRange;
 import io.capstan.server.storage.RowStore.PageLimit;
 import io.capstan.server.storage.RowStore.View;
 import io.capstan.server.storage.ScanOrder;
+import io.capstan.server.storage.StoreCorruptException;
 import io.capstan.server.storage.StoreException;
+import io.capstan.server.storage.files.FileOps;
+import io.capstan.server.storage.files.Identity;
+import io.capstan.server.storage.files.NodeDirectory;
+import io.capstan.server.storage.rocksdb.RocksOptions;
 import io.capstan.server.testing.Await;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -97,7 +105,10 @@ class RowIndexesTest {
             "0b00000000000000=",
             "0d0000000200cb01000000000000010268656c6c6f=",
             "0e0000000200cbd8a7b368656c6c6f=",
-            "0f00000002000068656c6c6f=cb"),
+            "0f00000002000068656c6c6f=cb",
+            "100000000200cb68656c6c6f=0100000000000000010221020000000000010000"
+                + "00".repeat(24)
+                + "bb389b30abd12223a687853d0525f599000003e8e7142698"),
         entries(RowIndexes.ALL).stream()
             .map(entry -> hex.formatHex(entry.key()) + "=" + hex.formatHex(entry.value()))
             .toList());
@@ -114,12 +125,12 @@ class RowIndexesTest {
   }
 
   @Test
-  void overwritingAPermanentValueWritesNoEntry() {
+  void overwritingAPermanentValueWritesOnlyItsStamp() {
     replica.index();
     replica.put(0, 1, 1, value(1, 0));
     replica.put(0, 1, 1, value(2, 0));
 
-    assertEquals(1, store.written().get(store.written().size() - 1).changes().size());
+    assertEquals(2, store.written().get(store.written().size() - 1).changes().size());
     replica.assertIndexed();
   }
 
@@ -311,7 +322,7 @@ class RowIndexesTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"DUE_INDEX", "LEAF_INDEX", "KEY_INDEX"})
+  @EnumSource(names = {"DUE_INDEX", "LEAF_INDEX", "KEY_INDEX", "STAMP_INDEX"})
   void anUnreadableIndexIsBypassedAndThenRebuilt(Kind kind) throws Exception {
     replica.index();
     replica.put(0, 40, 2, value(1, 5));
@@ -353,6 +364,48 @@ class RowIndexesTest {
   }
 
   @Test
+  void salvagingTheWriteAheadLogRebuildsEverything() throws IOException {
+    replica.index();
+    replica.put(0, 1, 1, value(1, 0));
+    replica.put(0, 2, 1, Row.tombstone(stamp(2)));
+    replica.put(0, 2, 1, Row.of(stamp(3), ByteString.EMPTY));
+    disk = new MemoryRowStore();
+    store.written().stream().filter(batch -> !writesTombstone(batch)).forEach(disk::write);
+    disk.flush();
+
+    openBySalvage();
+    crash();
+    replica.index();
+
+    assertEquals(2, replica.allPages(SCAN).size());
+    replica.assertIndexed();
+  }
+
+  private static boolean writesTombstone(Batch batch) {
+    return batch.changes().stream()
+        .anyMatch(change -> change instanceof Put put && Kind.DUE_INDEX.isKindOf(put.key()));
+  }
+
+  private void openBySalvage() throws IOException {
+    FileOps files = FileOps.system();
+    RandomGenerator random = Randoms.seeded(1);
+    Path root = directory.resolve("n1");
+    try (var node =
+        NodeDirectory.open(files, root, "c", "n1", () -> Identity.create("c", "n1", random), 1)) {
+      new EventualRows(files, node, Completeness.of(files, root), replica.closed, random)
+          .open(
+              (path, options) -> {
+                if (!options.salvage()) {
+                  throw new StoreCorruptException(path, new IOException("checksum mismatch"));
+                }
+                return disk;
+              },
+              RocksOptions.EVENTUAL,
+              List.of());
+    }
+  }
+
+  @Test
   void anUnreadableSliceDoesNotHoldUpTheOthers() {
     replica.put(0, 10, 2, value(1, 5));
     store.damage(key(2, 2).toBytes());
@@ -369,7 +422,9 @@ class RowIndexesTest {
     replica.put(0, 2, 1, value(1, 0));
 
     disk.write(new Batch().delete(key(0, 1).toBytes()));
-    assertTrue(IndexCheck.mismatch(disk).orElseThrow().startsWith("no row"));
+    assertTrue(IndexCheck.mismatch(disk).orElseThrow().startsWith("no row matches"));
+    disk.write(StampIndex.clear(new Batch()));
+    assertTrue(IndexCheck.mismatch(disk).orElseThrow().startsWith("no row accounts"));
     disk.write(new Batch().delete(IndexKeys.ordered(RowKey.parse(key(1, 1).toBytes()))));
     assertTrue(IndexCheck.mismatch(disk).orElseThrow().startsWith("an index lacks"));
   }

@@ -74,7 +74,7 @@ class ReadAheadTest {
                         Duration.ZERO,
                         new CompletableFuture<>()))
             .toList();
-    return new ReadAhead(new SlowStore(), () -> nowNanos, readers).fetch(batch);
+    return new ReadAhead(new SlowStore(), task -> null, () -> nowNanos, readers).fetch(batch);
   }
 
   @Test

@@ -23,7 +23,11 @@ public final class TestWriters {
     ReplicaState state =
         ReplicaState.load(
             store, keyspace -> false, ClosedStamps.none(), journal, () -> 0, Runnable::run);
-    MergedBatch.of(state, tasks, new ReadAhead(store, () -> 0, Runnable::run).fetch(tasks)).write();
+    MergedBatch.of(
+            state,
+            tasks,
+            new ReadAhead(store, state::summaryFor, () -> 0, Runnable::run).fetch(tasks))
+        .write();
   }
 
   /** Starts a writer without tombstone GC. */
