@@ -18,6 +18,8 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +49,9 @@ public final class RowIndexes {
   private volatile boolean maintained;
   // The number of running changes that bypass the indexes. Guarded by this.
   private int bypasses;
+
+  // The slices that were durably marked as unindexed since the jobs were paused.
+  private final Set<KeyspaceSlice> marked = ConcurrentHashMap.newKeySet();
 
   public RowIndexes(RowStore store) {
     this.store = store;
@@ -176,14 +181,19 @@ public final class RowIndexes {
    * are first durably marked as unindexed, and are indexed in the background afterward.
    */
   public void ingesting(Collection<KeyspaceSlice> slices, Runnable task) {
-    bypass(
-        () ->
-            slices.forEach(
-                each -> exclude(each.keyspaceIncarnation(), each.slice(), each.slice() + 1)),
-        () -> {
-          requireBuilds(slices);
-          task.run();
-        });
+    try {
+      if (beginBypass() && !marked.containsAll(slices)) {
+        durably(
+            () ->
+                slices.forEach(
+                    each -> exclude(each.keyspaceIncarnation(), each.slice(), each.slice() + 1)));
+      }
+      requireBuilds(slices);
+      marked.addAll(slices);
+      task.run();
+    } finally {
+      endBypass();
+    }
   }
 
   /** Detects a store that was reopened between the marks and their sync, and has lost them. */
@@ -249,16 +259,20 @@ public final class RowIndexes {
   private void bypass(Runnable exclusion, Runnable task) {
     try {
       if (beginBypass()) {
-        store.flush(); // The new coverage must not repeat a claim whose entries can still be lost.
-        synchronized (this) {
-          exclusion.run();
-        }
-        store.flush();
+        durably(exclusion);
       }
       task.run();
     } finally {
       endBypass();
     }
+  }
+
+  private void durably(Runnable exclusion) {
+    store.flush(); // The new coverage must not repeat a claim whose entries can still be lost.
+    synchronized (this) {
+      exclusion.run();
+    }
+    store.flush();
   }
 
   /** Pauses the jobs, and returns true if the store may have indexes. */
@@ -268,7 +282,9 @@ public final class RowIndexes {
   }
 
   private synchronized void endBypass() {
-    bypasses--;
+    if (--bypasses == 0) {
+      marked.clear();
+    }
   }
 
   /** Runs a step of a job, or skips it while a task bypasses the indexes. */

@@ -134,15 +134,31 @@ public final class SliceCopier implements BulkCopy {
       try (Export export = node.source().open(source, purpose).orElse(null)) {
         long bytes = export == null ? 0 : slices.stream().mapToLong(export::bytes).sum();
         progress.total(progress.report().getDone() + bytes / slices.size() * awaited.size());
-        List<CompletableFuture<?>> copies = new ArrayList<>();
-        for (KeyspaceSlice slice : slices) {
-          copies.add(CompletableFuture.runAsync(() -> copySlice(source, export, slice), threads));
-        }
+        node.ingestion()
+            .prepared(
+                slices.stream().filter(slice -> export != null && export.bytes(slice) > 0).toList(),
+                () -> copySlices(source, export, slices));
+      } catch (IOException | StoreException | StoreClosedException e) {
+        failed(source, e);
+      }
+      if (Thread.interrupted()) {
+        throw new InterruptedException("the node is shutting down");
+      }
+    }
+
+    private void copySlices(String source, @Nullable Export export, List<KeyspaceSlice> slices) {
+      List<CompletableFuture<?>> copies = new ArrayList<>();
+      for (KeyspaceSlice slice : slices) {
+        copies.add(CompletableFuture.runAsync(() -> copySlice(source, export, slice), threads));
+      }
+      try {
         node.ingestion()
             .timeout()
             .awaitEnd(CompletableFuture.allOf(copies.toArray(CompletableFuture<?>[]::new)));
-      } catch (IOException | ExecutionException e) {
+      } catch (ExecutionException e) {
         failed(source, e);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
       }
     }
 

@@ -70,6 +70,20 @@ public record SliceIngestion(
   }
 
   /**
+   * Runs the ingestion of many slices. Marking the empty ones as unindexed together saves two syncs
+   * for each, and keeps index builds from competing with the copy. The others may need no rows.
+   */
+  void prepared(List<KeyspaceSlice> slices, Runnable ingestion) {
+    List<KeyspaceSlice> empty =
+        slices.stream().filter(each -> isWholeSlice(emptyEnd(each))).toList();
+    if (empty.isEmpty()) {
+      ingestion.run();
+    } else {
+      writer.indexes().ingesting(empty, ingestion);
+    }
+  }
+
+  /**
    * Adds rows to a slice. An interruption throws {@link CancellationException}.
    *
    * @param rows stored entries of the slice in key order
