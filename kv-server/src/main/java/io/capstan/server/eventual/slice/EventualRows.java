@@ -23,6 +23,8 @@ public final class EventualRows {
   private static final Logger LOG = LoggerFactory.getLogger(EventualRows.class);
   // Every RocksDB store has this file, which identifies the store's other files.
   private static final String CURRENT_FILE = "CURRENT";
+  // Exists until the indexes and hint totals of a salvaged store are durably invalid.
+  private static final String SALVAGE_MARKER = "eventual.salvaged";
 
   private final FileOps files;
   private final NodeDirectory directory;
@@ -58,6 +60,12 @@ public final class EventualRows {
       completeness.lost(directory.eventual() + " was missing or empty", random);
     }
     RowStore rows = openOrSalvage(opener, options);
+    if (files.read(salvageMarker()).isPresent()) {
+      HintStore.invalidateTotals(rows);
+      RowIndexes.invalidate(rows); // Later batches assume the entries of the skipped ones.
+      rows.flush();
+      files.delete(salvageMarker());
+    }
     if (completeness.loss().filter(loss -> accepted.contains(loss.id())).isPresent()) {
       LOG.warn(
           "Accepting the loss of rows of EVENTUAL keyspaces, as configured by"
@@ -68,18 +76,19 @@ public final class EventualRows {
     return rows;
   }
 
+  private Path salvageMarker() {
+    return directory.root().resolve(SALVAGE_MARKER);
+  }
+
   private RowStore openOrSalvage(
       BiFunction<Path, RocksOptions, RowStore> opener, RocksOptions options) throws IOException {
     try {
       return opener.apply(directory.eventual(), options);
     } catch (StoreCorruptException corruption) {
       completeness.lost(corruption.found(), random);
+      files.writeAtomically(salvageMarker(), new byte[0]);
       try {
-        RowStore salvaged = opener.apply(directory.eventual(), options.salvaging());
-        HintStore.invalidateTotals(salvaged);
-        RowIndexes.invalidate(salvaged); // Later batches assume the entries of the skipped ones.
-        salvaged.flush();
-        return salvaged;
+        return opener.apply(directory.eventual(), options.salvaging());
       } catch (StoreCorruptException e) {
         throw new StoreException(
             "The rows of EVENTUAL keyspaces in %s cannot be opened: %s. Move that directory away and restart this node: it will rebuild the rows from the other replicas, and does not count toward quorums until then."

@@ -6,6 +6,8 @@ import static io.capstan.server.eventual.index.IndexedReplica.stamp;
 import static io.capstan.server.eventual.index.IndexedReplica.value;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -13,15 +15,25 @@ import io.capstan.runtime.Randoms;
 import io.capstan.server.core.Row;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.merkle.SliceSum;
+import io.capstan.server.eventual.replica.Completeness;
+import io.capstan.server.eventual.slice.EventualRows;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RowKey.Kind;
+import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.RowStore.Batch;
 import io.capstan.server.storage.RowStore.KeyRange;
+import io.capstan.server.storage.StoreCorruptException;
+import io.capstan.server.storage.files.FileOps;
+import io.capstan.server.storage.files.Identity;
+import io.capstan.server.storage.files.NodeDirectory;
+import io.capstan.server.storage.rocksdb.RocksOptions;
 import io.capstan.server.testing.Await;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.function.BiFunction;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -129,6 +141,38 @@ class StampIndexTest {
     replica.put(0, 1, 1, Row.tombstone(stamp(2)));
 
     assertEquals(Optional.empty(), IndexCheck.mismatch(disk));
+  }
+
+  @Test
+  void theStartAfterAnInterruptedSalvageRemovesTheEntries() throws IOException {
+    replica.index();
+    replica.put(0, 1, 1, value(1, 0));
+    byte[] key = key(0, 1).toBytes();
+    BiFunction<Path, RocksOptions, RowStore> killedAfterSalvage =
+        (path, options) -> {
+          throw options.salvage()
+              ? new CancellationException()
+              : new StoreCorruptException(path, new IOException("checksum mismatch"));
+        };
+    assertThrows(CancellationException.class, () -> start(killedAfterSalvage));
+
+    start((path, options) -> disk);
+    assertNull(StampIndex.get(disk, key));
+
+    replica.index();
+    start((path, options) -> disk);
+    assertNotNull(StampIndex.get(disk, key), "a later start keeps the new entries");
+  }
+
+  private void start(BiFunction<Path, RocksOptions, RowStore> opener) throws IOException {
+    FileOps files = FileOps.system();
+    RandomGenerator random = Randoms.seeded(1);
+    Path root = directory.resolve("n1");
+    try (var node =
+        NodeDirectory.open(files, root, "c", "n1", () -> Identity.create("c", "n1", random), 1)) {
+      new EventualRows(files, node, Completeness.of(files, root), replica.closed, random)
+          .open(opener, RocksOptions.EVENTUAL, List.of());
+    }
   }
 
   @Test
