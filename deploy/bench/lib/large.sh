@@ -41,10 +41,10 @@ prepare() {
   publish "$work/backup" "$(backup_of "$@")"
 }
 
-# restore MODE ROWS KEYSPACE
+# restore MODE ROWS KEYSPACE [OPTION...]
 restore() {
   say "restoring $2 rows into $3 of the $side"
-  kv backup restore "$(backup_of "$1" "$2")" --keyspace "$1" --as "$3"
+  kv backup restore "$(backup_of "$1" "$2")" --keyspace "$1" --as "$3" "${@:4}"
 }
 
 # timed COMMAND...: runs a command and sets $millis.
