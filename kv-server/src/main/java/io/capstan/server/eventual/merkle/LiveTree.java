@@ -1,12 +1,15 @@
 package io.capstan.server.eventual.merkle;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** A Merkle tree that receives the writes of its slice, until it is discarded. Thread-safe. */
 final class LiveTree {
+  /** Loading all leaves is cheaper than more reads of single parts than this. */
+  private static final int PART_READS_MAX = 128;
+
   final MerkleTree tree;
 
   /** The ticker's time at which the slice's last scan began. */
@@ -14,15 +17,11 @@ final class LiveTree {
 
   volatile boolean isDiscarded;
 
-  private final @Nullable SavedLeaves saved;
+  private final @Nullable SavedTree saved;
   private final AtomicBoolean isLoadRequested = new AtomicBoolean();
+  private final AtomicInteger partReads = new AtomicInteger();
 
-  /** The leaves of a restored tree on disk. */
-  interface SavedLeaves {
-    ByteBuffer read() throws IOException;
-  }
-
-  LiveTree(MerkleTree tree, long scannedNanos, @Nullable SavedLeaves saved) {
+  LiveTree(MerkleTree tree, long scannedNanos, @Nullable SavedTree saved) {
     this.tree = tree;
     this.scannedNanos = scannedNanos;
     this.saved = saved;
@@ -33,10 +32,22 @@ final class LiveTree {
     return !isLoadRequested.getAndSet(true);
   }
 
+  /** Answers a request, for which it may read saved nodes. */
+  MerkleResponse answer(MerkleRequest request) throws IOException {
+    if (saved == null
+        || tree.hasLeaves()
+        || partReads.addAndGet(request.parts().numbers().cardinality()) > PART_READS_MAX) {
+      load();
+      return tree.answer(request);
+    }
+    tree.requireDepth(request);
+    return tree.answer(request, saved.nodes(request));
+  }
+
   /** Reads the leaves if they are still on disk. */
   void load() throws IOException {
     if (saved != null && !tree.hasLeaves()) {
-      tree.addSavedLeaves(saved.read());
+      tree.addSavedLeaves(saved.leaves());
     }
   }
 }

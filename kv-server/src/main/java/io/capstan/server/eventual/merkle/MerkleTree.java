@@ -176,7 +176,7 @@ public final class MerkleTree {
     return hasLeaves;
   }
 
-  /** Completes a restored tree with the output of {@link #writeLeaves}. Idempotent. */
+  /** Completes a restored tree with {@link SavedTree#leaves}. Idempotent. */
   synchronized void addSavedLeaves(ByteBuffer saved) {
     if (!hasLeaves) {
       allocate();
@@ -185,12 +185,6 @@ public final class MerkleTree {
         addTo(leaves, leaf >>> foldedBits, saved.getLong(), saved.getLong());
       }
       hasLeaves = true;
-    }
-  }
-
-  synchronized void writeLeaves(ByteBuffer target) {
-    for (int word = 0; word < leaves.length(); word++) {
-      target.putLong(leaves.getPlain(word));
     }
   }
 
@@ -267,27 +261,36 @@ public final class MerkleTree {
   }
 
   /** Returns the salted digests of the requested parts. Requires {@link #hasLeaves}. */
-  public synchronized MerkleResponse answer(MerkleRequest request) {
+  public MerkleResponse answer(MerkleRequest request) {
+    return answer(request, List.of());
+  }
+
+  /**
+   * Returns the same digests, given the requested nodes as saved in case the leaves are on disk.
+   */
+  synchronized MerkleResponse answer(MerkleRequest request, List<Leaf> saved) {
+    requireDepth(request);
+    allocate();
+    int below = request.below();
+    List<Long> sums = new ArrayList<>();
+    for (int part : request.parts().numbers().stream().toArray()) {
+      for (int child = part << below; child < (part + 1) << below; child++) {
+        Leaf node = node(leaves, request.parts().bits() + below, child);
+        long sum = salted(hasLeaves ? node : node.plus(saved.get(sums.size())), request.salt());
+        sums.add(request.isProof() ? sum : sum >>> 48);
+      }
+    }
+    return new MerkleResponse(bits, sums);
+  }
+
+  void requireDepth(MerkleRequest request) {
     int wanted = request.parts().bits() + request.below();
-    if (request.below() < 0 || wanted > bits) {
+    if (request.below() < 0 || request.below() > bits - request.parts().bits()) {
       throw CapstanException.of(
           Failure.UNAVAILABLE,
           "the Merkle tree of slice %d has depth %d, but depth %d was requested; restart from the root"
               .formatted(request.slice(), bits, wanted));
     }
-    allocate();
-    List<Long> sums = new ArrayList<>();
-    request.parts().numbers().stream()
-        .forEach(
-            part -> {
-              for (int child = part << request.below();
-                  child < (part + 1) << request.below();
-                  child++) {
-                long sum = salted(node(leaves, wanted, child), request.salt());
-                sums.add(request.isProof() ? sum : sum >>> 48);
-              }
-            });
-    return new MerkleResponse(bits, sums);
   }
 
   private static long salted(Leaf node, long salt) {

@@ -278,15 +278,36 @@ public final class MerkleTrees {
     }
   }
 
+  /** Answers a request like the tree from {@link #of}, but reads only the saved nodes it needs. */
+  public MerkleResponse answer(MerkleRequest request) {
+    KeyspaceSlice slice = new KeyspaceSlice(request.keyspaceIncarnation(), request.slice());
+    LiveTree live = table.get(slice);
+    try {
+      if (live != null) {
+        MerkleResponse response = live.answer(request);
+        if (!live.isDiscarded) {
+          return response;
+        }
+      }
+    } catch (IOException e) {
+      discardUnreadable(slice, e);
+    }
+    return of(slice).answer(request);
+  }
+
   private boolean load(KeyspaceSlice slice, LiveTree live) {
     try {
       live.load();
       return true;
     } catch (IOException e) {
-      LOG.warn("Cannot load the saved Merkle tree of {}; will rebuild it: {}", slice, e.toString());
-      forget(slice::equals);
+      discardUnreadable(slice, e);
       return false;
     }
+  }
+
+  private void discardUnreadable(KeyspaceSlice slice, IOException e) {
+    LOG.warn("Cannot load the saved Merkle tree of {}; will rebuild it: {}", slice, e.toString());
+    forget(slice::equals);
   }
 
   private void buildIfMissing(KeyspaceSlice slice) {

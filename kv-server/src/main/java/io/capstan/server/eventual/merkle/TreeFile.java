@@ -21,16 +21,16 @@ import org.slf4j.LoggerFactory;
  * <pre>
  *   header   format (4 bytes), number of trees (4), fingerprint (32), CRC-32C (4)
  *   entries  for each tree: keyspace (4), slice (4), time of its last scan (8), depth (4), rows (8),
- *            root (16), tombstones (8), two GC bounds (16), CRC-32C of its leaves (4); then a CRC-32C
- *   leaves   for each tree that has rows: 16 bytes per leaf
+ *            root (16), tombstones (8), two GC bounds (16); then a CRC-32C
+ *   nodes    for each tree that has rows: a {@link SavedTree}
  * </pre>
  */
 public final class TreeFile {
   private static final Logger LOG = LoggerFactory.getLogger(TreeFile.class);
-  private static final int FORMAT = 1;
+  private static final int FORMAT = 2;
   private static final int FINGERPRINT_BYTES = 32;
   private static final int HEADER_BYTES = 44;
-  private static final int ENTRY_BYTES = 72;
+  private static final int ENTRY_BYTES = 68;
 
   private final FileOps files;
   private final Path file;
@@ -101,29 +101,25 @@ public final class TreeFile {
               entries.getLong(),
               entries.getLong(),
               entries.getLong());
-      var leaves = savedLeaves(offset, leavesBytes(summary), entries.getInt());
-      trees.put(slice, new LiveTree(new MerkleTree(summary), ticker.nanos() - ageNanos, leaves));
-      offset += leavesBytes(summary);
+      SavedTree nodes = new SavedTree(summary, sectionAt(offset));
+      trees.put(slice, new LiveTree(new MerkleTree(summary), ticker.nanos() - ageNanos, nodes));
+      offset += SavedTree.bytes(summary);
     }
     return trees;
   }
 
-  private LiveTree.SavedLeaves savedLeaves(int offset, int length, int checksum) {
-    return () -> verified(ByteBuffer.wrap(files.read(file, offset, length)), checksum);
+  private SavedTree.Source sectionAt(int start) {
+    return (offset, length) -> files.read(file, start + offset, length);
   }
 
   /** Reads a section that ends with its checksum. */
   private ByteBuffer readChecked(int offset, int length) throws IOException {
     ByteBuffer section = ByteBuffer.wrap(files.read(file, offset, length));
     int end = length - Integer.BYTES;
-    return verified(section.slice(0, end), section.getInt(end));
-  }
-
-  private ByteBuffer verified(ByteBuffer bytes, int checksum) throws IOException {
-    if (checksum(bytes, 0, bytes.limit()) != checksum) {
+    if (checksum(section, 0, end) != section.getInt(end)) {
       throw new IOException(file + " has a wrong checksum");
     }
-    return bytes;
+    return section.slice(0, end);
   }
 
   /** Replaces the file. The trees must have their leaves, and must not change meanwhile. */
@@ -138,23 +134,20 @@ public final class TreeFile {
   }
 
   private byte[] encode(Map<KeyspaceSlice, LiveTree> trees, byte[] fingerprint) {
-    int leavesOffset = HEADER_BYTES + entriesBytes(trees.size());
-    int leavesBytes =
-        trees.values().stream().mapToInt(live -> leavesBytes(live.tree.summary())).sum();
-    ByteBuffer out = ByteBuffer.allocate(leavesOffset + leavesBytes);
-    ByteBuffer leaves = out.slice(leavesOffset, leavesBytes);
+    int nodesOffset = HEADER_BYTES + entriesBytes(trees.size());
+    int nodesBytes =
+        trees.values().stream().mapToInt(live -> SavedTree.bytes(live.tree.summary())).sum();
+    ByteBuffer out = ByteBuffer.allocate(nodesOffset + nodesBytes);
+    ByteBuffer nodes = out.slice(nodesOffset, nodesBytes);
     out.putInt(FORMAT).putInt(trees.size()).put(fingerprint);
     out.putInt(checksum(out, 0, out.position()));
-    trees.forEach((slice, live) -> encode(slice, live, out, leaves));
+    trees.forEach((slice, live) -> encode(slice, live, out, nodes));
     return out.putInt(checksum(out, HEADER_BYTES, out.position())).array();
   }
 
-  private void encode(KeyspaceSlice slice, LiveTree live, ByteBuffer entries, ByteBuffer leaves) {
+  private void encode(KeyspaceSlice slice, LiveTree live, ByteBuffer entries, ByteBuffer nodes) {
     MerkleTree.Summary summary = live.tree.summary();
-    int start = leaves.position();
-    if (leavesBytes(summary) > 0) {
-      live.tree.writeLeaves(leaves);
-    }
+    SavedTree.write(live.tree, nodes);
     entries
         .putInt(slice.keyspaceIncarnation())
         .putInt(slice.slice())
@@ -165,16 +158,11 @@ public final class TreeFile {
         .putLong(summary.total().low())
         .putLong(summary.deleted())
         .putLong(summary.removableFromMillis())
-        .putLong(summary.expiresFromMillis())
-        .putInt(checksum(leaves, start, leaves.position()));
+        .putLong(summary.expiresFromMillis());
   }
 
   private static int entriesBytes(int trees) {
     return trees * ENTRY_BYTES + Integer.BYTES;
-  }
-
-  private static int leavesBytes(MerkleTree.Summary summary) {
-    return summary.total().rows() == 0 ? 0 : MerkleTree.LEAF_BYTES << summary.bits();
   }
 
   private static int checksum(ByteBuffer bytes, int from, int to) {

@@ -252,7 +252,9 @@ public final class LocalReplica implements Replica {
 
   @Override
   public CompletionStage<SliceSum> sum(int keyspaceIncarnation, int slice) {
-    return fromTree(new KeyspaceSlice(keyspaceIncarnation, slice), tree -> true, MerkleTree::total);
+    KeyspaceSlice wanted = new KeyspaceSlice(keyspaceIncarnation, slice);
+    return fromTree(
+        wanted, tree -> true, MerkleTree::total, () -> writer.trees().of(wanted).total());
   }
 
   @Override
@@ -260,16 +262,20 @@ public final class LocalReplica implements Replica {
     return fromTree(
         new KeyspaceSlice(question.keyspaceIncarnation(), question.slice()),
         MerkleTree::hasLeaves,
-        tree -> tree.answer(question));
+        tree -> tree.answer(question),
+        () -> writer.trees().answer(question));
   }
 
   /**
    * Queries a tree that is ready on the calling thread, so that no other slice's scan delays it.
    */
   private <T> CompletionStage<T> fromTree(
-      KeyspaceSlice slice, Predicate<MerkleTree> isReady, Function<MerkleTree, T> query) {
+      KeyspaceSlice slice,
+      Predicate<MerkleTree> isReady,
+      Function<MerkleTree, T> query,
+      Supplier<T> fromDisk) {
     Optional<MerkleTree> ready = writer.trees().find(slice).filter(isReady);
-    Supplier<T> answer = () -> query.apply(ready.orElseGet(() -> writer.trees().of(slice)));
+    Supplier<T> answer = () -> ready.map(query).orElseGet(fromDisk);
     return CompletableFuture.supplyAsync(
             () -> translatingFailures(answer), ready.isPresent() ? Runnable::run : scanners)
         .thenCompose(writer.unsynced()::onceAll);

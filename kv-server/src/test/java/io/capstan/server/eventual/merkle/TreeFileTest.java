@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ShardKeys;
@@ -17,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -31,6 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TreeFileTest {
   private static final KeyspaceSlice SLICE = new KeyspaceSlice(2, 7);
   private static final KeyspaceSlice EMPTY = new KeyspaceSlice(2, 8);
+  private static final MerkleRequest TOP = new MerkleRequest(2, 7, SliceParts.ALL, 4, 12345, true);
 
   @TempDir Path directory;
   private Instant now = Instant.EPOCH;
@@ -94,6 +97,34 @@ class TreeFileTest {
     TreeRows.assertMatchesStore(trees, store, SLICE);
   }
 
+  @Test
+  void everyDepthIsAnsweredFromSavedNodesAndLaterWritesWithoutLoadingTheLeaves() {
+    start();
+    TreeRows.insert(trees, SLICE, 500, 600);
+    MerkleTree scanned = new MerkleTrees(store, () -> 0).of(SLICE);
+    MerkleTree restored = trees.find(SLICE).orElseThrow();
+
+    for (int bits = 0; bits <= restored.bits(); bits++) {
+      for (int below = 0; bits + below <= restored.bits(); below++) {
+        SliceParts parts = SliceParts.of(bits, List.of((1 << bits) / 3, (1 << bits) - 1));
+        MerkleRequest request = new MerkleRequest(2, 7, parts, below, 12345, true);
+        assertEquals(scanned.answer(request).sums(), trees.answer(request).sums());
+      }
+    }
+    assertFalse(restored.hasLeaves());
+  }
+
+  @Test
+  void aTreeThatIsComparedOftenLoadsItsLeaves() {
+    start();
+    MerkleResponse first = trees.answer(TOP);
+
+    for (int i = 0; i < 200; i++) {
+      assertEquals(first, trees.answer(TOP));
+    }
+    assertTrue(trees.find(SLICE).orElseThrow().hasLeaves());
+  }
+
   /** An earlier release leaves the same files behind as a crash does. */
   @Test
   void theFileIsIgnoredAfterARunThatDidNotSave() {
@@ -119,7 +150,7 @@ class TreeFileTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {5, 70, 1000}) // the header, an entry and a leaf
+  @ValueSource(ints = {5, 70, 200, 6000}) // the header, an entry, an inner node and a leaf
   void aCorruptFileOnlyCausesAScan(int position) throws IOException {
     Path saved = directory.resolve("eventual.trees");
     byte[] content = Files.readAllBytes(saved);
@@ -127,6 +158,7 @@ class TreeFileTest {
     Files.write(saved, content);
     start();
 
+    assertEquals(new MerkleTrees(store, () -> 0).answer(TOP), trees.answer(TOP));
     TreeRows.assertMatchesStore(trees, store, SLICE);
     TreeRows.assertMatchesStore(trees, store, EMPTY);
   }
