@@ -25,6 +25,9 @@ import java.util.function.LongSupplier;
 final class EventualGc {
   private static final long DEFERRAL_MILLIS_MAX = Duration.ofMinutes(4).toMillis();
 
+  /** The time from one round to the next under load, which does not depend on the retention. */
+  private static final long ROUND_MILLIS = Duration.ofMinutes(2).toMillis();
+
   private final EventualReplicas replicas;
   private final ReplicaRuntime runtime;
   private final Duration purgeAfter;
@@ -86,8 +89,9 @@ final class EventualGc {
   private long deferralMillis(int keyspace) {
     EventualStorage storage = replicas.storage;
     boolean hasRoom = storage.spareBytes().getAsLong() > storage.rows().fileBytes();
-    return hasRoom && !replicas.view.get().eventual(keyspace).getSiblings()
-        ? Math.min(DEFERRAL_MILLIS_MAX, 2 * purgeAfter.toMillis())
+    boolean isRoundSoon = !purgeAfter.isZero() && purgeAfter.toMillis() < DEFERRAL_MILLIS_MAX;
+    return isRoundSoon && hasRoom && !replicas.view.get().eventual(keyspace).getSiblings()
+        ? Math.min(DEFERRAL_MILLIS_MAX, purgeAfter.toMillis() + ROUND_MILLIS)
         : 0;
   }
 

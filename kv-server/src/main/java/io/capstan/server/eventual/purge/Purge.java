@@ -28,7 +28,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntToLongFunction;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -72,8 +71,8 @@ public final class Purge {
   private final AtomicLong removed = new AtomicLong();
   private final Ticker ticker;
   // Confined to the thread that calls run().
-  private int next;
-  private long restsUntilNanos;
+  private final Lane indexed;
+  private final Lane scanned;
 
   /**
    * Creates an instance.
@@ -100,7 +99,8 @@ public final class Purge {
     this.deferralMillis = deferralMillis;
     this.timeout = timeout;
     this.ticker = ticker;
-    this.restsUntilNanos = ticker.nanos();
+    this.indexed = new Lane(ticker.nanos());
+    this.scanned = new Lane(ticker.nanos());
   }
 
   /** Returns a lower bound on when a row becomes removable, for each scanned slice that has one. */
@@ -125,28 +125,33 @@ public final class Purge {
 
   /**
    * Removes purgeable rows and discards expired values, in the slices that have a Merkle tree.
-   * Blocks while it works, and does nothing during the rest period that follows. The next run
-   * resumes with the following slice.
+   * Blocks while it works. Slices without an index have their own queue and rest period, so that
+   * their scans do not starve the other slices.
    *
    * @param held the slices that this node holds
    */
   public void run(List<KeyspaceSlice> held) throws InterruptedException {
-    if (ticker.nanos() - restsUntilNanos < 0) {
+    indexed.queue.addAll(held);
+    run(indexed, held);
+    run(scanned, held);
+  }
+
+  private void run(Lane lane, List<KeyspaceSlice> held) throws InterruptedException {
+    if (ticker.nanos() - lane.restsUntilNanos < 0) {
       return;
     }
+    lane.queue.retainAll(Set.copyOf(held));
     long expired = expiredMillis.getAsLong();
-    Map<KeyspaceSlice, MerkleTree> trees = writer.trees().present();
     // Changes of many slices share a sync. Waiting for each slice's would use up the run's time.
     List<CompletionStage<?>> changes = new ArrayList<>();
     List<MerkleTree> swept = new ArrayList<>();
     long workNanos = 0;
-    for (int i = 0; i < held.size() && workNanos < RUN_NANOS; i++) {
+    while (!lane.queue.isEmpty() && workNanos < RUN_NANOS) {
       long sliceStartNanos = ticker.nanos();
       boolean wasProportional = false;
-      next = (next + 1) % held.size();
-      KeyspaceSlice slice = held.get(next);
+      KeyspaceSlice slice = lane.take();
       try {
-        wasProportional = collect(slice, trees.get(slice), expired, changes, swept);
+        wasProportional = collect(slice, lane.equals(scanned), expired, changes, swept);
       } catch (ReplicaLostException | RuntimeException e) {
         LOG.debug("Cannot remove the tombstones of {} now; will retry", slice, e);
       }
@@ -158,7 +163,7 @@ public final class Purge {
     } catch (ReplicaLostException e) {
       LOG.debug("Tombstone GC is still waiting for the disk", e);
     }
-    restsUntilNanos = ticker.nanos() + restNanos(workNanos);
+    lane.restsUntilNanos = ticker.nanos() + restNanos(workNanos);
   }
 
   /**
@@ -173,36 +178,41 @@ public final class Purge {
   /**
    * Reclaims the rows of a slice that are due.
    *
+   * @param mayScan if false, a slice without an index is only queued for a scan
    * @param changes the run's changes that may still be in flight, to which this method adds
    * @param swept receives the tree if its bounds were recomputed
    * @return whether the work was proportional to the rows that were due
    */
   private boolean collect(
       KeyspaceSlice slice,
-      @Nullable MerkleTree tree,
+      boolean mayScan,
       long expiredMillis,
       List<CompletionStage<?>> changes,
       List<MerkleTree> swept)
       throws ReplicaLostException, InterruptedException {
+    MerkleTree tree = writer.trees().find(slice).orElse(null);
     if (tree == null) {
       return false; // The scrubber builds it within the I/O budget.
     }
     long purgedMillis = closed.removableMillis(slice.keyspaceIncarnation(), slice.slice());
-    boolean defersMarks =
-        tree.total().rows() >= DEFERRING_ROWS_MIN
-            && expiredMillis > purgedMillis
-            && expiredMillis - purgedMillis
-                < deferralMillis.applyAsLong(slice.keyspaceIncarnation());
-    SliceSweep sweep =
-        new SliceSweep(slice, tree, purgedMillis, defersMarks ? purgedMillis : expiredMillis);
+    long markedMillis = expiredMillis;
+    if (tree.total().rows() >= DEFERRING_ROWS_MIN && expiredMillis > purgedMillis) {
+      long deferral = deferralMillis.applyAsLong(slice.keyspaceIncarnation());
+      markedMillis = Math.max(purgedMillis, expiredMillis - deferral);
+    }
+    SliceSweep sweep = new SliceSweep(slice, tree, purgedMillis, markedMillis);
     if (!sweep.isDue()) {
       return false;
     }
     tree.beginSweep();
     Set<CrdtKey> foldable = new LinkedHashSet<>();
     SliceSweep.Pages pages = rows -> reclaim(sweep, rows, changes, foldable);
-    boolean wasProportional =
-        sweep.followIndex(writer.indexes(), pages) || sweep.scan(local, timeout, pages);
+    boolean isIndexed = sweep.followIndex(writer.indexes(), pages);
+    if (!isIndexed && !mayScan) {
+      scanned.queue.add(slice);
+      return true;
+    }
+    boolean wasProportional = isIndexed || sweep.scan(local, timeout, pages);
     if (folder.folds(slice.slice())) {
       fold(slice, foldable, purgedMillis);
     }
@@ -295,5 +305,21 @@ public final class Purge {
 
   private void countRemoval(Stored result) {
     removed.addAndGet(result.superseded() ? 0 : 1);
+  }
+
+  /** A queue of slices that await a sweep, and the end of its rest period. */
+  private static final class Lane {
+    final Set<KeyspaceSlice> queue = new LinkedHashSet<>();
+    long restsUntilNanos;
+
+    Lane(long nowNanos) {
+      restsUntilNanos = nowNanos;
+    }
+
+    KeyspaceSlice take() {
+      KeyspaceSlice first = queue.iterator().next();
+      queue.remove(first);
+      return first;
+    }
   }
 }

@@ -234,9 +234,10 @@ class RowIndexesTest {
     replica.put(0, 10, 1, value(1, 25));
     replica.put(10, 1010, 1, value(1, 35));
 
+    assertEquals(0, replica.collect(1, 0, 75).deletedRows(), "before the first round");
     assertEquals(0, replica.collect(1, 20, 40).deletedRows());
-    assertEquals(10, replica.collect(1, 30, 79).removedRows());
-    assertEquals(1000, replica.collect(1, 30, 80).deletedRows());
+    assertEquals(10, replica.collect(1, 30, 85).removedRows());
+    assertEquals(1000, replica.collect(1, 30, 86).deletedRows());
     replica.assertIndexed();
   }
 

@@ -12,6 +12,7 @@ import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.ExpiryMark;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.core.quorum.PurgeHorizon;
+import io.capstan.server.eventual.index.IndexBuilder;
 import io.capstan.server.eventual.merkle.KeyspaceSlice;
 import io.capstan.server.eventual.quorum.FakeReplica;
 import io.capstan.server.eventual.quorum.PeerTimeout;
@@ -21,7 +22,9 @@ import io.capstan.server.eventual.replica.LocalReplica;
 import io.capstan.server.eventual.replica.ReplicaWriter;
 import io.capstan.server.eventual.replica.SliceRows;
 import io.capstan.server.eventual.replica.TestWriters;
+import io.capstan.server.observability.progress.LongOperations;
 import io.capstan.server.storage.FaultyRowStore;
+import io.capstan.server.storage.IoBudget;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.files.FileOps;
 import io.capstan.server.testing.Await;
@@ -341,6 +344,40 @@ class PurgeTest {
     purge.run(slices);
 
     assertEquals(sweptSlices, purge.deletedRows());
+  }
+
+  @Test
+  void anIndexedSliceIsSweptWhileTheScansOfUnindexedOnesRest() throws Exception {
+    Await.result(
+        new IndexBuilder(
+                writer.indexes(),
+                writer::exclusively,
+                () -> true,
+                IoBudget.UNLIMITED,
+                Runnable::run,
+                new LongOperations(Ticker.system()))
+            .run());
+    List<KeyspaceSlice> slices = new ArrayList<>();
+    for (int slice = 0; slice < 3; slice++) {
+      Await.result(replica.store(new ReplicaKey(KEYSPACE, slice, key("k").key()), deleted(10)));
+      slices.add(new KeyspaceSlice(KEYSPACE, slice));
+    }
+    writer.indexes().ingesting(slices, () -> {});
+    slices.add(SLICE);
+    slices.forEach(writer.trees()::of);
+    closed.decided(KEYSPACE, PurgeHorizon.ofAll(100), 0);
+    pageNanos = Duration.ofSeconds(3).toNanos();
+    purge.run(slices);
+    store("k", expiring(110, 120));
+    expiredMillis = 200;
+
+    purge.run(slices);
+
+    assertEquals(Optional.of(ExpiryMark.of(expiring(110, 120))), held("k"));
+    assertEquals(1, purge.removedRows());
+    nanos += Duration.ofMinutes(1).toNanos();
+    purge.run(slices);
+    assertEquals(2, purge.removedRows());
   }
 
   @Test
