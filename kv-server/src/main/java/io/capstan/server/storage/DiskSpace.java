@@ -17,6 +17,9 @@ public interface DiskSpace {
     return SpaceUsage.NONE;
   }
 
+  /** Flushes the memtables, which frees the write-ahead log, and blocks until done. */
+  default void flushMemtables() {}
+
   /**
    * Compacts the ranges that hold enough garbage to justify the work, and blocks until done. Called
    * periodically.

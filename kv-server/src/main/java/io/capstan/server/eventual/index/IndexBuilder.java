@@ -36,6 +36,9 @@ import org.slf4j.LoggerFactory;
 public final class IndexBuilder {
   private static final Logger LOG = LoggerFactory.getLogger(IndexBuilder.class);
 
+  /** Jobs that write fewer entries than this are not worth a table file. */
+  private static final long FLUSHED_ENTRIES_MIN = 200_000;
+
   private final RowStore store;
   private final RowIndexes indexes;
   private final Exclusion writer;
@@ -46,6 +49,7 @@ public final class IndexBuilder {
   private final AtomicBoolean busy = new AtomicBoolean();
   private final AtomicLong unindexed = new AtomicLong();
   private final AtomicLong built = new AtomicLong();
+  private final AtomicLong unflushedEntries = new AtomicLong();
   private volatile boolean hasWarned;
 
   /** A way to run a task while no row of a slice is written, and the store is not reopened. */
@@ -152,11 +156,23 @@ public final class IndexBuilder {
     unindexed.set(jobs.stream().filter(IndexJob::isBuild).count());
     if (jobs.isEmpty()) {
       hasWarned = false;
+      flushLargeBuild();
       return CompletableFuture.completedFuture(null);
     }
     Run run = new Run(jobs);
     run.next();
     return run.ended;
+  }
+
+  /**
+   * Flushes the last entries of a large build. An idle store would leave that flush, and the
+   * compaction that it can trigger, to its next restart.
+   */
+  private void flushLargeBuild() {
+    if (unflushedEntries.get() >= FLUSHED_ENTRIES_MIN && mayWrite.getAsBoolean()) {
+      unflushedEntries.set(0);
+      store.space().flushMemtables();
+    }
   }
 
   private void report(Throwable failure) {
@@ -227,6 +243,7 @@ public final class IndexBuilder {
     private void write(IndexJob job) {
       JobStep step = JobStep.read(store, indexes, job);
       store.write(step.batch());
+      unflushedEntries.addAndGet(step.batch().changes().size());
       isPaused = false;
       if (step.isLast()) {
         jobs.remove();

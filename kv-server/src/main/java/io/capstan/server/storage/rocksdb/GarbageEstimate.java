@@ -33,6 +33,10 @@ record GarbageEstimate(
         from, to, rowBytes - less.rowBytes, rangeBytes - less.rangeBytes, isGrowing);
   }
 
+  GarbageEstimate growing() {
+    return new GarbageEstimate(from, to, rowBytes, rangeBytes, true);
+  }
+
   GarbageEstimate settled() {
     return new GarbageEstimate(from, to, rowBytes, rangeBytes, false);
   }

@@ -9,7 +9,10 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -31,6 +34,8 @@ final class GarbageLedger {
   private final Path file;
   private final NavigableMap<ByteString, GarbageEstimate> entries =
       new TreeMap<>(GarbageEstimate.KEY_ORDER);
+  private final Map<ByteString, Long> grownAtCall = new HashMap<>();
+  private long calls;
   private final Object saving = new Object();
   private List<GarbageEstimate> saved = List.of(); // guarded by saving
 
@@ -80,9 +85,20 @@ final class GarbageLedger {
     return List.copyOf(entries.subMap(from, to).values());
   }
 
-  /** Returns all entries in key order, and then marks them as no longer growing. */
-  synchronized List<GarbageEstimate> settle() {
-    List<GarbageEstimate> all = all();
+  /**
+   * Returns all entries in key order. Those that have not grown for the given number of calls are
+   * marked as settled.
+   */
+  synchronized List<GarbageEstimate> settle(int quietCalls) {
+    calls++;
+    List<GarbageEstimate> all = new ArrayList<>();
+    grownAtCall.values().removeIf(call -> calls - call >= quietCalls);
+    for (GarbageEstimate garbage : entries.values()) {
+      if (garbage.isGrowing()) {
+        grownAtCall.put(garbage.from(), calls);
+      }
+      all.add(grownAtCall.containsKey(garbage.from()) ? garbage.growing() : garbage);
+    }
     entries.replaceAll((from, garbage) -> garbage.settled());
     return all;
   }

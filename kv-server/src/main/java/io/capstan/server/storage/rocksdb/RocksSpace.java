@@ -29,6 +29,12 @@ import org.rocksdb.RocksDBException;
 final class RocksSpace implements DiskSpace {
   private static final byte[] NO_VALUE = {};
 
+  /** A store is busy if it has written this many entries since the last {@link #reclaim}. */
+  private static final long BUSY_ENTRIES = 15_000;
+
+  /** Tombstone GC deletes in bursts, which on a busy store are up to this many runs apart. */
+  private static final int QUIET_RUNS_IF_BUSY = 10;
+
   private final RocksRowStore store;
   private final GarbageLedger ledger;
   private final ManualCompaction compaction;
@@ -37,6 +43,7 @@ final class RocksSpace implements DiskSpace {
   private volatile State idle = new State(List.of(), false);
 
   private volatile boolean hasCompacted;
+  private volatile long lastSequence = Long.MAX_VALUE;
   private final Queue<Pinned> pinned = new ConcurrentLinkedQueue<>();
 
   /** Garbage that survived a compaction, because a view from before the sequence was open. */
@@ -126,10 +133,15 @@ final class RocksSpace implements DiskSpace {
   }
 
   @Override
+  public void flushMemtables() {
+    store.runWhileOpen(OpenRocks::flushMemtables);
+  }
+
+  @Override
   public boolean reclaim(boolean isDiskFull, LongSupplier freeBytes) {
     retryUnpinned();
     deleteObsoleteFiles();
-    State state = new State(ledger.settle(), isDiskFull);
+    State state = new State(ledger.settle(quietRuns()), isDiskFull);
     if (state.equals(idle) || !store.isCompactable()) {
       return true;
     }
@@ -140,6 +152,13 @@ final class RocksSpace implements DiskSpace {
       return true;
     }
     return compactAll(spans, freeBytes, bytes -> {});
+  }
+
+  /** Returns the number of runs without growth after which garbage counts as settled. */
+  private int quietRuns() {
+    long before = lastSequence;
+    lastSequence = store.whileOpen(open -> open.db().getLatestSequenceNumber());
+    return lastSequence - before >= BUSY_ENTRIES ? QUIET_RUNS_IF_BUSY : 1;
   }
 
   @Override
@@ -171,7 +190,7 @@ final class RocksSpace implements DiskSpace {
     if (freeBytes.getAsLong() < memtables) {
       return false;
     }
-    store.runWhileOpen(OpenRocks::flushMemtables); // also deletes the write-ahead log
+    flushMemtables();
     boolean isPinned = store.whileOpen(open -> open.hasSnapshotBefore(sequence));
     List<Table> tables = tables();
     long rewritten = CompactionPlan.bytes(span.overlapping(tables));
