@@ -30,6 +30,7 @@ final class EventualIndexing implements AutoCloseable {
                     && storage.diskFormat().getAsInt()
                         >= Identity.formatFor(Feature.ROW_INDEXES.format())
                     && storage.full().get().isEmpty(),
+            keyspace -> replicas.view.get().isLoading(keyspace),
             storage.ioBudget(),
             replicas.threads.purging(),
             storage.operations());

@@ -15,6 +15,7 @@ import io.capstan.server.storage.RowStore.View;
 import io.capstan.server.storage.StoreClosedException;
 import io.capstan.server.strong.apply.StoredKeyspaces;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -24,6 +25,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,6 +45,7 @@ public final class IndexBuilder {
   private final RowIndexes indexes;
   private final Exclusion writer;
   private final BooleanSupplier mayWrite;
+  private final IntPredicate isLoading;
   private final IoBudget budget;
   private final Executor blocking;
   private final LongOperations operations;
@@ -62,12 +65,15 @@ public final class IndexBuilder {
    *
    * @param mayWrite tests that the disk has room, and that no release without indexes can open the
    *     store
+   * @param isLoading tests whether a keyspace is being restored. Its jobs wait, because each file
+   *     restarts the build of its slice
    * @param blocking reads the store and waits for the budget; it is released between steps
    */
   public IndexBuilder(
       RowIndexes indexes,
       Exclusion writer,
       BooleanSupplier mayWrite,
+      IntPredicate isLoading,
       IoBudget budget,
       Executor blocking,
       LongOperations operations) {
@@ -75,6 +81,7 @@ public final class IndexBuilder {
     this.indexes = indexes;
     this.writer = writer;
     this.mayWrite = mayWrite;
+    this.isLoading = isLoading;
     this.budget = budget;
     this.blocking = blocking;
     this.operations = operations;
@@ -151,9 +158,10 @@ public final class IndexBuilder {
   private CompletionStage<Void> runJobs() {
     List<IndexJob> jobs;
     try (View view = store.snapshot()) {
-      jobs = IndexJob.all(view);
+      jobs = new ArrayList<>(IndexJob.all(view));
     }
     unindexed.set(jobs.stream().filter(IndexJob::isBuild).count());
+    jobs.removeIf(job -> isLoading.test(job.slice().keyspaceIncarnation()));
     if (jobs.isEmpty()) {
       hasWarned = false;
       flushLargeBuild();

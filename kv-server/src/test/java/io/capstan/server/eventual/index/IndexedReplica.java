@@ -52,6 +52,7 @@ final class IndexedReplica implements AutoCloseable {
   final ReplicaWriter writer;
   final LocalReplica local;
   volatile boolean isDropped;
+  volatile boolean isLoading;
   long deferralMillis;
 
   IndexedReplica(RowStore rows, Path directory) throws IOException {
@@ -126,6 +127,7 @@ final class IndexedReplica implements AutoCloseable {
               writer.indexes(),
               writer::exclusively,
               mayWrite,
+              keyspace -> isLoading,
               budget,
               thread,
               new LongOperations(Ticker.system()));

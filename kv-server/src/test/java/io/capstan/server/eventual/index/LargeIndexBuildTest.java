@@ -36,6 +36,7 @@ class LargeIndexBuildTest {
               new RowIndexes(store),
               (slice, task) -> CompletableFuture.runAsync(task, thread),
               () -> true,
+              keyspace -> false,
               IoBudget.UNLIMITED,
               thread,
               new LongOperations(Ticker.system()));

@@ -228,6 +228,18 @@ class RowIndexesTest {
   }
 
   @Test
+  void aKeyspaceIsIndexedOnlyAfterItsRestore() {
+    replica.put(0, 10, 1, value(1, 0));
+    replica.isLoading = true;
+    assertEquals(IndexedReplica.ALL_SLICES.size(), replica.index(() -> true, IoBudget.UNLIMITED));
+
+    replica.isLoading = false;
+    replica.index();
+
+    replica.assertIndexed();
+  }
+
+  @Test
   void aLargeSliceGetsExpiryMarksOnlyOnceRoundsFallBehind() throws Exception {
     replica.index();
     replica.deferralMillis = 50;

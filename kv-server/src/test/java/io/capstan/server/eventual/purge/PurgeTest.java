@@ -353,6 +353,7 @@ class PurgeTest {
                 writer.indexes(),
                 writer::exclusively,
                 () -> true,
+                keyspace -> false,
                 IoBudget.UNLIMITED,
                 Runnable::run,
                 new LongOperations(Ticker.system()))
