@@ -6,7 +6,7 @@
 new_cluster() {
   stop_cluster
   rm -rf "$cluster"
-  mkdir "$cluster"
+  mkdir -p "$cluster"
   start_capstan "$@"
 }
 
@@ -103,6 +103,14 @@ kilobytes_read() {
 # Waits for a period of five seconds in which the nodes read less than a megabyte.
 await_quiet() {
   await is_quiet
+}
+
+# Index builds and compactions would slow the start of a run, and so flatter its end.
+await_settled() {
+  local deadline=$((SECONDS + 600))
+  until is_quiet && ! has_grown capstan_eventual_unindexed_slices 1; do
+    [ $SECONDS -lt $deadline ] || fail 1 "the nodes are still busy after ten minutes"
+  done
 }
 
 is_quiet() {
