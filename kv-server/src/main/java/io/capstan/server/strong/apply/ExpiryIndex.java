@@ -5,7 +5,6 @@ import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.RowStore.Entry;
 import io.capstan.server.storage.RowStore.PageLimit;
-import io.capstan.server.storage.ScanOrder;
 import io.capstan.server.storage.ShardKeys;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -35,9 +34,6 @@ final class ExpiryIndex {
   /** A lower bound on each keyspace's entries, which lets a lookup skip RocksDB's tombstones. */
   private final Map<Integer, Start> starts = new HashMap<>();
 
-  /** The latest expiry among the entries that each keyspace had when this index was loaded. */
-  private final Map<Integer, Long> lastInherited = new HashMap<>();
-
   private record Start(long millis, RowKey key) {}
 
   private ExpiryIndex(ShardKeys keys) {
@@ -55,11 +51,6 @@ final class ExpiryIndex {
       for (Entry first : view.scan(prefix.toBytes(), prefix.toPrefixEndBytes(), PageLimit.FIRST)) {
         index.add(keyspace, ShardKeys.expiryMillisOf(RowKey.parse(first.key())));
       }
-      for (Entry last :
-          view.scan(
-              prefix.toBytes(), prefix.toPrefixEndBytes(), ScanOrder.REVERSE, PageLimit.FIRST)) {
-        index.lastInherited.put(keyspace, ShardKeys.expiryMillisOf(RowKey.parse(last.key())));
-      }
     }
     return index;
   }
@@ -67,11 +58,6 @@ final class ExpiryIndex {
   /** Returns true if the store may contain index entries for the keyspace. */
   boolean has(int keyspaceIncarnation) {
     return earliest.containsKey(keyspaceIncarnation);
-  }
-
-  /** Returns true if an entry may stem from an earlier process or from another node. */
-  boolean mayBeInherited(int keyspaceIncarnation, long expiryMillis) {
-    return expiryMillis <= lastInherited.getOrDefault(keyspaceIncarnation, 0L);
   }
 
   /** Returns a lower bound on the next expiry in shard time, or {@link #NEVER} if there is none. */
@@ -95,7 +81,6 @@ final class ExpiryIndex {
   void drop(int keyspaceIncarnation) {
     earliest.remove(keyspaceIncarnation);
     starts.remove(keyspaceIncarnation);
-    lastInherited.remove(keyspaceIncarnation);
   }
 
   /**

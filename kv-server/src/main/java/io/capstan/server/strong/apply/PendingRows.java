@@ -19,7 +19,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -37,15 +36,13 @@ final class PendingRows implements MutableRows {
    */
   private static final int REMOVED_ROW_BYTES = 4096;
 
-  private static final int EXPIRIES_PER_SAMPLE = 16;
-
   private final RowStore store;
   private final ShardKeys keys;
   private final ExpiryIndex index;
   private final boolean repeatsExpiry;
   // Never contains Effect.None.
   private final Map<RowKey, Effect> effects = new LinkedHashMap<>();
-  // The rows read or expired so far.
+  // The rows read so far.
   private final Map<RowKey, StoredRow> storedRows = new HashMap<>();
   private final List<RowKey> droppedPrefixes = new ArrayList<>();
   // Histories and idempotency keys, by key prefix.
@@ -92,40 +89,21 @@ final class PendingRows implements MutableRows {
     }
   }
 
-  /**
-   * {@inheritDoc}
-   *
-   * <p>Due rows are rarely cached, so most are removed unread: every change of a row moves its
-   * index entry in the same batch. Inherited entries are all checked against their rows. Of the
-   * others, a sample is checked, and its sizes stand for the rest in the estimate of garbage.
-   */
   @Override
   public void expire(long shardTimeMillis, int rowsMax) {
-    Map<Integer, Integer> sampledBytes = new HashMap<>();
-    int expired = 0;
     for (RowKey indexKey : index.takeDue(store, shardTimeMillis, rowsMax)) {
-      int keyspace = indexKey.keyspaceIncarnation();
-      RowKey rowKey = keys.row(keyspace, ShardKeys.userKeyOf(indexKey));
+      RowKey rowKey = keys.row(indexKey.keyspaceIncarnation(), ShardKeys.userKeyOf(indexKey));
       long expiryMillis = ShardKeys.expiryMillisOf(indexKey);
-      Integer bytes = sampledBytes.get(keyspace);
-      if (expired++ % EXPIRIES_PER_SAMPLE == 0
-          || bytes == null
-          || index.mayBeInherited(keyspace, expiryMillis)) {
-        sampledBytes.put(keyspace, requireExpiry(rowKey, expiryMillis).bytes());
-      } else {
-        storedRows.put(rowKey, new StoredRow(expiryMillis, bytes));
+      if (storedExpiry(rowKey) != expiryMillis) {
+        throw new IllegalStateException(
+            "the expiry index says that "
+                + rowKey
+                + " expires at "
+                + expiryMillis
+                + ", but the row does not match");
       }
       effects.put(rowKey, Effect.REMOVE);
     }
-  }
-
-  private StoredRow requireExpiry(RowKey rowKey, long expiryMillis) {
-    if (storedExpiry(rowKey) != expiryMillis) {
-      throw new IllegalStateException(
-          "the expiry index says that %s expires at %d, but the row does not match"
-              .formatted(rowKey, expiryMillis));
-    }
-    return Objects.requireNonNull(storedRows.get(rowKey));
   }
 
   @Override

@@ -91,25 +91,27 @@ class ExpiryIndexTest {
   }
 
   @Test
-  void onlyASampleOfTheExpiredRowsIsRead(@TempDir Path directory) {
+  void eachExpiredRowIsReadOnce(@TempDir Path directory) {
     try (RocksRowStore store = RocksRowStore.open(directory.resolve("rows"), RocksOptions.STRONG)) {
       Replica replica = new Replica(store);
       replica.apply(expiringPuts(1000, "old"));
       assertEquals(
-          160 + 10,
+          160 + 160,
           new RocksProbe(store).memtableLookups(() -> replica.apply(expiringPuts(2000, "new"))));
       assertEquals(160, replica.digest().rows());
     }
   }
 
-  @Test
-  void everyInheritedEntryIsCheckedAgainstItsRow() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void everyDueEntryIsCheckedAgainstItsRow(boolean restarted) {
     RowStore store = new MemoryRowStore();
-    new Replica(store).apply(expiringPuts(1000, "k"));
+    Replica writer = new Replica(store);
+writer.apply(expiringPuts(1000, "k"));
     store.write(
         new RowStore.Batch().delete(KEYS.row(Replica.KEYSPACE, Commands.text("k1")).toBytes()));
-    Replica restarted = new Replica(store);
-    assertThrows(IllegalStateException.class, () -> restarted.apply(expiringPuts(2000, "new")));
+    Replica replica = restarted ? new Replica(store) : writer;
+    assertThrows(IllegalStateException.class, () -> replica.apply(expiringPuts(2000, "new")));
   }
 
   private static ShardEntry expiringPuts(long timeMillis, String prefix) {
