@@ -49,7 +49,7 @@ public final class RocksCheckpoint implements AutoCloseable {
     return store.uncachedSnapshot();
   }
 
-  /** Unlinks files that lie between the sorted ranges, so that they occupy no space later. */
+  /** Unlinks files that overlap none of the sorted ranges, so that the store can free them. */
   public void retain(List<KeyRange> ranges) {
     List<byte[]> gaps = new ArrayList<>();
     gaps.add(new byte[1]);

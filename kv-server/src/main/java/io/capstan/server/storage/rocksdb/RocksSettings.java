@@ -57,6 +57,8 @@ final class RocksSettings implements AutoCloseable {
             .setMaxBackgroundJobs(config.compactions() + Math.max(1, config.compactions() / 3))
             .setMaxSubcompactions(Math.max(1, config.compactions() / 2))
             .setBytesPerSync(BYTES_PER_SYNC)
+            // The advice turns off the kernel's readahead, which the scan of a checkpoint needs.
+            .setAdviseRandomOnOpen(!config.equals(RocksOptions.CHECKPOINT))
             .setStatistics(shared.statistics)
             // On a small disk, files and levels shrink so that a compaction fits in the reserve.
             .setMaxCompactionBytes(config.compactionBytes())
