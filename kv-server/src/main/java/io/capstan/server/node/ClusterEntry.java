@@ -49,7 +49,7 @@ final class ClusterEntry {
   private static final long BOOTSTRAP_MILLIS = 50;
   private static final long POLL_MILLIS = 500;
 
-  /** The interval while slices are moving, when requests with a stale epoch are rejected. */
+  /** The interval while requests with a stale epoch are rejected, or a move waits for this node. */
   private static final long MOVING_POLL_MILLIS = 100;
 
   private final ClusterConfig config;
@@ -298,9 +298,19 @@ final class ClusterEntry {
   private void follow() {
     var unused =
         scheduler.scheduleWithFixedDelay(this::poll, 0, POLL_MILLIS, TimeUnit.MILLISECONDS);
-    Sweeper whileMoving =
-        new Sweeper(scheduler, MOVING_POLL_MILLIS, () -> view.get().slicesAreMoving(), this::poll);
+    Sweeper whileMoving = new Sweeper(scheduler, MOVING_POLL_MILLIS, this::isMoving, this::poll);
     view.listen(state -> whileMoving.soon());
+  }
+
+  /** Returns true if any slice is moving, or if a replica is moving to this node. */
+  private boolean isMoving() {
+    ClusterState state = view.get();
+    return state.slicesAreMoving()
+        || state.groups().stream()
+            .anyMatch(
+                group ->
+                    group.getPlannedReplicasList().contains(self.getId())
+                        && !group.getReplicasList().contains(self.getId()));
   }
 
   private void poll() {

@@ -361,6 +361,7 @@ public final class RatisStateMachine extends BaseStateMachine {
         LOG.info(
             "The leader of {} has deleted the files of a restore; a snapshot is needed",
             applier.name());
+        events.snapshotNeeded();
       }
       if (admission != Admission.READY) {
         return false;

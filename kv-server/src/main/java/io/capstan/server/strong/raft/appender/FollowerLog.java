@@ -205,6 +205,9 @@ final class FollowerLog extends LogAppenderBase {
         follower.setSnapshotIndex(reply.getSnapshotIndex()); // also sets the match and next indexes
         follower.updateCommitIndex(reply.getSnapshotIndex());
         follower.setAttemptedToInstallSnapshot();
+        if (isNewcomer()) { // In an idle group, no append follows that would make it a voter.
+          getLeaderState().onFollowerSuccessAppendEntries(follower);
+        }
       }
       case SUCCESS, SNAPSHOT_UNAVAILABLE -> follower.setAttemptedToInstallSnapshot();
       case NOT_LEADER -> recordTerm(reply.getTerm());
