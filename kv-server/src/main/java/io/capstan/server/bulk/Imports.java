@@ -91,7 +91,8 @@ public final class Imports implements AutoCloseable {
   /** Throws if the disk is too full to receive more data. */
   public void requireRoom() throws IOException {
     if (!diskHasRoom()) {
-      throw new IOException("this node does not have enough disk space for the transfer");
+      throw new IOException(
+          "this node needs room for the transfer plus twice its disk reserve; free space or enlarge the disk (see 'Disk full' in docs/operations/disks.md)");
     }
   }
 

@@ -76,14 +76,18 @@ public final class ThreeNodes implements AutoCloseable {
   /** Starts nodes without waiting until they are ready. */
   public void start(int... numbers) throws IOException {
     for (int number : numbers) {
-      List<String> all = new ArrayList<>(flags);
-      all.add("--node-id=n" + number);
-      all.add(
-          "--initial-nodes=n1=%s,n2=%s,n3=%s"
-              .formatted(node(1).address, node(2).address, node(3).address));
-      running.add(number);
-      node(number).launch(Seams.system(), all.toArray(String[]::new));
+      start(number, Seams.system());
     }
+  }
+
+  public void start(int number, Seams seams) throws IOException {
+    List<String> all = new ArrayList<>(flags);
+    all.add("--node-id=n" + number);
+    all.add(
+        "--initial-nodes=n1=%s,n2=%s,n3=%s"
+            .formatted(node(1).address, node(2).address, node(3).address));
+    running.add(number);
+    node(number).launch(seams, all.toArray(String[]::new));
   }
 
   public void stop(int number) {

@@ -185,16 +185,28 @@ public final class ShardRestore {
     return failures.reason(shard);
   }
 
-  /** Returns a reason if a shard placed on this node is being restored, and empty otherwise. */
+  /** Returns a reason if a shard placed on this node awaits a snapshot, and empty otherwise. */
   public Optional<String> notReady(ClusterState state) {
-    return progress().entrySet().stream()
-        .filter(each -> state.layout().find(each.getKey()) != null)
-        .filter(each -> state.shard(each.getKey()).getReplicasList().contains(self))
-        .findFirst()
-        .map(
-            each ->
-                "shard %d is receiving a snapshot from another node, %d MiB so far"
-                    .formatted(each.getKey(), each.getValue() >> 20));
+    return state.shards().stream()
+        .filter(shard -> shard.getReplicasList().contains(self))
+        .flatMap(shard -> notReady(shard).stream())
+        .findFirst();
+  }
+
+  private Optional<String> notReady(Shard shard) {
+    SnapshotTransfer transfer = transfers.get(shard.getId());
+    if (transfer != null) {
+      return Optional.of(
+          "shard %d is receiving a snapshot from another node, %d MiB so far"
+              .formatted(shard.getId(), transfer.receivedBytes() >> 20));
+    }
+    String failure = failure(shard.getId());
+    return failure.isEmpty()
+            || host.group(shard.getLineage()).flatMap(RaftGroup::snapshotSource).isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "shard %d needs a snapshot, whose transfer has failed and will be retried: %s"
+                .formatted(shard.getId(), failure));
   }
 
   private void restore(RaftGroup group, SnapshotTransfer transfer) {

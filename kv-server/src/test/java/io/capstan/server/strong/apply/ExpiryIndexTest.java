@@ -107,7 +107,7 @@ class ExpiryIndexTest {
   void everyDueEntryIsCheckedAgainstItsRow(boolean restarted) {
     RowStore store = new MemoryRowStore();
     Replica writer = new Replica(store);
-writer.apply(expiringPuts(1000, "k"));
+    writer.apply(expiringPuts(1000, "k"));
     store.write(
         new RowStore.Batch().delete(KEYS.row(Replica.KEYSPACE, Commands.text("k1")).toBytes()));
     Replica replica = restarted ? new Replica(store) : writer;

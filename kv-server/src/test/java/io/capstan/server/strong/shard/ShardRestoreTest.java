@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.server.core.Row;
+import io.capstan.server.node.Seams;
 import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
@@ -16,6 +17,7 @@ import io.capstan.server.storage.rocksdb.RocksOptions;
 import io.capstan.server.storage.rocksdb.RocksRowStore;
 import io.capstan.server.strong.apply.ShardContents;
 import io.capstan.server.testing.Await;
+import io.capstan.server.testing.FullDisk;
 import io.capstan.server.testing.TestNode;
 import io.capstan.server.testing.ThreeNodes;
 import io.capstan.v1.AdminGrpc.AdminBlockingStub;
@@ -98,6 +100,22 @@ class ShardRestoreTest {
     nodes.start(3);
     awaitLast(3);
     assertEquals(1, digests().size());
+  }
+
+  @Test
+  void aReplicaWithoutRoomForItsSnapshotIsUnreadyUntilSpaceIsFreed() throws IOException {
+    nodes.stop(3);
+    writeUntilPurged();
+    FullDisk disk = new FullDisk();
+    disk.leave(40);
+    nodes.start(3, Seams.system().withFiles(disk));
+    Await.until(
+        "n3 asks for space",
+        () -> nodes.node(3).page("/ready").body().contains("free space or enlarge the disk"));
+
+    disk.empty();
+    awaitLast(3);
+    nodes.awaitReady(3);
   }
 
   @Test
