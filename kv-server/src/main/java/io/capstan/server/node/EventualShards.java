@@ -197,7 +197,7 @@ final class EventualShards implements AutoCloseable {
         files,
         replicas.slices,
         replicas.receiver.ingestion(),
-        replicas.own.takingOldRows(),
+        replicas.own,
         replicas.writer,
         replicas.storage.rows(),
         replicas.storage.completeness());

@@ -34,8 +34,7 @@ import java.util.function.BooleanSupplier;
  * The steps of a load in this node's EVENTUAL slices. A file is acknowledged under the same
  * conditions as a write. Thread-safe; the methods block.
  *
- * @param replica stores the rows that cannot be ingested, even if they are older than the purge
- *     time
+ * @param replica stores the rows that cannot be ingested
  */
 public record SliceLoader(
     ReceivedFiles files,
@@ -114,7 +113,9 @@ public record SliceLoader(
     BooleanSupplier fence =
         () -> {
           requireCounted(file, epoch);
-          return true;
+          // A delayed file must not resurrect rows that were deleted and purged after the restore.
+          return check.keyspace().getLoad().getStartMillis()
+              >= ingestion.closed().closedMillis(file.getKeyspaceIncarnation(), file.getSlice());
         };
     var slice = new KeyspaceSlice(file.getKeyspaceIncarnation(), file.getSlice());
     if (Files.size(path) < INGESTED_BYTES_MIN

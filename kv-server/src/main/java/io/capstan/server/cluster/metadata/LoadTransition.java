@@ -64,7 +64,12 @@ public final class LoadTransition {
     if (migrates(keyspace) && state.getMigrationsCount() > 0) {
       throw CapstanException.of(Failure.OPERATION_UNSUPPORTED, "shards are being split or merged");
     }
-    return keyspace.toBuilder().setLoad(load).build();
+    // Repair can take a row from before the cutoff for a deleted one, unless all replicas have it.
+    long startMillis =
+        Math.max(
+            load.getStartMillis(),
+            PurgeTransition.latestCutoffMillis(state, keyspace.getIncarnation()));
+    return keyspace.toBuilder().setLoad(load.toBuilder().setStartMillis(startMillis)).build();
   }
 
   private static Keyspace end(Keyspace keyspace, long id) {

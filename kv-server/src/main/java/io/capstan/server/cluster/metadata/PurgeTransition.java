@@ -52,19 +52,21 @@ final class PurgeTransition {
     }
     int index = indexOf(state, keyspace);
     Purge before = index < 0 ? Purge.getDefaultInstance() : state.getPurges(index);
+    // A restore that began during the round may still add rows from before the cutoff.
+    boolean abandon = command.getAbandon() || LoadTransition.keyspace(state, keyspace).hasLoad();
     long decidedMillis =
-        command.getAbandon()
+        abandon
             ? before.getAbandonedMillis()
             : Math.max(before.getAbandonedMillis(), before.getThroughMillis());
     if (command.getThroughMillis() <= decidedMillis) {
       return state;
     }
     Purge.Builder after = before.toBuilder().setKeyspaceIncarnation(keyspace);
-    if (command.getAbandon() || !slices.isEmpty()) {
+    if (abandon || !slices.isEmpty()) {
       // A partial decision abandons the round for the other slices, so that nodes reopen them.
       after.setAbandonedMillis(command.getThroughMillis());
     }
-    if (!command.getAbandon()) {
+    if (!abandon) {
       PurgeHorizon decided = PurgeHorizon.of(command.getThroughMillis(), slices);
       setHorizon(after, horizon(before).max(decided), state.getSlicesCount());
     }
@@ -74,6 +76,12 @@ final class PurgeTransition {
 
   private static boolean isEventual(Keyspace keyspace, int incarnation) {
     return keyspace.getIncarnation() == incarnation && keyspace.getMode() == Mode.MODE_EVENTUAL;
+  }
+
+  /** Returns the latest cutoff of any slice of a keyspace, or 0 if it has none. */
+  static long latestCutoffMillis(ClusterMetadata state, int keyspace) {
+    int index = indexOf(state, keyspace);
+    return index < 0 ? 0 : horizon(state.getPurges(index)).latestMillis();
   }
 
   static PurgeHorizon horizon(Purge purge) {

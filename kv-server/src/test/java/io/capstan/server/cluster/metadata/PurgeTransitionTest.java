@@ -5,11 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Bootstrap;
 import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.log.v1.LoadChange;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.log.v1.PurgeDeleted;
 import io.capstan.server.core.quorum.PurgeHorizon;
 import io.capstan.v1.DropKeyspaceRequest;
+import io.capstan.v1.KeyspaceLoad;
 import io.capstan.v1.Node;
 import java.util.List;
 import java.util.Map;
@@ -57,6 +59,40 @@ class PurgeTransitionTest {
 
   private long purgedMillis() {
     return new ClusterState(state).purgedMillis(EVENTUAL, 0);
+  }
+
+  private KeyspaceLoad beginLoad(long startMillis) {
+    var load = KeyspaceLoad.newBuilder().setId(state.getEpoch() + 1).setStartMillis(startMillis);
+    return change(LoadChange.newBuilder().setBegin(load));
+  }
+
+  private KeyspaceLoad change(LoadChange.Builder change) {
+    MetadataResult result =
+        LoadTransition.apply(state, change.setKeyspaceIncarnation(EVENTUAL).build());
+    state = result.getMetadata();
+    return result.getKeyspace().getLoad();
+  }
+
+  @Test
+  void aRestoreIsNotStampedBeforeTheCutoffOfAnySlice() {
+    var partial = PurgeDeleted.newBuilder().setThroughMillis(100);
+    partial.addPartialBuilder().setKeyspaceIncarnation(EVENTUAL).addSlices(7);
+    assertEquals(null, decide(partial));
+    assertEquals(100, beginLoad(50).getStartMillis());
+    assertEquals(100, beginLoad(200).getStartMillis(), "a resumed restore keeps its stamp");
+  }
+
+  @Test
+  void aRoundThatEndsDuringARestoreIsAbandoned() {
+    long load = beginLoad(50).getId();
+    assertEquals(null, decide(100, false));
+    assertEquals(0, purgedMillis());
+
+    var unused = change(LoadChange.newBuilder().setEnd(load));
+    assertEquals(null, decide(100, false));
+    assertEquals(0, purgedMillis());
+    assertEquals(null, decide(101, false));
+    assertEquals(101, purgedMillis());
   }
 
   @Test
