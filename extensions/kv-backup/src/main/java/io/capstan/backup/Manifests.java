@@ -42,7 +42,7 @@ final class Manifests {
   static byte[] toBytes(BackupManifest manifest) {
     BackupManifest.Builder stored = manifest.toBuilder();
     if (manifest.hasCluster()) {
-      stored.setCluster(EventualTags.hide(manifest.getCluster()));
+      stored.setCluster(EventualTags.hideForBackup(manifest.getCluster()));
     }
     byte[] text = TextFormat.printer().printToString(stored).getBytes(UTF_8);
     byte[] last = (HASH + Sha256.hex(text) + "\n").getBytes(UTF_8);

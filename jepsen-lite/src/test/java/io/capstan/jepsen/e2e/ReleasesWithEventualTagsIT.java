@@ -55,26 +55,28 @@ class ReleasesWithEventualTagsIT {
   }
 
   @Test
-  void everyToolKeepsTheRowsAndModeAndOnlyTheCurrentOneRestoresTags() throws Exception {
+  void everyToolBacksUpThatKeyspaceAndOnlyTheCurrentOneRestoresIt() throws Exception {
     CapstanClient client = lab.client(List.of(address));
     String backups = lab.directory("backups").toString();
     current("backup", "create", backups);
     for (String release : List.of(Releases.SECOND, Releases.THIRD)) {
       String own = backups + release;
       earlier(release, true, "backup", "create", own);
-      earlier(release, true, "backup", "restore", own, FEED, "--as=own-" + release);
-      earlier(release, true, "backup", "restore", backups, FEED, "--as=by-" + release);
+      assertRefused(release, "backup", "restore", own, FEED, "--as=own-" + release);
+      assertRefused(release, "backup", "restore", backups, FEED, "--as=by-" + release);
       current("backup", "restore", own, FEED, "--as=from-" + release);
-      assertRestored(client, "own-" + release, false);
-      assertRestored(client, "by-" + release, false);
-      assertRestored(client, "from-" + release, true);
+      assertRestored(client, "from-" + release);
+      earlier(release, true, "backup", "restore", backups, "--keyspace=eventual");
     }
+    assertRefused(Releases.THIRD, "backup", "restore", backups, FEED, "--replace");
+    assertRestored(client, "feed");
   }
 
-  private void assertRestored(CapstanClient client, String name, boolean hashTags) {
+  private void assertRestored(CapstanClient client, String name) {
     Keyspace keyspace = Lab.get(client.admin().latestCluster()).keyspace(name).orElseThrow();
     assertEquals(Mode.MODE_EVENTUAL, keyspace.getMode(), name);
-    assertEquals(hashTags, keyspace.getHashTags(), name);
+    assertTrue(keyspace.getHashTags(), name);
+    assertEquals(0, keyspace.getOptions().getMinWrite(), name);
     assertTrue(current("scan", "{ann}", "--keyspace=" + name, session).contains("hello"), name);
   }
 

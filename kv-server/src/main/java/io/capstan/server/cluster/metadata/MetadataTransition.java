@@ -6,6 +6,7 @@ import io.capstan.log.v1.Bootstrap;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
+import io.capstan.protocol.EventualTags;
 import io.capstan.protocol.Feature;
 import io.capstan.ring.KeyspaceIncarnations;
 import io.capstan.ring.Member;
@@ -298,6 +299,11 @@ public final class MetadataTransition {
     }
     int write =
         Quorums.needed(Quorum.QUORUM_UNSPECIFIED, options.getWriteQuorum(), state.getReplication());
+    if (EventualTags.isMarked(options)) {
+      return Optional.of(
+          "min_write %d marks the backup of an EVENTUAL keyspace with hash tags, which releases 2 and 3 cannot restore; upgrade the client, or select other keyspaces with --keyspace"
+              .formatted(options.getMinWrite()));
+    }
     if (options.getMinWrite() > write) {
       return Optional.of(
           "min_write is %d, but writes wait for %d of %d replicas by default"

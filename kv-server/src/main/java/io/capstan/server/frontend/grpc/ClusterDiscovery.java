@@ -31,7 +31,15 @@ record ClusterDiscovery(
     earlierClients.inspect(request);
     return state
         .thenApply(this::response)
-        .thenApply(full -> request.getKnowsEventualTags() ? full : EventualTags.hide(full));
+        .thenApply(full -> request.getKnowsEventualTags() ? full : withoutTags(full, request));
+  }
+
+  /**
+   * Marks only the latest metadata, which backups store, so that listings show the true options.
+   */
+  private static GetClusterResponse withoutTags(
+      GetClusterResponse full, GetClusterRequest request) {
+    return request.getLatest() ? EventualTags.hideForBackup(full) : EventualTags.hide(full);
   }
 
   private GetClusterResponse response(ClusterState state) {
