@@ -35,8 +35,7 @@ public final class ShardLoads {
   /** Returns, for each keyspace, the id up to which loads accept no more files. */
   public Map<Integer, Long> ended() {
     Map<Integer, Long> ended = new HashMap<>();
-    records.forEach(
-        (keyspace, load) -> ended.put(keyspace, load.getId() - (load.hasPosition() ? 1 : 0)));
+    records.forEach((keyspace, load) -> ended.put(keyspace, load.getId() - (isOpen(load) ? 1 : 0)));
     return ended;
   }
 
@@ -50,7 +49,7 @@ public final class ShardLoads {
     LoadStep.Ingest file = step.getIngest();
     if (load == null
         || load.getId() != step.getFile().getLoad()
-        || !load.hasPosition()
+        || !isOpen(load)
         || !continues(load.getPosition(), file)) {
       return false;
     }
@@ -64,6 +63,10 @@ public final class ShardLoads {
     return true;
   }
 
+  private static boolean isOpen(LoadRecord load) {
+    return load.hasPosition() && !load.getPosition().getComplete();
+  }
+
   private static boolean continues(LoadPosition position, LoadStep.Ingest file) {
     return file.getVersion().equals(position.getVersion())
         && file.getAfter().equals(position.getLastKey())
@@ -72,7 +75,7 @@ public final class ShardLoads {
             < 0;
   }
 
-  /** Applies a step, and returns the position of its load unless that has ended. */
+  /** Applies a step, and returns the position of its load if the shard still records it. */
   WriteOutcome apply(LoadStep step, LogVersion at, ShardTime time) {
     int keyspace = step.getFile().getKeyspaceIncarnation();
     long id = step.getFile().getLoad();
@@ -83,6 +86,8 @@ public final class ShardLoads {
         next.getPositionBuilder()
             .setVersion(ByteString.copyFrom(at.toBytes()))
             .setTimeOffsetMillis(time.offsetMillis());
+      } else if (id == load.getId()) {
+        next.getPositionBuilder().setComplete(true).setRows(load.getPosition().getRows());
       }
       load = next.build();
       records.put(keyspace, load);

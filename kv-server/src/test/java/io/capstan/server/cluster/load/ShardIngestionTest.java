@@ -2,7 +2,6 @@ package io.capstan.server.cluster.load;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -35,6 +34,7 @@ import io.capstan.server.strong.log.Admission;
 import io.capstan.server.strong.log.LogPosition;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.LoadFile;
+import io.capstan.v1.LoadPosition;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Shard;
 import io.capstan.version.LogVersion;
@@ -163,7 +163,10 @@ class ShardIngestionTest {
     replica.apply(0, END);
     replica.applier.restore();
     replica.apply(0, command(LoadStep.newBuilder().setFile(LOAD).setBegin(true)));
-    assertFalse(replica.apply(0, second).hasLoad());
+    replica.apply(0, END);
+    LoadPosition ended = replica.apply(0, second).getLoad();
+    assertTrue(ended.getComplete());
+    assertEquals(1, ended.getRows());
     assertEquals(List.of("a=backup"), replica.rows());
   }
 
