@@ -43,6 +43,7 @@ record Loads(
             parts.cluster.metadata(),
             shards,
             parts.eventual.newLoader(files),
+            storage.ioBudget(),
             strong.local()::clockMillis,
             threads),
         fetcher,

@@ -5,7 +5,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The disk bandwidth that a node's background work shares: scrubs, digests, index builds,
- * snapshots, rebuilds and moves. Thread-safe.
+ * snapshots, rebuilds, moves and restores. Thread-safe.
  */
 @FunctionalInterface
 public interface IoBudget {

@@ -11,6 +11,7 @@ import io.capstan.server.cluster.metadata.ClusterState;
 import io.capstan.server.cluster.metadata.LoadTransition;
 import io.capstan.server.cluster.metadata.MembershipView;
 import io.capstan.server.cluster.metadata.MetadataGroup;
+import io.capstan.server.storage.IoBudget;
 import io.capstan.server.storage.StoreException;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceLoad;
@@ -32,6 +33,7 @@ public record LoadRequests(
     MetadataGroup metadata,
     ShardLoader shards,
     SliceLoader slices,
+    IoBudget budget,
     LongSupplier clockMillis,
     Executor blocking) {
   private static final int SOURCE_LENGTH_MAX = 512;
@@ -101,6 +103,7 @@ public record LoadRequests(
     if (request.hasGetPosition()) {
       return file.hasShard() ? shards.position(file) : slices.position(file, request.getEpoch());
     } else if (request.hasUpload()) {
+      throttle(request.getUpload().getChunk().getData().size());
       shards.files().append(file, request.getUpload().getOffset(), request.getUpload().getChunk());
     } else if (request.hasSeal() && file.hasShard()) {
       shards.seal(check, request.getSeal());
@@ -112,6 +115,15 @@ public record LoadRequests(
       throw invalid("the request has no step for a keyspace of this mode");
     }
     return LoadPosition.getDefaultInstance();
+  }
+
+  private void throttle(int bytes) {
+    try {
+      budget.acquire(bytes);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw CapstanException.of(Failure.UNAVAILABLE, "the node is shutting down");
+    }
   }
 
   private LoadResponse begin(LoadRequest request, long nowMillis) {

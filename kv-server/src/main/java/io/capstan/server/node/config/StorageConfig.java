@@ -64,8 +64,8 @@ public record StorageConfig(
           "storage-background-rate",
           ValueTypes.bytes("64KiB", "1TiB"),
           "128MiB",
-          "maximum bytes per second that scrubs, digests, index builds, snapshots, rebuilds and"
-              + " moves together read or write on this node. Compaction does not count",
+          "maximum bytes per second that scrubs, digests, index builds, snapshots, rebuilds,"
+              + " moves and restores together read or write on this node. Compaction does not count",
           "a quarter of a SATA SSD, or a gigabit link; raise it for NVMe disks");
 
   static final Section SECTION =
