@@ -1,5 +1,6 @@
 package io.capstan.backup;
 
+import io.capstan.backup.storage.ScratchDirectory;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Terminal;
@@ -13,6 +14,7 @@ import io.capstan.v1.LoadRequest;
 import io.capstan.v1.LoadResponse;
 import io.capstan.v1.Mode;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Collection;
@@ -35,6 +37,7 @@ final class FileRestore implements AutoCloseable {
 
   private final LoadCalls calls;
   private final OpenBackup backup;
+  private final Path uploads;
   private final Terminal terminal;
   private final long startNanos;
 
@@ -45,9 +48,11 @@ final class FileRestore implements AutoCloseable {
    * Creates the step for a command that started at {@code startNanos}. Later writes prevail over
    * its rows.
    */
-  FileRestore(LoadCalls calls, OpenBackup backup, Terminal terminal, long startNanos) {
+  FileRestore(
+      LoadCalls calls, OpenBackup backup, Path uploads, Terminal terminal, long startNanos) {
     this.calls = calls;
     this.backup = backup;
+    this.uploads = uploads;
     this.terminal = terminal;
     this.startNanos = startNanos;
   }
@@ -139,11 +144,12 @@ final class FileRestore implements AutoCloseable {
   Restored fill(String name) throws IOException {
     Load load = Objects.requireNonNull(loads.get(name));
     var unused = calls.retrying(stale -> calls.refresh());
-    try (Progress progress = new Progress(terminal)) {
+    try (var scratch = new ScratchDirectory(uploads);
+        Progress progress = Progress.logging(terminal, Ticker.system())) {
       progress.begin("restoring " + load.source().getName(), backup.bytes(load.source()));
       return load.source().getMode() == Mode.MODE_STRONG
-          ? new ShardUpload(calls, load, progress).run(backup, backup.scratch())
-          : new SliceUpload(calls, load, progress, backup, backup.scratch()).run();
+          ? new ShardUpload(calls, load, progress).run(backup, scratch.path())
+          : new SliceUpload(calls, load, progress, backup, scratch.path()).run();
     }
   }
 

@@ -40,8 +40,8 @@ final class Location {
       names = "--temp-dir",
       paramLabel = "DIR",
       description =
-          "Holds files on their way to S3 or to the nodes; default: Java's temporary directory.")
-  private Path temporary = Path.of(System.getProperty("java.io.tmpdir"));
+          "Holds files on their way to S3 or to the nodes; default: Java's temporary directory, or for the nodes /dev/shm if memory is ample.")
+  private @Nullable Path temporary;
 
   /** Returns the storage, which the caller closes. */
   BackupStorage open(Terminal terminal) {
@@ -56,7 +56,7 @@ final class Location {
     Optional<BucketUrl> url = isDirectory ? Optional.empty() : BucketUrl.parse(text);
     if (url.isPresent()) {
       Bucket bucket = S3Plugin.provider().open(url.get(), endpoint, region, terminal.environment());
-      return new BucketStorage(bucket, temporary, terminal::say);
+      return new BucketStorage(bucket, temporary(), terminal::say);
     }
     if (endpoint != null || region != null) {
       throw CommandFailed.usage(
@@ -67,7 +67,12 @@ final class Location {
   }
 
   Path temporary() {
-    return temporary;
+    return temporary != null ? temporary : Path.of(System.getProperty("java.io.tmpdir"));
+  }
+
+  /** Returns the directory for the files that a restore builds. */
+  Path uploads() {
+    return temporary != null ? temporary : SharedMemory.ifAmple().orElseGet(this::temporary);
   }
 
   @Override

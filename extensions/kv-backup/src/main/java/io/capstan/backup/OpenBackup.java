@@ -52,7 +52,7 @@ final class OpenBackup implements AutoCloseable {
     }
     try {
       for (StoredCheckpoint checkpoint : manifest.getCheckpointsList()) {
-        Path storeDirectory = scratch().resolve(String.valueOf(stores.size()));
+        Path storeDirectory = temporary.path().resolve(String.valueOf(stores.size()));
         link(storage, checkpoint, storeDirectory);
         RowStore store = RocksRowStore.openCheckpoint(storeDirectory);
         stores.add(new OpenStore(checkpoint, store, store.uncachedSnapshot()));
@@ -79,11 +79,6 @@ final class OpenBackup implements AutoCloseable {
 
   BackupManifest manifest() {
     return manifest;
-  }
-
-  /** Returns a directory for temporary files, which is deleted with this object. */
-  Path scratch() {
-    return temporary.path();
   }
 
   /** Returns the live rows of a keyspace, for a target cluster with or without format 9. */

@@ -11,24 +11,34 @@ import java.util.Locale;
 /** The terminal progress display of a backup or restore. Thread-safe. */
 final class Progress implements BackupRun.Watcher, AutoCloseable {
   private static final int PERCENT = 100;
+  private static final long LOG_INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();
 
   private final Terminal terminal;
   private final ProgressLine line;
   private final Ticker ticker;
+  private final boolean logs;
   private String what = "";
   private long total;
   private long done;
   private long skipped;
   private long startNanos;
+  private long loggedNanos;
 
   Progress(Terminal terminal) {
-    this(terminal, Ticker.system());
+    this(terminal, Ticker.system(), false);
   }
 
-  Progress(Terminal terminal, Ticker ticker) {
+  private Progress(Terminal terminal, Ticker ticker, boolean logs) {
+    this.logs = logs;
+    this.loggedNanos = ticker.nanos();
     this.ticker = ticker;
     this.terminal = terminal;
     this.line = new ProgressLine(terminal);
+  }
+
+  /** Returns a display that prints a line every ten seconds if there is no terminal. */
+  static Progress logging(Terminal terminal, Ticker ticker) {
+    return new Progress(terminal, ticker, !terminal.interactive().err());
   }
 
   @Override
@@ -51,10 +61,18 @@ final class Progress implements BackupRun.Watcher, AutoCloseable {
   @Override
   public synchronized void copied(long bytes) {
     done = Math.min(total, done + bytes);
-    line.show(
+    show(
         "%3d%%  %s, %s%s"
             .formatted(
                 PERCENT * done / Math.max(1, total), what, ByteSizes.text(total), timeLeft()));
+  }
+
+  private void show(String text) {
+    line.show(text);
+    if (logs && ticker.nanos() - loggedNanos >= LOG_INTERVAL_NANOS) {
+      loggedNanos = ticker.nanos();
+      terminal.say(text);
+    }
   }
 
   /** Counts the work of an earlier command, which says nothing about the current rate. */

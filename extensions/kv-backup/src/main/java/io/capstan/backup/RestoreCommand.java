@@ -157,7 +157,8 @@ final class RestoreCommand implements Callable<Integer> {
       boolean sameCluster = Manifests.cluster(backup).equals(Manifests.cluster(cluster));
       var calls = new LoadCalls(client.admin(), timeout, stop::asked);
       try (OpenBackup open = new OpenBackup(backups.storage(), backup, location.temporary());
-          FileRestore files = new FileRestore(calls, open, terminal, startNanos)) {
+          FileRestore files =
+              new FileRestore(calls, open, location.uploads(), terminal, startNanos)) {
         if (!sameCluster) {
           settings.applyToCluster(names.keySet(), wanted.isEmpty() && as == null);
         }
@@ -310,7 +311,7 @@ final class RestoreCommand implements Callable<Integer> {
   private void requireIntact(BackupRepository backups, BackupManifest backup, StopSignal stop)
       throws IOException {
     backups.storage().requireSpaceToFetch(Sizes.of(backup));
-    try (Progress progress = new Progress(terminal)) {
+    try (Progress progress = Progress.logging(terminal, Ticker.system())) {
       List<String> problems =
           Verification.fetching(backups.storage(), progress, stop::asked).problems(backup);
       if (!problems.isEmpty()) {

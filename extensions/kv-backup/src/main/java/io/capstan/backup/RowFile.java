@@ -43,6 +43,19 @@ final class RowFile implements AutoCloseable {
     }
   }
 
+  /**
+   * A file that has all its rows. Finishing it waits for the disk, and may be left to another
+   * thread.
+   */
+  record Filled(SstFile writer, LoadFile name, Path path, ByteString lastKey) {
+    Built finish() throws IOException {
+      try (writer) {
+        writer.finish();
+      }
+      return new Built(name, path, Files.size(path), lastKey);
+    }
+  }
+
   RowFile(Path directory, LoadFile part, ByteString version, long timeOffsetMillis) {
     this.directory = directory;
     this.name = part;
@@ -77,12 +90,10 @@ final class RowFile implements AutoCloseable {
   }
 
   /** Ends the current file, which must not be empty. */
-  Built finish() throws IOException {
-    try (SstFile finished = Objects.requireNonNull(writer)) {
-      writer = null;
-      finished.finish();
-    }
-    return new Built(name, path(), Files.size(path()), lastKey);
+  Filled end() {
+    var filled = new Filled(Objects.requireNonNull(writer), name, path(), lastKey);
+    writer = null;
+    return filled;
   }
 
   private Path path() {

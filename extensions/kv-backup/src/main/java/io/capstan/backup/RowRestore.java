@@ -56,7 +56,7 @@ final class RowRestore {
       String name = each.getValue();
       boolean ingests =
           files.resumes(source, name)
-              || (candidates.contains(source) && canIngest(name, overwrite));
+              || (candidates.contains(source) && mayClose(source, name, sameCluster, overwrite));
       prepare(source, name, sameCluster);
       if (ingests) {
         files.begin(source, name);
@@ -81,13 +81,24 @@ final class RowRestore {
   }
 
   /**
-   * Returns false if the rows must be merged with existing ones, or with the states of deleted
-   * CRDTs.
+   * Returns false if applications may be using the target, or if the rows must be merged with
+   * existing ones or with the states of deleted CRDTs.
    */
-  private boolean canIngest(String name, boolean overwrite) {
+  private boolean mayClose(Keyspace source, String name, boolean sameCluster, boolean overwrite) {
     Optional<Keyspace> target = await(client.cluster()).keyspace(name);
-    return target.isEmpty()
-        || !(target.get().getSiblings() || (overwrite && TargetKeyspaces.hasRows(client, name)));
+    // The clients of a dropped keyspace continue as soon as its name exists again.
+    boolean hasClients = sameCluster && (target.isPresent() || name.equals(source.getName()));
+    if (overwrite
+        || hasClients
+        || target
+            .filter(present -> present.getSiblings() || TargetKeyspaces.hasRows(client, name))
+            .isPresent()) {
+      terminal.say(
+          "keyspace \"%s\" stays open and is restored row by row; --replace is faster, but discards its writes"
+              .formatted(name));
+      return false;
+    }
+    return true;
   }
 
   private void prepare(Keyspace source, String name, boolean sameCluster) {

@@ -118,20 +118,26 @@ final class ShardUpload {
     if (shard.file.isEmpty()) {
       return;
     }
-    RowFile.Built file = shard.file.finish();
+    RowFile.Filled filled = shard.file.end();
     CompletableFuture<LoadPosition> before = shard.position;
     CompletableFuture<LoadPosition> after = new CompletableFuture<>();
     shard.position = after;
-    workers.start(
+    Workers.Task delivery =
         () -> {
-          try (file) {
+          try (RowFile.Built file = filled.finish()) {
             after.complete(deliver(file, before));
           } catch (IOException | RuntimeException | Error e) {
             workers.fail(e); // before the next file fails for lack of this one
             after.cancel(false);
             throw e;
           }
-        });
+        };
+    try {
+      workers.start(delivery);
+    } catch (IOException | RuntimeException notStarted) {
+      filled.writer().close();
+      throw notStarted;
+    }
   }
 
   private LoadPosition deliver(RowFile.Built file, CompletableFuture<LoadPosition> before)

@@ -147,12 +147,12 @@ final class SliceUpload {
       try (RowFile file = new RowFile(scratch, slice, load.stamp(), 0)) {
         for (KeyspaceRows.Live row = first; row != null; row = rest.get()) {
           if (!file.accepts(row.key(), RowFile.BYTES_MAX)) {
-            send(file.finish(), result);
+            send(file.end().finish(), result);
           }
           file.add(row);
           result.setRows(result.getRows() + 1);
         }
-        send(file.finish(), result.setExpired(rows.expired()).setComplete(true));
+        send(file.end().finish(), result.setExpired(rows.expired()).setComplete(true));
       }
       return result.build();
     }

@@ -96,6 +96,16 @@ final class Bank implements AutoCloseable {
     launch(Integer.parseInt(node.substring(1)), seams);
   }
 
+  boolean hasPurgedRows() {
+    return nodes
+        .get(0)
+        .page("/metrics")
+        .body()
+        .lines()
+        .filter(line -> line.startsWith("capstan_eventual_purged_rows_total"))
+        .anyMatch(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))) > 0);
+  }
+
   Admin admin() {
     return client.admin();
   }

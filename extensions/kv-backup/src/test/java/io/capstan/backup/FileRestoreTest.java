@@ -19,6 +19,7 @@ import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Kv;
 import io.capstan.error.CapstanException;
 import io.capstan.runtime.Clocks;
+import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.node.Seams;
 import io.capstan.server.testing.Await;
@@ -37,6 +38,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -87,6 +90,7 @@ class FileRestoreTest {
       var nothing = await(siblings.get(KEY)).seen();
       await(siblings.put(KEY, random(1, 40_000), Duration.ZERO, nothing));
       await(siblings.put(KEY, random(2, 40_000), Duration.ZERO, nothing));
+      old.run(0, "keyspace", "alter", "tagged", "--conflict-journal", "1000");
       old.backUp("backups");
     }
   }
@@ -173,6 +177,89 @@ class FileRestoreTest {
     cluster.split(0);
     cluster.awaitShards(4);
     assertEquals(37, rows(client, "strong").size());
+  }
+
+  @Test
+  void aKeyspaceThatApplicationsMayUseStaysOpen() {
+    String foreign = source.resolve("backups").toString();
+    String own = root.resolve("own").toString();
+    assertTrue(
+        cluster
+            .run(0, "backup", "restore", foreign, "-k", "strong", "--overwrite")
+            .contains("stays open"));
+    cluster.backUp("own");
+    await(client.admin().dropKeyspace("strong"));
+    assertTrue(cluster.run(0, "backup", "restore", own, "-k", "strong").contains("stays open"));
+    assertFalse(
+        cluster
+            .run(0, "backup", "restore", own, "-k", "strong", "--as", "copy")
+            .contains("row by row"));
+  }
+
+  @Test
+  void aReplicaThatMissedARestoreFromBeforeTheGcCutoffIsRepairedFromOneOther() throws IOException {
+    stop();
+    cluster =
+        new Bank(
+            root.resolve("gc"),
+            3,
+            Seams.system(),
+            "--eventual-purge-after=1s",
+            "--timeout-request-max=10s",
+            "--eventual-clock-skew-max=500ms",
+            "--eventual-purge-start-delay=0s");
+    client = connect(cluster, Bank.TIMEOUT);
+    try (OpenBackup backup = open(source.resolve("backups"));
+        FileRestore files = files(backup)) {
+      client.keyspace("eventual").delete(bytes("garbage"));
+      Await.untilPollingSlowly("a GC round is decided", cluster::hasPurgedRows);
+      files.begin(keyspace(backup, "eventual"), "eventual");
+      cluster.stop("n2");
+      assertEquals(37, files.fill("eventual").rows());
+      files.finish();
+    }
+    client.keyspace("eventual").delete(KEY);
+    cluster.stop("n1");
+    cluster.restart("n2");
+    Map<String, String> expected = new TreeMap<>(SAVED.get("eventual"));
+    expected.remove(new String(KEY, UTF_8));
+    for (String key : expected.keySet()) {
+      assertTrue(client.keyspace("eventual").get(bytes(key)).value().isPresent(), key);
+    }
+    cluster.restart("n1");
+    awaitAgreement();
+    assertEquals(expected, rows(client, "eventual"));
+  }
+
+  @Test
+  void aReplacedKeyspaceKeepsItsTagsAndJournalAndCanBeWatched() {
+    restore("-k", "tagged", "-k", "eventual");
+    client.keyspace("tagged").put(bytes("{tag1}later"), KEY);
+    restore("-k", "tagged", "-k", "eventual", "--replace");
+    assertEquals(SAVED.get("tagged"), rows(client, "tagged"));
+    assertTrue(cluster.cluster().keyspace("tagged").orElseThrow().getHashTags());
+
+    byte[] key = bytes("{tag1}1");
+    ExecutorService thread = Threads.fixed("watch", 1);
+    try {
+      var watch =
+          CompletableFuture.supplyAsync(
+              () -> cluster.run(0, "watch", "-k", "tagged", "{tag1}1", "--limit", "1"), thread);
+      Await.untilPollingSlowly(
+          "the watch reports a write",
+          () -> {
+            cluster.run(0, "put", "-k", "tagged", "{tag1}1", "changed");
+            return watch.isDone();
+          });
+      assertTrue(watch.join().contains("changed"));
+    } finally {
+      thread.shutdownNow();
+    }
+    assertTrue(
+        await(client.conflicts("tagged").list(key, 0, 0)).conflicts().stream()
+            .anyMatch(
+                conflict ->
+                    Arrays.equals(random(1, 10), conflict.getLost().getValue().toByteArray())));
   }
 
   @Test
@@ -266,6 +353,7 @@ class FileRestoreTest {
             .error()
             .getMessage()
             .contains("is being restored"));
+    assertTrue(cluster.run(0, "status").contains("kv keyspace drop strong"));
     assertTrue(cluster.backUp("partial").contains("this backup omits it"));
   }
 
@@ -303,6 +391,7 @@ class FileRestoreTest {
     return new FileRestore(
         new LoadCalls(client.admin(), Bank.TIMEOUT, () -> false),
         backup,
+        root,
         Bank.terminal(OutputStream.nullOutputStream()),
         aSecondAgo);
   }

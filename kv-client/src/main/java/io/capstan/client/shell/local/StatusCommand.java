@@ -5,6 +5,7 @@ import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.admin.NodeAnswers;
 import io.capstan.client.shell.data.ConnectionFlags;
 import io.capstan.client.shell.output.ByteSizes;
+import io.capstan.client.shell.output.ClosedKeyspaces;
 import io.capstan.client.shell.output.OperationText;
 import io.capstan.client.shell.output.Recoveries;
 import io.capstan.client.shell.output.Table;
@@ -81,6 +82,7 @@ public final class StatusCommand implements Callable<Integer> {
             client ->
                 NodeAnswers.ask(client, client.admin()::nodeStatus).toCompletableFuture().join());
     answers.reportUnresponsive(terminal);
+    ClosedKeyspaces.warn(terminal, answers.view().keyspaces());
     List<NodeLine> lines = new ArrayList<>();
     for (Node node : answers.view().nodes()) {
       var status = Optional.ofNullable(answers.responses().get(node.getId()));
@@ -120,6 +122,11 @@ public final class StatusCommand implements Callable<Integer> {
               .mapToObj(i -> line(directory, cluster.nodes().get(i), responses.get(i).get()))
               .map(line -> isOtherCluster(cluster, line, probe) ? line.unanswered() : line)
               .toList();
+      lines.stream()
+          .filter(NodeLine::ready)
+          .findFirst()
+          .flatMap(line -> probe.cluster(line.address()).get())
+          .ifPresent(view -> ClosedKeyspaces.warn(terminal, view.getKeyspacesList()));
       List<LocalNode> down =
           lines.stream().filter(NodeLine::isDown).map(line -> cluster.node(line.id())).toList();
       Set<LocalNode> removed = new RemovedNodes(directory, cluster, probe).among(down);

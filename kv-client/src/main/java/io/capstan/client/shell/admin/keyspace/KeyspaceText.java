@@ -3,6 +3,7 @@ package io.capstan.client.shell.admin.keyspace;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.ByteSizes;
+import io.capstan.client.shell.output.ClosedKeyspaces;
 import io.capstan.client.shell.output.Table;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
@@ -55,13 +56,7 @@ final class KeyspaceText {
       table.row(cells.toArray());
     }
     table.print(terminal.out());
-    for (Keyspace keyspace : keyspaces) {
-      if (keyspace.hasLoad()) {
-        terminal.warn(
-            "keyspace \"%s\" is closed while it is restored from %s; if kv backup restore was interrupted, resume it or drop the keyspace"
-                .formatted(keyspace.getName(), keyspace.getLoad().getSource()));
-      }
-    }
+    ClosedKeyspaces.warn(terminal, keyspaces);
   }
 
   private static List<Object> settings(Keyspace keyspace) {
