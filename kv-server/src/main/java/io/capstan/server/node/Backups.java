@@ -55,8 +55,10 @@ record Backups(ClusterPauses pauses, Release2Backups checkpoints) {
   private static Set<Integer> deferredSlices(NodeStorage storage) {
     Set<Integer> slices = new HashSet<>();
     try {
-      if (storage.completeness().loss().isEmpty()) {
-        var unused = DeferredRows.list(storage.eventual(), each -> slices.add(each.slice()));
+      if (storage.completeness().loss().isEmpty()
+          && !DeferredRows.list(storage.eventual(), each -> slices.add(each.slice()))) {
+        throw new StoreException(
+            "a corrupt block may hide deferred writes until it is repaired", null);
       }
       return slices;
     } catch (StoreException | StoreClosedException e) {
