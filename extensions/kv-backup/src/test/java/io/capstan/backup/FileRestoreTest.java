@@ -197,7 +197,7 @@ class FileRestoreTest {
   }
 
   @Test
-  void aReplicaThatMissedARestoreFromBeforeTheGcCutoffIsRepairedFromOneOther() throws IOException {
+  void aReplicaThatMissedARestoreFromBeforeTheGcCutoffIsRepaired() throws IOException {
     stop();
     cluster =
         new Bank(
@@ -211,9 +211,13 @@ class FileRestoreTest {
     client = connect(cluster, Bank.TIMEOUT);
     try (OpenBackup backup = open(source.resolve("backups"));
         FileRestore files = files(backup)) {
+      long deletedMillis = Clocks.system().millis();
       client.keyspace("eventual").delete(bytes("garbage"));
       Await.untilPollingSlowly("a GC round is decided", cluster::hasPurgedRows);
       files.begin(keyspace(backup, "eventual"), "eventual");
+      Keyspace closed = cluster.cluster().keyspace("eventual").orElseThrow();
+      assertTrue(
+          closed.getLoad().getStartMillis() >= deletedMillis, "the stamp follows the cutoff");
       cluster.stop("n2");
       assertEquals(37, files.fill("eventual").rows());
       files.finish();
