@@ -17,6 +17,7 @@ import io.capstan.client.merge.AsyncSets;
 import io.capstan.client.merge.AsyncSiblings;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Kv;
+import io.capstan.client.shell.Terminal;
 import io.capstan.error.CapstanException;
 import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Threads;
@@ -27,6 +28,7 @@ import io.capstan.server.testing.FullDisk;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Mode;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -324,6 +326,75 @@ class FileRestoreTest {
     restore("-k", "strong", "--replace");
     byte[] restored = client.keyspace("strong").get(KEY).value().orElseThrow().version();
     assertTrue(Arrays.compareUnsigned(issued, restored) < 0);
+  }
+
+  @Test
+  void aRestoreOutlastsAnOutageBeyondTheRequestTimeout() {
+    replaceWithOutageAfter("restoring strong as");
+    assertEquals(SAVED.get("strong"), rows(client, "strong"));
+  }
+
+  @Test
+  void anOutageLeavesNoRowsOfAnEarlierAttemptInAReplacement() {
+    String staging = TargetKeyspaces.temporaryName("strong");
+    TargetKeyspaces.make(client, cluster.cluster().keyspace("strong").orElseThrow(), staging);
+    client.keyspace(staging).put(bytes("leftover"), KEY);
+    replaceWithOutageAfter("initial shard count");
+    assertEquals(SAVED.get("strong"), rows(client, "strong"));
+  }
+
+  /** Replaces "strong". Two nodes are down from a message until the command reports a failure. */
+  private void replaceWithOutageAfter(String message) {
+    var output = new Outage(message);
+    int exit = replaceFromBackup(Bank.terminal(output), "strong");
+    assertEquals(0, exit, output.toString(UTF_8));
+    assertTrue(output.hasEnded, output.toString(UTF_8));
+    awaitAgreement();
+    client.close();
+    client = connect(cluster, Bank.TIMEOUT);
+  }
+
+  private int replaceFromBackup(Terminal terminal, String target) {
+    return Kv.run(
+        terminal,
+        "backup",
+        "restore",
+        source.resolve("backups").toString(),
+        "--keyspace=strong",
+        "--as=" + target,
+        "--replace",
+        "--patience=3m",
+        "--server=" + String.join(",", cluster.addresses));
+  }
+
+  /** A command's output, which stops and restarts nodes on the command's thread. */
+  private final class Outage extends ByteArrayOutputStream {
+    private final String trigger;
+    private boolean hasBegun;
+    private volatile boolean hasEnded;
+
+    Outage(String trigger) {
+      this.trigger = trigger;
+    }
+
+    @Override
+    public synchronized void flush() throws IOException {
+      String text = toString(UTF_8);
+      int start = text.indexOf(trigger);
+      if (start < 0 || hasEnded) {
+        return;
+      }
+      String since = text.substring(start);
+      if (!hasBegun) {
+        hasBegun = true;
+        cluster.stop("n1");
+        cluster.stop("n2");
+      } else if (since.contains("retrying") || since.contains("may be left")) {
+        hasEnded = true;
+        cluster.restart("n1");
+        cluster.restart("n2");
+      }
+    }
   }
 
   /** Creates and closes the keyspace "strong", and returns the ID of its backup. */
