@@ -109,7 +109,7 @@ final class RestoreCommand implements Callable<Integer> {
       paramLabel = "TIME",
       converter = Durations.class,
       defaultValue = "60s",
-      description = "How long to retry a row or file that cannot be written: ${DEFAULT-VALUE}.")
+      description = "How long to retry a row, file or request that fails: ${DEFAULT-VALUE}.")
   private Duration timeout = Duration.ofMinutes(1);
 
   @Option(names = "--json", description = "Prints JSON, one object per line.")
@@ -147,33 +147,39 @@ final class RestoreCommand implements Callable<Integer> {
       if (id == null && wanted.isEmpty() && as == null) {
         requireNoOmittedRestore(cluster, backup);
       }
+      var retries = new Retries(timeout, terminal, stop::asked);
       var settings = new SettingsRestore(client, backup.getCluster(), terminal);
       if (replace) {
         requireReplaceSupport(cluster);
       } else {
-        names.forEach((keyspace, name) -> requireUsableTarget(client, backup, keyspace, name));
+        names.forEach(
+            (keyspace, name) ->
+                retries.run(() -> requireUsableTarget(client, backup, keyspace, name)));
       }
       requireIntact(backups, backup, stop);
       boolean sameCluster = Manifests.cluster(backup).equals(Manifests.cluster(cluster));
-      var calls = new LoadCalls(client.admin(), timeout, stop::asked);
+      LoadCalls calls = retries.get(() -> new LoadCalls(client.admin(), timeout, stop::asked));
       try (OpenBackup open = new OpenBackup(backups.storage(), backup, location.temporary());
           FileRestore files =
               new FileRestore(calls, open, location.uploads(), terminal, startNanos)) {
         if (!sameCluster) {
-          settings.applyToCluster(names.keySet(), wanted.isEmpty() && as == null);
+          retries.run(
+              () -> settings.applyToCluster(names.keySet(), wanted.isEmpty() && as == null));
         }
         if (!replace) {
           // The backup's own cluster has running clients, and --overwrite promises to keep rows.
           boolean mayRecreate = !sameCluster && !overwrite;
-          names.forEach((keyspace, name) -> settings.applyToExisting(keyspace, name, mayRecreate));
+          names.forEach(
+              (keyspace, name) ->
+                  retries.run(() -> settings.applyToExisting(keyspace, name, mayRecreate)));
         }
-        var rows = new RowRestore(client, open, files, terminal, timeout, json);
+        var rows = new RowRestore(client, open, files, terminal, retries, json);
         if (!(replace ? rows.replace(names) : rows.merge(names, sameCluster, overwrite))) {
           return Exit.UNAVAILABLE.code();
         }
       }
-      restoreUsers(client, backup, sameCluster);
-      restoreGrants(client, backup, names);
+      restoreUsers(client, backup, sameCluster, retries);
+      retries.run(() -> restoreGrants(client, backup, names));
       return Exit.OK.code();
     } catch (StoreException e) {
       throw CommandFailed.usage(
@@ -328,12 +334,14 @@ final class RestoreCommand implements Callable<Integer> {
    * Creates the missing users. By default this happens only in a new cluster, because elsewhere a
    * user may have been removed on purpose.
    */
-  private void restoreUsers(CapstanClient client, BackupManifest backup, boolean sameCluster) {
+  private void restoreUsers(
+      CapstanClient client, BackupManifest backup, boolean sameCluster, Retries retries) {
     boolean fullRestore = !sameCluster && !replace && wanted.isEmpty() && as == null;
     if (backup.getUsersCount() == 0 || !(users == null ? fullRestore : users)) {
       return;
     }
-    List<ExportedUser> missing = UserRestore.missing(client, backup.getUsersList());
+    List<ExportedUser> missing =
+        retries.get(() -> UserRestore.missing(client, backup.getUsersList()));
     String names = missing.stream().map(ExportedUser::getName).collect(Collectors.joining(", "));
     if (missing.isEmpty()) {
       return;
@@ -344,7 +352,9 @@ final class RestoreCommand implements Callable<Integer> {
               .formatted(names));
       return;
     }
-    missing.forEach(user -> UserRestore.create(client, user));
+    retries.run(
+        () ->
+            UserRestore.missing(client, missing).forEach(user -> UserRestore.create(client, user)));
     terminal.say("restored users: " + names);
   }
 

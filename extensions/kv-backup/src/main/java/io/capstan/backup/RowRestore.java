@@ -11,7 +11,6 @@ import io.capstan.util.JsonWriter;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -20,6 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /** The step of a restore that writes the rows, into the target keyspaces or their replacements. */
 final class RowRestore {
@@ -28,7 +28,7 @@ final class RowRestore {
   private final FileRestore files;
   private final VersionRestore versions;
   private final Terminal terminal;
-  private final Duration timeout;
+  private final Retries retries;
   private final boolean json;
 
   RowRestore(
@@ -36,13 +36,13 @@ final class RowRestore {
       OpenBackup open,
       FileRestore files,
       Terminal terminal,
-      Duration timeout,
+      Retries retries,
       boolean json) {
     this.client = client;
     this.open = open;
     this.files = files;
     this.terminal = terminal;
-    this.timeout = timeout;
+    this.retries = retries;
     this.json = json;
     this.versions = new VersionRestore(client, open, terminal);
   }
@@ -56,8 +56,9 @@ final class RowRestore {
       String name = each.getValue();
       boolean ingests =
           files.resumes(source, name)
-              || (candidates.contains(source) && mayClose(source, name, sameCluster, overwrite));
-      prepare(source, name, sameCluster);
+              || (candidates.contains(source)
+                  && retries.get(() -> mayClose(source, name, sameCluster, overwrite)));
+      retries.run(() -> prepare(source, name, sameCluster));
       if (ingests) {
         files.begin(source, name);
       }
@@ -135,14 +136,13 @@ final class RowRestore {
     Map<String, Keyspace> sources = new LinkedHashMap<>();
     names.forEach((source, name) -> sources.put(TargetKeyspaces.temporaryName(name), source));
     List<String> temporary = List.copyOf(sources.keySet());
-    TargetKeyspaces.dropTemporary(
-        client,
-        temporary,
+    Predicate<Keyspace> stale =
         left ->
             !isResumable(left)
                 || !files.resumes(
-                    Objects.requireNonNull(sources.get(left.getName())), left.getName()),
-        terminal);
+                    Objects.requireNonNull(sources.get(left.getName())), left.getName());
+    // This must succeed, or the rows of an earlier attempt would be swapped in.
+    retries.run(() -> TargetKeyspaces.drop(client, temporary, stale));
     try {
       Set<Keyspace> candidates = files.candidates(names.keySet());
       List<Replacement> replacements = new ArrayList<>();
@@ -176,9 +176,10 @@ final class RowRestore {
       throws IOException, InterruptedException {
     String staging = TargetKeyspaces.temporaryName(name);
     terminal.say("restoring %s as %s".formatted(name, staging));
-    TargetKeyspaces.makeReplacement(client, source, staging, name);
-    versions.raiseReplacement(source, staging, name);
-    Keyspace made = await(client.admin().latestCluster()).keyspace(staging).orElseThrow();
+    retries.run(() -> TargetKeyspaces.makeReplacement(client, source, staging, name));
+    retries.run(() -> versions.raiseReplacement(source, staging, name));
+    Keyspace made =
+        retries.get(() -> await(client.admin().latestCluster()).keyspace(staging).orElseThrow());
     if (ingests || made.hasLoad()) {
       files.begin(source, staging);
     }
@@ -190,32 +191,40 @@ final class RowRestore {
   }
 
   private void swap(Replacement replacement) {
+    String name = replacement.name();
+    Keyspace staging = replacement.staging();
     // Raise the versions again, above any that the live keyspace issued during the load.
-    versions.raiseReplacement(
-        replacement.source(), replacement.staging().getName(), replacement.name());
-    var unused = await(client.admin().replaceKeyspace(replacement.name(), replacement.staging()));
-    print(replacement.name(), replacement.restored());
+    // A retry repeats that, unless the swap that timed out has taken effect.
+    retries.run(
+        () -> {
+          if (await(client.admin().latestCluster()).keyspace(staging.getName()).isPresent()) {
+            versions.raiseReplacement(replacement.source(), staging.getName(), name);
+          }
+          var unused = await(client.admin().replaceKeyspace(name, staging));
+        });
+    print(name, replacement.restored());
   }
 
   private Restored ingest(Keyspace source, String name) throws IOException {
     Restored restored = files.fill(name);
-    TargetKeyspaces.alter(client, name, source.getOptions());
+    retries.run(() -> TargetKeyspaces.alter(client, name, source.getOptions()));
     return restored;
   }
 
   private Optional<Restored> put(Keyspace keyspace, String name, String retry)
       throws IOException, InterruptedException {
-    int format = client.cluster().toCompletableFuture().join().toProto().getFormat();
+    int format = retries.get(() -> await(client.cluster()).toProto().getFormat());
     KeyspaceRows rows =
         open.rows(
             keyspace,
-            client.keyspaceAsync(name).clusterClock().toCompletableFuture().join(),
+            retries.get(() -> await(client.keyspaceAsync(name).clusterClock())),
             Feature.CRDT_STATES.isIn(format));
-    Loaded loaded = new RowLoad(terminal, timeout, retry).run(client.keyspaceAsync(name), rows);
+    Loaded loaded =
+        new RowLoad(terminal, retries.timeout(), retry).run(client.keyspaceAsync(name), rows);
     if (!loaded.complete()) {
       return Optional.empty();
     }
-    TargetKeyspaces.alter(client, name, keyspace.getOptions());
+    retries.run(() -> TargetKeyspaces.alter(client, name, keyspace.getOptions()));
     return Optional.of(new Restored(loaded.rows(), rows.expired()));
   }
 

@@ -75,13 +75,18 @@ final class TargetKeyspaces {
   }
 
   /** Drops those of the named keyspaces that exist and are {@code unwanted}. */
+  static void drop(CapstanClient client, List<String> names, Predicate<Keyspace> unwanted) {
+    ClusterView cluster = client.admin().latestCluster().toCompletableFuture().join();
+    names.stream()
+        .filter(name -> cluster.keyspace(name).filter(unwanted).isPresent())
+        .forEach(name -> client.admin().dropKeyspace(name).toCompletableFuture().join());
+  }
+
+  /** Works like {@link #drop}, but only warns of a failure. */
   static void dropTemporary(
       CapstanClient client, List<String> names, Predicate<Keyspace> unwanted, Terminal terminal) {
     try {
-      ClusterView cluster = client.admin().latestCluster().toCompletableFuture().join();
-      names.stream()
-          .filter(name -> cluster.keyspace(name).filter(unwanted).isPresent())
-          .forEach(name -> client.admin().dropKeyspace(name).toCompletableFuture().join());
+      drop(client, names, unwanted);
     } catch (CompletionException e) {
       terminal.warn(
           "temporary keyspaces may be left: %s (%s)"
