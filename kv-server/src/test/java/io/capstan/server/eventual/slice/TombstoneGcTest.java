@@ -214,6 +214,19 @@ class TombstoneGcTest {
   }
 
   @Test
+  void aRoundThatBlocksARestoreIsAbandonedAtOnce() throws Exception {
+    closed.close(KEYSPACE, 1, PurgeHorizon.ofAll(70));
+    ClusterMetadata.Builder loading = view.get().metadata().toBuilder();
+    for (var keyspace : loading.getKeyspacesBuilderList()) {
+      keyspace.getLoadBuilder().setId(1);
+    }
+    view.advance(loading.setEpoch(loading.getEpoch() + 1).build());
+    nanos.incrementAndGet();
+    rounds.abandonOverdue();
+    assertEquals(70, view.get().abandonedMillis(KEYSPACE));
+  }
+
+  @Test
   void aRoundIsRenewedDuringALongComparison() throws Exception {
     rounds.run();
     assertEquals(replicas.size(), closings);
