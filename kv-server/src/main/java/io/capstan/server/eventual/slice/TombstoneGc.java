@@ -119,8 +119,13 @@ public final class TombstoneGc {
     if (!state.formed()) {
       return;
     }
+    List<ClosedStamps.Overdue> late = closings.overdue(DECIDED_WITHIN);
     try {
-      for (ClosedStamps.Overdue overdue : closings.overdue(DECIDED_WITHIN)) {
+      for (ClosedStamps.Overdue overdue : closings.overdue(Duration.ZERO)) {
+        // No round can commit during a restore, and its closed slices may refuse the rows.
+        if (!late.contains(overdue) && !state.isLoading(overdue.keyspaceIncarnation())) {
+          continue;
+        }
         var unused =
             timeout.answer(
                 decisions.propose(
