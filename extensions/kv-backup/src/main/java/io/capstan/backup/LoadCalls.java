@@ -27,6 +27,10 @@ import java.util.function.BooleanSupplier;
  * The requests of a restore that ingests files, and their retries. Thread-safe; the methods block.
  */
 final class LoadCalls {
+  static final long FIRST_CHUNK_BYTES = 256 << 10;
+
+  private static final long CHUNK_BYTES_MIN = 64 << 10;
+  private static final Duration CHUNK_TIME = Duration.ofSeconds(5);
   private static final Duration PAUSE = Duration.ofMillis(250);
   private static final long SUSPENSION_NANOS_MIN = Duration.ofSeconds(2).toNanos();
 
@@ -166,14 +170,23 @@ final class LoadCalls {
       throws IOException {
     Collection<String> receivers = nodes;
     long offset = 0;
+    long bytesMax = FIRST_CHUNK_BYTES;
     while (offset < file.size() && !receivers.isEmpty()) {
-      Chunk chunk = Chunks.read(file.path(), offset);
+      long start = ticker.nanos();
+      Chunk chunk = Chunks.read(file.path(), offset, bytesMax);
       var request = LoadRequest.newBuilder().setFile(last.getFile());
       request.getUploadBuilder().setOffset(offset).setChunk(chunk);
       receivers = askAll(cluster, receivers, request.build()).keySet();
       offset += chunk.getData().size();
+      bytesMax = nextChunkBytes(chunk.getData().size(), Duration.ofNanos(ticker.nanos() - start));
     }
     return askAll(cluster, receivers, last).keySet();
+  }
+
+  /** Returns a size that a node with a low background rate accepts well within the deadline. */
+  static long nextChunkBytes(long sentBytes, Duration took) {
+    return Math.max(
+        CHUNK_BYTES_MIN, sentBytes * CHUNK_TIME.toMillis() / Math.max(1, took.toMillis()));
   }
 
   /** Returns the error for an attempt that too few nodes have accepted. */

@@ -28,8 +28,13 @@ public final class Chunks {
 
   /** Reads just under 1 MiB of a file. The data is empty at the end of the file. */
   public static Chunk read(Path file, long offset) throws IOException {
+    return read(file, offset, Long.MAX_VALUE);
+  }
+
+  /** Works like {@link #read(Path, long)}, but reads at most {@code bytesMax}. */
+  public static Chunk read(Path file, long offset, long bytesMax) throws IOException {
     try (FileChannel channel = FileChannel.open(file)) {
-      long left = Math.max(0, channel.size() - offset);
+      long left = Math.min(bytesMax, Math.max(0, channel.size() - offset));
       ByteBuffer data = ByteBuffer.allocate((int) Math.min(RocksCheckpoint.CHUNK_BYTES, left));
       channel.position(offset);
       while (data.hasRemaining() && channel.read(data) >= 0) {
