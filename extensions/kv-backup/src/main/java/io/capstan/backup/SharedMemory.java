@@ -1,8 +1,9 @@
 package io.capstan.backup;
 
 import com.sun.management.OperatingSystemMXBean;
+import io.capstan.backup.storage.ScratchDirectory;
+import java.io.IOException;
 import java.lang.management.ManagementFactory;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
@@ -22,8 +23,17 @@ final class SharedMemory {
 
   /** Returns the directory, unless it is missing or the machine or container is small. */
   static Optional<Path> ifAmple() {
-    return Optional.of(DIRECTORY)
-        .filter(Files::isWritable)
+    return ifAmple(DIRECTORY);
+  }
+
+  static Optional<Path> ifAmple(Path candidate) {
+    try {
+      // This deletes the files of a killed restore, which may be why space is short.
+      new ScratchDirectory(candidate).close();
+    } catch (IOException unusable) {
+      return Optional.empty();
+    }
+    return Optional.of(candidate)
         .filter(
             directory ->
                 directory.toFile().getUsableSpace() >= SPACE_BYTES_MIN
