@@ -17,6 +17,7 @@ import io.capstan.client.merge.AsyncSets;
 import io.capstan.client.merge.AsyncSiblings;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Kv;
+import io.capstan.client.shell.Output;
 import io.capstan.client.shell.Terminal;
 import io.capstan.error.CapstanException;
 import io.capstan.runtime.Clocks;
@@ -30,7 +31,9 @@ import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Mode;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -341,6 +344,20 @@ class FileRestoreTest {
     client.keyspace(staging).put(bytes("leftover"), KEY);
     replaceWithOutageAfter("initial shard count");
     assertEquals(SAVED.get("strong"), rows(client, "strong"));
+  }
+
+  @Test
+  void progressNamesTheTargetKeyspace() {
+    var output = new ByteArrayOutputStream();
+    var terminal =
+        new Terminal(
+            InputStream.nullInputStream(),
+            new Output(output),
+            new PrintStream(output, true, UTF_8),
+            new Terminal.Interactive(true, true, true),
+            Map.of());
+    assertEquals(0, replaceFromBackup(terminal, "one"), () -> output.toString(UTF_8));
+    assertTrue(output.toString(UTF_8).contains("%  restoring one,"), output.toString(UTF_8));
   }
 
   /** Replaces "strong". Two nodes are down from a message until the command reports a failure. */
