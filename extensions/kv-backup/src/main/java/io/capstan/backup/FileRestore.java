@@ -142,11 +142,16 @@ final class FileRestore implements AutoCloseable {
 
   /** Sends the rows that a closed keyspace lacks. */
   Restored fill(String name) throws IOException {
+    return fill(name, name);
+  }
+
+  /** Fills a keyspace, and shows the progress under the name that it will finally have. */
+  Restored fill(String name, String finalName) throws IOException {
     Load load = Objects.requireNonNull(loads.get(name));
     var unused = calls.retrying(stale -> calls.refresh());
     try (var scratch = new ScratchDirectory(uploads);
         Progress progress = Progress.logging(terminal, Ticker.system())) {
-      progress.begin("restoring " + load.source().getName(), backup.bytes(load.source()));
+      progress.begin("restoring " + finalName, backup.bytes(load.source()));
       return load.source().getMode() == Mode.MODE_STRONG
           ? new ShardUpload(calls, load, progress).run(backup, scratch.path())
           : new SliceUpload(calls, load, progress, backup, scratch.path()).run();

@@ -67,7 +67,7 @@ final class RowRestore {
     for (Map.Entry<Keyspace, String> each : names.entrySet()) {
       if (files.isClosed(each.getValue())) {
         terminal.say("restoring " + each.getValue());
-        ingested.put(each.getValue(), ingest(each.getKey(), each.getValue()));
+        ingested.put(each.getValue(), ingest(each.getKey(), each.getValue(), each.getValue()));
       }
     }
     // Puts come last, because only --overwrite resumes a restore once they have begun.
@@ -185,7 +185,7 @@ final class RowRestore {
     }
     Optional<Restored> restored =
         files.isClosed(staging)
-            ? Optional.of(ingest(source, staging))
+            ? Optional.of(ingest(source, staging, name))
             : put(source, staging, "run the same command again");
     return restored.map(rows -> new Replacement(source, made, name, rows));
   }
@@ -205,8 +205,8 @@ final class RowRestore {
     print(name, replacement.restored());
   }
 
-  private Restored ingest(Keyspace source, String name) throws IOException {
-    Restored restored = files.fill(name);
+  private Restored ingest(Keyspace source, String name, String finalName) throws IOException {
+    Restored restored = files.fill(name, finalName);
     retries.run(() -> TargetKeyspaces.alter(client, name, source.getOptions()));
     return restored;
   }
