@@ -22,6 +22,7 @@ import io.capstan.server.eventual.replica.WriterThreads;
 import io.capstan.server.node.scheduling.DiskStalls;
 import io.capstan.server.storage.IoBudget;
 import io.capstan.server.storage.MemoryRowStore;
+import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.StoreException;
 import io.capstan.server.testing.Await;
@@ -31,6 +32,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -117,6 +119,17 @@ class DeferredWritesTest {
     assertResultsAroundRowFive();
   }
 
+  @Test
+  void aWriteToAMergedSliceNeedsNoLookupWhileItsMoveContinues() throws Exception {
+    var unused = write(row(5));
+    replica.merge(SLICE);
+    disk.deferredReads.set(0);
+
+    assertResultsAroundRowFive();
+
+    assertEquals(0, disk.deferredReads.get());
+  }
+
   private void assertResultsAroundRowFive() {
     assertEquals(new Stored(Fate.SUPERSEDED, true), write(Row.tombstone(stamp(4))));
     assertEquals(new Stored(Fate.STORED, true), write(Row.tombstone(stamp(6))));
@@ -182,10 +195,14 @@ class DeferredWritesTest {
   /** A store that loses its unsynced writes when it is reopened. */
   private static final class Disk implements RowStore {
     private volatile MemoryRowStore rows = new MemoryRowStore();
+    final AtomicInteger deferredReads = new AtomicInteger();
     volatile boolean isFailing;
 
     @Override
     public byte @Nullable [] get(byte[] key) {
+      if (RowKey.Kind.DEFERRED.isKindOf(key)) {
+        deferredReads.incrementAndGet();
+      }
       return rows.get(key);
     }
 
