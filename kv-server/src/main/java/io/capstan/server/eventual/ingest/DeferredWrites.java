@@ -74,12 +74,14 @@ public final class DeferredWrites extends GuardedReplica {
     backlogs.putIfAbsent(slice, new Backlog());
   }
 
-  /** Reads the key on the calling thread if its slice is arriving or has deferred writes. */
+  /** Reads the key on the calling thread if its slice awaits rows or has deferred writes. */
   @Override
   public CompletionStage<Stored> store(ReplicaKey key, Row row) {
     long arrival = arrivals.id(key.slice());
-    boolean hasOnePlace =
-        arrival == Arrivals.NONE && !hasDeferred(key.keyspaceIncarnation(), key.slice());
+    boolean mayDefer =
+        arrival != Arrivals.NONE
+            && !hasEnded(new KeyspaceSlice(key.keyspaceIncarnation(), key.slice()), arrival);
+    boolean hasOnePlace = !mayDefer && !hasDeferred(key.keyspaceIncarnation(), key.slice());
     Row before = hasOnePlace || row.isCrdt() || !isReachable() ? null : rows.latest(key);
     CompletionStage<Stored> result = storeOrDefer(key, row, arrival);
     return before == null ? result : result.thenApply(stored -> corrected(stored, before, row));
