@@ -202,6 +202,7 @@ public final class RaftCluster implements AutoCloseable {
   /** Starts another node, whose replica can be added to the voters. */
   public Node startNewcomer(String id) throws IOException {
     Node node = node(id, directory);
+    node.settings = node("n1").settings;
     RaftHost host = host(node, node.settings, Disk::counter);
     host.start();
     var unused = host.openToJoin(LINEAGE);

@@ -26,7 +26,7 @@ class VoterChangeTest {
 
   @BeforeEach
   void start() {
-    cluster = new RaftCluster(directory).startAll();
+    cluster = new RaftCluster(directory).withStableLeader().startAll();
     for (int i = 0; i < 20; i++) {
       cluster.submit("e" + i);
     }
