@@ -8,6 +8,7 @@ import io.capstan.backup.v1.StoredCheckpoint;
 import io.capstan.backup.v1.StoredFile;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.protocol.EventualTags;
+import io.capstan.ring.KeyspaceIncarnations;
 import io.capstan.util.Sha256;
 import java.io.IOException;
 import java.util.regex.Pattern;
@@ -20,6 +21,9 @@ final class Manifests {
   /** The format in which a checkpoint may contain rows that belong to another shard. */
   private static final int FORMAT_WITH_SPLITS = 2;
 
+  /** Format 2 with EVENTUAL hash tags, which earlier releases cannot restore. */
+  private static final int FORMAT_WITH_EVENTUAL_TAGS = 3;
+
   private static final String HASH = "# sha256 ";
   private static final Pattern PLAIN_NAME = Pattern.compile("\\w[\\w.-]*");
   private static final Pattern NUMBERED_POLICY = Pattern.compile("\n  16: \\{([^}]*)");
@@ -27,6 +31,9 @@ final class Manifests {
   private Manifests() {}
 
   static int formatOf(ClusterView cluster) {
+    if (cluster.keyspaces().stream().anyMatch(each -> KeyspaceIncarnations.hasEventualTags(each.getIncarnation()))) {
+      return FORMAT_WITH_EVENTUAL_TAGS;
+    }
     return cluster.layout().hasChanged() ? FORMAT_WITH_SPLITS : FORMAT;
   }
 
@@ -40,11 +47,7 @@ final class Manifests {
   }
 
   static byte[] toBytes(BackupManifest manifest) {
-    BackupManifest.Builder stored = manifest.toBuilder();
-    if (manifest.hasCluster()) {
-      stored.setCluster(EventualTags.hideForBackup(manifest.getCluster()));
-    }
-    byte[] text = TextFormat.printer().printToString(stored).getBytes(UTF_8);
+    byte[] text = TextFormat.printer().printToString(manifest).getBytes(UTF_8);
     byte[] last = (HASH + Sha256.hex(text) + "\n").getBytes(UTF_8);
     byte[] all = new byte[text.length + last.length];
     System.arraycopy(text, 0, all, 0, text.length);
@@ -69,10 +72,10 @@ final class Manifests {
         .setAllowUnknownFields(true)
         .build()
         .merge(withFieldNames(text), manifest);
-    if (manifest.getFormat() != FORMAT && manifest.getFormat() != FORMAT_WITH_SPLITS) {
+    if (manifest.getFormat() < FORMAT || manifest.getFormat() > FORMAT_WITH_EVENTUAL_TAGS) {
       throw new IOException(
           "it has format %d, but this kv supports formats up to %d: use a later release"
-              .formatted(manifest.getFormat(), FORMAT_WITH_SPLITS));
+              .formatted(manifest.getFormat(), FORMAT_WITH_EVENTUAL_TAGS));
     }
     requirePlainNames(manifest);
     if (manifest.hasCluster()) {

@@ -73,11 +73,11 @@ class ManifestsTest {
 
   @Test
   void aNewerFormatIsRefusedWithItsNumber() {
-    BackupManifest later = MANIFEST.toBuilder().setFormat(3).build();
+    BackupManifest later = MANIFEST.toBuilder().setFormat(4).build();
 
     String refusal = refusal(new String(Manifests.toBytes(later), UTF_8));
 
-    assertTrue(refusal.contains("format 3, but this kv supports formats up to 2"), refusal);
+    assertTrue(refusal.contains("format 4, but this kv supports formats up to 3"), refusal);
   }
 
   @Test

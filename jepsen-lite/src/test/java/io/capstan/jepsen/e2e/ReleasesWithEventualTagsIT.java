@@ -63,12 +63,15 @@ class ReleasesWithEventualTagsIT {
       String own = backups + release;
       earlier(release, true, "backup", "create", own);
       assertRefused(release, "backup", "restore", own, FEED, "--as=own-" + release);
-      assertRefused(release, "backup", "restore", backups, FEED, "--as=by-" + release);
+      String refusal = earlier(release, false, "backup", "restore", backups, FEED, "--as=other");
+      assertTrue(refusal.contains("use a later release"), refusal);
       current("backup", "restore", own, FEED, "--as=from-" + release);
       assertRestored(client, "from-" + release);
-      earlier(release, true, "backup", "restore", backups, "--keyspace=eventual");
+      earlier(release, true, "backup", "restore", own, "--keyspace=eventual");
     }
-    assertRefused(Releases.THIRD, "backup", "restore", backups, FEED, "--replace");
+    assertRefused(Releases.THIRD, "backup", "restore", backups + Releases.THIRD, FEED, "--replace");
+    current("backup", "restore", backups, FEED, "--as=copy");
+    assertRestored(client, "copy");
     assertRestored(client, "feed");
   }
 
