@@ -1,11 +1,14 @@
 package io.capstan.sim;
 
 import com.google.protobuf.ByteString;
+import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.StoreException;
 import io.capstan.server.storage.files.FileOps;
+import io.capstan.version.Stamp;
+import io.capstan.version.Version;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -127,6 +130,27 @@ final class SimulatedDisk implements RowStore, FileOps {
   /** Returns true if a row has the given version, and would not have it after a crash. */
   boolean isUnsynced(byte[] key, ByteString version) {
     return has(rows, key, version) && !has(rows.afterCrash(), key, version);
+  }
+
+  /**
+   * Returns true if a write is stored or deferred, and a crash would leave neither it nor a later
+   * one. A merge or a duplicate can store a second copy that is not synced yet.
+   */
+  boolean isUnsyncedWrite(byte[] key, ByteString version) {
+    byte[] deferred = DiskWatch.deferredKey(key);
+    if (!has(rows, key, version) && !has(rows, deferred, version)) {
+      return false;
+    }
+    RowStore durable = rows.afterCrash();
+    return !covers(durable, key, version) && !covers(durable, deferred, version);
+  }
+
+  private static boolean covers(RowStore store, byte[] key, ByteString version) {
+    byte[] value = store.get(key);
+    return value != null
+        && LastWriteWins.stamp(RowCodec.decode(key, value))
+                .compareTo((Stamp) Version.parse(version.toByteArray()))
+            >= 0;
   }
 
   private static boolean has(RowStore store, byte[] key, ByteString version) {

@@ -306,8 +306,11 @@ final class SimulatedNode {
     }
     BiConsumer<ByteString, ReplicaRow> check =
         (key, row) -> {
-          if (disk.isUnsynced(
-              ReplicaKey.of(request.getKeyspaceIncarnation(), key).toBytes(), row.getVersion())) {
+          byte[] diskKey = ReplicaKey.of(request.getKeyspaceIncarnation(), key).toBytes();
+          boolean isWrite = request.hasMutation() || request.hasMutations();
+          if (isWrite
+              ? disk.isUnsyncedWrite(diskKey, row.getVersion())
+              : disk.isUnsynced(diskKey, row.getVersion())) {
             cluster
                 .judge()
                 .violated(
