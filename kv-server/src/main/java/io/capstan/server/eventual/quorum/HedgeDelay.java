@@ -11,10 +11,11 @@ import java.util.concurrent.TimeUnit;
  * Thread-safe.
  */
 final class HedgeDelay {
-  private static final int FACTOR_MAX = 10;
   private static final long WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private final long configuredNanos;
+  private final long maxNanos;
+  private final long memoryNanos;
   private final Map<String, Times> replicas = new ConcurrentHashMap<>();
   private volatile long computedAt;
   private volatile long nanos;
@@ -27,7 +28,21 @@ final class HedgeDelay {
     }
   }
 
-  HedgeDelay(Duration configured, long nowNanos) {
+  static HedgeDelay ofPointReads(Duration configured, long nowNanos) {
+    return new HedgeDelay(configured, 10 * configured.toNanos(), WINDOW_NANOS, nowNanos);
+  }
+
+  /**
+   * Pages are rarer than point reads, and have a queue of their own. Their delay has no limit:
+   * beyond one, every replica would read every page, and that load would keep the queues full.
+   */
+  static HedgeDelay ofPages(Duration configured, long nowNanos) {
+    return new HedgeDelay(configured, Long.MAX_VALUE, 4 * WINDOW_NANOS, nowNanos);
+  }
+
+  private HedgeDelay(Duration configured, long maxNanos, long memoryNanos, long nowNanos) {
+    this.maxNanos = maxNanos;
+    this.memoryNanos = memoryNanos;
     this.configuredNanos = configured.toNanos();
     this.nanos = configuredNanos;
     this.computedAt = nowNanos;
@@ -41,14 +56,14 @@ final class HedgeDelay {
   long nanos(long nowNanos) {
     if (nowNanos - computedAt > WINDOW_NANOS) {
       computedAt = nowNanos;
-      replicas.values().removeIf(times -> nowNanos - times.at > WINDOW_NANOS);
+      replicas.values().removeIf(times -> nowNanos - times.at > memoryNanos);
       long[] queuing =
           replicas.values().stream()
               .mapToLong(times -> times.smoothed - times.shortest)
               .sorted()
               .toArray();
       long median = queuing.length == 0 ? 0 : queuing[(queuing.length - 1) / 2];
-      nanos = Math.max(configuredNanos, Math.min(4 * median, FACTOR_MAX * configuredNanos));
+      nanos = Math.max(configuredNanos, Math.min(4 * median, maxNanos));
     }
     return nanos;
   }

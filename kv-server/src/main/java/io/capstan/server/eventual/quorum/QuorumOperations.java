@@ -37,6 +37,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
   private final Ticker ticker;
   private final ReplicaTimes times;
   private final HedgeDelay hedgeDelay;
+  private final HedgeDelay pageHedgeDelay;
   private final IntPredicate hasRegisters;
   private final InFlightRuns runs;
   private final Confirmations confirmations;
@@ -63,7 +64,8 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
     this.hints = hints;
     this.ticker = ticker;
     this.times = new ReplicaTimes(ticker);
-    this.hedgeDelay = new HedgeDelay(hedgeAfter, ticker.nanos());
+    this.hedgeDelay = HedgeDelay.ofPointReads(hedgeAfter, ticker.nanos());
+    this.pageHedgeDelay = HedgeDelay.ofPages(hedgeAfter, ticker.nanos());
     this.runs = new InFlightRuns(ticker, timers);
     this.confirmations = new Confirmations(ticker);
     this.memory = bytes -> true;
@@ -74,17 +76,22 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
     this(
         all,
         node -> all.replicas.apply(node).map(replica -> wrapper.apply(node, replica)),
-        all.memory);
+        all.memory,
+        all.hedgeDelay);
   }
 
   private QuorumOperations(
-      QuorumOperations all, Function<String, Optional<Replica>> replicas, LongPredicate memory) {
+      QuorumOperations all,
+      Function<String, Optional<Replica>> replicas,
+      LongPredicate memory,
+      HedgeDelay hedgeDelay) {
     this.replicas = replicas;
     this.memory = memory;
     this.hints = all.hints;
     this.ticker = all.ticker;
     this.times = all.times;
-    this.hedgeDelay = all.hedgeDelay;
+    this.hedgeDelay = hedgeDelay;
+    this.pageHedgeDelay = all.pageHedgeDelay;
     this.hasRegisters = all.hasRegisters;
     this.runs = all.runs;
     this.confirmations = all.confirmations;
@@ -108,7 +115,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
 
   @Override
   public SliceQuorums charging(LongPredicate memory) {
-    return new QuorumOperations(this, replicas, memory);
+    return new QuorumOperations(this, replicas, memory, hedgeDelay);
   }
 
   @Override
@@ -183,9 +190,11 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
       PageRequest request, Collection<PageQuorum.Need> needs, long deadlineNanos) {
     long millis = Math.max(1, Duration.ofNanos(deadlineNanos - ticker.nanos()).toMillis());
     PageRequest limited = request.within(millis);
+    QuorumOperations scans = new QuorumOperations(this, replicas, memory, pageHedgeDelay);
     return request.inline() && needs.size() == 1 && needs.iterator().next().count() == 1
-        ? nearestPage(limited, needs.iterator().next(), deadlineNanos)
-        : readInBulk(replica -> replica.page(limited), RowPage::footprint, needs, deadlineNanos);
+        ? scans.nearestPage(limited, needs.iterator().next(), deadlineNanos)
+        : scans.readInBulk(
+            replica -> replica.page(limited), RowPage::footprint, needs, deadlineNanos);
   }
 
   /** Reads one replica's page, without a state machine or timer if the nearest responds at once. */

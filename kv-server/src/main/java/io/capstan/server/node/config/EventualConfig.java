@@ -67,7 +67,7 @@ public record EventualConfig(
           ValueTypes.duration("1ms", "1min"),
           "20ms",
           "how long a read waits for missing answers before it asks one more replica for each of"
-              + " them; repeated after each such wait; up to ten times as long while most replicas are overloaded",
+              + " them; repeated after each such wait; up to ten times as long, and longer for scans, while most replicas are overloaded",
           "longer than a healthy replica needs, so few reads are sent twice");
 
   static final Setting<Duration> COMPARE_INTERVAL =

@@ -14,7 +14,7 @@ public record ThreadCounts(int cpus) {
 
   /** Returns the threads that read pages of EVENTUAL rows, and may wait for the disk. */
   public int readers() {
-    return within(2, cpus, 32);
+    return within(4, 2 * cpus, 64);
   }
 
   /** Returns the threads that write EVENTUAL rows. */

@@ -9,7 +9,7 @@ class HedgeDelayTest {
   private static final long MILLI = 1_000_000;
   private static final long NOW = 1000 * MILLI;
 
-  private final HedgeDelay delay = new HedgeDelay(Duration.ofMillis(20), 0);
+  private final HedgeDelay delay = HedgeDelay.ofPointReads(Duration.ofMillis(20), 0);
 
   @Test
   void growsToItsLimitWhileMostReplicasQueueAndThenReturns() {

@@ -46,6 +46,7 @@ class QuorumOperationsTest {
   private final FakeReplica c = new FakeReplica();
   private final Map<String, FakeReplica> replicas = Map.of("a", a, "b", b, "c", c);
   private final AtomicLong nanos = new AtomicLong();
+  private volatile Duration pageTime = Duration.ZERO;
   private final Ticker ticker = nanos::get;
   private final ScheduledExecutorService timers = Threads.scheduler("test-timer");
   private final HintStore hints = new HintStore(a.store, a.writer(), 2, 1 << 20, () -> true);
@@ -59,7 +60,19 @@ class QuorumOperationsTest {
   }
 
   private Optional<Replica> replica(String node) {
-    return Optional.ofNullable(replicas.get(node));
+    return Optional.ofNullable(replicas.get(node))
+        .map(each -> pageTime.isZero() ? each : new SlowPages(each));
+  }
+
+  private final class SlowPages extends ForwardingReplica {
+    SlowPages(Replica replica) {
+      super(replica);
+    }
+
+    @Override
+    public CompletionStage<RowPage> page(PageRequest request) {
+      return after(pageTime, super.page(request));
+    }
   }
 
   @AfterEach
@@ -207,6 +220,27 @@ class QuorumOperationsTest {
     assertEquals(Set.of("b", "c"), Await.result(page(2).toCompletableFuture()).keySet());
     b.outOfReach(true);
     assertEquals(Set.of("c"), Await.result(page(1).toCompletableFuture()).keySet());
+  }
+
+  @Test
+  void pagesAreNotHedgedWhileAllReplicasQueueThem() {
+    Await.result(page(3));
+    pageTime = Duration.ofMillis(400);
+    for (int i = 0; i < 20; i++) {
+      Await.result(page(3));
+      Await.result(read(3, SessionFloor.NONE));
+    }
+    pageTime = Duration.ZERO;
+    replicas.values().forEach(replica -> replica.mute(true));
+
+    var unused = page(1);
+    Duration wait = Duration.ofSeconds(1);
+    // This read's deadline proves that a sweep has seen the page.
+    var read =
+        quorum.read(KEY, List.of("a"), 1, SessionFloor.NONE, ticker.nanos() + wait.toNanos());
+    assertEquals(Failure.UNAVAILABLE, failure(after(wait, read)));
+
+    assertEquals(0, b.unanswered() + c.unanswered());
   }
 
   @Test
