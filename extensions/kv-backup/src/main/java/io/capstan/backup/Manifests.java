@@ -31,7 +31,8 @@ final class Manifests {
   private Manifests() {}
 
   static int formatOf(ClusterView cluster) {
-    if (cluster.keyspaces().stream().anyMatch(each -> KeyspaceIncarnations.hasEventualTags(each.getIncarnation()))) {
+    if (cluster.keyspaces().stream()
+        .anyMatch(each -> KeyspaceIncarnations.hasEventualTags(each.getIncarnation()))) {
       return FORMAT_WITH_EVENTUAL_TAGS;
     }
     return cluster.layout().hasChanged() ? FORMAT_WITH_SPLITS : FORMAT;
