@@ -35,7 +35,7 @@ public final class StampIndex {
   private static final int PAYLOAD_BYTES = 2 * Long.BYTES + Integer.BYTES;
 
   /**
-   * What a writer must know about a row that it replaces.
+   * The metadata of a stored row, which suffices to replace it.
    *
    * @param header the row without its value
    * @param sum the row's contribution to its Merkle tree
