@@ -134,6 +134,13 @@ public enum Failure {
       FINAL,
       Exit.REFUSED,
       "A put tried to keep the value or the lease of a row that does not exist."),
+  SNAPSHOT_EXPIRED(
+      ErrorCode.ERROR_CODE_SNAPSHOT_EXPIRED,
+      Status.Code.OUT_OF_RANGE,
+      NEVER_HAPPENS,
+      FINAL,
+      Exit.REFUSED,
+      "A held snapshot has exceeded its time or space, or its node has restarted; start the read again."),
   NOT_LEADER(
       ErrorCode.ERROR_CODE_NOT_LEADER,
       Status.Code.UNAVAILABLE,

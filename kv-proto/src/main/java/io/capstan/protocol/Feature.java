@@ -97,6 +97,12 @@ public enum Feature {
       10,
       "a write that keeps the expiry",
       "Writes that [keep the expiry](../guide/expiry.md) are refused. `Keyspace.update` sends the remaining TTL instead, so each update can delay the expiry by its own latency, and detaches the row's lease."),
+  SNAPSHOT_READS(
+      10,
+      "a snapshot read",
+      "Held snapshots are refused, and a STRONG scan page reads each shard separately. A STRONG multi-get of changing rows locks them."),
+  RANGE_LOCKS(10, "a range read in a transaction"),
+  BOUNDED_INCREMENTS(10, "a bounded increment"),
   EVENTUAL_HASH_TAGS(10, "an EVENTUAL keyspace with hash tags"),
   REPEATED_EXPIRY(
       10,

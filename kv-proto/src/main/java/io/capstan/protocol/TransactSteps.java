@@ -15,7 +15,7 @@ public final class TransactSteps {
     return step.getKeyspace().isEmpty() ? header.getKeyspace() : step.getKeyspace();
   }
 
-  /** Returns the step's key, which is empty for a step of an unknown kind. */
+  /** Returns the step's key or its range's prefix. Empty for a step of an unknown kind. */
   public static ByteString key(Transact.Step step) {
     return switch (step.getKindCase()) {
       case PUT -> step.getPut().getKey();
@@ -24,6 +24,9 @@ public final class TransactSteps {
       case INCREMENT -> step.getIncrement().getKey();
       case CHECK -> step.getCheck().getKey();
       case GET -> step.getGet().getKey();
+      case SCAN -> step.getScan().getScan().getPrefix();
+      case CHECK_RANGE -> step.getCheckRange().getPrefix();
+      case BOUNDED_INCREMENT -> step.getBoundedIncrement().getIncrement().getKey();
       case KIND_NOT_SET -> ByteString.EMPTY;
     };
   }
@@ -31,8 +34,8 @@ public final class TransactSteps {
   /** Returns true if the step may change its row, which is assumed of an unknown kind. */
   public static boolean writes(Transact.Step step) {
     return switch (step.getKindCase()) {
-      case PUT, DELETE, COMPARE_AND_SET, INCREMENT, KIND_NOT_SET -> true;
-      case CHECK, GET -> false;
+      case PUT, DELETE, COMPARE_AND_SET, INCREMENT, BOUNDED_INCREMENT, KIND_NOT_SET -> true;
+      case CHECK, GET, SCAN, CHECK_RANGE -> false;
     };
   }
 

@@ -52,7 +52,8 @@ public enum Failure {
   UNAUTHENTICATED,
   PERMISSION_DENIED,
   CLOCK_SKEW,
-  STAMP_TOO_OLD;
+  STAMP_TOO_OLD,
+  SNAPSHOT_EXPIRED;
 
   /** Returns a one-sentence, human-readable description. */
   public String meaning() {

@@ -51,7 +51,7 @@ public final class TransactionRequests {
       case INCREMENT -> single.setIncrement(step.getIncrement());
       case CHECK -> single.setCompareAndSet(condition(step.getCheck()).setDelete(true));
       case GET -> single.setGet(step.getGet());
-      case KIND_NOT_SET -> {}
+      case SCAN, CHECK_RANGE, BOUNDED_INCREMENT, KIND_NOT_SET -> {}
     }
     return single.build();
   }

@@ -74,7 +74,8 @@ public record TransactRoute(Call call, BulkWork work) {
               IncrementResult.newBuilder().setVersion(version).setValue(result.getValue()).build());
       case CHECK -> json -> Json.version(json, version);
       case GET -> json -> Json.row(json, step.getGet().getKey(), result.getRow());
-      case KIND_NOT_SET -> throw new IllegalStateException("a step has no kind");
+      case SCAN, CHECK_RANGE, BOUNDED_INCREMENT, KIND_NOT_SET ->
+          throw new IllegalStateException("a step has no JSON form");
     };
   }
 }
