@@ -1,5 +1,6 @@
 package io.capstan.jepsen.cluster;
 
+import io.capstan.ring.ShardLayout;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.runtime.Ticker;
@@ -41,6 +42,22 @@ public record Resharder(CapstanClient client) {
     ChangeShardsRequest.Builder request = ChangeShardsRequest.newBuilder();
     request.getRebalanceBuilder().setShards(shards);
     queue(request, shards);
+  }
+
+  /** Rebalances a cluster with little data, and blocks until the migrations have finished. */
+  public void rebalanceAndWait(int shards) {
+    requireShardCount(shards);
+    Duration limit = Duration.ofMinutes(Math.max(shards, shards().size()));
+    rebalance(shards);
+    await(shards, limit);
+  }
+
+  /** Throws {@link IllegalArgumentException} unless a cluster can have this many shards. */
+  public static void requireShardCount(int shards) {
+    if (shards < 1 || shards > ShardLayout.SHARDS_MAX) {
+      throw new IllegalArgumentException(
+          "a cluster has 1 to %d shards, not %d".formatted(ShardLayout.SHARDS_MAX, shards));
+    }
   }
 
   /** Sends the request, and repeats it only if a failed attempt turns out to have had no effect. */

@@ -1,5 +1,8 @@
 package io.capstan.jepsen.container;
 
+import com.github.dockerjava.api.command.InspectContainerResponse;
+import io.capstan.client.CapstanClient;
+import io.capstan.jepsen.cluster.Resharder;
 import io.capstan.jepsen.cluster.FreePorts;
 import io.capstan.runtime.Randoms;
 import java.util.List;
@@ -21,6 +24,7 @@ public final class CapstanContainer extends GenericContainer<CapstanContainer> {
   private static final int ADMIN_PORT = 7600;
 
   private final int port = new FreePorts(Randoms.system()).three().client();
+  private int shards = 1;
 
   /**
    * Creates a container without starting it.
@@ -42,6 +46,26 @@ public final class CapstanContainer extends GenericContainer<CapstanContainer> {
     addEnv("CAPSTAN_PORT", Integer.toString(port));
     addEnv("CAPSTAN_INSECURE", "true");
     setWaitStrategy(Wait.forHttp("/ready").forPort(ADMIN_PORT));
+  }
+
+  /**
+   * Splits the node's STRONG keyspaces into this many shards during {@link #start}.
+   *
+   * @throws IllegalArgumentException unless {@code shards} is between 1 and 64
+   */
+  public CapstanContainer withShards(int shards) {
+    Resharder.requireShardCount(shards);
+    this.shards = shards;
+    return this;
+  }
+
+  @Override
+  protected void containerIsStarted(InspectContainerResponse container) {
+    if (shards > 1) {
+      try (CapstanClient client = CapstanClient.builder().seeds(seeds()).build()) {
+        new Resharder(client).rebalanceAndWait(shards);
+      }
+    }
   }
 
   /**

@@ -1,5 +1,7 @@
 package io.capstan.jepsen.junit;
 
+import io.capstan.jepsen.cluster.Resharder;
+import io.capstan.ring.ShardLayout;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.CommandFailed;
@@ -136,8 +138,22 @@ public final class FaultyCluster implements AutoCloseable {
   }
 
   /**
-   * Returns the id of a STRONG keyspace's leader, waiting up to a minute for one. If {@code
-   * strong-shards} configures several shards, returns the leader of the first.
+   * Splits or merges the STRONG shards into {@code shards} equal ones, and blocks until they serve.
+   * Clients keep working meanwhile. As in production, pinned keyspaces and those with history stay
+   * in the first shard. Later tests of this cluster see the change.
+   *
+   * @return this cluster
+   * @throws IllegalArgumentException unless {@code shards} is between 1 and 64
+   * @throws IllegalStateException if the change does not finish, as during a fault
+   */
+  public FaultyCluster reshard(int shards) {
+    new Resharder(client).rebalanceAndWait(shards);
+    awaitReady();
+    return this;
+  }
+
+  /**
+   * Returns the id of a STRONG keyspace's leader, waiting up to a minute for one. If there are several shards, returns the leader of the first.
    *
    * @throws IllegalArgumentException if the keyspace is EVENTUAL and therefore has no leader
    * @throws IllegalStateException if there is no leader after a minute

@@ -1,5 +1,6 @@
 package io.capstan.jepsen.junit;
 
+import io.capstan.jepsen.cluster.Resharder;
 import io.capstan.jepsen.cluster.Directories;
 import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.cluster.SyncDelay;
@@ -27,7 +28,7 @@ final class TestCluster {
   static TestCluster start(String test, CapstanCluster annotation) throws IOException {
     return start(
         test,
-        annotation.nodes(),
+        annotation.nodes(), annotation.shards(),
         annotation.settings(),
         annotation.diskFaults(),
         ServerJvm.ofThisProcess());
@@ -35,22 +36,30 @@ final class TestCluster {
 
   /** Starts nodes with their own class path. This is the entry point of capstan-test. */
   static TestCluster start(
-      String test, int nodes, String[] settings, boolean diskFaults, String classPath)
+      String test, int nodes, int shards, String[] settings, boolean diskFaults, String classPath)
       throws IOException {
-    return start(test, nodes, settings, diskFaults, ServerJvm.of(classPath));
+    return start(test, nodes, shards, settings, diskFaults, ServerJvm.of(classPath));
   }
 
   private static TestCluster start(
-      String test, int nodes, String[] settings, boolean diskFaults, ServerJvm jvm)
+      String test, int nodes, int shards, String[] settings, boolean diskFaults, ServerJvm jvm)
       throws IOException {
     if (nodes < 1) {
       throw new IllegalArgumentException("a cluster needs at least one node, not " + nodes);
     }
+    Resharder.requireShardCount(shards);
     Map<String, String> parsed = Settings.of(settings);
     Path all = Files.createDirectories(output().resolve("capstan-clusters"));
     Path directory = Files.createTempDirectory(all, test + "-");
     ServerJvm chosen = diskFaults ? SyncDelay.install(jvm, directory) : jvm;
-    return new TestCluster(FaultyCluster.start(directory, nodes, chosen, parsed), directory);
+    FaultyCluster cluster = FaultyCluster.start(directory, nodes, chosen, parsed);
+    try {
+      // The default must not merge the shards that the setting strong-shards has created.
+      return new TestCluster(shards == 1 ? cluster : cluster.reshard(shards), directory);
+    } catch (RuntimeException e) {
+      cluster.close();
+      throw e;
+    }
   }
 
   /** Returns the build output directory, or the temporary directory if there is none. */

@@ -1,5 +1,7 @@
 package io.capstan.jepsen.container;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import io.capstan.jepsen.cluster.Resharder;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 
@@ -24,9 +26,10 @@ class CapstanContainerIT {
 
   @Test
   void aClientReadsAndWritesThroughTheContainersSeeds() {
-    try (CapstanContainer container = new CapstanContainer("capstan:latest")) {
+    try (CapstanContainer container = new CapstanContainer("capstan:latest").withShards(2)) {
       container.start();
       try (CapstanClient client = client(container)) {
+        assertEquals(2, new Resharder(client).shards().size());
         for (String name : List.of("strong", "eventual")) {
           Keyspace rows = client.keyspace(name);
           var unused = rows.put(KEY, name.getBytes(UTF_8));

@@ -33,6 +33,12 @@ public @interface CapstanCluster {
   int nodes() default 3;
 
   /**
+   * The number of STRONG shards, from 1 to 64. The cluster is split before the first test, so that
+   * the application meets the behavior of a cluster that has grown. One node can run several shards.
+   */
+  int shards() default 1;
+
+  /**
    * Settings for every node, each written as {@code key=value}. See
    * docs/reference/configuration.md.
    */

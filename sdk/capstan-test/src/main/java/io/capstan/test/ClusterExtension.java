@@ -80,7 +80,7 @@ final class ClusterExtension
       cluster =
           TestCluster.launch(
               context.getRequiredTestClass().getSimpleName(),
-              wanted.nodes(),
+              wanted.nodes(), wanted.shards(),
               wanted.settings(),
               wanted.diskFaults());
       context.getStore(NAMESPACE).put(TestCluster.class, cluster);

@@ -14,7 +14,7 @@ final class Jepsen {
 
   interface TestClusters {
     TestCluster start(
-        String name, int nodes, String[] settings, boolean diskFaults, String classPath)
+        String name, int nodes, int shards, String[] settings, boolean diskFaults, String classPath)
         throws IOException;
   }
 
@@ -36,6 +36,8 @@ final class Jepsen {
     String leader(String keyspace);
 
     List<String> followers(String keyspace);
+
+    FaultyCluster reshard(int shards);
 
     void awaitReady();
 

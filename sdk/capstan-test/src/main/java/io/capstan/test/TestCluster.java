@@ -58,7 +58,7 @@ public final class TestCluster implements AutoCloseable, BeforeEachCallback, Aft
    * @throws IllegalStateException if the cluster does not become ready; the message gives the cause
    */
   public static TestCluster start(int nodes, String... settings) {
-    return launch("cluster", nodes, settings, false);
+    return launch("cluster", nodes, 1, settings, false);
   }
 
   /**
@@ -67,16 +67,16 @@ public final class TestCluster implements AutoCloseable, BeforeEachCallback, Aft
    * @throws IllegalStateException if this is not Linux, or there is no C compiler named {@code cc}
    */
   public static TestCluster startWithDiskFaults(int nodes, String... settings) {
-    return launch("cluster", nodes, settings, true);
+    return launch("cluster", nodes, 1, settings, true);
   }
 
-  static TestCluster launch(String name, int nodes, String[] settings, boolean diskFaults) {
+  static TestCluster launch(String name, int nodes, int shards, String[] settings, boolean diskFaults) {
     Isolation isolation = Isolation.get();
     var clusters = isolation.statics(Jepsen.TestClusters.class, "TestCluster");
     try {
       var cluster =
           new TestCluster(
-              clusters.start(name, nodes, settings, diskFaults, isolation.nodeClassPath()));
+              clusters.start(name, nodes, shards, settings, diskFaults, isolation.nodeClassPath()));
       OPEN.add(cluster);
       return cluster;
     } catch (IOException e) {
@@ -116,8 +116,21 @@ public final class TestCluster implements AutoCloseable, BeforeEachCallback, Aft
   }
 
   /**
-   * Returns the id of a STRONG keyspace's leader, waiting up to a minute for one. If {@code
-   * strong-shards} configures several shards, returns the leader of the first.
+   * Splits or merges the STRONG shards into {@code shards} equal ones, and blocks until they serve.
+   * Clients keep working meanwhile. As in production, pinned keyspaces and those with history stay
+   * in the first shard. Later tests of this cluster see the change.
+   *
+   * @return this cluster
+   * @throws IllegalArgumentException unless {@code shards} is between 1 and 64
+   * @throws IllegalStateException if the change does not finish, as during a fault
+   */
+  public TestCluster reshard(int shards) {
+    var unused = running().reshard(shards);
+    return this;
+  }
+
+  /**
+   * Returns the id of a STRONG keyspace's leader, waiting up to a minute for one. If there are several shards, returns the leader of the first.
    *
    * @throws IllegalArgumentException if the keyspace is EVENTUAL and therefore has no leader
    * @throws IllegalStateException if there is no leader after a minute

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 /** Tests the annotation, and a client that is confined to one side of a partition. */
 @Tag("slow")
 @Tag("tools")
-@CapstanCluster
+@CapstanCluster(shards = 2)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class PartitionIT {
   private static final KeyspaceSpec CARTS =
