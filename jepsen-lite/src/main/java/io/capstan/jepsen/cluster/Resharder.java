@@ -1,8 +1,8 @@
 package io.capstan.jepsen.cluster;
 
-import io.capstan.ring.ShardLayout;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.routing.ClusterView;
+import io.capstan.ring.ShardLayout;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.ChangeShardsRequest;
 import io.capstan.v1.Migration;

@@ -2,8 +2,8 @@ package io.capstan.jepsen.container;
 
 import com.github.dockerjava.api.command.InspectContainerResponse;
 import io.capstan.client.CapstanClient;
-import io.capstan.jepsen.cluster.Resharder;
 import io.capstan.jepsen.cluster.FreePorts;
+import io.capstan.jepsen.cluster.Resharder;
 import io.capstan.runtime.Randoms;
 import java.util.List;
 import org.testcontainers.containers.GenericContainer;

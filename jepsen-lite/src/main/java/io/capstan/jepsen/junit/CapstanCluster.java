@@ -34,7 +34,8 @@ public @interface CapstanCluster {
 
   /**
    * The number of STRONG shards, from 1 to 64. The cluster is split before the first test, so that
-   * the application meets the behavior of a cluster that has grown. One node can run several shards.
+   * the application meets the behavior of a cluster that has grown. One node can run several
+   * shards.
    */
   int shards() default 1;
 

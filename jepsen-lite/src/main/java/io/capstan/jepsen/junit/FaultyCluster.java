@@ -1,13 +1,12 @@
 package io.capstan.jepsen.junit;
 
-import io.capstan.jepsen.cluster.Resharder;
-import io.capstan.ring.ShardLayout;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.jepsen.cluster.ClusterProbe;
 import io.capstan.jepsen.cluster.Keyspaces;
 import io.capstan.jepsen.cluster.ProcessCluster;
+import io.capstan.jepsen.cluster.Resharder;
 import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.cluster.ServerProcess;
 import io.capstan.jepsen.cluster.SyncDelay;
@@ -153,7 +152,8 @@ public final class FaultyCluster implements AutoCloseable {
   }
 
   /**
-   * Returns the id of a STRONG keyspace's leader, waiting up to a minute for one. If there are several shards, returns the leader of the first.
+   * Returns the id of a STRONG keyspace's leader, waiting up to a minute for one. If there are
+   * several shards, returns the leader of the first.
    *
    * @throws IllegalArgumentException if the keyspace is EVENTUAL and therefore has no leader
    * @throws IllegalStateException if there is no leader after a minute

@@ -1,7 +1,7 @@
 package io.capstan.jepsen.junit;
 
-import io.capstan.jepsen.cluster.Resharder;
 import io.capstan.jepsen.cluster.Directories;
+import io.capstan.jepsen.cluster.Resharder;
 import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.cluster.SyncDelay;
 import java.io.IOException;
@@ -28,7 +28,8 @@ final class TestCluster {
   static TestCluster start(String test, CapstanCluster annotation) throws IOException {
     return start(
         test,
-        annotation.nodes(), annotation.shards(),
+        annotation.nodes(),
+        annotation.shards(),
         annotation.settings(),
         annotation.diskFaults(),
         ServerJvm.ofThisProcess());

@@ -1,12 +1,12 @@
 package io.capstan.jepsen.container;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import io.capstan.jepsen.cluster.Resharder;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.capstan.client.CapstanClient;
 import io.capstan.client.Keyspace;
+import io.capstan.jepsen.cluster.Resharder;
 import io.capstan.jepsen.network.docker.Containers;
 import java.time.Duration;
 import java.util.List;

@@ -1,5 +1,6 @@
 package io.capstan.jepsen.e2e;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.capstan.client.CapstanClient;
@@ -9,6 +10,7 @@ import io.capstan.jepsen.cluster.ProcessCluster;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -23,7 +25,8 @@ class AutomaticGrowthIT {
 
   @Test
   void addedNodesGetTheirShareOfShards() {
-    ProcessCluster cluster = lab.cluster(3, Map.of("shard-policy-window", "10s"));
+    ProcessCluster cluster =
+        lab.cluster(3, Map.of("shard-policy-window", "10s", "shard-split-size", "64MiB"));
     CapstanClient client = lab.client(cluster.addresses());
     CheckedRounds workload =
         lab.closing(new CheckedRounds(cluster.addresses(), "strong", CheckedRounds.THIS_RELEASE));
@@ -31,10 +34,18 @@ class AutomaticGrowthIT {
     awaitStatus(cluster, "no change is due");
 
     for (String id : List.of("n4", "n5", "n6")) {
-      cluster.add(cluster.joining(id).with("shard-policy-window", "10s")).start();
+      cluster
+          .add(
+              cluster
+                  .joining(id)
+                  .with("shard-policy-window", "10s")
+                  .with("shard-split-size", "64MiB"))
+          .start();
     }
     cluster.awaitReady();
     admin(cluster, "node add n4 n5 n6");
+    awaitStatus(cluster, "rebalancing to 6 shards waits");
+    addSixteenMebibytes(client);
     Lab.AWAIT.until(
         () -> "there are six shards: " + admin(cluster, "shard policy"),
         Lab.TIMEOUT,
@@ -51,6 +62,15 @@ class AutomaticGrowthIT {
     cluster.nodes().forEach(node -> assertEquals(3, Collections.frequency(replicas, node.id())));
     workload.call();
     awaitStatus(cluster, "no change is due");
+  }
+
+  private static void addSixteenMebibytes(CapstanClient client) {
+    Random random = new Random(1);
+    for (int i = 0; i < 256; i++) {
+      byte[] value = new byte[64 << 10];
+      random.nextBytes(value);
+      var unused = client.keyspace("strong").put(("ballast-" + i).getBytes(UTF_8), value);
+    }
   }
 
   /** Waits until the output of {@code kv admin shard policy} contains a text. */

@@ -80,7 +80,8 @@ final class ClusterExtension
       cluster =
           TestCluster.launch(
               context.getRequiredTestClass().getSimpleName(),
-              wanted.nodes(), wanted.shards(),
+              wanted.nodes(),
+              wanted.shards(),
               wanted.settings(),
               wanted.diskFaults());
       context.getStore(NAMESPACE).put(TestCluster.class, cluster);

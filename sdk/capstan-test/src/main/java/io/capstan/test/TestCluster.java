@@ -70,7 +70,8 @@ public final class TestCluster implements AutoCloseable, BeforeEachCallback, Aft
     return launch("cluster", nodes, 1, settings, true);
   }
 
-  static TestCluster launch(String name, int nodes, int shards, String[] settings, boolean diskFaults) {
+  static TestCluster launch(
+      String name, int nodes, int shards, String[] settings, boolean diskFaults) {
     Isolation isolation = Isolation.get();
     var clusters = isolation.statics(Jepsen.TestClusters.class, "TestCluster");
     try {
@@ -130,7 +131,8 @@ public final class TestCluster implements AutoCloseable, BeforeEachCallback, Aft
   }
 
   /**
-   * Returns the id of a STRONG keyspace's leader, waiting up to a minute for one. If there are several shards, returns the leader of the first.
+   * Returns the id of a STRONG keyspace's leader, waiting up to a minute for one. If there are
+   * several shards, returns the leader of the first.
    *
    * @throws IllegalArgumentException if the keyspace is EVENTUAL and therefore has no leader
    * @throws IllegalStateException if there is no leader after a minute

@@ -178,6 +178,10 @@ public final class StatusCommand implements Callable<Integer> {
     table.print(terminal.out());
     var statuses = lines.stream().flatMap(line -> line.status().stream()).toList();
     printShards(ShardUsages.of(statuses));
+    statuses.stream()
+        .map(GetNodeStatusResponse::getShardPolicyStatus)
+        .filter(policy -> policy.startsWith("due in "))
+        .forEach(policy -> terminal.out().println("shard policy: " + policy));
     statuses.forEach(
         status ->
             OperationText.lines(status.getNodeId(), status.getOperationsList())

@@ -41,53 +41,97 @@ record ShardPolicy(
   /** The ratio of a shard's share to a node's fair share that justifies copying rows. */
   private static final double IMBALANCE = 1.5;
 
+  /**
+   * A shard is spread over idle nodes once it exceeds a split threshold divided by this. Below
+   * that, commits across shards would cost more than the nodes add.
+   */
+  private static final int SPREAD_DIVISOR = 8;
+
   /** A change, and a description for the log. */
   record Decision(ChangeShardsRequest request, String description) {}
 
   Optional<Decision> decide() {
-    List<Shard> shards =
-        state.layout().parts(Keyspace.getDefaultInstance()).stream()
-            .map(ShardLayout.Part::shard)
-            .toList();
+    List<Shard> shards = shardsWithSlices();
     List<Shard> divisible =
         shards.stream()
             .filter(shard -> shard.getSlices() > 1 && shards.size() < ShardLayout.SHARDS_MAX)
             .toList();
     int nodes = holders().size();
-    // If every node replicates every shard, more shards only make write batches smaller.
-    boolean scalesOut = nodes > state.metadata().getReplication();
+    boolean scalesOut = scalesOut();
     int largeMax = scalesOut ? LARGE_SHARDS_PER_NODE * nodes : nodes;
     int busyMax = BUSY_SHARDS_PER_NODE * nodes;
     // Merges stop where splits by load do, so a daily load cycle cannot alternate between them.
     int mergedMin = Math.max(scalesOut ? busyMax : nodes, state.layout().initialCount());
-    return (scalesOut ? spread(shards) : Optional.<Decision>empty())
+    return spread(shards)
         .or(() -> shards.size() < largeMax ? splitLargest(divisible) : Optional.empty())
         .or(() -> scalesOut && shards.size() < busyMax ? splitBusiest(divisible) : Optional.empty())
         .or(() -> shards.size() > mergedMin ? mergeSmall(shards) : Optional.empty());
+  }
+
+  /** Explains why {@link #decide} returns nothing. */
+  String reasonToWait() {
+    return hasSpareNodes(shardsWithSlices())
+        ? "no change is due; rebalancing to %d shards waits until a shard exceeds %d MiB or %d requests per second"
+            .formatted(spreadCount(), Math.max(1, spreadBytes() >> 20), spreadRate())
+        : "no change is due for the current nodes, shard sizes and load";
+  }
+
+  private List<Shard> shardsWithSlices() {
+    return state.layout().parts(Keyspace.getDefaultInstance()).stream()
+        .map(ShardLayout.Part::shard)
+        .toList();
+  }
+
+  /**
+   * Returns false if every node replicates every shard, so that more shards only shrink batches.
+   */
+  private boolean scalesOut() {
+    return holders().size() > state.metadata().getReplication();
   }
 
   private List<String> holders() {
     return state.nodes().stream().filter(state::holdsShare).map(Node::getId).toList();
   }
 
-  /** Rebalances to one shard per node once the nodes clearly outnumber the shards. */
+  /**
+   * Rebalances to one shard per node if there are spare nodes, and enough data or load for them.
+   */
   private Optional<Decision> spread(List<Shard> shards) {
-    int wanted = Resharding.defaultShards(holders().size());
+    boolean isNeeded =
+        highestAbove(spreadBytes(), shards, ShardUsages::movableBytes).isPresent()
+            || highestAbove(spreadRate(), shards, ShardPolicy::divisibleRate).isPresent();
+    if (!isNeeded || !hasSpareNodes(shards)) {
+      return Optional.empty();
+    }
+    var request = ChangeShardsRequest.newBuilder();
+    request.getRebalanceBuilder().setShards(spreadCount());
+    return Optional.of(
+        new Decision(
+            request.build(), "rebalancing to %d shards to use all nodes".formatted(spreadCount())));
+  }
+
+  private int spreadCount() {
+    return Resharding.defaultShards(holders().size());
+  }
+
+  private long spreadBytes() {
+    return config.splitBytes() / SPREAD_DIVISOR;
+  }
+
+  private long spreadRate() {
+    return config.splitRate() / SPREAD_DIVISOR;
+  }
+
+  /** Returns true if the nodes clearly outnumber the shards, and a rebalance would use them. */
+  private boolean hasSpareNodes(List<Shard> shards) {
     boolean usesAllNodes =
         shards.stream()
             .flatMap(shard -> shard.getReplicasList().stream())
             .toList()
             .containsAll(holders());
     boolean outnumbered =
-        usesAllNodes ? wanted >= IMBALANCE * shards.size() : wanted > shards.size();
-    if (!outnumbered || !hasMovableKeyspace()) {
-      return Optional.empty();
-    }
-    var request = ChangeShardsRequest.newBuilder();
-    request.getRebalanceBuilder().setShards(wanted);
-    return Optional.of(
-        new Decision(
-            request.build(), "rebalancing to %d shards to use all nodes".formatted(wanted)));
+        usesAllNodes ? spreadCount() >= IMBALANCE * shards.size() : spreadCount() > shards.size();
+    return outnumbered && scalesOut() && hasMovableKeyspace();
   }
 
   private boolean hasMovableKeyspace() {

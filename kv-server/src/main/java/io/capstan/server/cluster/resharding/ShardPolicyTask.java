@@ -158,25 +158,47 @@ public final class ShardPolicyTask {
       samples.removeFirst();
     }
     samples.addLast(ShardUsages.of(nodes));
-    Optional<ShardPolicy.Decision> decision =
-        new ShardPolicy(config, state, List.copyOf(samples)).decide();
+    Optional<Due> due = nextChange(state);
     Optional<String> hold =
         PolicyHolds.ofNodes(nodes)
             .or(
                 () ->
-                    decision
-                        .map(due -> ShardPlanner.plan(state, due.request()))
+                    due.map(next -> ShardPlanner.plan(state, next.decision().request()))
                         .flatMap(plan -> PolicyHolds.ofDisks(plan, nodes)));
     if (hold.isPresent()) {
       restartWindow(hold.get());
       return Optional.empty();
     }
-    Duration left = interval().multipliedBy(INTERVALS_PER_WINDOW + 1L - samples.size());
-    lastRound =
-        decision
-            .map(due -> "due in about %d s: %s".formatted(left.toSeconds(), due.description()))
-            .orElse("no change is due for the current nodes, shard sizes and load");
-    return left.isZero() ? decision : Optional.empty();
+    due.ifPresentOrElse(
+        this::announce,
+        () -> lastRound = new ShardPolicy(config, state, List.copyOf(samples)).reasonToWait());
+    return due.filter(next -> next.left().isZero()).map(Due::decision);
+  }
+
+  /** A change that starts after {@code left} if its condition continues to hold. */
+  private record Due(ShardPolicy.Decision decision, Duration left) {}
+
+  /** Returns the change whose condition has held for the most samples, up to the latest. */
+  private Optional<Due> nextChange(ClusterState state) {
+    var all = List.copyOf(samples);
+    for (int held = all.size(); held > 0; held--) {
+      var decision =
+          new ShardPolicy(config, state, all.subList(all.size() - held, all.size())).decide();
+      if (decision.isPresent()) {
+        return Optional.of(
+            new Due(decision.get(), interval().multipliedBy(INTERVALS_PER_WINDOW + 1L - held)));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private void announce(Due due) {
+    String change = due.decision().description();
+    boolean isNew = !lastRound.endsWith(change);
+    lastRound = "due in about %d s: %s".formatted(due.left().toSeconds(), change);
+    if (isNew) {
+      LOG.info("Shard policy: {}; to prevent it, run: kv admin shard policy off", lastRound);
+    }
   }
 
   private CompletionStage<Void> start(ShardPolicy.Decision decision) {

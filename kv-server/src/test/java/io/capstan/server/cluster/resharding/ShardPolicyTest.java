@@ -65,15 +65,41 @@ class ShardPolicyTest {
   @Test
   void sixNodesGetSixShardsOnce() {
     state = Clusters.of(6, 3, 1, 3);
-    usage = size(0);
+    usage = size(126);
     assertEquals(List.of(), run(1));
     assertEquals("due in about 10 s: rebalancing to 6 shards to use all nodes", task.status());
     assertEquals(List.of(rebalance(6)), run(10 * WINDOW));
   }
 
   @Test
-  void aFewMoreNodesThanShardsCauseARebalanceOnlyIfOneHasNoReplica() {
+  void aSmallIdleClusterIsNotSplitAndSaysWhy() {
+    state = Clusters.of(6, 3, 1, 3);
+    usage = size(125);
+    assertEquals(List.of(), run(3 * WINDOW));
+    assertEquals(
+        "no change is due; rebalancing to 6 shards waits until a shard exceeds 1 MiB or 125 requests per second",
+        task.status());
+    usage = load(Map.of(10, 1e6));
+    assertEquals(List.of(), run(3 * WINDOW), "a hot key");
+  }
+
+  @Test
+  void aChangeIsAnnouncedAWholeWindowAheadAfterAQuietPeriod() {
+    state = Clusters.of(6, 3, 1, 3);
     usage = size(0);
+    assertEquals(List.of(), run(3 * WINDOW));
+    usage = load(Map.of(10, 130.0, 11, 130.0));
+    for (int left = WINDOW; left > 0; left--) {
+      assertEquals(List.of(), run(1));
+      assertEquals(
+          "due in about " + left + " s: rebalancing to 6 shards to use all nodes", task.status());
+    }
+    assertEquals(List.of(rebalance(6)), run(1));
+  }
+
+  @Test
+  void aFewMoreNodesThanShardsCauseARebalanceOnlyIfOneHasNoReplica() {
+    usage = size(126);
     state = after(Clusters.of(7, 1, 1, 3), rebalance(6));
     assertEquals(List.of(), run(2 * WINDOW));
     state = balanced(7, 6);
@@ -85,7 +111,7 @@ class ShardPolicyTest {
     var pinned = Clusters.of(6, 3, 1, 3).metadata().toBuilder();
     pinned.getKeyspacesBuilder(0).setPinned(true);
     state = new ClusterState(pinned.build());
-    usage = size(0);
+    usage = size(126);
     assertEquals(List.of(), run(2 * WINDOW));
   }
 
